@@ -69,7 +69,7 @@ E endpoints, R read, W write, P preconditions, I inquire, T transact, N transien
 A authentication, V content types.
 
 END
-    table tests/conformance/agency.tsv crates/agency/src crates/client/src/auth crates/client/src/client crates/emulator/src/agent crates/emulator/src/web tests/agency
+    table tests/conformance/agency.tsv crates/agency/src crates/client/src/auth crates/client/src/client crates/emulator/src/agent crates/emulator/src/web tests/servers/client_* tests/servers/protocol
     cat << 'END'
 
 ## The cluster
@@ -78,7 +78,7 @@ Statements of how a cluster coordinates itself: S1-S3 servers, S4-S13 logs, S14-
 participants, S41-S47 jobs, S48-S51 removal, S52-S56 collections, S57-S61 entries.
 
 END
-    table tests/conformance/cluster.tsv crates/emulator/src/model crates/emulator/src/supervision crates/emulator/src/member crates/emulator/src/dbserver crates/emulator/src/coordinator tests/cluster/cluster tests/cli/cluster_members.rs
+    table tests/conformance/cluster.tsv crates/emulator/src/model crates/emulator/src/supervision crates/emulator/src/member crates/emulator/src/dbserver crates/emulator/src/coordinator tests/servers/cluster tests/cli/cluster_members.rs
     cat << 'END'
 
 ## The agency manager
@@ -96,6 +96,6 @@ E errors, H HTTP, A server connection, D deadline and time, L logging, F files, 
 Z environment, V VelocyPack and JSON, T terminal and printing, S shell.
 
 END
-    table tests/conformance/natives.tsv src crates/client/src/connection crates/client/src/deadline.rs crates/client/src/http crates/natives/src crates/runtime/src crates/script/src crates/server-natives/src tests/cli tests/embedding/host.rs tests/agency/http.rs tests/script crates/natives/tests
+    table tests/conformance/natives.tsv src crates/client/src/connection crates/client/src/deadline.rs crates/client/src/http crates/natives/src crates/runtime/src crates/script/src crates/server-natives/src tests/cli tests/embedding/host.rs tests/servers/http.rs tests/script crates/natives/tests
 }
 exit "${failed:-0}"

@@ -2,6 +2,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+// tests start in alphabetical order: these wait longest, while the others compute
+#[cfg(feature = "emulator")]
+mod aborted_tests;
 mod arangosh;
 #[cfg(feature = "emulator")]
 mod browser;
@@ -41,8 +44,6 @@ mod support;
 mod terminal;
 #[cfg(feature = "emulator")]
 mod testing;
-#[cfg(feature = "emulator")]
-mod testing_shutdown;
 #[cfg(feature = "emulator")]
 mod tls;
 mod tour;

@@ -2,6 +2,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+// tests start in alphabetical order: these wait longest, while the others compute
+#[cfg(feature = "emulator")]
+mod bundled_tests;
 mod cluster;
 mod copies;
 mod deadlines;
@@ -15,8 +18,6 @@ mod natives;
 #[cfg(feature = "emulator")]
 mod porting_page;
 mod restrictions;
-#[cfg(feature = "emulator")]
-mod stdlib;
 mod stdlib_agents;
 #[cfg(feature = "emulator")]
 mod stdlib_logs;

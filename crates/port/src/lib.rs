@@ -12,6 +12,8 @@ mod plan;
 mod scopes;
 mod suites;
 mod syntax;
+#[cfg(test)]
+mod tests;
 mod types;
 mod walk;
 mod wrapper;

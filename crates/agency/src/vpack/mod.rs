@@ -25,6 +25,8 @@ mod reader;
 mod writer;
 
 #[cfg(test)]
+mod memory_tests;
+#[cfg(test)]
 mod tests;
 
 pub use error::{VpackError, VpackProblem};

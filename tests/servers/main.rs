@@ -1,4 +1,4 @@
-//! The agency over HTTP: the server's protocol, and the client.
+//! Servers over HTTP: the agency's protocol and its client, emulated clusters, and agents with faults.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(unreachable_pub, reason = "a test program has no public API")]
@@ -6,10 +6,13 @@
 mod client_hostile;
 mod client_operations;
 mod client_retries;
+#[cfg(feature = "emulator")]
+mod cluster;
+#[cfg(all(feature = "emulator", target_os = "linux"))]
+mod faults;
 mod http;
 #[cfg(feature = "emulator")]
 mod protocol;
-mod vpack_memory;
 
 #[path = "../support/agents.rs"]
 mod agents;

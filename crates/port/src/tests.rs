@@ -1,6 +1,6 @@
 //! Small snippets of JavaScript, and the Rhai that they become.
 
-use agencysh_port::translate;
+use crate::translate;
 
 fn rhai(source: &str) -> String {
     let translation = translate(source, &|_| None).expect("valid JavaScript");

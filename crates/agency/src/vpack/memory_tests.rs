@@ -1,8 +1,9 @@
 //! Memory used to decode untrusted VelocyPack is limited by the size of the input.
 
-use agencysh::vpack;
 use allocation_counter::measure;
 use proptest::prelude::*;
+
+use crate::vpack;
 
 /// Maximal memory per byte of input: a number is one byte on the wire.
 const BYTES_PER_INPUT_BYTE: u64 = 128;
