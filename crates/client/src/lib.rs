@@ -10,6 +10,7 @@ pub mod dump;
 pub mod http;
 pub mod log_levels;
 pub mod owner;
+pub mod proc_stat;
 pub mod replay;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

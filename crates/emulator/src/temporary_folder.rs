@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Once;
 use std::{fs, io};
 
-use procfs::process::Process;
+use agencysh_client::proc_stat::ProcessStat;
 use tempfile::TempDir;
 
 /// Beginning of the names of all folders.
@@ -50,9 +50,8 @@ fn remove_abandoned(parent: &Path) {
 
 /// Process id, PID namespace and start time of a process, by default this one; `None` if it does not exist.
 fn identity(pid: Option<i32>) -> Option<String> {
-    let process = pid.map_or_else(Process::myself, Process::new).ok()?;
-    let start = process.stat().ok()?.starttime;
-    Some(format!("{} {} {start}", process.pid, pid_namespace()?))
+    let pid = pid.or_else(|| std::process::id().try_into().ok())?;
+    Some(format!("{pid} {} {}", pid_namespace()?, ProcessStat::of(pid)?.start_time))
 }
 
 fn pid_namespace() -> Option<String> {

@@ -2,7 +2,7 @@
 
 use std::sync::OnceLock;
 
-use procfs::Current;
+use agencysh_client::proc_stat::physical_memory;
 use serde::Deserialize;
 
 /// Highest call depth that can be configured.
@@ -50,7 +50,7 @@ impl Default for Limits {
 fn default_memory() -> u64 {
     static MEMORY: OnceLock<u64> = OnceLock::new();
     *MEMORY.get_or_init(|| {
-        let total = procfs::Meminfo::current().map_or(u64::MAX, |memory| memory.mem_total);
+        let total = physical_memory().unwrap_or(u64::MAX);
         let limit = rustix::process::getrlimit(rustix::process::Resource::As).current;
         total.min(limit.unwrap_or(u64::MAX)).div_ceil(4).min(4 << 30)
     })

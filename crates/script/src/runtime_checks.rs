@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use nix::sys::resource::{UsageWho, getrusage};
-use procfs::process::Process;
 use rhai::{Array, Blob, Dynamic, Engine, EvalAltResult, EvalContext, Map, Position};
 
 use agencysh_client::deadline::{Deadline, Stop};
+use agencysh_client::proc_stat::ProcessStat;
 
 use crate::natives::{ErrorName, NativeError};
 use agencysh_runtime::js;
@@ -145,9 +145,7 @@ fn peak_memory() -> u64 {
 }
 
 fn resident_memory() -> u64 {
-    // the page size, which `statm` needs, cannot be read under valgrind
-    let status = Process::myself().and_then(|process| process.status());
-    status.ok().and_then(|status| status.vmrss).unwrap_or(0) * 1024
+    ProcessStat::current().map_or(0, |stat| stat.resident_size)
 }
 
 /// Subtracts the bytes of a value from `left`; returns false if they are more.

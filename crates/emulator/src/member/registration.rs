@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::SystemTime;
 
-use procfs::Current;
+use agencysh_client::proc_stat::physical_memory;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
@@ -142,7 +142,7 @@ impl HostInfo {
         let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
         Self {
             host: name.trim().to_owned(),
-            physical_memory: procfs::Meminfo::current().map_or(0, |memory| memory.mem_total),
+            physical_memory: physical_memory().unwrap_or(0),
             number_of_cores: std::thread::available_parallelism().map_or(1, usize::from),
         }
     }

@@ -4,9 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use agencysh_client::proc_stat::{ProcessStat, physical_memory};
 use axum::http::Method;
-use procfs::Current;
-use procfs::process::Process;
 use serde_json::{Value as Json, json};
 
 use crate::lock;
@@ -109,7 +108,7 @@ impl ServerStatistics {
             ("requestsAsync", "async_requests_total", "Asynchronous requests", in_background),
         ];
         http.extend(by_method);
-        let memory = procfs::Meminfo::current().map_or(0, |memory| memory.mem_total) as f64;
+        let memory = physical_memory().unwrap_or(0) as f64;
         let uptime = self.started.elapsed().as_secs_f64();
         let server = vec![
             ("uptime", "server_uptime_total", "Seconds since the start of the server", uptime),
@@ -193,20 +192,19 @@ fn is_counter(metric: &str) -> bool {
 
 /// Processor time and memory of this process; `None` if the system does not report them.
 fn process_figures(system_memory: f64) -> Option<Vec<Figure>> {
-    let stat = Process::myself().and_then(|process| process.stat()).ok()?;
-    let ticks = procfs::ticks_per_second().max(1) as f64;
-    let (user, system) = (stat.utime as f64 / ticks, stat.stime as f64 / ticks);
-    let resident = stat.rss.saturating_mul(procfs::page_size()) as f64;
+    let stat = ProcessStat::current()?;
+    let (minor, major) = (stat.minor_page_faults as f64, stat.major_page_faults as f64);
+    let resident = stat.resident_size as f64;
     let fraction = resident / system_memory.max(1.0);
     Some(vec![
-        ("minorPageFaults", "minor_page_faults_total", "Minor page faults", stat.minflt as f64),
-        ("majorPageFaults", "major_page_faults_total", "Major page faults", stat.majflt as f64),
-        ("userTime", "user_time", "Seconds of processor time in user mode", user),
-        ("systemTime", "system_time", "Seconds of processor time in kernel mode", system),
-        ("numberOfThreads", "number_of_threads", "Threads", stat.num_threads as f64),
+        ("minorPageFaults", "minor_page_faults_total", "Minor page faults", minor),
+        ("majorPageFaults", "major_page_faults_total", "Major page faults", major),
+        ("userTime", "user_time", "Seconds of processor time in user mode", stat.user_time),
+        ("systemTime", "system_time", "Seconds of processor time in kernel mode", stat.system_time),
+        ("numberOfThreads", "number_of_threads", "Threads", stat.threads as f64),
         ("residentSize", "resident_set_size", "Resident memory in bytes", resident),
         ("residentSizePercent", "resident_set_size_percent", "Resident share of memory", fraction),
-        ("virtualSize", "virtual_memory_size", "Virtual memory in bytes", stat.vsize as f64),
+        ("virtualSize", "virtual_memory_size", "Virtual memory in bytes", stat.virtual_size as f64),
     ])
 }
 

@@ -24,6 +24,7 @@ use status::{
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 
+use agencysh_client::proc_stat::{ProcessStat, physical_memory};
 use nix::sys::signal::Signal;
 use rhai::EvalAltResult;
 use rustix::io::Errno;
@@ -97,7 +98,7 @@ struct Statistics {
     /// In seconds, as `system_time`.
     user_time: f64,
     system_time: f64,
-    number_of_threads: i64,
+    number_of_threads: u64,
     /// In bytes, as `virtual_size`.
     resident_size: u64,
     /// Fraction of the memory, 0 to 1.
@@ -105,29 +106,19 @@ struct Statistics {
     virtual_size: u64,
 }
 
-#[cfg(target_os = "linux")]
-#[allow(clippy::cast_precision_loss, reason = "times and sizes far below 2^53")]
 fn read_statistics(pid: i32) -> Option<Statistics> {
-    use procfs::Current;
-    let stat = procfs::process::Process::new(pid).and_then(|process| process.stat()).ok()?;
-    let ticks = procfs::ticks_per_second().max(1) as f64;
-    let resident_size = stat.rss.saturating_mul(procfs::page_size());
-    let memory = procfs::Meminfo::current().map_or(f64::INFINITY, |memory| memory.mem_total as f64);
+    let stat = ProcessStat::of(pid)?;
+    let memory = physical_memory().map_or(f64::INFINITY, |bytes| bytes as f64);
     Some(Statistics {
-        minor_page_faults: stat.minflt,
-        major_page_faults: stat.majflt,
-        user_time: stat.utime as f64 / ticks,
-        system_time: stat.stime as f64 / ticks,
-        number_of_threads: stat.num_threads,
-        resident_size,
-        resident_size_percent: resident_size as f64 / memory,
-        virtual_size: stat.vsize,
+        minor_page_faults: stat.minor_page_faults,
+        major_page_faults: stat.major_page_faults,
+        user_time: stat.user_time,
+        system_time: stat.system_time,
+        number_of_threads: stat.threads,
+        resident_size: stat.resident_size,
+        resident_size_percent: stat.resident_size as f64 / memory,
+        virtual_size: stat.virtual_size,
     })
-}
-
-#[cfg(not(target_os = "linux"))]
-fn read_statistics(_: i32) -> Option<Statistics> {
-    None
 }
 
 #[natives("process")]

@@ -209,10 +209,10 @@ impl ForeignProcess {
 /// Start time of a process, and whether it is stopped.
 #[cfg(target_os = "linux")]
 fn proc_stat(pid: Pid) -> Option<(u64, bool)> {
-    let stat = procfs::process::Process::new(pid.as_raw()).and_then(|process| process.stat());
+    let stat = agencysh_client::proc_stat::ProcessStat::of(pid.as_raw());
     // zombies have ended
-    let stat = stat.ok().filter(|stat| !matches!(stat.state, 'Z' | 'X'))?;
-    Some((stat.starttime, matches!(stat.state, 'T' | 't')))
+    let stat = stat.filter(|stat| !matches!(stat.state, 'Z' | 'X'))?;
+    Some((stat.start_time, matches!(stat.state, 'T' | 't')))
 }
 
 #[cfg(not(target_os = "linux"))]
