@@ -7,15 +7,35 @@ use agencysh_script::cursor::{self, CursorContext, Receiver};
 use agencysh_script::natives::reference::{NativeDoc, constants};
 use agencysh_script::stdlib;
 use agencysh_script::tokens::KEYWORDS;
-use lsp_types::{
-    CompletionItem, CompletionItemKind, CompletionTextEdit, Documentation, InsertTextFormat,
-    TextEdit,
-};
+use serde_json::{Value, json};
 
-use crate::hover::markdown;
 use crate::index::{Declaration, DeclarationKind, ScriptIndex, Target};
+use crate::protocol::{TextEdit, markdown};
 use crate::reference::{REFERENCE, parameters};
 use crate::workspace::{Document, Workspace};
+
+/// Values of the protocol's `CompletionItemKind`.
+#[derive(Clone, Copy)]
+enum CompletionItemKind {
+    Method = 2,
+    Function = 3,
+    Field = 5,
+    Variable = 6,
+    Module = 9,
+    Keyword = 14,
+    Constant = 21,
+}
+
+/// The protocol's `InsertTextFormat` for text with tab stops.
+const SNIPPET_FORMAT: u8 = 2;
+
+struct CompletionItem {
+    label: String,
+    kind: CompletionItemKind,
+    /// Signature and documentation of a function.
+    function: Option<(String, String)>,
+    sort_text: Option<String>,
+}
 
 impl Workspace {
     /// Candidates at an offset. `has_snippets` is set if the editor can put the cursor between parentheses.
@@ -24,7 +44,7 @@ impl Workspace {
         document: &Document,
         offset: usize,
         has_snippets: bool,
-    ) -> Vec<CompletionItem> {
+    ) -> Vec<Value> {
         let index = &document.index;
         let Some((context, start)) = cursor::context(&index.text[..offset]) else {
             return Vec::new();
@@ -39,24 +59,27 @@ impl Workspace {
         let mut seen = BTreeSet::new();
         items.retain(|item| seen.insert(item.label.clone()));
         let range = index.lsp_range(&(start..offset));
-        for item in &mut items {
-            let is_function = matches!(
-                item.kind,
-                Some(CompletionItemKind::FUNCTION | CompletionItemKind::METHOD)
-            );
-            let has_arguments =
-                item.detail.as_deref().is_some_and(|one| !parameters(one).is_empty());
-            let text = match is_function && !index.text[offset..].starts_with('(') {
-                false => item.label.clone(),
-                true if has_arguments && has_snippets => {
-                    item.insert_text_format = Some(InsertTextFormat::SNIPPET);
-                    format!("{}($0)", item.label)
+        let has_parenthesis = index.text[offset..].starts_with('(');
+        let to_json = |CompletionItem { label, kind, function, sort_text }| {
+            let mut item = json!({ "label": label, "kind": kind as u8 });
+            let mut new_text = label;
+            if let Some((signature, documentation)) = function {
+                if !has_parenthesis && has_snippets && !parameters(&signature).is_empty() {
+                    item["insertTextFormat"] = SNIPPET_FORMAT.into();
+                    new_text += "($0)";
+                } else if !has_parenthesis {
+                    new_text += "()";
                 }
-                true => format!("{}()", item.label),
-            };
-            item.text_edit = Some(CompletionTextEdit::Edit(TextEdit::new(range, text)));
-        }
-        items
+                item["detail"] = signature.into();
+                item["documentation"] = markdown(&documentation);
+            }
+            if let Some(sort_text) = sort_text {
+                item["sortText"] = sort_text.into();
+            }
+            item["textEdit"] = json!(TextEdit { range, new_text });
+            item
+        };
+        items.into_iter().map(to_json).collect()
     }
 
     /// Functions and constants of a module or namespace.
@@ -72,20 +95,19 @@ impl Workspace {
             return constants.map(|one| declared(one, "")).collect();
         }
         let functions =
-            REFERENCE.namespace(module).map(|doc| native(doc, CompletionItemKind::FUNCTION));
+            REFERENCE.namespace(module).map(|doc| native(doc, CompletionItemKind::Function));
         let constants = constants(module).into_iter().flatten();
-        functions.chain(constants.map(|name| plain(name, CompletionItemKind::CONSTANT))).collect()
+        functions.chain(constants.map(|name| plain(name, CompletionItemKind::Constant))).collect()
     }
 }
 
 fn plain(label: impl Into<String>, kind: CompletionItemKind) -> CompletionItem {
-    CompletionItem { label: label.into(), kind: Some(kind), ..CompletionItem::default() }
+    CompletionItem { label: label.into(), kind, function: None, sort_text: None }
 }
 
 fn native(doc: &NativeDoc, kind: CompletionItemKind) -> CompletionItem {
     CompletionItem {
-        detail: Some(doc.signature.clone()),
-        documentation: Some(Documentation::MarkupContent(markdown(doc.to_markdown()))),
+        function: Some((doc.signature.clone(), doc.to_markdown())),
         ..plain(&doc.name, kind)
     }
 }
@@ -94,11 +116,11 @@ fn native(doc: &NativeDoc, kind: CompletionItemKind) -> CompletionItem {
 fn declared(declaration: &Declaration, module: &str) -> CompletionItem {
     let kind = match &declaration.kind {
         DeclarationKind::Function { .. } => {
-            return native(&declaration.documentation(module), CompletionItemKind::FUNCTION);
+            return native(&declaration.documentation(module), CompletionItemKind::Function);
         }
-        DeclarationKind::Constant => CompletionItemKind::CONSTANT,
-        DeclarationKind::Import { .. } => CompletionItemKind::MODULE,
-        DeclarationKind::Parameter | DeclarationKind::Variable => CompletionItemKind::VARIABLE,
+        DeclarationKind::Constant => CompletionItemKind::Constant,
+        DeclarationKind::Import { .. } => CompletionItemKind::Module,
+        DeclarationKind::Parameter | DeclarationKind::Variable => CompletionItemKind::Variable,
     };
     plain(&declaration.name, kind)
 }
@@ -131,10 +153,10 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Co
     }
     let keys = keys.into_iter().map(|key| CompletionItem {
         sort_text: Some(format!("0{key}")),
-        ..plain(key, CompletionItemKind::FIELD)
+        ..plain(key, CompletionItemKind::Field)
     });
     let methods = REFERENCE.methods(of.as_deref()).into_iter();
-    let methods = methods.map(|doc| native(doc, CompletionItemKind::METHOD));
+    let methods = methods.map(|doc| native(doc, CompletionItemKind::Method));
     let own = index.functions().map(|one| CompletionItem {
         sort_text: Some(format!("~{}", one.name)),
         ..declared(one, "")
@@ -151,7 +173,7 @@ fn modules(document: &Path) -> Vec<CompletionItem> {
         Some(path.to_str()?.strip_suffix(".rhai")?.rsplit('/').next()?.to_owned())
     });
     let names = stdlib::module_names().into_iter().chain(names);
-    names.map(|name| plain(name, CompletionItemKind::MODULE)).collect()
+    names.map(|name| plain(name, CompletionItemKind::Module)).collect()
 }
 
 /// Variables, functions, modules and keywords.
@@ -159,13 +181,13 @@ fn names(index: &ScriptIndex, offset: usize) -> Vec<CompletionItem> {
     let variables = index.visible_at(offset).map(|one| declared(one, ""));
     let functions = index.functions().map(|one| declared(one, ""));
     let native_functions =
-        REFERENCE.global_functions().map(|doc| native(doc, CompletionItemKind::FUNCTION));
+        REFERENCE.global_functions().map(|doc| native(doc, CompletionItemKind::Function));
     let namespaces = REFERENCE.namespaces().into_iter();
-    let keywords = KEYWORDS.iter().map(|word| plain(*word, CompletionItemKind::KEYWORD));
+    let keywords = KEYWORDS.iter().map(|word| plain(*word, CompletionItemKind::Keyword));
     variables
         .chain(functions)
         .chain(native_functions)
-        .chain(namespaces.map(|name| plain(name, CompletionItemKind::MODULE)))
+        .chain(namespaces.map(|name| plain(name, CompletionItemKind::Module)))
         .chain(keywords)
         .collect()
 }

@@ -4,14 +4,29 @@ use std::ops::Range;
 use std::path::Path;
 
 use agencysh_script::ScriptError;
-use lsp_types::{
-    CodeAction, CodeActionKind, Diagnostic, DiagnosticRelatedInformation, DiagnosticSeverity,
-    NumberOrString, TextEdit,
-};
+use serde::Serialize;
+use serde_json::{Value, json};
 
 use crate::ScriptHost;
 use crate::index::{DeclarationKind, ScriptIndex};
-use crate::workspace::{Document, location, uri_of, workspace_edit};
+use crate::protocol::{TextEdit, TextRange, workspace_edit};
+use crate::workspace::{Document, location, uri_of};
+
+/// Values of the protocol's `DiagnosticSeverity`.
+const ERROR: u8 = 1;
+const WARNING: u8 = 2;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Diagnostic {
+    range: TextRange,
+    severity: u8,
+    code: String,
+    source: &'static str,
+    message: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    related_information: Option<Value>,
+}
 
 /// A replacement of a part of a script.
 struct Fix {
@@ -41,17 +56,13 @@ fn diagnostic(
     if let Some(hint) = &error.hint {
         message.push_str(&format!("\nhint: {hint}"));
     }
-    let severity = match error.is_warning() {
-        true => DiagnosticSeverity::WARNING,
-        false => DiagnosticSeverity::ERROR,
-    };
     let mut diagnostic = Diagnostic {
         range: index.lsp_range(&range(path, index, error)),
-        severity: Some(severity),
-        code: Some(NumberOrString::String(error.kind.clone())),
-        source: Some("agencysh".to_owned()),
+        severity: if error.is_warning() { WARNING } else { ERROR },
+        code: error.kind.clone(),
+        source: "agencysh",
         message,
-        ..Diagnostic::default()
+        related_information: None,
     };
     // an error in an imported module is shown at the import
     if let Some(at) = &error.location
@@ -71,7 +82,7 @@ fn diagnostic(
         ));
         diagnostic.related_information = uri_of(Path::new(&at.source)).map(|uri| {
             let location = location(&uri, &line, &column_range(&line, at.line, at.column));
-            vec![DiagnosticRelatedInformation { location, message: "the error is here".to_owned() }]
+            json!([{ "location": location, "message": "the error is here" }])
         });
     }
     diagnostic
@@ -122,8 +133,8 @@ fn named_range(index: &ScriptIndex, error: &ScriptError) -> Option<Range<usize>>
 pub(crate) fn quick_fixes(
     host: &dyn ScriptHost,
     document: &Document,
-    wanted: lsp_types::Range,
-) -> Vec<CodeAction> {
+    wanted: TextRange,
+) -> Vec<Value> {
     let Document { uri, path, index, .. } = document;
     let errors = host.check(path, &index.text);
     let mut actions = Vec::new();
@@ -140,15 +151,14 @@ pub(crate) fn quick_fixes(
         if remaining.len() >= errors.len() {
             continue;
         }
-        let edit = TextEdit::new(index.lsp_range(&fix.range), fix.text);
-        actions.push(CodeAction {
-            title: fix.title,
-            kind: Some(CodeActionKind::QUICKFIX),
-            diagnostics: Some(vec![diagnostic]),
-            edit: Some(workspace_edit([(uri.clone(), vec![edit])])),
-            is_preferred: Some(true),
-            ..CodeAction::default()
-        });
+        let edit = TextEdit { range: index.lsp_range(&fix.range), new_text: fix.text };
+        actions.push(json!({
+            "title": fix.title,
+            "kind": "quickfix",
+            "diagnostics": [diagnostic],
+            "edit": workspace_edit(vec![(uri.clone(), vec![edit])]),
+            "isPreferred": true,
+        }));
     }
     actions
 }

@@ -1,21 +1,15 @@
 //! Documentation on hover, and signatures while a call is typed.
 
 use agencysh_script::natives::reference::{NativeDoc, constants};
-use lsp_types::{
-    Documentation, Hover, HoverContents, MarkupContent, MarkupKind, ParameterInformation,
-    ParameterLabel, SignatureHelp, SignatureInformation,
-};
+use serde_json::{Value, json};
 
 use crate::index::{Declaration, DeclarationKind, NameUse, Target};
+use crate::protocol::markdown;
 use crate::reference::{REFERENCE, parameters};
 use crate::workspace::{Document, Workspace};
 
-pub(crate) fn markdown(value: String) -> MarkupContent {
-    MarkupContent { kind: MarkupKind::Markdown, value }
-}
-
 impl Workspace {
-    pub(crate) fn hover(&self, document: &Document, offset: usize) -> Option<Hover> {
+    pub(crate) fn hover(&self, document: &Document, offset: usize) -> Option<Value> {
         let index = &document.index;
         let name = index.name_at(offset)?;
         let docs = self.documentation(document, name);
@@ -36,8 +30,7 @@ impl Workspace {
             Target::ModulePath(path) => self.module_header(document, path)?,
             _ => return None,
         };
-        let range = Some(index.lsp_range(&name.range));
-        Some(Hover { contents: HoverContents::Markup(markdown(text)), range })
+        Some(json!({ "contents": markdown(&text), "range": index.lsp_range(&name.range) }))
     }
 
     /// The functions that a name may refer to.
@@ -96,26 +89,24 @@ impl Workspace {
     }
 
     /// Signatures of the call around an offset.
-    pub(crate) fn signature_help(&self, document: &Document, at: usize) -> Option<SignatureHelp> {
+    pub(crate) fn signature_help(&self, document: &Document, at: usize) -> Option<Value> {
         let (function, given) = document.index.unfinished_call(at)?;
         let docs = self.documentation(document, function);
         let count = |doc: &NativeDoc| parameters(&doc.signature).len();
         let active = docs.iter().position(|doc| count(doc) > given).unwrap_or_default();
-        let signature = |doc: &NativeDoc| SignatureInformation {
-            label: doc.signature.clone(),
-            documentation: (!doc.summary.is_empty())
-                .then(|| Documentation::MarkupContent(markdown(doc.summary.clone()))),
-            parameters: Some(parameters(&doc.signature).into_iter().map(parameter).collect()),
-            active_parameter: None,
-        };
-        (!docs.is_empty()).then(|| SignatureHelp {
-            signatures: docs.iter().map(signature).collect(),
-            active_signature: Some(active as u32),
-            active_parameter: Some(given as u32),
-        })
+        let signatures: Value = docs.iter().map(signature).collect();
+        (!docs.is_empty()).then(
+            || json!({ "signatures": signatures, "activeSignature": active, "activeParameter": given }),
+        )
     }
 }
 
-fn parameter(text: &str) -> ParameterInformation {
-    ParameterInformation { label: ParameterLabel::Simple(text.to_owned()), documentation: None }
+fn signature(doc: &NativeDoc) -> Value {
+    let parameters = parameters(&doc.signature).into_iter().map(|text| json!({ "label": text }));
+    let mut signature =
+        json!({ "label": doc.signature, "parameters": parameters.collect::<Value>() });
+    if !doc.summary.is_empty() {
+        signature["documentation"] = markdown(&doc.summary);
+    }
+    signature
 }

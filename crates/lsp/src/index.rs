@@ -4,9 +4,9 @@ mod scanner;
 
 use std::ops::Range;
 
+use crate::protocol::{Position, TextRange};
 use agencysh_script::natives::reference::NativeDoc;
 use agencysh_script::tokens::{Token, TokenKind, tokenize};
-use lsp_types::Position;
 
 /// Kind of a declaration.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -130,7 +130,7 @@ impl ScriptIndex {
     pub(crate) fn position(&self, offset: usize) -> Position {
         let line = self.lines.partition_point(|start| *start <= offset).saturating_sub(1);
         let before = self.text.get(self.lines[line]..offset).unwrap_or_default();
-        Position::new(line as u32, before.encode_utf16().count() as u32)
+        Position { line: line as u32, character: before.encode_utf16().count() as u32 }
     }
 
     /// Offset of a position; the end of the line or text if it lies behind it.
@@ -154,8 +154,8 @@ impl ScriptIndex {
         (start, text.trim_end_matches('\r'))
     }
 
-    pub(crate) fn lsp_range(&self, range: &Range<usize>) -> lsp_types::Range {
-        lsp_types::Range::new(self.position(range.start), self.position(range.end))
+    pub(crate) fn lsp_range(&self, range: &Range<usize>) -> TextRange {
+        TextRange { start: self.position(range.start), end: self.position(range.end) }
     }
 
     /// Text of a token of `code`; empty after the last one.
@@ -299,10 +299,10 @@ mod tests {
     #[test]
     fn positions_count_utf16_units() {
         let index = ScriptIndex::new("a\r\n𝄞é = 1;\n".to_owned());
-        assert_eq!(index.position(9), Position::new(1, 3));
-        assert_eq!(index.offset(Position::new(1, 3)), 9);
-        assert_eq!(index.offset(Position::new(0, 99)), 1);
-        assert_eq!(index.offset(Position::new(99, 0)), index.text.len());
+        assert_eq!(index.position(9), Position { line: 1, character: 3 });
+        assert_eq!(index.offset(Position { line: 1, character: 3 }), 9);
+        assert_eq!(index.offset(Position { line: 0, character: 99 }), 1);
+        assert_eq!(index.offset(Position { line: 99, character: 0 }), index.text.len());
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `server`, `transport` | requests of the protocol, and their transport |
+//! | `server`, `protocol`, `transport` | requests of the protocol, its structures and its transport |
 //! | `workspace` | open documents and their modules |
 //! | `index`, `types` | declarations, names and evident types, also of unfinished scripts |
 //! | `diagnostics`, `completion`, `hover`, `navigation` | results of requests |
@@ -15,6 +15,7 @@ mod format;
 mod hover;
 mod index;
 mod navigation;
+mod protocol;
 mod reference;
 mod server;
 mod transport;

@@ -5,12 +5,18 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use agencysh_script::tokens::KEYWORDS;
-use lsp_types::{
-    DocumentSymbol, FoldingRange, FoldingRangeKind, Location, SymbolKind, TextEdit, WorkspaceEdit,
-};
+use serde_json::{Value, json};
 
 use crate::index::{Declaration, DeclarationKind, ScriptIndex, Target};
-use crate::workspace::{Document, Module, ScriptRanges, Workspace, location, workspace_edit};
+use crate::protocol::{Location, TextEdit, TextRange, workspace_edit};
+use crate::workspace::{Document, Module, ScriptRanges, Workspace, location};
+
+/// Values of the protocol's `SymbolKind`.
+enum SymbolKind {
+    Function = 12,
+    Variable = 13,
+    Constant = 14,
+}
 
 impl Workspace {
     pub(crate) fn definition(&self, document: &Document, offset: usize) -> Vec<Location> {
@@ -18,7 +24,7 @@ impl Workspace {
         let Some(name) = index.name_at(offset) else { return Vec::new() };
         let module_file = |module: Option<Module>| {
             let uri = module.and_then(|module| self.module_uri(&module));
-            uri.map(|uri| Location::new(uri, lsp_types::Range::default())).into_iter().collect()
+            uri.map(|uri| Location { uri, range: TextRange::default() }).into_iter().collect()
         };
         match &name.target {
             Target::Local(declaration) => match &index.declarations[*declaration] {
@@ -123,7 +129,7 @@ impl Workspace {
         document: &Document,
         offset: usize,
         new_name: &str,
-    ) -> Result<WorkspaceEdit, String> {
+    ) -> Result<Value, String> {
         self.prepare_rename(document, offset)?;
         let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
         let begins =
@@ -136,7 +142,10 @@ impl Workspace {
             if let Some(line) = conflict(&index, &ranges, new_name) {
                 return Err(format!("'{new_name}' has another meaning in line {line}"));
             }
-            let edit = |one: &Range<usize>| TextEdit::new(index.lsp_range(one), new_name.into());
+            let edit = |one: &Range<usize>| TextEdit {
+                range: index.lsp_range(one),
+                new_text: new_name.into(),
+            };
             edits.push((uri, ranges.iter().map(edit).collect()));
         }
         Ok(workspace_edit(edits))
@@ -182,44 +191,33 @@ fn conflict(index: &ScriptIndex, ranges: &[Range<usize>], new_name: &str) -> Opt
 
 impl ScriptIndex {
     /// Functions, and variables and constants of the file.
-    pub(crate) fn symbols(&self) -> Vec<DocumentSymbol> {
-        let symbols = self.declarations.iter().filter_map(|one| {
-            let (kind, detail) = match &one.kind {
-                DeclarationKind::Function { parameters, .. } => {
-                    (SymbolKind::FUNCTION, Some(format!("({})", parameters.join(", "))))
-                }
-                DeclarationKind::Constant if one.is_global => (SymbolKind::CONSTANT, None),
-                DeclarationKind::Variable if one.is_global => (SymbolKind::VARIABLE, None),
+    pub(crate) fn symbols(&self) -> Vec<Value> {
+        let mut declarations: Vec<&Declaration> = self.declarations.iter().collect();
+        declarations.sort_by_key(|one| one.full_range.start);
+        let symbols = declarations.into_iter().filter_map(|one| {
+            let kind = match &one.kind {
+                DeclarationKind::Function { .. } => SymbolKind::Function,
+                DeclarationKind::Constant if one.is_global => SymbolKind::Constant,
+                DeclarationKind::Variable if one.is_global => SymbolKind::Variable,
                 _ => return None,
             };
-            #[allow(deprecated, reason = "the deprecated field has to be set")]
-            Some(DocumentSymbol {
-                name: one.name.clone(),
-                detail,
-                kind,
-                tags: None,
-                deprecated: None,
-                range: self.lsp_range(&one.full_range),
-                selection_range: self.lsp_range(&one.range),
-                children: None,
-            })
+            let mut symbol = json!({
+                "name": one.name,
+                "kind": kind as u8,
+                "range": self.lsp_range(&one.full_range),
+                "selectionRange": self.lsp_range(&one.range),
+            });
+            if let DeclarationKind::Function { parameters, .. } = &one.kind {
+                symbol["detail"] = format!("({})", parameters.join(", ")).into();
+            }
+            Some(symbol)
         });
-        let mut symbols: Vec<DocumentSymbol> = symbols.collect();
-        symbols.sort_by_key(|symbol| symbol.range.start);
-        symbols
+        symbols.collect()
     }
 
     /// Blocks, comments and imports of several lines.
-    pub(crate) fn folding_ranges(&self) -> Vec<FoldingRange> {
+    pub(crate) fn folding_ranges(&self) -> Vec<Value> {
         let line = |offset: usize| self.position(offset).line;
-        let fold = |start_line: u32, end_line: u32, kind: Option<FoldingRangeKind>| {
-            (start_line < end_line).then(|| FoldingRange {
-                start_line,
-                end_line,
-                kind,
-                ..FoldingRange::default()
-            })
-        };
         // one for each line: the outermost bracket
         let mut blocks: HashMap<u32, u32> = HashMap::new();
         for (open, close) in &self.brackets {
@@ -228,8 +226,7 @@ impl ScriptIndex {
             let known = blocks.entry(line(self.code[*open].start)).or_insert(end);
             *known = end.max(*known);
         }
-        let mut found: Vec<FoldingRange> =
-            blocks.into_iter().filter_map(|(start, end)| fold(start, end, None)).collect();
+        let mut found: Vec<_> = blocks.into_iter().map(|(start, end)| (start, end, None)).collect();
         let comments = self.comments.iter().filter(|one| {
             let (start, _) = self.line(line(one.start) as usize);
             self.text[start..one.start].trim().is_empty()
@@ -237,16 +234,17 @@ impl ScriptIndex {
         let comments: Vec<Range<usize>> = comments.map(|one| one.start..one.end).collect();
         let imports = self.declarations.iter().filter(|one| one.is_import());
         let imports = imports.map(|one| one.full_range.clone()).collect();
-        for (ranges, kind) in
-            [(comments, FoldingRangeKind::Comment), (imports, FoldingRangeKind::Imports)]
-        {
+        for (ranges, kind) in [(comments, "comment"), (imports, "imports")] {
             let lines = ranges.iter().map(|range| (line(range.start), line(range.end)));
-            found.extend(
-                joined(lines).filter_map(|(start, end)| fold(start, end, Some(kind.clone()))),
-            );
+            found.extend(joined(lines).map(|(start, end)| (start, end, Some(kind))));
         }
-        found.sort_by_key(|range| range.start_line);
-        found
+        found.retain(|(start, end, _)| start < end);
+        found.sort_by_key(|(start, ..)| *start);
+        let to_json = |(start, end, kind): (u32, u32, Option<&str>)| match kind {
+            Some(kind) => json!({ "startLine": start, "endLine": end, "kind": kind }),
+            None => json!({ "startLine": start, "endLine": end }),
+        };
+        found.into_iter().map(to_json).collect()
     }
 }
 

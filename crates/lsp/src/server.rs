@@ -7,34 +7,21 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use lsp_server::{ErrorCode, Message, Notification, Request, RequestId, Response};
-use lsp_types::notification::{
-    Cancel, DidChangeTextDocument, DidCloseTextDocument, DidOpenTextDocument, DidSaveTextDocument,
-    Exit, LogMessage, Notification as _, PublishDiagnostics,
-};
-use lsp_types::request::{
-    CodeActionRequest, Completion, DocumentHighlightRequest, DocumentSymbolRequest,
-    FoldingRangeRequest, Formatting, GotoDefinition, HoverRequest, Initialize,
-    PrepareRenameRequest, References, Rename, Request as RequestType, Shutdown,
-    SignatureHelpRequest,
-};
-use lsp_types::{
-    CodeActionOrCommand, CompletionResponse, DidChangeTextDocumentParams,
-    DidCloseTextDocumentParams, DidOpenTextDocumentParams, DocumentHighlight,
-    DocumentSymbolResponse, GotoDefinitionResponse, InitializeParams, InitializeResult,
-    LogMessageParams, MessageType, PrepareRenameResponse, PublishDiagnosticsParams,
-    TextDocumentPositionParams, TextEdit, Uri,
-};
 use serde::de::DeserializeOwned;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::diagnostics::{diagnostics, quick_fixes};
+use crate::protocol::TextEdit;
 use crate::reference::REFERENCE;
 use crate::transport::next_message;
 use crate::workspace::{Document, Workspace, path_of};
 use crate::{ScriptHost, format};
 
 /// The result of a request, or the error with its message.
-type RequestResult<T> = Result<T, (ErrorCode, String)>;
+type RequestResult<T = Value> = Result<T, (ErrorCode, String)>;
+
+/// The protocol's `MessageType` for errors.
+const ERROR_MESSAGE: u8 = 1;
 
 /// Serves an editor until it sends `exit` or closes the input. Returns whether it has requested the shutdown before, as the protocol demands.
 pub fn serve(
@@ -55,8 +42,8 @@ pub fn serve(
                     }
                 }
                 Err(message) => {
-                    let typ = MessageType::ERROR;
-                    problems.notify::<LogMessage>(LogMessageParams { typ, message });
+                    let params = json!({ "type": ERROR_MESSAGE, "message": message });
+                    problems.notify("window/logMessage", params);
                 }
             }
         }
@@ -77,17 +64,19 @@ pub fn serve(
     while let Some(message) = next(&messages, &mut queue, &server.output) {
         match message {
             Message::Request(request) => {
-                let id = request.id.clone();
-                let response = catch_unwind(AssertUnwindSafe(|| server.request(request)));
-                server.output.send(response.unwrap_or_else(|_| {
-                    let message = "internal error".to_owned();
-                    Response::new_err(id, ErrorCode::InternalError as i32, message)
-                }));
+                let Request { id, method, params } = request;
+                let result = catch_unwind(AssertUnwindSafe(|| server.request(&method, &params)));
+                let internal_error =
+                    |_| Err((ErrorCode::InternalError, "internal error".to_owned()));
+                server.output.send(match result.unwrap_or_else(internal_error) {
+                    Ok(result) => Response::new_ok(id, result),
+                    Err((code, message)) => Response::new_err(id, code as i32, message),
+                });
             }
-            Message::Notification(one) if one.method == Exit::METHOD => break,
+            Message::Notification(one) if one.method == "exit" => break,
             Message::Notification(one) => {
-                // a panic has been reported to stderr
-                let _ = catch_unwind(AssertUnwindSafe(|| server.notification(one)));
+                // notifications have no response; a panic has been reported to stderr
+                let _ = catch_unwind(AssertUnwindSafe(|| server.notification(&one)));
             }
             // the server sends no requests
             Message::Response(_) => {}
@@ -107,7 +96,7 @@ fn next(
     }
     for message in messages.try_iter() {
         if let Message::Notification(one) = &message
-            && one.method == Cancel::METHOD
+            && one.method == "$/cancelRequest"
             && let Ok(id) = serde_json::from_value::<RequestId>(one.params["id"].clone())
             && let Some(index) = queue.iter().position(
                 |waiting| matches!(waiting, Message::Request(request) if request.id == id),
@@ -138,14 +127,14 @@ impl Output {
         let _ = message.into().write(&mut *output);
     }
 
-    fn notify<N: lsp_types::notification::Notification>(&self, params: N::Params) {
-        self.send(Notification::new(N::METHOD.to_owned(), params));
+    fn notify(&self, method: &str, params: Value) {
+        self.send(Notification { method: method.to_owned(), params });
     }
 }
 
 /// A document to check; without one, its diagnostics are removed.
 struct CheckJob {
-    uri: Uri,
+    uri: String,
     document: Option<Document>,
 }
 
@@ -154,17 +143,19 @@ fn check_documents(host: &dyn ScriptHost, jobs: &Receiver<CheckJob>, output: &Ou
     while let Ok(first) = jobs.recv() {
         let newest: BTreeMap<String, CheckJob> = std::iter::once(first)
             .chain(jobs.try_iter())
-            .map(|job| (job.uri.as_str().to_owned(), job))
+            .map(|job| (job.uri.clone(), job))
             .collect();
         for CheckJob { uri, document } in newest.into_values() {
-            let version = document.as_ref().map(|document| document.version);
             let check = || match &document {
                 Some(document) => diagnostics(host, &document.path, &document.index),
                 None => Vec::new(),
             };
             if let Ok(diagnostics) = catch_unwind(AssertUnwindSafe(check)) {
-                let params = PublishDiagnosticsParams { uri, diagnostics, version };
-                output.notify::<PublishDiagnostics>(params);
+                let mut params = json!({ "uri": uri, "diagnostics": diagnostics });
+                if let Some(document) = &document {
+                    params["version"] = document.version.into();
+                }
+                output.notify("textDocument/publishDiagnostics", params);
             }
         }
     }
@@ -187,121 +178,108 @@ struct Server {
 }
 
 impl Server {
-    fn request(&mut self, request: Request) -> Response {
-        match (self.phase, request.method.as_str()) {
-            (Phase::Started, Initialize::METHOD) => {
-                return respond::<Initialize>(request, |params| self.initialize(&params));
-            }
+    fn request(&mut self, method: &str, params: &Value) -> RequestResult {
+        match (self.phase, method) {
+            (Phase::Started, "initialize") => self.initialize(params),
             (Phase::Started, _) => {
                 let message = "the first request has to be 'initialize'".to_owned();
-                let code = ErrorCode::ServerNotInitialized as i32;
-                return Response::new_err(request.id, code, message);
+                Err((ErrorCode::ServerNotInitialized, message))
             }
-            (_, Initialize::METHOD) | (Phase::ShutDown, _) => {
-                let message =
-                    format!("'{}' is not allowed after initialize or shutdown", request.method);
-                return Response::new_err(request.id, ErrorCode::InvalidRequest as i32, message);
+            (_, "initialize") | (Phase::ShutDown, _) => {
+                let message = format!("'{method}' is not allowed after initialize or shutdown");
+                Err((ErrorCode::InvalidRequest, message))
             }
-            (Phase::Initialized, _) => {}
-        }
-        let workspace = &self.workspace;
-        match request.method.as_str() {
-            Shutdown::METHOD => {
+            (Phase::Initialized, "shutdown") => {
                 self.phase = Phase::ShutDown;
-                Response::new_ok(request.id, ())
+                Ok(Value::Null)
             }
-            Completion::METHOD => respond::<Completion>(request, |params| {
-                let (document, offset) = self.at(&params.text_document_position)?;
-                let items = workspace.completion(document, offset, self.has_snippets);
-                Ok(Some(CompletionResponse::Array(items)))
-            }),
-            HoverRequest::METHOD => respond::<HoverRequest>(request, |params| {
-                let (document, offset) = self.at(&params.text_document_position_params)?;
-                Ok(workspace.hover(document, offset))
-            }),
-            SignatureHelpRequest::METHOD => respond::<SignatureHelpRequest>(request, |params| {
-                let (document, offset) = self.at(&params.text_document_position_params)?;
-                Ok(workspace.signature_help(document, offset))
-            }),
-            GotoDefinition::METHOD => respond::<GotoDefinition>(request, |params| {
-                let (document, offset) = self.at(&params.text_document_position_params)?;
-                Ok(Some(GotoDefinitionResponse::Array(workspace.definition(document, offset))))
-            }),
-            References::METHOD => respond::<References>(request, |params| {
-                let (document, offset) = self.at(&params.text_document_position)?;
-                Ok(Some(workspace.references(document, offset)))
-            }),
-            DocumentHighlightRequest::METHOD => {
-                respond::<DocumentHighlightRequest>(request, |params| {
-                    let (document, offset) = self.at(&params.text_document_position_params)?;
-                    let index = &document.index;
-                    let name = index.name_at(offset);
-                    let ranges = name.into_iter().flat_map(|name| index.references(&name.target));
-                    let highlight =
-                        |range| DocumentHighlight { range: index.lsp_range(&range), kind: None };
-                    Ok(Some(ranges.map(highlight).collect()))
-                })
-            }
-            PrepareRenameRequest::METHOD => respond::<PrepareRenameRequest>(request, |params| {
-                let (document, offset) = self.at(&params)?;
-                let range = workspace.prepare_rename(document, offset).map_err(failed)?;
-                Ok(Some(PrepareRenameResponse::Range(document.index.lsp_range(&range))))
-            }),
-            Rename::METHOD => respond::<Rename>(request, |params| {
-                let (document, offset) = self.at(&params.text_document_position)?;
-                workspace.rename(document, offset, &params.new_name).map(Some).map_err(failed)
-            }),
-            DocumentSymbolRequest::METHOD => respond::<DocumentSymbolRequest>(request, |params| {
-                let symbols = self.document(&params.text_document.uri)?.index.symbols();
-                Ok(Some(DocumentSymbolResponse::Nested(symbols)))
-            }),
-            FoldingRangeRequest::METHOD => respond::<FoldingRangeRequest>(request, |params| {
-                Ok(Some(self.document(&params.text_document.uri)?.index.folding_ranges()))
-            }),
-            Formatting::METHOD => respond::<Formatting>(request, |params| {
-                let index = &self.document(&params.text_document.uri)?.index;
-                let text = format(&index.text).map_err(|error| failed(error.to_string()))?;
-                let edit = (text != index.text)
-                    .then(|| TextEdit::new(index.lsp_range(&(0..index.text.len())), text));
-                Ok(Some(edit.into_iter().collect()))
-            }),
-            CodeActionRequest::METHOD => respond::<CodeActionRequest>(request, |params| {
-                let document = self.document(&params.text_document.uri)?;
-                // editors send this request at each movement of the cursor
-                if params.context.diagnostics.is_empty() {
-                    return Ok(None);
-                }
-                let actions = quick_fixes(&*workspace.host, document, params.range).into_iter();
-                Ok(Some(actions.map(CodeActionOrCommand::CodeAction).collect()))
-            }),
-            method => {
-                let message = format!("unknown method '{method}'");
-                Response::new_err(request.id, ErrorCode::MethodNotFound as i32, message)
-            }
+            (Phase::Initialized, _) => self.document_request(method, params),
         }
     }
 
-    /// Returns `None` if the parameters are invalid.
-    fn notification(&mut self, notification: Notification) -> Option<()> {
-        match notification.method.as_str() {
-            DidOpenTextDocument::METHOD => {
-                let opened = read::<DidOpenTextDocumentParams>(notification)?.text_document;
-                self.update(opened.uri, opened.version, opened.text);
+    fn document_request(&self, method: &str, params: &Value) -> RequestResult {
+        let workspace = &self.workspace;
+        Ok(match method {
+            "textDocument/completion" => {
+                let (document, offset) = self.at(params)?;
+                workspace.completion(document, offset, self.has_snippets).into()
             }
-            DidChangeTextDocument::METHOD => {
-                let changed = read::<DidChangeTextDocumentParams>(notification)?;
+            "textDocument/hover" => {
+                let (document, offset) = self.at(params)?;
+                workspace.hover(document, offset).into()
+            }
+            "textDocument/signatureHelp" => {
+                let (document, offset) = self.at(params)?;
+                workspace.signature_help(document, offset).into()
+            }
+            "textDocument/definition" => {
+                let (document, offset) = self.at(params)?;
+                json!(workspace.definition(document, offset))
+            }
+            "textDocument/references" => {
+                let (document, offset) = self.at(params)?;
+                json!(workspace.references(document, offset))
+            }
+            "textDocument/documentHighlight" => {
+                let (Document { index, .. }, offset) = self.at(params)?;
+                let name = index.name_at(offset);
+                let ranges = name.into_iter().flat_map(|name| index.references(&name.target));
+                ranges.map(|range| json!({ "range": index.lsp_range(&range) })).collect()
+            }
+            "textDocument/prepareRename" => {
+                let (document, offset) = self.at(params)?;
+                let range = workspace.prepare_rename(document, offset).map_err(failed)?;
+                json!(document.index.lsp_range(&range))
+            }
+            "textDocument/rename" => {
+                let (document, offset) = self.at(params)?;
+                let new_name: String = parameter(params, "/newName")?;
+                workspace.rename(document, offset, &new_name).map_err(failed)?
+            }
+            "textDocument/documentSymbol" => self.document(params)?.index.symbols().into(),
+            "textDocument/foldingRange" => self.document(params)?.index.folding_ranges().into(),
+            "textDocument/formatting" => {
+                let index = &self.document(params)?.index;
+                let new_text = format(&index.text).map_err(|error| failed(error.to_string()))?;
+                let range = index.lsp_range(&(0..index.text.len()));
+                match new_text == index.text {
+                    true => json!([]),
+                    false => json!([TextEdit { range, new_text }]),
+                }
+            }
+            "textDocument/codeAction" => {
+                let (document, range) = (self.document(params)?, parameter(params, "/range")?);
+                // editors send this request at each movement of the cursor
+                if parameter::<Vec<Value>>(params, "/context/diagnostics")?.is_empty() {
+                    return Ok(Value::Null);
+                }
+                quick_fixes(&*workspace.host, document, range).into()
+            }
+            _ => return Err((ErrorCode::MethodNotFound, format!("unknown method '{method}'"))),
+        })
+    }
+
+    fn notification(
+        &mut self,
+        Notification { method, params }: &Notification,
+    ) -> RequestResult<()> {
+        match method.as_str() {
+            "textDocument/didOpen" => {
+                self.update(params, parameter(params, "/textDocument/text")?)?
+            }
+            "textDocument/didChange" => {
                 // the server has requested the full text of each version
-                let change = changed.content_changes.into_iter().next_back()?;
-                let document = changed.text_document;
-                self.update(document.uri, document.version, change.text);
+                let changes = params["contentChanges"].as_array();
+                let change = changes.and_then(|changes| changes.last()).unwrap_or_default();
+                self.update(params, parameter(change, "/text")?)?;
             }
-            DidCloseTextDocument::METHOD => {
-                let uri = read::<DidCloseTextDocumentParams>(notification)?.text_document.uri;
+            "textDocument/didClose" => {
+                let uri = document_uri(params)?;
                 self.workspace.close(&uri);
                 self.check(CheckJob { uri, document: None });
             }
             // other documents may import the saved one
-            DidSaveTextDocument::METHOD => {
+            "textDocument/didSave" => {
                 for document in self.workspace.documents() {
                     let uri = document.uri.clone();
                     self.check(CheckJob { uri, document: Some(document.clone()) });
@@ -309,12 +287,14 @@ impl Server {
             }
             _ => {}
         }
-        Some(())
+        Ok(())
     }
 
-    fn update(&mut self, uri: Uri, version: i32, text: String) {
+    fn update(&mut self, params: &Value, text: String) -> RequestResult<()> {
+        let (uri, version) = (document_uri(params)?, parameter(params, "/textDocument/version")?);
         let document = self.workspace.update(uri.clone(), version, text).clone();
         self.check(CheckJob { uri, document: Some(document) });
+        Ok(())
     }
 
     fn check(&self, job: CheckJob) {
@@ -322,30 +302,31 @@ impl Server {
         let _ = self.checks.send(job);
     }
 
-    fn document(&self, uri: &Uri) -> RequestResult<&Document> {
-        let missing =
-            || (ErrorCode::InvalidParams, format!("the document '{}' is not open", uri.as_str()));
-        self.workspace.document(uri).ok_or_else(missing)
+    fn document(&self, params: &Value) -> RequestResult<&Document> {
+        let uri = document_uri(params)?;
+        let missing = || (ErrorCode::InvalidParams, format!("the document '{uri}' is not open"));
+        self.workspace.document(&uri).ok_or_else(missing)
     }
 
-    fn at(&self, position: &TextDocumentPositionParams) -> RequestResult<(&Document, usize)> {
-        let document = self.document(&position.text_document.uri)?;
-        Ok((document, document.index.offset(position.position)))
+    /// The document of a request, and the offset of its position.
+    fn at(&self, params: &Value) -> RequestResult<(&Document, usize)> {
+        let document = self.document(params)?;
+        Ok((document, document.index.offset(parameter(params, "/position")?)))
     }
 
-    #[allow(deprecated, reason = "some editors send only the root folder")]
-    fn initialize(&mut self, params: &InitializeParams) -> RequestResult<InitializeResult> {
-        let folders = params.workspace_folders.iter().flatten().map(|folder| &folder.uri);
-        self.workspace.folders = folders.map(path_of).collect();
+    fn initialize(&mut self, params: &Value) -> RequestResult {
+        let capabilities: Value = parameter(params, "/capabilities")?;
+        let folders = params["workspaceFolders"].as_array().into_iter().flatten();
+        self.workspace.folders =
+            folders.filter_map(|folder| folder["uri"].as_str()).map(path_of).collect();
+        // some editors send only the root folder
         if self.workspace.folders.is_empty() {
-            self.workspace.folders.extend(params.root_uri.iter().map(path_of));
+            self.workspace.folders.extend(params["rootUri"].as_str().map(path_of));
         }
-        let completion =
-            params.capabilities.text_document.as_ref().and_then(|one| one.completion.as_ref());
-        let item = completion.and_then(|completion| completion.completion_item.as_ref());
-        self.has_snippets = item.and_then(|item| item.snippet_support).unwrap_or_default();
+        self.has_snippets =
+            capabilities["textDocument"]["completion"]["completionItem"]["snippetSupport"] == true;
         self.phase = Phase::Initialized;
-        let result = json!({
+        Ok(json!({
             "serverInfo": { "name": "agencysh", "version": env!("CARGO_PKG_VERSION") },
             "capabilities": {
                 // 1: full texts, no incremental changes
@@ -362,8 +343,7 @@ impl Server {
                 "renameProvider": { "prepareProvider": true },
                 "codeActionProvider": { "codeActionKinds": ["quickfix"] },
             },
-        });
-        serde_json::from_value(result).map_err(|error| failed(error.to_string()))
+        }))
     }
 }
 
@@ -371,20 +351,13 @@ fn failed(message: String) -> (ErrorCode, String) {
     (ErrorCode::RequestFailed, message)
 }
 
-/// Reads the parameters of a request, handles it, and creates the response.
-fn respond<R: RequestType>(
-    request: Request,
-    handle: impl FnOnce(R::Params) -> RequestResult<R::Result>,
-) -> Response {
-    let params = serde_json::from_value(request.params);
-    let params = params.map_err(|error| (ErrorCode::InvalidParams, error.to_string()));
-    match params.and_then(handle) {
-        Ok(result) => Response::new_ok(request.id, result),
-        Err((code, message)) => Response::new_err(request.id, code as i32, message),
-    }
+/// Reads the parameter at a JSON pointer.
+fn parameter<T: DeserializeOwned>(params: &Value, pointer: &str) -> RequestResult<T> {
+    let invalid = |problem| (ErrorCode::InvalidParams, format!("parameter '{pointer}': {problem}"));
+    let value = params.pointer(pointer).ok_or_else(|| invalid("missing".to_owned()))?;
+    T::deserialize(value).map_err(|error| invalid(error.to_string()))
 }
 
-/// Reads the parameters of a notification; invalid ones are ignored, since notifications have no response.
-fn read<P: DeserializeOwned>(notification: Notification) -> Option<P> {
-    serde_json::from_value(notification.params).ok()
+fn document_uri(params: &Value) -> RequestResult<String> {
+    parameter(params, "/textDocument/uri")
 }

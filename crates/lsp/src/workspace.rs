@@ -4,15 +4,14 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::str::FromStr;
 use std::sync::Arc;
 
 use agencysh_script::stdlib;
-use lsp_types::{Location, TextEdit, Uri, WorkspaceEdit};
 use url::Url;
 
 use crate::ScriptHost;
 use crate::index::{DeclarationKind, NameUse, ScriptIndex, Target};
+use crate::protocol::Location;
 
 /// Maximum number of scripts in which references are searched.
 const MAX_SCRIPTS: usize = 2000;
@@ -20,14 +19,14 @@ const MAX_SCRIPTS: usize = 2000;
 /// A script that the editor shows, maybe with unsaved changes.
 #[derive(Clone)]
 pub(crate) struct Document {
-    pub(crate) uri: Uri,
+    pub(crate) uri: String,
     pub(crate) path: PathBuf,
     pub(crate) version: i32,
     pub(crate) index: Arc<ScriptIndex>,
 }
 
-/// Ranges in one script.
-pub(crate) type ScriptRanges = (Uri, Arc<ScriptIndex>, Vec<Range<usize>>);
+/// URI and index of a script, and ranges in it.
+pub(crate) type ScriptRanges = (String, Arc<ScriptIndex>, Vec<Range<usize>>);
 
 /// An imported module.
 pub(crate) struct Module {
@@ -56,19 +55,19 @@ impl Workspace {
     }
 
     /// Opens a document or replaces its text.
-    pub(crate) fn update(&mut self, uri: Uri, version: i32, text: String) -> &Document {
+    pub(crate) fn update(&mut self, uri: String, version: i32, text: String) -> &Document {
         let path = path_of(&uri);
         let document = Document { path, version, index: Arc::new(ScriptIndex::new(text)), uri };
-        let key = document.uri.as_str().to_owned();
+        let key = document.uri.clone();
         self.documents.entry(key).insert_entry(document).into_mut()
     }
 
-    pub(crate) fn close(&mut self, uri: &Uri) {
-        self.documents.remove(uri.as_str());
+    pub(crate) fn close(&mut self, uri: &str) {
+        self.documents.remove(uri);
     }
 
-    pub(crate) fn document(&self, uri: &Uri) -> Option<&Document> {
-        self.documents.get(uri.as_str())
+    pub(crate) fn document(&self, uri: &str) -> Option<&Document> {
+        self.documents.get(uri)
     }
 
     pub(crate) fn documents(&self) -> impl Iterator<Item = &Document> {
@@ -109,7 +108,7 @@ impl Workspace {
     }
 
     /// The file of a module. Those of the standard library are written to the user's cache, where editors can open them.
-    pub(crate) fn module_uri(&self, module: &Module) -> Option<Uri> {
+    pub(crate) fn module_uri(&self, module: &Module) -> Option<String> {
         let Some(name) = module.name.strip_prefix(stdlib::SOURCE_PREFIX) else {
             return uri_of(Path::new(&module.name));
         };
@@ -189,29 +188,21 @@ fn canonical(path: &Path) -> PathBuf {
 }
 
 /// The file of a document; for an unsaved one its name.
-pub(crate) fn path_of(uri: &Uri) -> PathBuf {
-    let url = Url::parse(uri.as_str());
+pub(crate) fn path_of(uri: &str) -> PathBuf {
+    let url = Url::parse(uri);
     let file = url.as_ref().ok().and_then(|url| url.to_file_path().ok());
     match (file, url) {
         (Some(file), _) => canonical(&file),
         (None, Ok(url)) => PathBuf::from(url.path()),
-        (None, Err(_)) => PathBuf::from(uri.as_str()),
+        (None, Err(_)) => PathBuf::from(uri),
     }
 }
 
-pub(crate) fn uri_of(path: &Path) -> Option<Uri> {
-    Uri::from_str(Url::from_file_path(path).ok()?.as_str()).ok()
+pub(crate) fn uri_of(path: &Path) -> Option<String> {
+    Url::from_file_path(path).ok().map(String::from)
 }
 
 /// The location of a range in a script.
-pub(crate) fn location(uri: &Uri, index: &ScriptIndex, range: &Range<usize>) -> Location {
-    Location::new(uri.clone(), index.lsp_range(range))
-}
-
-/// Changes of several documents.
-#[allow(clippy::mutable_key_type, reason = "the protocol's type has URIs as keys")]
-pub(crate) fn workspace_edit(
-    edits: impl IntoIterator<Item = (Uri, Vec<TextEdit>)>,
-) -> WorkspaceEdit {
-    WorkspaceEdit::new(edits.into_iter().collect())
+pub(crate) fn location(uri: &str, index: &ScriptIndex, range: &Range<usize>) -> Location {
+    Location { uri: uri.to_owned(), range: index.lsp_range(range) }
 }
