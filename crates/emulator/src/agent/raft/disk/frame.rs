@@ -19,6 +19,9 @@ pub(super) const ALIGNMENT: u64 = 8;
 /// Devices write sectors of this size, or multiples of it, atomically.
 const SECTOR_BYTES: usize = 512;
 
+/// Unwritten space is written and compared in blocks of this size.
+pub(super) static ZEROS: [u8; 8192] = [0; 8192];
+
 pub(super) const MAX_PAYLOAD_BYTES: usize = u32::MAX as usize;
 
 /// Writes the header of a frame whose payload begins at [`HEADER_BYTES`].
@@ -81,7 +84,7 @@ pub(super) fn read(bytes: &[u8]) -> FrameRead<'_> {
     {
         return FrameRead::Frame { number: header.number, payload };
     }
-    if bytes.iter().all(|b| *b == 0) {
+    if bytes.chunks(ZEROS.len()).all(|block| ZEROS.starts_with(block)) {
         return FrameRead::End;
     }
     // a frame is written only after the previous one is on disk

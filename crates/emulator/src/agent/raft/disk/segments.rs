@@ -2,12 +2,11 @@
 
 use std::collections::VecDeque;
 use std::fs::{self, File};
-use std::io::{self as std_io, Read};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use super::files::{self, io_error, rename_into_place, sync_directory, temporary_path};
-use super::frame::{self, ALIGNMENT, HEADER_BYTES, RaftLogRecord, SegmentBase};
+use super::frame::{self, ALIGNMENT, HEADER_BYTES, RaftLogRecord, SegmentBase, ZEROS};
 use super::{DataDirectoryError, Result};
 use crate::agent::raft::LogId;
 
@@ -152,8 +151,10 @@ fn new_segment(
         .map_err(|e| io_error("encode", &path)(e.into()))?;
     frame::write_header(&mut first, first_frame);
     let create = || {
-        let mut file = File::create(&incomplete)?;
-        std_io::copy(&mut std_io::repeat(0).take(size), &mut file)?;
+        let file = File::create(&incomplete)?;
+        for offset in (0..size).step_by(ZEROS.len()) {
+            file.write_all_at(&ZEROS[..ZEROS.len().min((size - offset) as usize)], offset)?;
+        }
         file.write_all_at(&files::file_header(MAGIC, &size.to_le_bytes()), 0)?;
         file.write_all_at(&first, SEGMENT_HEADER_BYTES as u64)?;
         file.sync_all()?;
