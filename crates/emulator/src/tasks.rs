@@ -1,13 +1,33 @@
 //! Background tasks of a server.
 
+use std::any::Any;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tokio::task::{AbortHandle, JoinSet};
+use tokio::task::{AbortHandle, JoinError, JoinSet};
 use tokio_util::sync::CancellationToken;
 
 use crate::lock;
+
+/// Erases the type of a task. Tokio compiles several hundred functions for each type that is spawned.
+pub(crate) fn boxed<T>(
+    task: impl Future<Output = T> + Send + 'static,
+) -> Pin<Box<dyn Future<Output = T> + Send>> {
+    Box::pin(task)
+}
+
+/// [`tokio::task::spawn_blocking`] with one type of task for all callers, see [`boxed`].
+///
+/// # Errors
+/// `work` panics, or the runtime shuts down before it starts.
+pub(crate) async fn run_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, JoinError> {
+    let work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send> = Box::new(|| Box::new(work()));
+    let result = tokio::task::spawn_blocking(work).await?;
+    Ok(*result.downcast().expect("the task returns the result of `work`"))
+}
 
 /// Background tasks of a server; clones share them.
 #[derive(Clone, Debug, Default)]
@@ -34,8 +54,7 @@ impl BackgroundTasks {
         let mut tasks = lock(&self.tasks);
         // remove finished tasks
         while tasks.try_join_next().is_some() {}
-        // boxed, so that tokio's task functions are compiled once
-        tasks.spawn(Box::pin(task) as Pin<Box<dyn Future<Output = ()> + Send>>)
+        tasks.spawn(boxed(task))
     }
 
     /// Waits for the end of all tasks and aborts those that run longer than `timeout`.

@@ -30,6 +30,7 @@ use super::web::async_jobs::AsyncJobs;
 use super::web::peer_client::PeerClient;
 use super::web::statistics::ServerStatistics;
 use super::web::{ListenerConfig, listener};
+use crate::tasks::run_blocking;
 use agencysh_agency::{LogEntry, Value};
 use commit::PendingPolls;
 use pool::pool_json;
@@ -301,7 +302,7 @@ pub async fn start(listener: TcpListener, config: AgentConfig) -> Result<AgentGu
 /// Opens the storage on a blocking thread.
 async fn open_storage(config: &AgentConfig) -> Result<OpenedStorage, AgentError> {
     let config = config.clone();
-    let task = tokio::task::spawn_blocking(move || {
+    let task = run_blocking(move || {
         config.storage.open(&config.id, config.compaction, config.wait_for_sync)
     });
     Ok(task.await.map_err(|error| AgentError::Raft(Box::new(error)))??)
@@ -309,7 +310,7 @@ async fn open_storage(config: &AgentConfig) -> Result<OpenedStorage, AgentError>
 
 /// Closes the storage and releases the data directory.
 async fn close_storage(machine: StateMachine, raft_log: &RaftLog) {
-    let _ = tokio::task::spawn_blocking(move || machine.finish_snapshots()).await;
+    let _ = run_blocking(move || machine.finish_snapshots()).await;
     raft_log.close().await;
 }
 

@@ -10,6 +10,7 @@ use tokio::task::JoinHandle;
 
 use super::Result;
 use crate::agent::{self, AgentConfig, AgentGuard};
+use crate::tasks::boxed;
 use crate::{EmulatorError, lock, runtime, supervision};
 
 /// An agent and its runtime.
@@ -72,7 +73,7 @@ impl AgentThreads {
         &self,
         task: impl Future<Output = T> + Send + 'static,
     ) -> Result<JoinHandle<T>> {
-        Ok(self.runtime.as_ref().ok_or(EmulatorError::Stopped)?.spawn(task))
+        Ok(self.runtime.as_ref().ok_or(EmulatorError::Stopped)?.spawn(boxed(task)))
     }
 
     pub(super) fn is_suspended(&self) -> bool {

@@ -13,6 +13,7 @@ use super::running_agent::RunningAgent;
 use super::{EmbeddedServerStatus, Result, ServerState};
 use crate::agent::{AgentConfig, Storage};
 use crate::member::{self, MemberConfig, MemberHandle, MemberRole, ShutdownMode};
+use crate::tasks::boxed;
 use crate::web::{BoxFuture, to_url};
 use crate::{EmulatorError, WORKER_THREADS, lock, runtime};
 
@@ -275,7 +276,7 @@ impl Servers {
         &self,
         task: impl Future<Output = T> + Send + 'static,
     ) -> Result<JoinHandle<T>> {
-        Ok(self.runtime.as_ref().ok_or(EmulatorError::Stopped)?.spawn(task))
+        Ok(self.runtime.as_ref().ok_or(EmulatorError::Stopped)?.spawn(boxed(task)))
     }
 
     /// Runs a future to completion; can be called from within another runtime.

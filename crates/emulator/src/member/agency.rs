@@ -10,6 +10,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use super::suspend::Suspension;
 use super::{MemberConfig, MemberError, Result};
 use crate::model::{Transaction, Tree};
+use crate::tasks::boxed;
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_client::{
     AgencyClient, ClientAuth, ClientError, ClientOptions, Deadline, Outcome,
@@ -49,7 +50,7 @@ impl MemberAgency {
     /// Starts to send writes; they wait while the member is suspended.
     pub(crate) fn start(client: AgencyClient, suspension: Suspension) -> Self {
         let (writes, queue) = mpsc::unbounded_channel();
-        tokio::spawn(write_all(client.clone(), queue, suspension));
+        tokio::spawn(boxed(write_all(client.clone(), queue, suspension)));
         Self { client, writes, calls: Arc::new(Semaphore::new(1)) }
     }
 
@@ -72,7 +73,7 @@ impl MemberAgency {
             let _permit = permit;
             call(&client)
         };
-        match run_blocking(call).await {
+        match run_on_own_thread(call).await {
             Ok(outcome) => outcome.map_err(|error| AgencyError::Client(Arc::new(error))),
             Err(_) => Err(AgencyError::ShuttingDown),
         }
@@ -91,7 +92,7 @@ async fn write_all(
         let (transactions, senders): (Vec<_>, Vec<_>) =
             batch.drain(..).map(|write| (write.transaction, write.result)).unzip();
         let client = client.clone();
-        let outcomes = run_blocking(move || write_batch(&client, transactions)).await;
+        let outcomes = run_on_own_thread(move || write_batch(&client, transactions)).await;
         for (sender, outcome) in senders.into_iter().zip(outcomes.into_iter().flatten()) {
             // the caller may have given up
             let _ = sender.send(outcome);
@@ -115,7 +116,7 @@ fn write_batch(client: &AgencyClient, transactions: Vec<ClientTransaction>) -> V
 
 /// Runs a blocking call on its own thread. Not on tokio's blocking threads: long polls would occupy them, and
 /// a runtime waits for their end. Fails if the call panics.
-pub(super) async fn run_blocking<T: Send + 'static>(
+pub(super) async fn run_on_own_thread<T: Send + 'static>(
     call: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, RecvError> {
     let (sender, outcome) = oneshot::channel();
@@ -145,7 +146,7 @@ pub(super) async fn connect(config: &MemberConfig, deadline: &Deadline) -> Resul
     let mut backoff = ErrorBackoff::new(&config.agency.join(", "));
     let agents = loop {
         let client = first.clone();
-        match run_blocking(move || client.agents()).await {
+        match run_on_own_thread(move || client.agents()).await {
             Ok(Ok(agents)) => break agents,
             Ok(Err(error)) => backoff.wait(AgencyError::Client(Arc::new(error))).await?,
             Err(_) => return Err(MemberError::ShuttingDown),

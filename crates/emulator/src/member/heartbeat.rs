@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 use tokio::sync::Mutex;
 use tokio::time::MissedTickBehavior;
 
-use super::agency::run_blocking;
+use super::agency::run_on_own_thread;
 use super::{Member, MemberRole};
 use crate::model::paths::{CURRENT_VERSION, FOXXMASTER, reboot_id};
 use crate::model::timestamp::timestamp;
@@ -47,7 +47,7 @@ impl Heartbeats {
         let beat = heartbeat(member.role, status, SystemTime::now());
         let items = vec![json!([{ path: { "op": "set", "new": beat } }])];
         let client = self.client.clone().lock_owned().await;
-        if let Ok(Err(error)) = run_blocking(move || client.transient(&items)).await {
+        if let Ok(Err(error)) = run_on_own_thread(move || client.transient(&items)).await {
             let error: &dyn std::error::Error = &error;
             tracing::debug!(error, "heartbeat failed");
         }

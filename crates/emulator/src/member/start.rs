@@ -22,6 +22,7 @@ use super::{
 use crate::coordinator::AgencyUsers;
 use crate::model::Transaction;
 use crate::model::paths::CURRENT_VERSION;
+use crate::tasks::run_blocking;
 use crate::web::{ApiError, ListenerConfig, async_jobs, cors, listener, response};
 
 /// Time limit for writing the shutdown to the agency.
@@ -41,8 +42,7 @@ pub(crate) async fn start(listener: TcpListener, config: MemberConfig) -> Result
     let address = listener.local_addr().map_err(MemberError::Listener)?;
     let scheme = if config.certificate.is_some() { "https" } else { "http" };
     let (directory, own_role) = (config.directory.clone(), config.role);
-    let identity =
-        tokio::task::spawn_blocking(move || Identity::load(directory.as_deref(), own_role)).await;
+    let identity = run_blocking(move || Identity::load(directory.as_deref(), own_role)).await;
     let identity = Arc::new(identity.map_err(|_| MemberError::ShuttingDown)??);
     let running = Arc::new(RunningMember::new(identity.id.clone(), config));
     let shutdown = running.tasks.shutdown.clone();

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
-use super::agency::run_blocking;
+use super::agency::run_on_own_thread;
 use super::suspend::Suspension;
 use crate::lock;
 use crate::model::Tree;
@@ -69,7 +69,7 @@ impl AgencyView {
                 index => index + 1,
             };
             let poll_client = client.clone();
-            match run_blocking(move || poll_client.poll(next, POLL_TIMEOUT)).await {
+            match run_on_own_thread(move || poll_client.poll(next, POLL_TIMEOUT)).await {
                 Ok(Ok(poll)) => {
                     // a suspended member must not see the response yet
                     suspension.wait_resumed().await;

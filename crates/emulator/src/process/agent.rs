@@ -10,6 +10,7 @@ use crate::agent::{
     self, AgentConfig, AgentGuard, PoolMembers, Storage, agent_id_or_create, announce_endpoint,
     discover, new_agent_id,
 };
+use crate::tasks::boxed;
 use crate::{WORKER_THREADS, atomic_file, runtime, supervision};
 
 /// An agent that finds the other agents, serves clients and ends with a signal.
@@ -110,10 +111,10 @@ impl AgentProcess {
             () = &mut terminated => return Ok(()),
         };
         if let Some(announcement) = moved {
-            tokio::spawn(ResumableTask::Move.finish(directory.clone(), announcement));
+            tokio::spawn(boxed(ResumableTask::Move.finish(directory.clone(), announcement)));
         }
-        tokio::spawn(ResumableTask::Rejoin.finish(directory.clone(), agent.caught_up()));
-        tokio::spawn(supervision::run(agent.supervision_handle()));
+        tokio::spawn(boxed(ResumableTask::Rejoin.finish(directory.clone(), agent.caught_up())));
+        tokio::spawn(boxed(supervision::run(agent.supervision_handle())));
         let mut changes = agent.pool_changes();
         // the file may have the endpoint before a move, and others may have announced theirs already
         changes.mark_changed();

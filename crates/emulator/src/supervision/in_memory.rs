@@ -25,7 +25,7 @@ pub(super) fn apply_transaction(store: &mut Store, transaction: &Transaction) ->
     let outcome = apply(store, &transaction.to_value());
     let applied = matches!(outcome, TransactionOutcome::Applied { .. });
     let is_valid = applied || matches!(outcome, TransactionOutcome::PreconditionFailed { .. });
-    debug_assert!(is_valid, "{outcome:?}: {transaction:?}");
+    assert!(is_valid, "{outcome:?}: {transaction:?}");
     applied
 }
 

@@ -12,6 +12,7 @@ use super::servers::{self, ClusterMaintenance, HealthMonitor};
 use super::{AgencyAccess, GroupSupervisor, IdPool, LogSupervisor, Round, RoundResult};
 use crate::agent::{Leadership, LeadershipLost, SupervisionConfig, SupervisionHandle};
 use crate::model::{Transaction, Tree};
+use crate::tasks::run_blocking;
 
 /// Changes below these paths start the next round without delay.
 const URGENT_PATHS: [&str; 7] = [
@@ -46,7 +47,7 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
         if settings.enabled {
             // A round over many logs would block other tasks for too long.
             let (mut agency, settings) = (leadership.clone(), settings.clone());
-            let task = tokio::task::spawn_blocking(move || {
+            let task = run_blocking(move || {
                 let result = supervisor.round(&mut Round {
                     leadership_age: agency.age(),
                     agency: &mut agency,

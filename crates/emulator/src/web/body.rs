@@ -8,6 +8,7 @@ use flate2::read::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use tokio::sync::Semaphore;
 
+use crate::tasks::run_blocking;
 use agencysh_agency::{Value, json, vpack};
 
 use super::{ApiError, ApiResult, BodyError, BodyFormat, auth};
@@ -40,7 +41,7 @@ pub(crate) async fn read(headers: &HeaderMap, body: Body, limit: usize) -> ApiRe
     let bytes = match decoder {
         Some(decoder) => {
             // few bytes can become very many
-            let task = tokio::task::spawn_blocking(move || decompress(limit, decoder));
+            let task = run_blocking(move || decompress(limit, decoder));
             task.await.unwrap_or(Err(ApiError::ShuttingDown))?
         }
         None => bytes,
@@ -135,7 +136,7 @@ pub(crate) async fn decode<T: Send + 'static>(
     if bytes.len() < MAX_INLINE_DECODE_BYTES {
         return Ok(decoder(&bytes));
     }
-    tokio::task::spawn_blocking(move || decoder(&bytes)).await.map_err(|_| ApiError::ShuttingDown)
+    run_blocking(move || decoder(&bytes)).await.map_err(|_| ApiError::ShuttingDown)
 }
 
 /// Parses a body in the format of its content type; `None` if it is empty. The inner error is the

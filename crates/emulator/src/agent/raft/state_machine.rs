@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
+use crate::tasks::run_blocking;
 use agencysh_agency::Value;
 
 use super::super::Pool;
@@ -283,7 +284,7 @@ impl SnapshotStore {
     ) -> StorageResult {
         let files = self.files.clone();
         let (signature, last) = (description.meta.signature(), description.meta.last_log_id);
-        let task = tokio::task::spawn_blocking(move || files.write(&description, &state));
+        let task = run_blocking(move || files.write(&description, &state));
         let result = match task.await {
             Ok(result) => result.map_err(|e| AnyError::new(&e)),
             Err(error) => Err(AnyError::new(&error)),

@@ -10,6 +10,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use crate::model::LogName;
+use crate::tasks::run_blocking;
 use journal::Journal;
 pub(crate) use journal::{JournalRecord, StoreError};
 
@@ -59,7 +60,7 @@ impl LogStore {
             return lock(&self.state).write(records, sync);
         }
         let store = self.clone();
-        let writing = tokio::task::spawn_blocking(move || lock(&store.state).write(records, sync));
+        let writing = run_blocking(move || lock(&store.state).write(records, sync));
         writing.await.unwrap_or(Err(StoreError::WriterStopped))
     }
 }

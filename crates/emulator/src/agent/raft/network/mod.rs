@@ -19,6 +19,7 @@ use super::{
     AgentNode, AppendRequest, CommittedState, LogId, NodeId, PeerContacts, Snapshot, SnapshotMeta,
     TypeConfig, Vote, decode_any_depth, encode_state,
 };
+use crate::tasks::run_blocking;
 use crate::web::peer_client::{PeerClient, PeerError, PeerRequest};
 use crate::web::to_url;
 use outbox::Outbox;
@@ -167,7 +168,7 @@ async fn encode_snapshot(
     header: SnapshotHeader,
     state: Arc<CommittedState>,
 ) -> Result<Bytes, PeerError> {
-    let task = tokio::task::spawn_blocking(move || encode_state(Vec::new(), &header, &state));
+    let task = run_blocking(move || encode_state(Vec::new(), &header, &state));
     match task.await {
         Ok(Ok(body)) => Ok(body.into()),
         Ok(Err(source)) => Err(connection.codec_error(source)),

@@ -15,6 +15,7 @@ use tokio::sync::{Notify, oneshot};
 use super::{APPEND_ROUTE, PeerConnection, RaftAppendResult};
 use crate::agent::raft::{AppendRequest, LogId, Vote};
 use crate::lock;
+use crate::tasks::boxed;
 use crate::web::peer_client::PeerError;
 
 /// An agent needs no heartbeat within this time after its last response.
@@ -187,11 +188,11 @@ impl Outbox {
         drop(state);
         let number = append.number;
         let outbox = Arc::clone(self);
-        tokio::spawn(async move {
+        tokio::spawn(boxed(async move {
             let body = outbox.connection.encode(&message);
             drop(message);
             outbox.send(append, body).await;
-        });
+        }));
         Ok((number, false))
     }
 
@@ -257,7 +258,7 @@ impl Outbox {
         if state.known_commit < state.commit && !state.has_commit_task {
             state.has_commit_task = true;
             let outbox = Arc::clone(self);
-            tokio::spawn(async move { outbox.send_commit().await });
+            tokio::spawn(boxed(async move { outbox.send_commit().await }));
         }
         true
     }
@@ -330,7 +331,7 @@ impl Outboxes {
         if started.is_empty() {
             return;
         }
-        tokio::spawn(async move {
+        tokio::spawn(boxed(async move {
             let body = serde_json::to_vec(&message).map(Bytes::from);
             drop(message);
             for (outbox, append) in started {
@@ -338,9 +339,9 @@ impl Outboxes {
                     Ok(body) => Ok(body.clone()),
                     Err(_) => Err(outbox.connection.timeout_error()),
                 };
-                tokio::spawn(async move { outbox.send(append, body).await });
+                tokio::spawn(boxed(async move { outbox.send(append, body).await }));
             }
-        });
+        }));
     }
 }
 
