@@ -78,6 +78,16 @@ fn files(messages: &str) -> Vec<PathBuf> {
     names.map(|name| PathBuf::from(name.as_str().unwrap())).collect()
 }
 
+/// Options of `cc` for the LLD of the Rust toolchain, if it has one: GNU ld needs ten seconds for the unoptimized library.
+fn rust_linker_options() -> Vec<String> {
+    let libraries = succeed(Command::new("rustc").args(["--print", "target-libdir"]));
+    let folder = Path::new(libraries.trim()).with_file_name("bin").join("gcc-ld");
+    match cfg!(target_os = "linux") && folder.join("ld.lld").exists() {
+        true => vec![format!("-B{}", folder.display()), "-fuse-ld=lld".to_owned()],
+        false => Vec::new(),
+    }
+}
+
 /// A compiled program in its own temporary folder.
 pub(crate) struct Program {
     folder: tempfile::TempDir,
@@ -99,6 +109,7 @@ impl Program {
         compiler
             .args(["-std=c11", "-Wall", "-Wextra", "-Werror", "-pedantic", "-g", "-pthread"])
             .args(options)
+            .args(rust_linker_options())
             .arg("-I")
             .arg(package.join("include"))
             .arg("-I")
