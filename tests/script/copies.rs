@@ -149,8 +149,8 @@ const OTHERS: &[&str] = &[
     "let l = [#{ n: 1 }];\nlet g = js::group_by(l, |x| x.n);\ng[\"1\"].push(#{});\nprint(g);\nprint(l);",
     "let t = js::value(#{ a: #{} });\nlet n = t;\nn = n.a;\nn.x = 1;\nprint(t);",
     "fn mark(n) { n.seen = true; }\nlet t = js::value(#{});\nmark(t);\nprint(t);",
-    "fn get(t, i) { t.l[i] }\nfn mark(t) { for x in t.l { x.n = 1; } let x = get(t, 0); x.m = 2; }\nlet t = js::value(#{ l: [#{}] });\nmark(t);\nprint(t);",
-    "fn render(o) { print(o); }\nfn draw(o) { o.width = 80; render(o); }\nlet o = #{ x: 1 };\ndraw(o);\ndraw(o);\nprint(o.x);",
+    "fn get(t, i) { t.l[i] }\nfn mark(t) { for x in t.l { x.n = 1; } let x = get(t, 0); x.o = 2; }\nlet t = js::value(#{ l: [#{}] });\nmark(t);\nprint(t);",
+    "fn render(o) { print(o); }\nfn draw(o) { o.width = 80; render(o); }\nlet o = #{ id: 1 };\ndraw(o);\ndraw(o);\nprint(o.id);",
     "let m = #{ log: [] };\nlet s = #{ n: 1 };\nm.s = s;\nm.log.push(1);\nprint(m, s);",
     "fn join(a, b) { a.mixin(b); a }\nprint([#{ n: 1 }].reduce(|a, b| join(a, b), #{}));",
     "fn join(a, b) { a.mixin(b); a }\nlet m = #{ x: 1 };\nprint([#{ n: 1 }].map(|a| join(a, m)), m);",
@@ -209,7 +209,9 @@ fn differences_from_javascript_have_warnings() {
     for (scripts, is_changed) in [(CHANGED_COPIES, true), (OTHERS, false)] {
         for script in scripts {
             let shared = format!("\"use js\";\n{script}");
-            assert_eq!(printed(script) != printed(&shared), is_changed, "{script}");
+            if (printed(script) != printed(&shared)) != is_changed {
+                wrong.push(format!("{script}\n  {}\n  {}", printed(script), printed(&shared)));
+            }
             let found = warnings(script);
             if found.is_empty() == is_changed || !warnings(&shared).is_empty() {
                 wrong.push(format!("{script}\n  {found:?}"));
@@ -242,7 +244,7 @@ fn warnings_name_the_original_and_the_directive() {
         (
             "fn add(l) { l.push(1); } let l = []; add(l); print(l);",
             "'l' is a copy: this does not change the argument",
-            "begin the script with \"use js\"; or return 'l', and use the result",
+            "begin the script with \"use js\"; or return 'l', and assign the result of each call; if a copy is meant: let l = js::clone(l);",
         ),
     ] {
         let found = warnings(script);

@@ -132,6 +132,19 @@ fn values_have_the_methods_of_both_languages() {
         ),
         ("print([1, 2][-1] == (), `${[1, 2]}`);", "true 1,2"),
         ("print([1, 2].at(-1), [1, 2].get(-1));", "2 2"),
+        (
+            "let l = [3, 5]; let i = -1; let next = || { i += 1; i }; l[next()] /= 2; print(l, i);",
+            "[ 1.5, 5 ] 0",
+        ),
+        ("print(js::max(), js::number(\"Infinity\") - 1 > 1e308, 0.0 / 0);", "-Infinity true NaN"),
+        (
+            "print(\"a\".localeCompare(\"Ä\", (), #{ sensitivity: \"base\" }), \"a02\".localeCompare(\"a2\", (), #{ numeric: true }));",
+            "0 0",
+        ),
+        (
+            "try { throw js::error(\"x\", \"Skip\"); } catch (e) { print(errors::normalize(e).name); }",
+            "Skip",
+        ),
         // closures that use the value whose method calls them
         (
             "let m = #{ a: [1, 2] }; let k = \"a\"; m[k].forEach(|x| print(m[k].length)); print(m[k].every(|x| m[k].length == 2));",
@@ -234,6 +247,14 @@ fn errors_have_their_location_in_the_script() {
 fn functions_for_arrays_have_the_errors_of_the_language() {
     for (script, expected) in [
         ("[1, 2].sort(|a, b| a > b);", "not a boolean"),
+        ("\"a\".localeCompare(\"b\", \"sv\");", "the locale 'sv' is not supported"),
+        (
+            "\"a\".localeCompare(\"b\", (), #{ caseFirst: \"upper\" });",
+            "'caseFirst: upper' is not supported",
+        ),
+        ("1.5.toLocaleString(\"en\", #{ minimumFractionDigits: 2 });", "not supported"),
+        ("js::date(0).toLocaleDateString(\"de\");", "not supported"),
+        ("js::stringify(#{}, (), 2);", "js::stringify(value, 2)"),
         ("let m = #{ n: 1, f: || [1].map(|x| x * this.n) }; m.f();", "`let self = this;`"),
     ] {
         let host = builder(&Arc::default()).build().unwrap();
@@ -260,6 +281,12 @@ fn check_warns_of_no_copies() {
     assert_eq!(warnings(&format!("\"use js\";\n{copies}")), [""; 0]);
     let shared = "\"use js\";\nlet l = [#{ t: [] }];\nfn tags(l) { return l.find(|x| x.t).t; }\ntags(l).push(1);\nprint(l);";
     assert_eq!(warnings(shared), [""; 0]);
+    let queue =
+        "\"use js\";\nlet l = [1];\nfor i in 0..l.length { if l[i] < 3 { l.push(l[i] + 1); } }";
+    assert_eq!(warnings(queue), ["warning.loop_counter"]);
+    let pairs =
+        "\"use js\";\nlet m = js::map_of([]);\nfor (key, value) in m { print(key, value); }";
+    assert_eq!(warnings(pairs), ["warning.destructuring"]);
     assert_eq!(warnings("let l = [];\n\"use js\";\nprint(l);"), ["warning.directive"]);
     let others =
         "\"use js\";\nlet l = [1, 2];\nprint(1 / 2, `a\\n`);\nlet t = \"a\".trim();\nl.pusch(t);";

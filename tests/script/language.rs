@@ -462,6 +462,15 @@ fn errors_show_a_corrected_line() {
         ("[1, 2].splice(0, 1)", "[1, 2].drain(0, 1)"),
         ("\"5\".to_int()", "parse_int(text)"),
         ("16.sqrt()", "x.to_float().sqrt()"),
+        ("let s = \"2\"; s * 2", "parse_float(text)"),
+        ("let s = \"2\"; +s", "parse_float(text)"),
+        ("let s = \"ab\"; s[0] + 2", "`${x}`"),
+        ("\"a-b\".replaced('-', \"+\")", "takes strings, not characters"),
+        ("[\"1\"].map(js::number)", "|x| js::number(x)"),
+        ("let n = -2; 10 ** n", "10.0 ** -2"),
+        ("let n = 1 << 62; n * 31", "js::int32(x)"),
+        ("let n = 1; n >>> 0", "(x & 0xffffffff) >> n"),
+        ("print(1, 2, 3, 4, 5, 6, 7, 8, 9)", "at most 8 values"),
         ("for i in 5.abs() { 1 }", "for i in 0..count"),
     ] {
         let hint = match host.eval(script) {
@@ -816,6 +825,27 @@ fn check_warns_of_differences_from_javascript() {
         ),
         ("for i in 0..4 { if i == 1 { i += 1; } print(i); }", "loop_counter", "while i < 4"),
         (
+            "let l = [1, 2]; for i in 0..l.len() { if l[i] == 1 { l.remove(i); } }",
+            "loop_counter",
+            "while i < l.len()",
+        ),
+        (
+            "let l = [#{ c: [] }]; for i in 0..l.len() { for c in l[i].c { l.push(c); } }",
+            "loop_counter",
+            "while i < l.len()",
+        ),
+        (
+            "for (k, v) in js::entries(#{}).filter(|e| e[1] > 1) { print(k, v); }",
+            "destructuring",
+            "let k = pair[0]; let v = pair[1];",
+        ),
+        (
+            "let l = [[\"a\", 1]]; for (name, port) in l { print(name, port); }",
+            "destructuring",
+            "let port = pair[1];",
+        ),
+        ("fn hash(h, c) { (h * 31 + c) | 0 }", "int32", "js::int32(x)"),
+        (
             "fn nth(l, p) { l[(p * l.len()).to_int()] }\nlet n = nth([1, 2], 0.5); print(n / 2);",
             "integer_division",
             "n / 2.0",
@@ -868,6 +898,8 @@ fn check_warns_of_differences_from_javascript() {
         "fn log(x) { print(x); } fn join(l, s) { l.reduce(|a, b| a + s + b) } log(join([\"a\"], \",\"));",
         "let o = js::object(); js::set_member(o, \"a\", 1); js::assign(o, #{ b: 1 }); print(o);",
         "let d = js::date(0); print(d.getTime());",
+        "for (pair, rank) in js::entries(#{}) { print(rank, pair[0]); }",
+        "let l = [1, 2]; for i in 0..l.len() { if l[i] == 1 { l.remove(i); break; } }",
     ] {
         expect(script, &[]);
     }

@@ -34,7 +34,7 @@ pub(super) mod natives {
     ///
     /// `errors::normalize(error: any) -> map`
     ///
-    /// Returns `kind`, `name`, `error_num`, `code`, `message` and `context`.
+    /// Returns `kind`, `name`, `error_num`, `code`, `message` and `context`. A map keeps its `kind`, `name` and `message`.
     /// arangosh equivalent: `e instanceof ArangoError` and its like.
     ///
     /// ```rhai
@@ -60,9 +60,11 @@ pub(super) mod natives {
         }
         let kind = map.get("kind").and_then(|kind| kind.clone().into_string().ok());
         let kind = kind.unwrap_or_else(|| "script.error".to_owned());
-        plain(&kind, message.unwrap_or_else(|| error.to_string()))
-            .with_context("value", map)
-            .to_map()
+        let name = map.get("name").filter(|name| name.is_string()).cloned();
+        let message = message.unwrap_or_else(|| error.to_string());
+        let mut normalized = plain(&kind, message).with_context("value", map).to_map();
+        normalized.extend(name.map(|name| ("name".into(), name)));
+        normalized
     }
 
     /// Returns whether a caught value is an ArangoError.

@@ -144,7 +144,7 @@ fn modules() -> &'static [(&'static str, Shared<Module>)] {
 }
 
 /// Maximum number of arguments of `print`.
-const MAX_PRINT_ARGUMENTS: usize = 8;
+pub const MAX_PRINT_ARGUMENTS: usize = 8;
 
 /// Overrides Rhai's `sleep`, which ignores deadlines, and `print`, which takes one argument.
 fn register_globals(engine: &mut Engine) {
@@ -173,7 +173,7 @@ fn register_globals(engine: &mut Engine) {
         .chain((0..=MAX_PRINT_ARGUMENTS).map(|arity| vec![any; arity]));
     for types in shapes {
         engine.register_raw_fn("print", types, |ctx, values| {
-            call(&ctx, "print", |run| Ok(ImmutableString::from(format_printed(run, values)?)))
+            call(&ctx, "print", |run| Ok(ImmutableString::from(format_printed(&ctx, run, values)?)))
         });
     }
 }

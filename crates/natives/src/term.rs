@@ -136,7 +136,7 @@ pub(super) mod natives {
     /// assert_eq(term::pretty([1]), "[ \n  1 \n]");
     /// ```
     fn pretty(run: &Run, value: Dynamic) -> Result<String> {
-        format_value(run, &value, true, None)
+        format_value(run, &value, true)
     }
 
     /// Formats a value on one line.
@@ -149,7 +149,7 @@ pub(super) mod natives {
     /// assert_eq(term::compact(#{ a: 1, b: [1, "x"] }), `{ "a" : 1, "b" : [ 1, "x" ] }`);
     /// ```
     fn compact(run: &Run, value: Dynamic) -> Result<String> {
-        format_value(run, &value, false, None)
+        format_value(run, &value, false)
     }
 
     /// Returns the escape sequence of a colour.

@@ -6,7 +6,9 @@ use std::sync::Mutex;
 
 use super::cluster::{Cluster, Instance};
 use super::error::{format_error, is_error_map};
-use super::js::{JsObject, PrintedContent, printed_content};
+use super::js::{
+    JsObject, PrintedContent, caller_has_directive, number_to_string, printed_content,
+};
 use crate::prelude::*;
 use agencysh_client::deadline::Deadline;
 
@@ -26,21 +28,12 @@ pub fn pretty(value: &Dynamic) -> String {
     Printer { indent: Some("  "), ..Printer::default() }.text(value)
 }
 
-/// Formats a value until the run's deadline, with strings inside it truncated to `max_string_chars`.
+/// Formats a value until the run's deadline.
 ///
 /// # Errors
 /// The run's deadline passes.
-pub fn format_value(
-    run: &Run,
-    value: &Dynamic,
-    over_lines: bool,
-    max_string_chars: Option<usize>,
-) -> Result<String> {
-    let (indent, deadline) = (over_lines.then_some("  "), Some(&run.deadline));
-    let text = Printer { indent, max_string_chars, deadline, ..Printer::default() }.text(value);
-    // after the deadline the text is incomplete
-    run.deadline.check_run()?;
-    Ok(text)
+pub fn format_value(run: &Run, value: &Dynamic, over_lines: bool) -> Result<String> {
+    Printer::of_run(run, over_lines).text_until_deadline(value)
 }
 
 /// Output settings of the script; `None` means the setting of the context.
@@ -53,11 +46,16 @@ pub struct OutputStyle {
 }
 
 /// Formats the arguments of `print`: strings as they are, other values as `term::compact` or `term::pretty` do.
-pub fn format_printed(run: &Run, values: &[&mut Dynamic]) -> Result<String> {
+pub fn format_printed(ctx: &Call, run: &Run, values: &[&mut Dynamic]) -> Result<String> {
     let over_lines = lock(&run.extension::<OutputStyle>().pretty).unwrap_or(run.pretty);
+    let printer = Printer {
+        max_string_chars: Some(MAX_STRING_CHARS),
+        is_javascript: caller_has_directive(ctx),
+        ..Printer::of_run(run, over_lines)
+    };
     let words = values.iter().map(|value| match value.read_lock::<ImmutableString>() {
         Some(text) => Ok(text.to_string()),
-        None => format_value(run, value, over_lines, Some(MAX_STRING_CHARS)),
+        None => printer.text_until_deadline(value),
     });
     Ok(words.collect::<Result<Vec<_>>>()?.join(" "))
 }
@@ -71,13 +69,30 @@ struct Printer<'d> {
     /// Indentation per level; `None` prints one line.
     indent: Option<&'static str>,
     max_string_chars: Option<usize>,
+    /// Floats have no `.0`, and keys of objects are not sorted.
+    is_javascript: bool,
     /// Checked while printing, since values can be very large.
     deadline: Option<&'d Deadline>,
     /// The objects around the value that is being written.
     open: RefCell<Vec<JsObject>>,
 }
 
-impl Printer<'_> {
+impl<'d> Printer<'d> {
+    fn of_run(run: &'d Run, over_lines: bool) -> Self {
+        Self {
+            indent: over_lines.then_some("  "),
+            deadline: Some(&run.deadline),
+            ..Self::default()
+        }
+    }
+
+    fn text_until_deadline(&self, value: &Dynamic) -> Result<String> {
+        let text = self.text(value);
+        // after the deadline the text is incomplete
+        self.deadline.map_or(Ok(()), Deadline::check_run)?;
+        Ok(text)
+    }
+
     fn text(&self, value: &Dynamic) -> String {
         let mut text = String::new();
         self.write(value, 0, &mut text);
@@ -110,6 +125,10 @@ impl Printer<'_> {
             out.push_str(&format!("[{}]", instance.name()));
         } else if let Some(object) = value.read_lock::<JsObject>() {
             self.object(&object, depth, out);
+        } else if self.is_javascript
+            && let Ok(number) = value.as_float()
+        {
+            out.push_str(&number_to_string(number));
         } else {
             out.push_str(&value.to_string());
         }
@@ -126,7 +145,10 @@ impl Printer<'_> {
             PrintedContent::Elements(elements) => {
                 self.list(elements.iter().map(|element| (None, element)), ['[', ']'], depth, out);
             }
-            PrintedContent::Properties(properties) => {
+            PrintedContent::Properties(mut properties) => {
+                if !self.is_javascript {
+                    properties.sort_by(|(a, _), (b, _)| a.as_str().cmp(b.as_str()));
+                }
                 let properties =
                     properties.iter().map(|(name, value)| (Some(name.as_str()), value));
                 self.list(properties, ['{', '}'], depth, out);

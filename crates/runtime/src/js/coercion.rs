@@ -2,7 +2,7 @@
 
 use rhai::{Dynamic, FnPtr, INT, ImmutableString};
 
-use super::convert::{INFINITY, from_number, is_function, to_object};
+use super::convert::{from_number, is_function, to_object};
 use super::directive::compares_contents;
 use super::function::invoke;
 use super::number::{number_to_string, parse_number};
@@ -41,8 +41,7 @@ pub(super) fn as_number(value: &Dynamic) -> Option<f64> {
     if let Ok(number) = value.as_int() {
         return Some(number as f64);
     }
-    let number = value.as_float().ok()?;
-    Some(if number.abs() == INFINITY { f64::INFINITY.copysign(number) } else { number })
+    value.as_float().ok()
 }
 
 /// `Number(value)`

@@ -11,15 +11,12 @@ use super::{Call, caller_has_objects};
 /// 2^53: beyond it, floats have no fractions and skip integers.
 const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_992.0;
 
-/// Stands for infinity in scripts, because Rhai's comparisons fail for it: `1 < infinity` is false.
-pub(super) const INFINITY: f64 = f64::MAX.next_down();
-
 /// The script value of a number: an integer if it has no fraction.
 pub(super) fn from_number(number: f64) -> Dynamic {
     if number.fract() == 0.0 && number.abs() <= MAX_SAFE_INTEGER {
         return (number as INT).into();
     }
-    if number.is_infinite() { INFINITY.copysign(number).into() } else { number.into() }
+    number.into()
 }
 
 pub(super) fn from_len(length: usize) -> Dynamic {
@@ -186,7 +183,7 @@ pub(in super::super) fn data(object: &JsObject) -> Data {
 /// The parts of an object that `print` shows.
 pub(in super::super) enum PrintedContent {
     Elements(Vec<Dynamic>),
-    /// Properties, sorted by name.
+    /// In the order of `keys()`.
     Properties(Vec<(ImmutableString, Dynamic)>),
     Text(ImmutableString),
 }
@@ -196,11 +193,11 @@ pub(in super::super) fn printed_content(object: &JsObject) -> PrintedContent {
     match content.kind {
         Kind::Array(elements) => PrintedContent::Elements(elements),
         Kind::Plain => {
-            let properties = content.properties.into_entries();
-            let mut properties: Vec<_> =
-                properties.filter(|(_, value)| !value.is::<Accessor>()).collect();
-            properties.sort_by(|(a, _), (b, _)| a.as_str().cmp(b.as_str()));
-            PrintedContent::Properties(properties)
+            let property =
+                |key: ImmutableString| Some((content.properties.get(key.as_str())?.clone(), key));
+            let properties = object.own_keys().into_iter().filter_map(property);
+            let properties = properties.filter(|(value, _)| !value.is::<Accessor>());
+            PrintedContent::Properties(properties.map(|(value, key)| (key, value)).collect())
         }
         Kind::Set(entries) => {
             PrintedContent::Elements(entries.iter().map(|(key, _)| key.clone()).collect())

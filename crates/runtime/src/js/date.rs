@@ -7,6 +7,7 @@ use time::{Date, Month, OffsetDateTime};
 
 use super::coercion::{self, to_number};
 use super::convert::from_number;
+use super::locale::check_format;
 use super::object::{JsObject, Kind};
 use super::{Call, MethodResult, Rest, Result, arg, error, run_of};
 
@@ -157,7 +158,12 @@ pub(super) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
         }
         "toJSON" => to_iso_string(time).map_or(Dynamic::UNIT, Into::into),
         "setTime" => set(clip(to_number(ctx, arg(args, 0))?)),
-        _ if name.starts_with("to") && name.ends_with("String") => format(time, name).into(),
+        _ if name.starts_with("to") && name.ends_with("String") => {
+            if name.starts_with("toLocale") {
+                check_format(ctx, args)?;
+            }
+            format(time, name).into()
+        }
         _ => {
             let Some(index) = component_index(name) else { return Ok(None) };
             let Some(mut components) = components(time) else { return Ok(Some(f64::NAN.into())) };

@@ -15,7 +15,7 @@ use super::coercion::truthy;
 use super::convert::{from_number, to_plain, to_shared};
 use super::deep::is_equal;
 use super::function::parameter_count;
-use super::number::number_to_string;
+use super::number::{number_to_string, round_half_up};
 use super::object::{Accessor, JsObject, Kind, Properties, new_array, new_object};
 use super::{Call, MethodResult, Result, arg, caller_has_objects};
 use crate::{NativeContext, lock};
@@ -81,13 +81,21 @@ pub(super) fn register(engine: &mut Engine, context: &NativeContext) {
         _ => FloatWrapper::new(number).to_string(),
     });
     engine.register_fn("divide$", divide);
-    for (name, round) in
-        [("floor", f64::floor as fn(f64) -> f64), ("ceiling", f64::ceil), ("round", f64::round)]
-    {
+    engine.register_fn("divisor$", Divisor);
+    engine.register_fn("/=", |ctx: Call, a: &mut Dynamic, b: Divisor| -> Result<()> {
+        *a = divide(ctx, a.clone(), b.0)?;
+        Ok(())
+    });
+    let floor: fn(f64) -> f64 = f64::floor;
+    for (name, of_rhai, of_javascript) in [
+        ("floor", floor, floor),
+        ("ceiling", f64::ceil, f64::ceil),
+        ("round", f64::round, round_half_up),
+    ] {
         engine.register_fn(name, move |ctx: Call, number: FLOAT| -> Dynamic {
             match usage_of_caller(&ctx) {
-                Usage::Shared => from_number(round(number)),
-                _ => round(number).into(),
+                Usage::Shared => from_number(of_javascript(number)),
+                _ => of_rhai(number).into(),
             }
         });
     }
@@ -109,6 +117,10 @@ fn in_order(map: Dynamic, members: &[(Ident, Expr)]) -> Dynamic {
     });
     new_object(properties.collect::<Properties>())
 }
+
+/// The right side of `/=` in a script with the directive.
+#[derive(Clone)]
+struct Divisor(Dynamic);
 
 /// `a / b` in a script with the directive: the quotient of integers may have a fraction.
 fn divide(ctx: Call, mut a: Dynamic, mut b: Dynamic) -> Result {
@@ -147,6 +159,11 @@ pub(super) fn usage_of_caller(ctx: &Call) -> Usage {
         () if caller_has_objects(ctx) || lock(&scripts.0).is_empty() => Usage::JavaScript,
         () => Usage::Plain,
     }
+}
+
+/// Returns whether the script that calls a function has the directive.
+pub(crate) fn caller_has_directive(ctx: &Call) -> bool {
+    usage_of_caller(ctx) == Usage::Shared
 }
 
 /// Returns whether the calling script means Rhai's method, not the one of JavaScript with the same name.

@@ -206,7 +206,7 @@ pub mod natives {
     ///
     /// `indent` is a number of spaces or a string for each level. `replacer` is a list of the names of properties to write, or a function that is called with name and value
     /// and returns the value to write. Functions are omitted; objects can have a method `toJSON`.
-    /// Errors: `TypeError` for an object that contains itself.
+    /// Errors: `TypeError` for an object that contains itself, and for arguments in the order of JavaScript.
     /// arangosh equivalent: `JSON.stringify(value, replacer, indent)`.
     ///
     /// ```rhai
@@ -214,6 +214,11 @@ pub mod natives {
     /// assert_eq(js::stringify(#{ a: 1, b: 2 }, (), ["b"]), `{"b":2}`);
     /// ```
     fn stringify(ctx: &Call, value: Dynamic, indent: Optional, replacer: Optional) -> Result {
-        super::stringify(ctx, &value, &indent.unwrap_or_default(), replacer.unwrap_or_default())
+        let (indent, replacer) = (indent.unwrap_or_default(), replacer.unwrap_or_default());
+        if replacer.is_int() || replacer.is_string() || is_function(&indent) {
+            let message = "the indent comes before the replacer: js::stringify(value, 2)";
+            return Err(error::type_error(ctx, message));
+        }
+        super::stringify(ctx, &value, &indent, replacer)
     }
 }

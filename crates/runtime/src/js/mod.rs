@@ -6,7 +6,7 @@
 //! * `convert`, `coercion`, `equality`, `deep`, `number`: conversions, comparisons, copies
 //! * `directive`: scripts with `"use js";`
 //! * `properties`, `methods`: what Rhai calls for `object.name` and `value.name(…)`
-//! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`: methods of JavaScript's types
+//! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`, `locale`: methods of JavaScript's types
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
 //! * all other modules: functions of the namespace
 
@@ -26,6 +26,7 @@ pub mod error;
 pub mod function;
 mod iteratee;
 pub mod json;
+mod locale;
 pub mod lodash;
 mod methods;
 pub mod number;
@@ -55,10 +56,12 @@ use super::{EngineResult, ErrorName, NativeContext, NativeError, dispatch};
 use convert::without_new_objects;
 pub(super) use convert::{Data, PrintedContent, data, printed_content};
 pub use convert::{into_plain, to_plain};
+pub(super) use directive::caller_has_directive;
 pub use directive::{has_directive, to_options};
 pub use error::thrown_to_error_map;
 use methods::caller_has_objects;
 pub use methods::{enable_methods, has_objects, is_method, is_method_name, makes_objects};
+pub(super) use number::number_to_string;
 pub use object::JsObject;
 pub use object_registry::ObjectRegistry;
 pub use properties::shared_object;

@@ -6,8 +6,9 @@ use rand::rngs::StdRng;
 use rhai::{Dynamic, FLOAT, INT};
 
 use super::coercion::{as_number, to_integer, to_number, to_string};
-use super::convert::{INFINITY, from_number};
+use super::convert::from_number;
 use super::directive::{Usage, usage_of_caller};
+use super::locale::check_format;
 use super::methods::caller_has_objects;
 use super::{Call, MethodResult, Optional, Result, arg, error};
 use crate::NativeResult;
@@ -84,7 +85,7 @@ pub(super) fn parse_float(text: &str) -> f64 {
 }
 
 /// `String(number)`
-pub(super) fn number_to_string(number: f64) -> String {
+pub(crate) fn number_to_string(number: f64) -> String {
     if number.is_nan() {
         "NaN".to_owned()
     } else if number.is_infinite() {
@@ -129,8 +130,11 @@ pub(super) fn call(ctx: &Call, number: f64, name: &str, args: &[Dynamic]) -> Met
         "toExponential" if first.is_unit() => with_signed_exponent(&format!("{number:e}")),
         "toExponential" => exponential(number, in_range(0, 100)? as usize),
         "toPrecision" => precise(number, in_range(1, 100)? as usize),
-        "toLocaleString" if number.fract() == 0.0 => with_separators(&number.to_string()),
-        "toLocaleString" => with_separators(&fixed(number, 3)),
+        "toLocaleString" => {
+            check_format(ctx, args)?;
+            let digits = if number.fract() == 0.0 { number.to_string() } else { fixed(number, 3) };
+            with_separators(&digits)
+        }
         _ => return Ok(None),
     };
     Ok(Some(text.into()))
@@ -220,7 +224,7 @@ fn in_radix(number: f64, radix: u32) -> String {
 }
 
 /// Rounds halves up, also below zero.
-fn round_half_up(number: f64) -> f64 {
+pub(super) fn round_half_up(number: f64) -> f64 {
     let floor = number.floor();
     if number - floor >= 0.5 { floor + 1.0 } else { floor }
 }
@@ -263,7 +267,7 @@ pub mod natives {
         if usage_of_caller(ctx) == Usage::JavaScript && caller_has_objects(ctx) {
             return Ok(from_number(number));
         }
-        Ok(number.clamp(-INFINITY, INFINITY).into())
+        Ok(number.into())
     }
 
     /// Returns whether the conversion of a value to a number gives NaN.

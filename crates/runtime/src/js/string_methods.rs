@@ -4,6 +4,7 @@ use rhai::{Dynamic, INT, ImmutableString};
 
 use super::coercion::{clamped_index, relative_index, to_integer, to_string};
 use super::convert::from_index;
+use super::locale::CollationOptions;
 use super::number::is_white_space;
 use super::{Call, MethodResult, Result, arg, error, regex_methods};
 
@@ -118,7 +119,8 @@ pub(super) fn call(
             format!("{text}{}", parts.concat()).into()
         }
         "localeCompare" => {
-            let order = collation_key(text).cmp(&collation_key(&to_string(ctx, first)?));
+            let options = CollationOptions::read(ctx, second, arg(args, 2))?;
+            let order = options.key(text).cmp(&options.key(&to_string(ctx, first)?));
             Dynamic::from_int(order as INT)
         }
         "toUpperCase" | "toLocaleUpperCase" | "to_upper" => text.to_uppercase().into(),
@@ -136,23 +138,4 @@ pub(super) fn call(
         _ => return Ok(None),
     };
     Ok(Some(result))
-}
-
-/// Characters that are sorted before digits and letters, in this order.
-const PUNCTUATION: &str = " _-,;:!?.'\"()[]{}@*/\\&#%`^+<=>|~$";
-
-/// Letters with diacritics, after the letter that they are sorted with.
-const DIACRITICS: &str = "aàáâãäå cç eèéêë iìíîï nñ oòóôõöø uùúûü yýÿ";
-
-/// Sort key by letters, then by diacritics, then lower case before upper case: "a" < "A" < "ä" < "B".
-fn collation_key(text: &str) -> (Vec<(usize, char)>, String, Vec<bool>) {
-    let lower = text.to_lowercase();
-    let weight = |letter: char| {
-        let mut groups = DIACRITICS.split(' ').filter(|_| !letter.is_ascii());
-        let group = groups.find(|group| group.contains(letter));
-        let base = group.and_then(|group| group.chars().next()).unwrap_or(letter);
-        (PUNCTUATION.find(base).unwrap_or(PUNCTUATION.len()), base)
-    };
-    let is_upper = text.chars().map(char::is_uppercase).collect();
-    (lower.chars().map(weight).collect(), lower, is_upper)
 }

@@ -42,6 +42,8 @@ pub(super) enum Hint {
     GroupedBits,
     /// The line without constructs of other languages; this text if there are none.
     Construct(&'static str),
+    /// Advice without a line.
+    Text(&'static str),
 }
 
 impl Warnings<'_> {
@@ -56,6 +58,7 @@ impl Warnings<'_> {
             found.extend(negative_length(nodes));
             found.extend(names.index_in_list(nodes));
             found.extend(bits_of_comparison(nodes));
+            found.extend(conversion_to_int32(nodes));
             found.extend(names.text_after_list(nodes));
             found.extend(names.change_of_result(nodes));
             found.extend(names.length_of_map(nodes));
@@ -70,6 +73,7 @@ impl Warnings<'_> {
             let column = position.position().unwrap_or(1) - 1;
             let corrected = match hint {
                 Hint::Replace(old, new) => Ok(line.replacen(&old, &new, 1)),
+                Hint::Text(hint) => Err(hint),
                 Hint::TypeNames => Ok(with_type_names(line)),
                 Hint::GroupedBits => match with_grouped_bits(line, column) {
                     Some(corrected) => Ok(corrected),
@@ -309,6 +313,23 @@ fn bits_of_comparison(nodes: &[ASTNode<'_>]) -> Option<SuspiciousExpression> {
         position: *position,
         message: format!("comparisons are calculated before '{}'", call.name),
         hint: Hint::GroupedBits,
+    })
+}
+
+/// `x | 0`, `x << 0`, `x >> 0`
+fn conversion_to_int32(nodes: &[ASTNode<'_>]) -> Option<SuspiciousExpression> {
+    let (ASTNode::Expr(Expr::FnCall(call, position)) | ASTNode::Stmt(Stmt::FnCall(call, position))) =
+        nodes.last()?
+    else {
+        return None;
+    };
+    let is_conversion = ["|", "<<", ">>"].contains(&&*call.name)
+        && matches!(call.args.as_slice(), [_, Expr::IntegerConstant(0, _)]);
+    is_conversion.then(|| SuspiciousExpression {
+        kind: "int32",
+        position: *position,
+        message: format!("'{} 0' changes nothing: integers have 64 bits", call.name),
+        hint: Hint::Text("js::int32(x) converts a number to an integer of 32 bits"),
     })
 }
 

@@ -2,13 +2,23 @@
 
 use std::collections::HashSet;
 
-use rhai::{AST, ASTFlags, ASTNode, Expr, INT, Position, Stmt};
+use rhai::{AST, ASTFlags, ASTNode, Expr, INT, Ident, Position, Stmt};
 
-use super::lost_changes::{LostChange, Origin, changed_path};
+use super::lost_changes::{LostChange, Origin};
 use crate::ast_path::{address, body, is_index, loops, path_parts};
 
 /// Smallest step that is probably not meant for the next iteration of a loop of unknown length.
 const MAX_STEP: INT = 10;
+
+/// Functions whose elements are pairs.
+const PAIR_FUNCTIONS: &[&str] = &["entries", "map_of", "to_pairs", "zip"];
+
+/// Methods that return some elements of their list.
+const SELECTING_METHODS: &[&str] =
+    &["extract", "filter", "order", "reverse", "reversed", "slice", "sort", "sort_by"];
+
+/// Methods that remove elements.
+const REMOVING_METHODS: &[&str] = &["pop", "remove", "shift", "splice"];
 
 /// Returns the changes of lists and variables that do not change the iterations of a loop.
 pub(super) fn unchanged_rounds(ast: &AST) -> Vec<LostChange> {
@@ -16,7 +26,7 @@ pub(super) fn unchanged_rounds(ast: &AST) -> Vec<LostChange> {
     for function in std::iter::once(ast.clone_statements_only()).chain(ast.iter_fn_def().map(body))
     {
         function.walk(&mut |nodes| {
-            found.extend(growing_loop(nodes));
+            found.extend(resized_list(nodes));
             found.extend(assigned_loop_variable(nodes));
             true
         });
@@ -56,19 +66,72 @@ pub(super) fn values_as_indexes(ast: &AST) -> Vec<(Position, String, String)> {
     found
 }
 
-/// `for x in list { list.push(y); }`
-fn growing_loop(nodes: &[ASTNode<'_>]) -> Option<LostChange> {
+/// Returns the variables of loops such as `for (key, value) in js::entries(map)` that never index the first one.
+pub(super) fn loops_over_pairs(ast: &AST) -> Vec<(Ident, Ident)> {
+    let (mut found, mut variables) = (Vec::new(), HashSet::new());
+    ast.walk(&mut |nodes| {
+        match nodes.last() {
+            Some(ASTNode::Stmt(Stmt::Var(parts, ..))) => {
+                match has_pairs(&parts.1, &variables) {
+                    true => variables.insert(parts.0.name.to_string()),
+                    false => variables.remove(parts.0.name.as_str()),
+                };
+            }
+            Some(ASTNode::Stmt(whole @ Stmt::For(parts, _)))
+                if let (first, Some(second), flow) = &**parts
+                    && has_pairs(&flow.expr, &variables)
+                    && !["i", "index"].contains(&second.name.as_str()) =>
+            {
+                let is_never_indexed = whole.walk(&mut Vec::new(), &mut |nodes| {
+                    !matches!(nodes.last(), Some(ASTNode::Expr(Expr::Index(pair, ..)))
+                        if matches!(&pair.lhs, Expr::Variable(one, ..) if one.1 == first.name))
+                });
+                found.extend(is_never_indexed.then(|| (first.clone(), second.clone())));
+            }
+            _ => {}
+        }
+        true
+    });
+    found
+}
+
+/// Returns whether the elements of a value are evidently pairs; those of `variables` are.
+fn has_pairs(value: &Expr, variables: &HashSet<String>) -> bool {
+    let (root, parts) = path_parts(value);
+    let is_selection = |part: &&Expr| matches!(part, Expr::MethodCall(call, _) if SELECTING_METHODS.contains(&&*call.name));
+    let is_pair = |item: &Expr| matches!(item, Expr::Array(items, _) if items.len() == 2);
+    match parts.into_iter().rev().find(|part| !is_selection(part)).unwrap_or(root) {
+        Expr::FnCall(call, _) if SELECTING_METHODS.contains(&&*call.name) => {
+            call.args.first().is_some_and(|list| has_pairs(list, variables))
+        }
+        Expr::FnCall(call, _) | Expr::MethodCall(call, _) => PAIR_FUNCTIONS.contains(&&*call.name),
+        Expr::Array(items, _) => !items.is_empty() && items.iter().all(is_pair),
+        Expr::Variable(one, ..) => variables.contains(one.1.as_str()),
+        _ => false,
+    }
+}
+
+/// `for x in list { list.push(y); }`, `for i in 0..list.len() { list.remove(i); }`
+fn resized_list(nodes: &[ASTNode<'_>]) -> Option<LostChange> {
     let change = nodes.last()?;
-    let (path, parts) = added_path(change)?;
+    let (path, parts, grows) = resized_path(change)?;
     let (Expr::Variable(list, _, position), names) = (path, member_names(&parts)?) else {
         return None;
     };
+    let is_path = |root: &Expr, parts: &[&Expr]| {
+        matches!(root, Expr::Variable(one, ..) if one.1 == list.1)
+            && member_names(parts).as_ref() == Some(&names)
+    };
     let is_list = |path: &Expr| {
         let (root, parts) = path_parts(path);
-        matches!(root, Expr::Variable(one, ..) if one.1 == list.1)
-            && member_names(&parts).as_ref() == Some(&names)
+        is_path(root, &parts)
     };
-    let is_loop = |node: &ASTNode<'_>| matches!(node, ASTNode::Stmt(Stmt::For(parts, _)) if is_list(&parts.2.expr));
+    let is_counted =
+        |range: &Expr| counted_path(range).is_some_and(|(root, parts)| is_path(root, &parts));
+    let is_loop = |node: &ASTNode<'_>| {
+        matches!(node, ASTNode::Stmt(Stmt::For(parts, _))
+            if grows && is_list(&parts.2.expr) || is_counted(&parts.2.expr))
+    };
     let at = nodes.iter().position(is_loop)?;
     let ASTNode::Stmt(whole @ Stmt::For(header, start)) = &nodes[at] else { return None };
     // the loop may end after the change, or change another variable of the name
@@ -93,26 +156,46 @@ fn growing_loop(nodes: &[ASTNode<'_>]) -> Option<LostChange> {
         ASTNode::Stmt(Stmt::For(parts, _)) => contains_variable(&parts.2.expr, &header.0.name),
         _ => false,
     };
-    let is_lost = !is_other && nodes[at + 1..].iter().any(is_conditional);
+    let is_counted = is_counted(&header.2.expr);
+    // `for child in list[i].children`
+    let is_nested = |node: &ASTNode<'_>| is_counted && matches!(node, ASTNode::Stmt(Stmt::For(..)));
+    let is_lost =
+        !is_other && nodes[at + 1..].iter().any(|node| is_conditional(node) || is_nested(node));
     is_lost.then(|| {
         let name = std::iter::once(list.1.to_string()).chain(names).collect::<Vec<_>>().join(".");
-        LostChange::new(name, *position, Origin::GrowingLoop(*start))
+        let origin = if is_counted { Origin::ChangedLength } else { Origin::GrowingLoop };
+        LostChange::new(name, *position, origin(*start))
     })
 }
 
-/// Returns the path of the array to which a statement adds elements: `a.b.push(x)`, `a.b += x`.
-fn added_path<'a>(statement: &ASTNode<'a>) -> Option<(&'a Expr, Vec<&'a Expr>)> {
-    let (root, mut parts) = path_parts(changed_path(statement)?);
-    let is_addition = match statement {
+/// Returns the path of the array whose length a statement changes, and whether it grows: `a.b.push(x)`, `a.b += x`, `a.b.pop()`.
+fn resized_path<'a>(statement: &ASTNode<'a>) -> Option<(&'a Expr, Vec<&'a Expr>, bool)> {
+    match statement {
         ASTNode::Stmt(Stmt::Assignment(assignment)) => {
-            matches!(assignment.0.get_op_assignment_info(), Some((.., operator)) if operator == "+")
+            let (.., operator) = assignment.0.get_op_assignment_info()?;
+            let (root, parts) = path_parts(&assignment.1.lhs);
+            (operator == "+").then_some((root, parts, true))
         }
-        _ => {
-            let last = parts.pop()?;
-            matches!(last, Expr::MethodCall(call, _) if ["append", "push"].contains(&&*call.name))
+        ASTNode::Stmt(Stmt::Expr(path)) => {
+            let (root, mut parts) = path_parts(path);
+            let Expr::MethodCall(call, _) = parts.pop()? else { return None };
+            let grows = ["append", "push"].contains(&&*call.name);
+            (grows || REMOVING_METHODS.contains(&&*call.name)).then_some((root, parts, grows))
         }
+        _ => None,
+    }
+}
+
+/// Returns the path of the array whose length is the end of a range: `0..a.b.len()`.
+fn counted_path(range: &Expr) -> Option<(&Expr, Vec<&Expr>)> {
+    let Expr::FnCall(call, _) = range else { return None };
+    let (root, mut parts) = path_parts(call.args.get(1).filter(|_| call.name == "..")?);
+    let name = match parts.pop()? {
+        Expr::MethodCall(call, _) => &call.name,
+        Expr::Property(property, _) => &property.2,
+        _ => return None,
     };
-    is_addition.then_some((root, parts))
+    ["len", "length"].contains(&name.as_str()).then_some((root, parts))
 }
 
 /// Returns the names in a path of properties.

@@ -311,11 +311,16 @@ impl Interpreter {
             if exported.contains(name) {
                 continue;
             }
-            let hint = nearest(name, &exported).map_or_else(
-                || format!("'{module}' exports: {}", name_list(&exported)),
-                |near| format!("did you mean '{module}::{near}'?"),
-            );
-            let message = format!("no variable '{module}::{name}'");
+            let full = format!("{module}::{name}");
+            let is_function =
+                modules.get(module).is_some_and(|one| one.functions.contains_key(name))
+                    || reference().iter().any(|one| one.full_name() == full);
+            let hint = match nearest(name, &exported) {
+                _ if is_function => format!("a function is passed as a closure: |x| {full}(x)"),
+                Some(near) => format!("did you mean '{module}::{near}'?"),
+                None => format!("'{module}' exports: {}", name_list(&exported)),
+            };
+            let message = format!("no variable '{full}'");
             let kind = "script.unknown_variable";
             findings.push(self.error(script, *position, kind, message, Some(hint)));
         }

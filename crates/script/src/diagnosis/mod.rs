@@ -195,6 +195,14 @@ fn diagnose(error: &EvalAltResult, context: &ErrorContext) -> ScriptError {
             ScriptError::new("script.failed", message_of(error).trim_end())
                 .with_hint("the parts of a constant cannot be changed either: declare it with let")
         }
+        E::ErrorArithmetic(message, _) if message.contains("negative power") => {
+            ScriptError::new("script.failed", message_of(error))
+                .with_hint("a float has such powers: 10.0 ** -2, x.to_float() ** n")
+        }
+        E::ErrorArithmetic(message, _) if message.contains("overflow") => {
+            ScriptError::new("script.failed", message_of(error))
+                .with_hint("integers have 64 bits: calculate with floats, or keep them small with js::int32(x) or %")
+        }
         other => ScriptError::new("script.failed", message_of(other)),
     }
 }

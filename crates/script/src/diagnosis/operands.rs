@@ -4,6 +4,8 @@ use super::context::ErrorContext;
 use super::corrections;
 use crate::in_place::IN_PLACE;
 
+const TO_NUMBER: &str = "parse_int(text) and parse_float(text) convert strings to numbers";
+
 /// `x & 1 != 0`
 pub(super) fn bit_operation_hint(operator: &str, context: &ErrorContext) -> Option<String> {
     let (line, column) = context.line().filter(|_| ["&", "|", "^"].contains(&operator))?;
@@ -22,9 +24,12 @@ pub(super) fn operand_hint(types: &str, context: &ErrorContext) -> Option<String
         return Some(unit_hint(context));
     }
     let has = |one: &str| of.contains(&one);
+    if of == ["string"] {
+        return Some(TO_NUMBER.to_owned());
+    }
     let operator = context.split_text().and_then(|(_, after)| after.chars().next());
     if operator == Some('*') && of[0] == "string" {
-        return Some("text.repeat(3) repeats a string".to_owned());
+        return Some(format!("{TO_NUMBER}; text.repeat(3) repeats a string"));
     }
     if operator == Some('-') && of == ["string", "string"] {
         return Some(
@@ -41,8 +46,8 @@ pub(super) fn operand_hint(types: &str, context: &ErrorContext) -> Option<String
                 .to_owned(),
         );
     }
-    if has("string") && (has("i64") || has("f64")) {
-        return Some("`${x}` converts a number to a string; parse_int(text) and parse_float(text) convert strings to numbers".to_owned());
+    if (has("string") || has("char")) && (has("i64") || has("f64")) {
+        return Some(format!("`${{x}}` converts a number to a string; {TO_NUMBER}"));
     }
     None
 }

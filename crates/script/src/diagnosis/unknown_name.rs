@@ -6,6 +6,7 @@ use super::context::{ErrorContext, KnownFunction};
 use super::operands::{bit_operation_hint, operand_hint, unit_hint};
 use super::{corrections, did_you_mean, equivalents, idioms, other_languages};
 use crate::error::ScriptError;
+use crate::natives::MAX_PRINT_ARGUMENTS;
 use crate::natives::language_reference::language_reference;
 use crate::natives::reference;
 use crate::resolver::CLOSURE_PREFIX;
@@ -41,7 +42,7 @@ pub(super) fn variable(name: &str, context: &ErrorContext) -> ScriptError {
     }
     if let Some((module, own)) = name.rsplit_once("::") {
         return diagnosis.with_hint(format!(
-            "a function is called with parentheses: {name}(); modules show variables that they export: export const {own} = … in '{module}'"
+            "a function is called with parentheses, and passed as a closure: |x| {name}(x); modules show variables that they export: export const {own} = … in '{module}'"
         ));
     }
     let (before, after) = context.split_text().unwrap_or_default();
@@ -391,6 +392,9 @@ fn expected_arguments(
     {
         return format!("write {other}");
     }
+    if name == "print" {
+        return format!("it takes at most {MAX_PRINT_ARGUMENTS} values: print an array of them");
+    }
     let language = language_reference();
     let signatures: Vec<&str> = language
         .iter()
@@ -415,7 +419,11 @@ fn expected_arguments(
     if of == "i64" && values == ["f64"] {
         return format!("write x.to_float().{name}()");
     }
-    match values.is_empty() {
+    let takes_first = values.iter().any(|value| value == of);
+    if takes_first && types.contains(&"char") {
+        return format!("'{name}' takes strings, not characters: \"a\", letter.to_string()");
+    }
+    match values.is_empty() || takes_first {
         true => format!("'{name}' takes other arguments"),
         false => format!("'{name}' is defined for: {}", values.join(", ")),
     }

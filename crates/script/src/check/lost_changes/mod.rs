@@ -12,7 +12,7 @@ use std::collections::HashMap;
 use rhai::{AST, ASTNode, Expr, FnCallExpr, Position, ScriptFuncDef, Shared, Stmt};
 
 use super::closures::NamedClosures;
-use crate::ast_path::{body, path_parts};
+use crate::ast_path::body;
 use crate::in_place::copying_call;
 use aliases::AccessPath;
 use function::Function;
@@ -48,6 +48,8 @@ pub(super) enum Origin {
     LoopVariable(Position),
     /// `for x in list` around `list.push(1)`
     GrowingLoop(Position),
+    /// `for i in 0..list.len()` around `list.push(1)`
+    ChangedLength(Position),
     /// `for i in 0..n` around `i += 1`
     Counter(Position),
 }
@@ -163,18 +165,6 @@ fn has_shared_values(ast: &AST) -> bool {
         !found
     });
     found
-}
-
-/// Returns the path that a statement changes: `a.b = c;`, `a.b.push(c);`.
-pub(super) fn changed_path<'a>(statement: &ASTNode<'a>) -> Option<&'a Expr> {
-    match statement {
-        ASTNode::Stmt(Stmt::Assignment(parts)) => Some(&parts.1.lhs),
-        ASTNode::Stmt(Stmt::Expr(path)) => match path_parts(path).1.last() {
-            Some(Expr::MethodCall(call, _)) if is_changing(call) => Some(path),
-            _ => None,
-        },
-        _ => None,
-    }
 }
 
 pub(super) fn is_changing(call: &FnCallExpr) -> bool {

@@ -3,7 +3,7 @@
 use rhai::{AST, Position};
 
 use super::Warnings;
-use crate::check::loops::{unchanged_rounds, values_as_indexes};
+use crate::check::loops::{loops_over_pairs, unchanged_rounds, values_as_indexes};
 use crate::check::lost_changes::{LostChange, Origin, lost_changes};
 use crate::check::source_text::{LoopHeader, statement_end};
 use crate::error::ScriptError;
@@ -17,7 +17,9 @@ impl Warnings<'_> {
         let mut changes = unchanged_rounds(ast);
         // with the directive, there are no copies
         match self.has_directive {
-            true => changes.retain(|change| matches!(change.origin, Origin::Counter(_))),
+            true => changes.retain(|change| {
+                matches!(change.origin, Origin::Counter(_) | Origin::ChangedLength(_))
+            }),
             false => changes.append(&mut lost_changes(ast)),
         }
         for change in changes {
@@ -30,7 +32,7 @@ impl Warnings<'_> {
             }
             let kind = match change.origin {
                 Origin::Constant => "constant",
-                Origin::Counter(_) => "loop_counter",
+                Origin::Counter(_) | Origin::ChangedLength(_) => "loop_counter",
                 _ => "lost_change",
             };
             if let Some((message, hint)) = self.explain_lost_change(&change, position) {
@@ -52,10 +54,25 @@ impl Warnings<'_> {
                 ),
                 false => (
                     format!("'{index}' is a value of '{list}', not an index"),
-                    format!("for values and indexes, write: for (x, {index}) in {list} {{ … }}"),
+                    format!(
+                        "for an array, write: for (x, {index}) in {list} {{ … }}; for a map: for {index} in {list}.keys() {{ … }}"
+                    ),
                 ),
             };
             self.add("value_as_index", position, message, hint);
+        }
+    }
+
+    /// `for (key, value) in pairs`
+    pub(super) fn destructured_pairs(&mut self, ast: &AST) {
+        for (first, second) in loops_over_pairs(ast) {
+            let position = self.original_position(second.pos);
+            let (first, second) = (first.name, second.name);
+            let message = format!("'{first}' is the whole pair, and '{second}' its index");
+            let hint = format!(
+                "write: for pair in … {{ let {first} = pair[0]; let {second} = pair[1]; … }}"
+            );
+            self.add("destructuring", position, message, hint);
         }
     }
 
@@ -78,7 +95,9 @@ impl Warnings<'_> {
             ),
             Origin::Parameter => (
                 format!("'{name}' is a copy: this does not change the argument"),
-                format!("{DIRECTIVE} or return '{name}', and use the result"),
+                format!(
+                    "{DIRECTIVE} or return '{name}', and assign the result of each call; if a copy is meant: let {name} = js::clone({name});"
+                ),
             ),
             Origin::Constant => {
                 let value = self.declared_value("const", name, position.line()? - 1);
@@ -99,6 +118,10 @@ impl Warnings<'_> {
             }
             Origin::Counter(header) => (
                 format!("the loop sets '{name}' to its next value: this skips none"),
+                self.while_loop(*header)?,
+            ),
+            Origin::ChangedLength(header) => (
+                format!("this changes the length of '{name}', which the loop reads only once"),
                 self.while_loop(*header)?,
             ),
             Origin::GrowingLoop(header) => (

@@ -94,6 +94,7 @@ impl Interpreter {
             warnings.divisions(unoptimized);
         }
         warnings.add_divisions();
+        warnings.destructured_pairs(unoptimized);
         if !has_directive {
             warnings.changes_of_plain_values(ast);
         }
