@@ -147,6 +147,11 @@ fn values_have_the_methods_of_both_languages() {
         ),
         // closures that use the value whose method calls them
         (
+            "let l = []; l.push(#{ f: || l.length, g: || { l.push(1); } }); l[0].g(); print(l[0].f());",
+            "2",
+        ),
+        ("let m = #{}; m.a = || m.keys(); let k = \"a\"; print(m[k].call());", "[ \"a\" ]"),
+        (
             "let m = #{ a: [1, 2] }; let k = \"a\"; m[k].forEach(|x| print(m[k].length)); print(m[k].every(|x| m[k].length == 2));",
             "2 ; 2 ; true",
         ),
