@@ -6,6 +6,8 @@ use agencysh::host::{Host, Permissions, ScriptError};
 
 /// Scripts whose copies JavaScript would share.
 const CHANGED_COPIES: &[&str] = &[
+    "let b = #{ a: #{ n: 0, take: || { this.n += 1; true } } }; let of = |c| b[c];\nif of(\"a\").take() { print(b.a.n); }",
+    "let m = #{ q: [] }; let add = || { m.q.push(1); };\nlet show = || { let l = m.q; add(); print(l); }; show();",
     "const entries = [];\n[1, 2].for_each(|x| { entries.push(x); });\nlet a = [1];\nlet b = a;\nb.push(2);\nprint(entries.len(), a.len());\nprint([0, 7].filter(|x| js::truthy(x)));",
     "let list = [1];\nlet other = list;\nother.push(2);\nprint(list);\nprint(js::is_nan(\"x\"));",
     "fn init(server) {\n    if server.shards == () { server.shards = []; }\n    server.shards.push(\"a\");\n    return server.shards.len();\n}\nlet db1 = #{ name: \"DB1\" };\nlet n = init(db1);\nprint(db1, n);",
@@ -139,6 +141,8 @@ const CHANGED_COPIES: &[&str] = &[
 
 /// Scripts that do the same as in JavaScript.
 const OTHERS: &[&str] = &[
+    "let l = [#{ n: 1 }]; l.for_each(|r, i| { l[i].n = r.n + 1; l[i].o = 0; }); print(l);",
+    "let m = #{ a: #{ q: [] } }; let add = |k| { m[k].q.push(1); };\nlet show = |k| { let l = m[k]; print(l.q.len()); }; add(\"a\"); show(\"a\");",
     "fn put(x) { x.n = 1; x }",
     "let m = #{ a: [1], b: 2 };\nlet l = m.a;\nl.push(2);\nprint(l);\nprint(m.b);",
     "let l = [[1], [2]];\nlet x = l[0];\nx.push(2);\nprint(x);\nprint(l[1]);",
@@ -238,7 +242,7 @@ fn warnings_name_the_original_and_the_directive() {
         ),
         (
             "let l = [1]; let other = l; l.push(2); print(other);",
-            "other is a copy of 'l': this does not change it",
+            "other is a copy of 'l': this does not change the copy",
             "begin the script with \"use js\"; or change 'l' before it is copied",
         ),
         (

@@ -59,6 +59,7 @@ impl Warnings<'_> {
             found.extend(names.index_in_list(nodes));
             found.extend(bits_of_comparison(nodes));
             found.extend(conversion_to_int32(nodes));
+            found.extend(names.decimal_logarithm(nodes));
             found.extend(names.text_after_list(nodes));
             found.extend(names.change_of_result(nodes));
             found.extend(names.length_of_map(nodes));
@@ -328,8 +329,8 @@ fn conversion_to_int32(nodes: &[ASTNode<'_>]) -> Option<SuspiciousExpression> {
     is_conversion.then(|| SuspiciousExpression {
         kind: "int32",
         position: *position,
-        message: format!("'{} 0' changes nothing: integers have 64 bits", call.name),
-        hint: Hint::Text("js::int32(x) converts a number to an integer of 32 bits"),
+        message: format!("'{} 0' does not convert to an integer of 32 bits", call.name),
+        hint: Hint::Text("js::int32(x) does that"),
     })
 }
 

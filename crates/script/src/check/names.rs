@@ -40,6 +40,8 @@ pub(super) struct Names {
     pub(super) methods: HashSet<String>,
     /// Functions of maps that return `this`.
     builders: HashSet<String>,
+    /// The script defines a function `log`.
+    has_own_log: bool,
 }
 
 impl Names {
@@ -59,7 +61,8 @@ impl Names {
         };
         let builders: HashSet<&str> =
             ast.iter_fn_def().filter(returns_this).map(|one| one.name.as_str()).collect();
-        let mut names = Self::default();
+        let has_own_log = ast.iter_fn_def().any(|function| function.name == "log");
+        let mut names = Self { has_own_log, ..Self::default() };
         // names that also mean other values
         let mut replaced: HashSet<String> = ast
             .iter_fn_def()
@@ -244,6 +247,21 @@ impl Names {
                 }
                 _ => Hint::Construct("change a variable, and store its value back"),
             },
+        })
+    }
+
+    /// `x.log()`
+    pub(super) fn decimal_logarithm(&self, nodes: &[ASTNode<'_>]) -> Option<SuspiciousExpression> {
+        let ASTNode::Expr(Expr::MethodCall(call, position)) = nodes.last()? else { return None };
+        let is_logarithm = call.name == "log"
+            && call.args.is_empty()
+            && !self.keys.contains("log")
+            && !self.has_own_log;
+        is_logarithm.then(|| SuspiciousExpression {
+            kind: "logarithm",
+            position: *position,
+            message: "log() has the base 10".to_owned(),
+            hint: Hint::Text("Math.log(x) is x.ln(); x.log(10.0) names the base"),
         })
     }
 

@@ -47,6 +47,7 @@ pub(super) fn hint(context: &ErrorContext) -> Option<&'static str> {
         "new" if rest.starts_with(char::is_alphabetic) => constructor(split_word(rest).0),
         "let" | "const" | "var" if before.ends_with("for (") || before.ends_with("for(") => LOOP,
         _ if after.starts_with("...") => SPREAD,
+        _ if after.starts_with('~') => "write (x ^ -1) to invert the bits",
         _ if after.starts_with('>') && before.ends_with(">>") => {
             "there is no >>>: write (x & 0xffffffff) >> n"
         }

@@ -171,7 +171,7 @@ fn diagnose(error: &EvalAltResult, context: &ErrorContext) -> ScriptError {
                 false => "use a `for` loop there",
             };
             ScriptError::new("script.unbound_this", "'this' has no value here")
-                .with_hint(format!("call the function as a method: value.function(); closures with parameters have no `this`: {solution}"))
+                .with_hint(format!("call the function as a method: value.function(); a closure does not get the `this` around it: {solution}"))
         }
         E::ErrorMismatchDataType(expected, actual, _) => {
             let hint = type_hint(expected, actual, context);

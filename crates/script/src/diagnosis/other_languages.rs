@@ -57,7 +57,7 @@ pub(super) fn function_hint(name: &str) -> Option<&'static str> {
         "int" => "parse_int()",
         "float" => "parse_float()",
         "match" | "matchAll" | "test" | "search" => {
-            "regex::find(text, pattern)?.groups, regex::find_all or regex::is_match"
+            "regex::find(text, pattern)?.groups, regex::find_all or regex::is_match; for a js::regex: js::matches(text, regex)"
         }
         "describe" | "it" => {
             "a function test_name() in a file NAME_test.rhai, which `agencysh test` runs"

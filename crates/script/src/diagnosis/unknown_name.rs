@@ -237,7 +237,7 @@ fn closure_arguments(name: &str, types: &str, context: &ErrorContext) -> ScriptE
     if let Some(own) = own {
         let own_count = own.len();
         return diagnosis.with_hint(format!(
-            "it takes {own_count}, got {count}: write as many parameters, not |{}|",
+            "it takes {own_count}, got {count}: pass () for what is omitted, or write fewer parameters than |{}|",
             own.join(", ")
         ));
     }
@@ -299,7 +299,9 @@ fn variable_hint(name: &str, context: &ErrorContext) -> Option<String> {
         true => format!(
             "functions see only their arguments: pass '{name}' as one, or define it with fn {name}(…)"
         ),
-        false => format!("the variable '{name}' holds no function, or is outside of this one"),
+        false => format!(
+            "the variable '{name}' holds no function, or is not visible here; if its own value uses it, declare it first: let {name} = (); {name} = …;"
+        ),
     })
 }
 
@@ -420,6 +422,9 @@ fn expected_arguments(
         return format!("write x.to_float().{name}()");
     }
     let takes_first = values.iter().any(|value| value == of);
+    if name == "replaced" && types.get(1) == Some(&"Object") {
+        return "for a js::regex, write js::replace(text, regex, new)".to_owned();
+    }
     if takes_first && types.contains(&"char") {
         return format!("'{name}' takes strings, not characters: \"a\", letter.to_string()");
     }

@@ -231,6 +231,20 @@ impl Function<'_> {
         }
         let mut changed = place.keys.clone();
         changed.extend(change.member.clone());
+        // a variable of another closure exists during the change only if that closure calls a function
+        let mut blocks = self.variables[place.variable].blocks.iter();
+        let other_closure = blocks.rfind(|block| {
+            self.blocks[**block] == Block::Closure && !change.moment.blocks.contains(block)
+        });
+        let exists_at = |read: &Read| {
+            other_closure.is_none_or(|closure| {
+                let is_before = |call: &ProgramPoint| {
+                    call.blocks.contains(closure)
+                        && self.is_after(&read.moment, call, &[place.variable])
+                };
+                self.calls.iter().any(is_before)
+            })
+        };
         self.reads.iter().any(|read| {
             // the next call sets the member again
             let is_repeated = change.member.is_some()
@@ -244,6 +258,7 @@ impl Function<'_> {
             };
             read.place.variable == place.variable
                 && is_affected
+                && exists_at(read)
                 && overlap(&read.place.keys, &changed)
                 && self.is_after(&read.moment, &change.moment, &[place.variable])
                 && !self.is_replaced(place, own, &change.moment, &read.moment)

@@ -2,7 +2,7 @@
 
 use rhai::{Expr, FnCallExpr};
 
-use super::aliases::{ANY_KEY, Change, PointsTo};
+use super::aliases::{ANY_KEY, AccessPath, Change, PointsTo};
 use super::function::{Block, Function};
 use super::{ResultSource, function_key, is_changing};
 use crate::ast_path::{called_variable, closure_function, part_text};
@@ -58,6 +58,9 @@ const JS_SELECTIONS: [&[&str]; 3] = [
     ],
     &["chunk", "group_by", "partition"],
 ];
+
+/// Methods that call their function with two elements.
+const COMPARING_METHODS: &[&str] = &["dedup", "order", "order_by", "sort", "sort_by"];
 
 impl Function<'_> {
     /// `f(x)`, `js::filter(list, |x| …)`, `a + b`
@@ -128,6 +131,7 @@ impl Function<'_> {
         let script = self.script;
         let Some(summary) = script.summaries.get(function) else { return PointsTo::default() };
         let moment = self.now();
+        self.calls.push(moment.clone());
         for change in &summary.changes {
             let argument = arguments.get(change.parameter).cloned().unwrap_or_default();
             let object = change.keys.iter().fold(argument, |value, key| value.member(key));
@@ -219,7 +223,9 @@ impl Function<'_> {
         // a first value is no element
         let is_reduction = name.starts_with("reduce") && call.args.len() > 1;
         let first = if is_reduction { PointsTo::default() } else { element.clone() };
-        let elements = [first, element.clone()];
+        // other functions get the index
+        let takes_two = name.starts_with("reduce") || COMPARING_METHODS.contains(&name);
+        let elements = [first, if takes_two { element.clone() } else { PointsTo::default() }];
         let elements = if is_stored { &[] } else { elements.as_slice() };
         let arguments: Vec<PointsTo> =
             call.args.iter().map(|one| self.argument(one, elements, kind)).collect();
@@ -235,7 +241,18 @@ impl Function<'_> {
         let function = closure.unwrap_or_else(|| function_key(name, call.args.len()));
         if let Some(summary) = script.summaries.get(&function) {
             if summary.changes_this {
-                self.changed(receiver, root.start_position(), is_used);
+                // the result of a function is a copy
+                let copy = match root {
+                    Expr::FnCall(call, _) => {
+                        let name = format!("{}(…)", called_variable(call).unwrap_or(&call.name));
+                        Some(PointsTo(vec![(
+                            Vec::new(),
+                            AccessPath::of(self.declare(&name, receiver)),
+                        )]))
+                    }
+                    _ => None,
+                };
+                self.changed(copy.as_ref().unwrap_or(receiver), root.start_position(), is_used);
             }
             return self.invoke(&function, &arguments, is_used);
         }

@@ -75,6 +75,8 @@ pub(super) struct Function<'a> {
     pub(super) reads: Vec<Read>,
     pub(super) replacements: Vec<Replacement>,
     pub(super) changes: Vec<Change>,
+    /// Calls of functions and closures of the script.
+    pub(super) calls: Vec<ProgramPoint>,
     /// The results of closures by name.
     pub(super) closure_results: Vec<(String, PointsTo, ProgramPoint)>,
 }
@@ -101,6 +103,7 @@ impl<'a> Function<'a> {
             reads: Vec::new(),
             replacements: Vec::new(),
             changes: Vec::new(),
+            calls: Vec::new(),
             closure_results: Vec::new(),
         };
         function.body(name, parameters, &[], None, statements);
@@ -182,7 +185,7 @@ impl<'a> Function<'a> {
         ProgramPoint { order: self.order, blocks: self.open.clone() }
     }
 
-    fn declare(&mut self, name: &str, value: &PointsTo) -> usize {
+    pub(super) fn declare(&mut self, name: &str, value: &PointsTo) -> usize {
         let is_shared = !value.0.is_empty()
             && value.0.iter().any(|(_, place)| self.variables[place.variable].is_shared);
         self.variables.push(Variable {

@@ -90,7 +90,7 @@ impl Warnings<'_> {
             // a copy that the compiler has inserted
             Origin::Holder(holder) if holder.split(['.', '[']).next() == Some(name) => return None,
             Origin::Holder(holder) => (
-                format!("{holder} is a copy of '{name}': this does not change it"),
+                format!("{holder} is a copy of '{name}': this does not change the copy"),
                 format!("{DIRECTIVE} or change '{name}' before it is copied"),
             ),
             Origin::Parameter => (

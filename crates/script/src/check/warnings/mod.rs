@@ -2,6 +2,7 @@
 
 mod copies;
 mod hidden_functions;
+mod shifts;
 mod while_loops;
 
 use std::cmp::Reverse;
@@ -90,6 +91,7 @@ impl Interpreter {
             warnings.expressions(ast, &names);
             warnings.values_as_indexes(unoptimized);
             warnings.unused_values(text);
+            warnings.shifts(text);
             warnings.empty_blocks(&scan);
             warnings.divisions(unoptimized);
         }
