@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use agencysh::host::HostError;
 use agencysh::natives::{self, NativeContext, NativeError, NativeResult};
+use agencysh::rhai::{Module, NativeCallContext};
 use agencysh::{Host, Target};
-use rhai::{Module, NativeCallContext};
 
 /// Number of pieces by article; shared between scripts and program.
 type Stock = Arc<Mutex<BTreeMap<String, i64>>>;

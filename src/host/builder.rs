@@ -216,6 +216,8 @@ impl HostBuilder {
     ///
     /// use agencysh::natives::{self, NativeError};
     ///
+    /// use agencysh::rhai;
+    ///
     /// let mut module = rhai::Module::new();
     /// module.set_native_fn("half", |call: rhai::NativeCallContext, number: i64| {
     ///     natives::call(&call, "math::half", |run| {
