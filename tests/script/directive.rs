@@ -131,6 +131,7 @@ fn values_have_the_methods_of_both_languages() {
             "[ \"later\", \"before\", \"c\" ] [ 1, 2 ]",
         ),
         ("print([1, 2][-1] == (), `${[1, 2]}`);", "true 1,2"),
+        ("let C = js::class(\"C\", #{ \"get term\": || 2 }); print(js::construct(C).term);", "2"),
         ("print([1, 2].at(-1), [1, 2].get(-1));", "2 2"),
         (
             "let l = [3, 5]; let i = -1; let next = || { i += 1; i }; l[next()] /= 2; print(l, i);",

@@ -17,6 +17,7 @@ pub(super) const CALLS: &[(&str, &[&str])] = &[
     ("Math.abs", &["js::abs($1)"]),
     ("Math.ceil", &["js::ceil($1)"]),
     ("Math.floor", &["js::floor($1)"]),
+    ("Math.imul", &["js::imul($1, $2)"]),
     ("Math.log", &["js::log($1)"]),
     ("Math.log10", &["js::log($1, 10)"]),
     ("Math.log2", &["js::log($1, 2)"]),

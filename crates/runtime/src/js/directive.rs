@@ -16,7 +16,7 @@ use super::convert::{from_number, to_plain, to_shared};
 use super::deep::is_equal;
 use super::function::parameter_count;
 use super::number::{number_to_string, round_half_up};
-use super::object::{Accessor, JsObject, Kind, Properties, new_array, new_object};
+use super::object::{Accessor, JsObject, Kind, Properties, define, new_array, new_object};
 use super::{Call, MethodResult, Result, arg, caller_has_objects};
 use crate::{NativeContext, lock};
 
@@ -111,11 +111,13 @@ pub(super) fn register(engine: &mut Engine, context: &NativeContext) {
 /// Converts the map of a literal to an object with the members in their order.
 fn in_order(map: Dynamic, members: &[(Ident, Expr)]) -> Dynamic {
     let mut map = map.cast::<Map>();
-    let properties = members.iter().filter_map(|(key, _)| {
-        let value = map.remove(key.as_str())?;
-        Some((key.name.clone(), to_shared(value)))
-    });
-    new_object(properties.collect::<Properties>())
+    let mut properties = Properties::default();
+    for (key, _) in members {
+        if let Some(value) = map.remove(key.as_str()) {
+            define(&mut properties, key.name.clone(), to_shared(value));
+        }
+    }
+    new_object(properties)
 }
 
 /// The right side of `/=` in a script with the directive.

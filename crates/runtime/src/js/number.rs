@@ -5,7 +5,7 @@ use rand::RngExt;
 use rand::rngs::StdRng;
 use rhai::{Dynamic, FLOAT, INT};
 
-use super::coercion::{as_number, to_integer, to_number, to_string};
+use super::coercion::{as_number, to_number, to_string};
 use super::convert::from_number;
 use super::directive::{Usage, usage_of_caller};
 use super::locale::check_format;
@@ -229,6 +229,10 @@ pub(super) fn round_half_up(number: f64) -> f64 {
     if number - floor >= 0.5 { floor + 1.0 } else { floor }
 }
 
+fn to_int32(ctx: &Call, value: &Dynamic) -> Result<i32> {
+    Ok((to_number(ctx, value)? % 2f64.powi(32)) as INT as i32)
+}
+
 fn apply(ctx: &Call, value: &Dynamic, function: fn(f64) -> f64) -> Result {
     to_number(ctx, value).map(function).map(from_number)
 }
@@ -379,14 +383,27 @@ pub mod natives {
     ///
     /// `js::int32(number: any) -> integer`
     ///
-    /// Removes the fraction; NaN becomes 0.
+    /// Removes the fraction; NaN becomes 0. As in JavaScript, an integer above 2^53 is rounded first; `js::imul` multiplies exactly.
     /// arangosh equivalent: `number | 0`, `~~number`.
     ///
     /// ```rhai
     /// assert(js::int32(-3.5) == -3 && js::int32(4294967297) == 1);
     /// ```
     fn int32(ctx: &Call, number: Dynamic) -> Result<INT> {
-        Ok(INT::from(to_integer(ctx, &number)? as i32))
+        to_int32(ctx, &number).map(INT::from)
+    }
+
+    /// Multiplies two signed integers of 32 bits; the product wraps around.
+    ///
+    /// `js::imul(a: any, b: any) -> integer`
+    ///
+    /// arangosh equivalent: `Math.imul(a, b)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::imul(2166136228, 16777619), -468965076);
+    /// ```
+    fn imul(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
+        Ok(to_int32(ctx, &a)?.wrapping_mul(to_int32(ctx, &b)?).into())
     }
 
     /// Returns the natural logarithm of a number, or the one to a base.

@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use rhai::{AST, ASTNode, Array, Dynamic, Expr, FnCallExpr, Position, Stmt};
 
 use super::floats::{FloatNames, variable};
-use crate::ast_path::{body, chain, path_parts};
+use crate::ast_path::{body, chain, closure_function, path_parts};
 
 /// Functions and operators that take integers.
 const INTEGER_ARGUMENTS: &[&str] = &[
@@ -45,7 +45,7 @@ pub(super) fn integer_divisions(ast: &AST) -> Vec<Position> {
     let element_functions = ast.iter_fn_def().filter(|one| returns_element(&body(one)));
     let mut floats = FloatNames {
         integers: integer_parameters(ast),
-        mixed: scopes.iter().flat_map(|(name, body)| mixed_names(name, body)).collect(),
+        mixed: scopes.iter().flat_map(|(name, body)| mixed_names(ast, name, body)).collect(),
         element_functions: element_functions.map(|one| one.name.to_string()).collect(),
         whole_variables: scopes
             .iter()
@@ -81,21 +81,37 @@ fn integer_parameters(ast: &AST) -> HashSet<String> {
     found
 }
 
-/// Returns the members and loop variables of literal lists that are integers and floats: `[#{ size: 1 }, #{ size: 0.5 }]`.
-fn mixed_names(function: &str, body: &AST) -> HashSet<String> {
+/// Returns the members, loop variables and parameters of callbacks of literal lists that are integers and floats: `[#{ size: 1 }, #{ size: 0.5 }]`.
+fn mixed_names(ast: &AST, function: &str, body: &AST) -> HashSet<String> {
     let is_mixed = |values: &[&Expr]| {
         values.iter().any(|one| is_integer(one))
             && values.iter().any(|one| matches!(one, Expr::FloatConstant(..)))
     };
-    let mut found = HashSet::new();
+    let (mut found, mut lists) = (HashSet::new(), HashSet::new());
     body.walk(&mut |nodes| {
+        let is_mixed_list = |list: &Expr| match list {
+            Expr::Array(items, _) => is_mixed(&items.iter().collect::<Vec<_>>()),
+            Expr::Variable(one, ..) => lists.contains(&one.1),
+            _ => false,
+        };
         match nodes.last() {
-            Some(ASTNode::Stmt(Stmt::For(parts, _))) => {
-                if let Expr::Array(items, _) = &parts.2.expr
-                    && is_mixed(&items.iter().collect::<Vec<_>>())
-                {
-                    found.insert(variable(function, &parts.0.name));
-                }
+            Some(ASTNode::Stmt(Stmt::Var(parts, ..))) if is_mixed_list(&parts.1) => {
+                lists.insert(parts.0.name.clone());
+            }
+            Some(ASTNode::Stmt(Stmt::For(parts, _))) if is_mixed_list(&parts.2.expr) => {
+                found.insert(variable(function, &parts.0.name));
+            }
+            Some(ASTNode::Expr(path @ Expr::Dot(..)))
+                if let (list, parts) = path_parts(path)
+                    && let Some(Expr::MethodCall(call, _)) = parts.first()
+                    && is_mixed_list(list)
+                    && !call.name.starts_with("reduce")
+                    && let Some((closure, captured)) =
+                        call.args.first().and_then(closure_function) =>
+            {
+                let function = ast.iter_fn_def().find(|one| one.name == closure);
+                let element = function.and_then(|function| function.params.get(captured));
+                found.extend(element.map(|element| variable(&closure, element)));
             }
             Some(ASTNode::Expr(Expr::Array(items, _))) => {
                 let mut members: HashMap<&str, Vec<&Expr>> = HashMap::new();
@@ -274,7 +290,15 @@ fn is_integer_meant(nodes: &[ASTNode<'_>], indexes: &HashSet<String>, floats: &F
     let is_division = |one: &Expr| matches!(one, Expr::FnCall(call, _) if call.name == "/");
     let is_constant = |one: &Expr| matches!(one, Expr::IntegerConstant(..));
     // `total / 2`, not `used / total`
-    let is_part = |one: &Expr| matches!(one, Expr::FnCall(call, _) if call.name == "/" && is_constant(&call.args[1]));
+    let divisor = |one: &Expr| match one {
+        Expr::FnCall(call, _)
+            if call.name == "/"
+                && let Expr::IntegerConstant(divisor, _) = call.args[1] =>
+        {
+            Some(divisor)
+        }
+        _ => None,
+    };
     match parent {
         ASTNode::Expr(Expr::Index(pair, ..)) => {
             matches!(node, ASTNode::Expr(one) if std::ptr::eq(&pair.rhs, *one))
@@ -296,8 +320,12 @@ fn is_integer_meant(nodes: &[ASTNode<'_>], indexes: &HashSet<String>, floats: &F
             // `count > total / 2`
             (">" | "<=", [left, right]) if is_division(right) => !floats.contains(left),
             ("<" | ">=", [left, right]) if is_division(left) => !floats.contains(right),
-            // `status / 100 == 2`, `total / 2 + 1`
-            ("==" | "!=" | "+" | "-", [a, b]) => {
+            // `status / 100 == 2`, `total / 2 + 1`, but not `1 + percent / 100`
+            (operator @ ("==" | "!=" | "+" | "-"), [a, b]) => {
+                let is_part = |one: &Expr| match divisor(one) {
+                    Some(divisor) => divisor == 2 || operator.ends_with('='),
+                    None => false,
+                };
                 is_part(a) && (is_constant(b) || is_part(b))
                     || is_constant(a) && is_part(b)
                     // `list[total / count + 1]`

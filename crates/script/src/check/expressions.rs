@@ -317,19 +317,19 @@ fn bits_of_comparison(nodes: &[ASTNode<'_>]) -> Option<SuspiciousExpression> {
     })
 }
 
-/// `x | 0`, `x << 0`, `x >> 0`
+/// `x | 0`
 fn conversion_to_int32(nodes: &[ASTNode<'_>]) -> Option<SuspiciousExpression> {
     let (ASTNode::Expr(Expr::FnCall(call, position)) | ASTNode::Stmt(Stmt::FnCall(call, position))) =
         nodes.last()?
     else {
         return None;
     };
-    let is_conversion = ["|", "<<", ">>"].contains(&&*call.name)
-        && matches!(call.args.as_slice(), [_, Expr::IntegerConstant(0, _)]);
+    let is_conversion =
+        call.name == "|" && matches!(call.args.as_slice(), [_, Expr::IntegerConstant(0, _)]);
     is_conversion.then(|| SuspiciousExpression {
         kind: "int32",
         position: *position,
-        message: format!("'{} 0' does not convert to an integer of 32 bits", call.name),
+        message: "'| 0' does not convert to an integer of 32 bits".to_owned(),
         hint: Hint::Text("js::int32(x) does that"),
     })
 }

@@ -49,7 +49,7 @@ pub(super) fn hint(context: &ErrorContext) -> Option<&'static str> {
         _ if after.starts_with("...") => SPREAD,
         _ if after.starts_with('~') => "write (x ^ -1) to invert the bits",
         _ if after.starts_with('>') && before.ends_with(">>") => {
-            "there is no >>>: write (x & 0xffffffff) >> n"
+            "there is no >>>: write (x & 0xffffffff) >> n, or x & 0xffffffff for >>> 0"
         }
         _ if after.starts_with('[') && before.ends_with("#{") => {
             "computed keys are set one by one: let map = #{}; map[key] = value;"

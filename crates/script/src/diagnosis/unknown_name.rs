@@ -15,7 +15,7 @@ use crate::stdlib;
 /// Functions that are called on values of other types: name, type, and what these have.
 const METHODS_OF_OTHER_TYPES: &[(&str, &str, &str)] = &[
     ("map", "blob", "for byte in blob { … }"),
-    ("map", "range", "js::range(0, 3).map(|i| …)"),
+    ("map", "range", "js::range(start, end).map(|i| …)"),
     ("max", "array", "list.reduce(|a, b| max(a, b))"),
     ("min", "array", "list.reduce(|a, b| min(a, b))"),
     ("parse_float", "i64", "x.to_float()"),
@@ -424,6 +424,9 @@ fn expected_arguments(
     let takes_first = values.iter().any(|value| value == of);
     if name == "replaced" && types.get(1) == Some(&"Object") {
         return "for a js::regex, write js::replace(text, regex, new)".to_owned();
+    }
+    if takes_first && types[1..].contains(&"f64") {
+        return format!("'{name}' takes integers, not floats: x.to_int()");
     }
     if takes_first && types.contains(&"char") {
         return format!("'{name}' takes strings, not characters: \"a\", letter.to_string()");

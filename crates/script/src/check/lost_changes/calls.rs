@@ -65,6 +65,12 @@ const COMPARING_METHODS: &[&str] = &["dedup", "order", "order_by", "sort", "sort
 impl Function<'_> {
     /// `f(x)`, `js::filter(list, |x| …)`, `a + b`
     pub(super) fn call(&mut self, call: &FnCallExpr, is_used: bool) -> PointsTo {
+        // `x == ()` is the same for a changed copy
+        if let ("==" | "!=", [value, Expr::Unit(_)]) = (&*call.name, call.args.as_slice())
+            && matches!(value, Expr::Variable(..))
+        {
+            return PointsTo::default();
+        }
         let module = call.namespace.path.first().map(|root| root.name.as_str());
         let mut arguments: Vec<PointsTo> = Vec::new();
         let (function, first) = (function_key(&call.name, call.args.len()), self.reads.len());
