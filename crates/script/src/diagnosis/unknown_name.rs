@@ -41,8 +41,14 @@ pub(super) fn variable(name: &str, context: &ErrorContext) -> ScriptError {
         return diagnosis.with_hint(format!("outside of functions, write {own}"));
     }
     if let Some((module, own)) = name.rsplit_once("::") {
+        let export = format!(
+            "modules show variables that they export: export const {own} = … in '{module}'"
+        );
+        if !own.contains(char::is_lowercase) {
+            return diagnosis.with_hint(export);
+        }
         return diagnosis.with_hint(format!(
-            "a function is called with parentheses, and passed as a closure: |x| {name}(x); modules show variables that they export: export const {own} = … in '{module}'"
+            "a function is called with parentheses: {name}(…), and passed as a closure: |x| {name}(x); {export}"
         ));
     }
     let (before, after) = context.split_text().unwrap_or_default();
