@@ -124,7 +124,8 @@ fn h24_a_server_that_sends_a_byte_at_a_time() {
 #[test]
 fn h24_a_server_that_stops_reading() {
     let address = silent(false);
-    let script = format!("http::post(\"http://{address}/\", blob(30000000), #{{ timeout: 20 }})");
+    let body = "\"x\".repeat(30000000)";
+    let script = format!("http::post(\"http://{address}/\", {body}, #{{ timeout: 20 }})");
     assert_stops("post", &script);
 }
 
