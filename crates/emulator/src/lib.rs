@@ -17,6 +17,7 @@ mod member;
 mod model;
 mod partition;
 pub mod process;
+mod process_identity;
 mod supervision;
 mod tasks;
 pub mod temporary_folder;

@@ -4,8 +4,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Once;
 use std::{fs, io};
 
-use agencysh_client::proc_stat::ProcessStat;
 use tempfile::TempDir;
+
+use crate::process_identity::{has_ended, own_identity};
 
 /// Beginning of the names of all folders.
 const FOLDER_PREFIX: &str = "agencysh-";
@@ -21,7 +22,7 @@ pub fn create(name: &str) -> io::Result<TempDir> {
     static REMOVE_ABANDONED: Once = Once::new();
     REMOVE_ABANDONED.call_once(|| remove_abandoned(&std::env::temp_dir()));
     let folder = tempfile::Builder::new().prefix(&format!("{FOLDER_PREFIX}{name}")).tempdir()?;
-    if let Some(owner) = identity(None) {
+    if let Some(owner) = own_identity() {
         fs::write(folder.path().join(OWNER_FILE), owner)?;
     }
     Ok(folder)
@@ -48,25 +49,6 @@ fn remove_abandoned(parent: &Path) {
     }
 }
 
-/// Process id, PID namespace and start time of a process, by default this one; `None` if it does not exist.
-fn identity(pid: Option<i32>) -> Option<String> {
-    let pid = pid.or_else(|| std::process::id().try_into().ok())?;
-    Some(format!("{pid} {} {}", pid_namespace()?, ProcessStat::of(pid)?.start_time))
-}
-
-fn pid_namespace() -> Option<String> {
-    Some(fs::read_link("/proc/self/ns/pid").ok()?.to_string_lossy().into_owned())
-}
-
-/// Processes of other PID namespaces are unknown, and count as running.
-fn has_ended(owner: &str) -> bool {
-    let mut parts = owner.split(' ');
-    let (pid, namespace) = (parts.next().and_then(|pid| pid.parse().ok()), parts.next());
-    pid.is_some()
-        && namespace.map(str::to_owned) == pid_namespace()
-        && identity(pid).as_deref() != Some(owner)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -74,7 +56,7 @@ mod tests {
     #[test]
     fn folders_of_ended_processes_are_removed() {
         let parent = tempfile::tempdir().unwrap();
-        let own = identity(None).unwrap();
+        let own = own_identity().unwrap();
         let earlier_process = format!("{own}0");
         let other_namespace = own.replace("pid:[", "pid:[0");
         let folders = [

@@ -69,6 +69,10 @@ impl LaunchedCluster {
         let on_exit = self.on_exit(deadline);
         let started = WatchedCluster::start(options, &|| deadline.check().is_err(), on_exit);
         if let Err(ProcessClusterError::Interrupted) = started {
+            // the next start would take the incomplete data for that of an initialized cluster
+            if state.temporary.take().is_some() {
+                state.root = None;
+            }
             deadline.check()?;
         }
         let running = Arc::new(started.map_err(cluster_error)?);

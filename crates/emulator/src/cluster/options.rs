@@ -9,6 +9,7 @@ use super::server::ServerCommand;
 use super::{LaunchOptions, ServerRole, TopologyServer, parent_lock};
 use crate::agent::SupervisionConfig;
 use crate::member::MemberRole;
+use crate::process_identity::own_identity;
 use crate::web::to_url;
 
 /// Minimum and maximum of the election timeout in test clusters: short, but longer than stalls of a busy disk.
@@ -151,6 +152,7 @@ fn environment(root: &Path, home: &Path, memory: Option<u64>) -> Vec<(&'static s
         ("ARANGODB_SERVER_DIR", home.into()),
         ("ARANGOTEST_ROOT_DIR", root.into()),
         (parent_lock::ENV_VARIABLE, parent_lock::lock_file(root).into()),
+        (parent_lock::PROCESS_VARIABLE, own_identity().unwrap_or_default().into()),
     ];
     for (name, file) in [
         ("ASAN_OPTIONS", "alubsan.log"),

@@ -1,10 +1,19 @@
 //! Ends servers whose parent process has died: the parent holds a file lock, which the system releases with the process.
+//! Its forked children keep that lock, so servers also watch the process itself.
 
-use std::fs::File;
+use std::fs::{File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use crate::directory_lock::LOCK_FILE;
+use crate::process_identity::has_ended;
+
+/// Time between two checks of the parent process.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Environment variable of the servers with the identity of the parent process.
+pub(super) const PROCESS_VARIABLE: &str = "AGENCYSH_OWNER_PROCESS";
 
 /// Environment variable of the servers with the path of the lock file.
 pub(super) const ENV_VARIABLE: &str = "AGENCYSH_OWNER_LOCK";
@@ -19,15 +28,23 @@ pub fn from_environment() -> Option<PathBuf> {
     std::env::var_os(ENV_VARIABLE).filter(|path| !path.is_empty()).map(PathBuf::from)
 }
 
-/// Returns when the parent process has ended. The returned file holds a shared lock, so that the folder is not reused
+/// Returns when the parent process has ended. Unless a forked child holds the lock, the returned file holds a shared one, so that the folder is not reused
 /// before this process has ended.
 ///
 /// # Errors
 /// The lock file cannot be opened or locked.
 pub fn lock_after_parent_exit(lock: &Path) -> io::Result<File> {
     let file = File::open(lock)?;
-    file.lock_shared()?;
-    Ok(file)
+    let parent = std::env::var(PROCESS_VARIABLE).unwrap_or_default();
+    loop {
+        match file.try_lock_shared() {
+            Err(TryLockError::WouldBlock) if !has_ended(&parent) => {
+                std::thread::sleep(POLL_INTERVAL)
+            }
+            Ok(()) | Err(TryLockError::WouldBlock) => return Ok(file),
+            Err(TryLockError::Error(error)) => return Err(error),
+        }
+    }
 }
 
 #[cfg(test)]
@@ -41,7 +58,7 @@ mod tests {
         let lock = DirectoryLock::acquire(folder.path(), LOCK_FILE).unwrap();
         let file = lock_file(folder.path());
         let waiting = std::thread::spawn(move || lock_after_parent_exit(&file).map(drop));
-        std::thread::sleep(std::time::Duration::from_millis(50));
+        std::thread::sleep(Duration::from_millis(50));
         assert!(!waiting.is_finished());
         drop(lock);
         waiting.join().unwrap().unwrap();

@@ -48,7 +48,7 @@ impl ProcessCluster {
     }
 
     /// Checks files and folders, and creates lock, control socket and certificates.
-    fn prepare(options: ClusterOptions, requests: Sender<PendingRequest>) -> Result<Self> {
+    fn prepare(mut options: ClusterOptions, requests: Sender<PendingRequest>) -> Result<Self> {
         let folder = options.topology.parent().filter(|folder| !folder.as_os_str().is_empty());
         if folder.is_some_and(|folder| !folder.is_dir()) {
             return Err(ProcessClusterError::NoFolder { path: options.topology });
@@ -56,8 +56,10 @@ impl ProcessCluster {
         if control::is_running(&options.topology) {
             return Err(ProcessClusterError::TopologyInUse { path: options.topology });
         }
-        if let Some(file) = &options.launch.jwt_secret_file {
+        if let Some(file) = &mut options.launch.jwt_secret_file {
             JwtSecret::from_file(file)?;
+            // the servers have other working directories
+            *file = std::path::absolute(&*file).map_err(file_error(file))?;
         }
         let data = &options.data;
         let lock = DirectoryLock::acquire(data, LOCK_FILE).map_err(|error| match error {

@@ -4,6 +4,7 @@ mod connection_limits;
 mod timeouts;
 
 use std::convert::Infallible;
+use std::os::fd::AsRawFd;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -17,6 +18,7 @@ use hyper::service::Service;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use hyper_util::service::TowerToHyperService;
+use nix::sys::socket::{Shutdown, shutdown};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
@@ -60,6 +62,15 @@ pub(crate) struct ListenerConfig {
     pub(crate) certificate: Option<ServerCertificate>,
 }
 
+/// Stops listening when dropped, also if a forked child has a copy of the socket.
+struct OwnedListener(TcpListener);
+
+impl Drop for OwnedListener {
+    fn drop(&mut self) {
+        let _ = shutdown(self.0.as_raw_fd(), Shutdown::Both);
+    }
+}
+
 /// Serves `listener` until the shutdown, then ends all connections.
 pub(crate) async fn run(
     listener: TcpListener,
@@ -67,7 +78,8 @@ pub(crate) async fn run(
     shutdown: CancellationToken,
 ) {
     let connections = BackgroundTasks { shutdown, ..BackgroundTasks::default() };
-    accept(&listener, config, &connections).await;
+    let listener = OwnedListener(listener);
+    accept(&listener.0, config, &connections).await;
     drop(listener);
     connections.join_or_abort(SHUTDOWN_TIMEOUT).await;
 }

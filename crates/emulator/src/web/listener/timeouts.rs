@@ -1,6 +1,7 @@
 //! Timeouts for clients that send request headers or bodies, or receive responses, too slowly.
 
 use std::io;
+use std::os::fd::AsRawFd;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -8,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use axum::body::Bytes;
 use hyper::body::{Body, Frame, Incoming, SizeHint};
+use nix::sys::socket::{Shutdown, shutdown};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Sleep, sleep, sleep_until};
@@ -171,7 +173,7 @@ impl ClientStream for TlsStream<TcpStream> {
 /// Fails when the client sends request headers or receives a response too slowly. Between two requests
 /// there is no timeout. (hyper's own header timeout begins at the end of the previous request, and so
 /// would end idle connections.)
-pub(super) struct TimeoutStream<S> {
+pub(super) struct TimeoutStream<S: ClientStream> {
     stream: S,
     connection: Arc<TrackedConnection>,
     head_timeout: Duration,
@@ -182,6 +184,13 @@ pub(super) struct TimeoutStream<S> {
     write_timeout: StallTimeout,
     /// Runs after the last response while the client still sends.
     linger_timer: Option<Pin<Box<Sleep>>>,
+}
+
+/// Ends the connection, also if a forked child has a copy of the socket.
+impl<S: ClientStream> Drop for TimeoutStream<S> {
+    fn drop(&mut self) {
+        let _ = shutdown(self.stream.tcp().as_raw_fd(), Shutdown::Write);
+    }
 }
 
 impl<S: ClientStream> TimeoutStream<S> {

@@ -1,0 +1,27 @@
+//! Identifies a process, so that others can tell when it has ended.
+
+use std::fs;
+
+use agencysh_client::proc_stat::ProcessStat;
+
+/// Process id, PID namespace and start time of this process; `None` on systems without `/proc`.
+pub(crate) fn own_identity() -> Option<String> {
+    identity(std::process::id().try_into().ok()?)
+}
+
+fn identity(pid: i32) -> Option<String> {
+    // zombies have ended
+    let stat = ProcessStat::of(pid).filter(|stat| !matches!(stat.state, 'Z' | 'X'))?;
+    Some(format!("{pid} {} {}", pid_namespace()?, stat.start_time))
+}
+
+fn pid_namespace() -> Option<String> {
+    Some(fs::read_link("/proc/self/ns/pid").ok()?.to_string_lossy().into_owned())
+}
+
+/// Processes of other PID namespaces are unknown, and count as running.
+pub(crate) fn has_ended(process: &str) -> bool {
+    let mut parts = process.split(' ');
+    let Some(pid) = parts.next().and_then(|pid| pid.parse().ok()) else { return false };
+    parts.next().map(str::to_owned) == pid_namespace() && identity(pid).as_deref() != Some(process)
+}
