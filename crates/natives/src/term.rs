@@ -217,7 +217,7 @@ pub(super) mod natives {
     /// `term::read_line(prompt?: string) -> string | ()`
     ///
     /// `prompt` is written to the output first. Returns `()` at the end of the input.
-    /// Errors: `deadline.script` (number 36); `term.unreadable` (number 2).
+    /// Errors: `deadline.script` (number 36); `term.unreadable` (number 2); `permission.files` (number 11).
     /// arangosh equivalent: `SYS_GETLINE`, `console.getline()`.
     ///
     /// ```rhai
@@ -225,6 +225,7 @@ pub(super) mod natives {
     /// if false { term::read_line("name: "); }
     /// ```
     fn read_line(run: &Run, prompt: Option<&str>) -> Result<Dynamic> {
+        run.require(Permission::Files)?;
         run.write(prompt.unwrap_or_default());
         Ok(next_line(run)?.map_or(Dynamic::UNIT, Into::into))
     }
@@ -234,13 +235,14 @@ pub(super) mod natives {
     /// `term::read_password(prompt: string) -> string`
     ///
     /// `prompt` is written to the output first. Returns `""` at the end of the input.
-    /// Errors: `deadline.script` (number 36); `term.unreadable` (number 2).
+    /// Errors: `deadline.script` (number 36); `term.unreadable` (number 2); `permission.files` (number 11).
     ///
     /// ```rhai
     /// // waits for a line unless the input has ended
     /// if false { term::read_password("password: "); }
     /// ```
     fn read_password(run: &Run, prompt: &str) -> Result<String> {
+        run.require(Permission::Files)?;
         run.write(prompt);
         let _echo_off = EchoOff::begin();
         let password = next_line(run)?.unwrap_or_default();
@@ -253,14 +255,15 @@ pub(super) mod natives {
     /// `term::poll_input() -> string`
     ///
     /// At most 1023 bytes; `""` when there is none.
-    /// Errors: `term.unreadable` (number 2).
+    /// Errors: `term.unreadable` (number 2); `permission.files` (number 11).
     /// arangosh equivalent: `SYS_POLLSTDIN`, `internal.pollStdin()`, which returned 0 without input.
     ///
     /// ```rhai
     /// // reads the terminal
     /// if false { term::poll_input(); }
     /// ```
-    fn poll_input() -> Result<String> {
+    fn poll_input(run: &Run) -> Result<String> {
+        run.require(Permission::Files)?;
         let input = io::stdin();
         if !is_ready(&input, Duration::ZERO)? {
             return Ok(String::new());
