@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, Any, Callable
 
 if TYPE_CHECKING:
@@ -14,7 +15,7 @@ async def call(shell: Shell, method: Callable[..., Any], arguments: tuple[Any, .
     """Calls a method on another thread, with the context of the caller. Cancelling it interrupts the method and waits for it."""
     from agencysh._agencysh import AsyncCall
 
-    context, started = contextvars.copy_context(), AsyncCall()
+    context, started = contextvars.copy_context(), AsyncCall(shell)
 
     def run() -> Any:
         try:
@@ -23,7 +24,10 @@ async def call(shell: Shell, method: Callable[..., Any], arguments: tuple[Any, .
             # futures cannot contain it
             raise RuntimeError("a function called by the script raised StopIteration") from error
 
-    running = asyncio.get_running_loop().run_in_executor(None, started.run, run)
+    # calls that wait for a busy shell must not occupy the threads of the default executor
+    executor = ThreadPoolExecutor(1, "agencysh")
+    running = asyncio.get_running_loop().run_in_executor(executor, started.run, run)
+    executor.shutdown(wait=False)
     try:
         return await asyncio.shield(running)
     except asyncio.CancelledError:

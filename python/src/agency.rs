@@ -1,6 +1,6 @@
 //! `Agency`: access to an agency without a script.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use agencysh::AgencyClient;
@@ -270,7 +270,10 @@ impl Agency {
     ) -> PyResult<Bound<'py, PyAny>> {
         let (path, timeout) = (self.path(path), parse_timeout(timeout)?);
         let is_function = predicate.bind(py).is_callable();
+        let last_value = Mutex::new(None);
+        let last = || last_value.lock().unwrap_or_else(PoisonError::into_inner);
         let holds = |value: Option<&Value>| {
+            *last() = Some(value.cloned());
             Python::attach(|py| -> Result<bool, Failure> {
                 let predicate = predicate.bind(py);
                 if predicate.is_instance_of::<Absent>() {
@@ -299,7 +302,19 @@ impl Agency {
         };
         let wait =
             |client: &AgencyClient| client.wait_until(&path, timeout, holds).map_err(add_expected);
-        let value = self.run(py, wait)?;
+        let value = self.run(py, wait).inspect_err(|error| {
+            // the deadline of `within` has come before the timeout
+            let is_stopped = error
+                .value(py)
+                .getattr("kind")
+                .is_ok_and(|kind| kind.to_string().starts_with("deadline."));
+            if is_stopped && let (Some(last), Ok(expected)) = (&*last(), &expected) {
+                let last = last.as_ref().map_or_else(|| "absent".to_owned(), json_excerpt);
+                let _ = error
+                    .value(py)
+                    .setattr("causes", [format!("'{path}' is {last}, expected {expected}")]);
+            }
+        })?;
         optional(py, value.as_ref())
     }
 

@@ -37,8 +37,9 @@ impl AsyncCall {
 #[pymethods]
 impl AsyncCall {
     #[new]
-    fn new() -> Self {
-        Self::default()
+    fn new(shell: &Bound<'_, Shell>) -> PyResult<Self> {
+        shell.get().check_idle(shell.py())?;
+        Ok(Self::default())
     }
 
     /// Calls the function on this thread.

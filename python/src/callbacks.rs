@@ -11,6 +11,7 @@ use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
 
 use crate::errors;
+use crate::exit::attach_unless_exiting;
 
 /// Maximum number of stored exceptions that scripts may have caught.
 const MAX_EXCEPTIONS: usize = 64;
@@ -82,7 +83,7 @@ impl Callbacks {
     ) -> Option<PyResult<T>> {
         ACTIVE.with_borrow_mut(|active| active.push(self.shell));
         let guard = ActiveGuard;
-        let result = on_caller_stack(|| Python::try_attach(function));
+        let result = on_caller_stack(|| attach_unless_exiting(function));
         drop(guard);
         result
     }
@@ -109,6 +110,8 @@ impl Callbacks {
         run: &Deadline,
         function: impl FnOnce(Python<'_>) -> PyResult<T> + Send,
     ) -> Result<T, NativeError> {
+        // the script may have caught the error that ended the run
+        run.check_run()?;
         let ended = || NativeError::internal("python.ended", "Python has shut down");
         let error = match self.call(function).ok_or_else(ended)? {
             Ok(value) => return Ok(value),
@@ -117,7 +120,7 @@ impl Callbacks {
         let describe =
             |py: Python<'_>| (errors::describe(py, &error), errors::ends_run(py, &error));
         let (described, ends_run) =
-            on_caller_stack(|| Python::try_attach(describe)).ok_or_else(ended)?;
+            on_caller_stack(|| attach_unless_exiting(describe)).ok_or_else(ended)?;
         if ends_run {
             // scripts can catch an interrupt, but not this
             run.stop_run(Stop::Interrupted);

@@ -333,7 +333,7 @@ impl Cluster {
 
     /// Shuts down all servers, even if others use the cluster. Calling it again has no effect, nor has it in a forked child.
     ///
-    /// Errors: an `AgencyshError` if another process owns the servers::
+    /// Errors: an `AgencyshError` if the servers cannot be controlled from this process::
     ///
     ///     cluster.shutdown()
     fn shutdown(&self, py: Python<'_>) -> PyResult<()> {

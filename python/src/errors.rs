@@ -143,3 +143,10 @@ pub(crate) fn busy() -> PyErr {
         "this shell is running the script that made this call: use another shell here, or its agency",
     )
 }
+
+/// The error for a call that waits for a run which does not end.
+pub(crate) fn blocked() -> PyErr {
+    PyRuntimeError::new_err(
+        "this shell is past its deadline in a Python function, which may be waiting for this call: use another shell here",
+    )
+}

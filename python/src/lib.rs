@@ -5,7 +5,7 @@
 //! * `cluster`, `cluster_options`, `cluster_json`: `Cluster`
 //! * `async_call`: cancellation of asyncio calls
 //! * `signals`: blocking calls without the GIL that Ctrl-C can interrupt
-//! * `callbacks`, `functions`, `sinks`: Python functions that scripts call
+//! * `callbacks`, `functions`, `sinks`: Python functions that scripts call; `exit`: their end
 //! * `values`, `absent`, `errors`: conversion of values and errors
 //! * `program`: the command line
 
@@ -19,6 +19,7 @@ mod cluster;
 mod cluster_json;
 mod cluster_options;
 mod errors;
+mod exit;
 mod functions;
 mod open_shell;
 mod program;
@@ -36,6 +37,8 @@ use pyo3::prelude::*;
 #[pymodule]
 fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add("__version__", env!("CARGO_PKG_VERSION"))?;
+    let atexit = module.py().import("atexit")?;
+    atexit.call_method1("register", (wrap_pyfunction!(exit::finish_callbacks, module)?,))?;
     module.add("ABSENT", absent::absent(module.py())?)?;
     module.add_class::<absent::Absent>()?;
     module.add_class::<agency::Agency>()?;

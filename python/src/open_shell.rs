@@ -1,6 +1,7 @@
 //! State of a shell that has not been closed.
 
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, TryLockError};
+use std::time::Duration;
 
 use agencysh::Host;
 use agencysh::host::{HostError, InterruptHandle, ScriptOutcome};
@@ -32,10 +33,10 @@ impl Drop for OpenShell {
 }
 
 impl OpenShell {
-    pub(crate) fn new(host: Host, callbacks: Arc<Callbacks>) -> Self {
+    pub(crate) fn new(host: Host, callbacks: Arc<Callbacks>, deadline: Option<Duration>) -> Self {
         let interrupts = host.interrupt_handle();
         callbacks.interrupt_with(interrupts.clone());
-        let (host, run_lock) = (RwLock::new(Some(host)), RunLock::default());
+        let (host, run_lock) = (RwLock::new(Some(host)), RunLock::new(deadline));
         Self { host, run_lock, interrupts, callbacks, clients: OnceLock::new() }
     }
 

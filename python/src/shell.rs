@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::ThreadId;
+use std::time::Duration;
 
 use agencysh::host::HostError;
 use agencysh::owner::OwnerProcess;
@@ -49,6 +50,11 @@ impl Shell {
         if let Some(open) = open.filter(|open| open.run_lock.is_held_by(thread)) {
             open.interrupts.interrupt();
         }
+    }
+
+    /// Fails inside of a run of this shell, and in a forked child.
+    pub(crate) fn check_idle(&self, py: Python<'_>) -> PyResult<()> {
+        if self.open(py)?.is_busy() { Err(errors::busy()) } else { Ok(()) }
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<Arc<OpenShell>>> {
@@ -124,6 +130,9 @@ impl Shell {
             return Err(PyRuntimeError::new_err("the shell has been initialized already"));
         }
         let callbacks = Arc::new(Callbacks::new());
+        // the settings report an invalid value
+        let seconds = deadline.as_ref().and_then(|seconds| seconds.extract().ok());
+        let run_timeout = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
         let host = named![
             embedded,
             launch,
@@ -160,7 +169,7 @@ impl Shell {
         let settings = ShellSettings { host, cluster: cluster.as_ref(), functions, output };
         let builder = settings.builder(py, &callbacks)?;
         let host = py.detach(|| builder.build()).map_err(|error| errors::of_host(py, &error))?;
-        *self.lock() = Some(Arc::new(OpenShell::new(host, callbacks)));
+        *self.lock() = Some(Arc::new(OpenShell::new(host, callbacks, run_timeout)));
         if let Some(cluster) = cluster {
             self.cluster.get_or_init(|| cluster.unbind());
         }

@@ -3,10 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+import concurrent.futures
 import contextvars
 import multiprocessing
+import os
+import pathlib
 import sqlite3
+import subprocess
+import sys
 import threading
+import time
 import unittest
 from typing import Any, Callable
 
@@ -244,3 +250,118 @@ def test_ctrl_c_ends_a_function_that_blocks(python: Any) -> None:
                 raise SystemExit("not interrupted")
         """
     )
+
+
+def test_an_idle_child_keeps_no_port_of_a_killed_server_open() -> None:
+    with agencysh.Cluster(agents=3) as cluster, multiprocessing.get_context("fork").Pool(1):
+        leader = cluster.leader()
+        cluster.kill(leader)
+        cluster.agency.set("x", 1)
+        cluster.restart(leader)
+
+
+def is_running(pid: int) -> bool:
+    try:
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] != "Z"
+    except OSError:
+        return False
+
+
+def test_servers_end_with_a_killed_harness_whose_child_lives_on(tmp_path: pathlib.Path) -> None:
+    program = """
+import os, sys
+import agencysh
+cluster = agencysh.Cluster(agents=1, backend="processes")
+if os.fork() == 0:
+    sys.stdin.read()
+    os._exit(0)
+print(cluster.instances()[0]["pid"], flush=True)
+sys.stdin.read()
+"""
+    environment = {**os.environ, "TMPDIR": str(tmp_path)}
+    # the end of the block closes stdin, which ends the child
+    with subprocess.Popen([sys.executable, "-c", program], stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment) as harness:
+        assert harness.stdout is not None
+        agent = int(harness.stdout.readline())
+        harness.kill()
+        deadline = time.monotonic() + 60
+        while is_running(agent):
+            assert time.monotonic() < deadline, "the agent still runs"
+            time.sleep(0.05)
+
+
+def test_an_interrupted_start_leaves_no_incomplete_cluster(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    read = 'agency::current().get("Plan/Version")'
+
+    async def cancel_start(shell: agencysh.Shell) -> None:
+        start = asyncio.ensure_future(shell.eval_async(read))
+        while not start.done() and not any(tmp_path.glob("*/agent*/*/agent.json")):
+            await asyncio.sleep(0.001)
+        start.cancel()
+        await asyncio.wait([start])
+
+    with agencysh.Shell(launch={"agents": 3}) as shell:
+        asyncio.run(cancel_start(shell))
+        assert shell.eval(read) == 1
+
+
+def test_a_secret_file_may_have_a_relative_path(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "secret").write_text("not for others")
+    with agencysh.Cluster(agents=1, backend="processes", jwt_secret_file="secret") as cluster:
+        cluster.agency.set("x", 1)
+
+
+def test_a_function_that_waits_for_a_call_of_its_shell_fails() -> None:
+    def on_thread() -> Any:
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            return str(pool.submit(shell.eval, "1").exception(60))
+
+    functions = {"own": {"on_thread": lambda: seen.append(on_thread()), "with_asyncio": lambda: asyncio.run(shell.eval_async("1"))}}
+    seen: list[str] = []
+    with agencysh.Shell(deadline=2, functions=functions) as shell:
+        with pytest.raises(RuntimeError, match="use another shell"):
+            shell.eval("own::with_asyncio()")
+        with pytest.raises(agencysh.DeadlineExceeded):
+            shell.eval("own::on_thread(); loop {}")
+    assert "past its deadline" in seen[0]
+
+
+def test_calls_that_wait_for_one_shell_do_not_delay_others() -> None:
+    async def work() -> None:
+        asyncio.get_running_loop().set_default_executor(concurrent.futures.ThreadPoolExecutor(1))
+        with agencysh.Shell() as busy, agencysh.Shell() as idle:
+            endless = asyncio.ensure_future(busy.eval_async("sleep(100)"))
+            await asyncio.sleep(0)
+            assert await idle.eval_async("1") == 1
+            assert not endless.done()
+            endless.cancel()
+            await asyncio.wait([endless])
+
+    asyncio.run(work())
+
+
+def test_the_interpreter_exits_while_a_daemon_thread_calls_functions(python: Any) -> None:
+    for _ in range(5):
+        python(
+            """
+            import threading, time
+            import agencysh
+            called = threading.Event()
+            shell = agencysh.Shell(functions={"own": {"pause": lambda: called.set() or time.sleep(0.001)}})
+            threading.Thread(target=shell.eval, args=("loop { own::pause(); }",), daemon=True).start()
+            called.wait()
+            """
+        )
+
+
+def test_a_wait_that_reaches_a_deadline_has_the_last_and_the_expected_value(agency: agencysh.Agency) -> None:
+    agency.set("x", 1)
+    with pytest.raises(agencysh.DeadlineExceeded, match="x' is 1, expected 2"):
+        agency.within(2).wait_until("x", 2)
+
+
+def test_scripts_do_not_read_stdin_by_default() -> None:
+    with agencysh.Shell() as shell, pytest.raises(agencysh.PermissionDenied):
+        shell.eval("term::poll_input()")

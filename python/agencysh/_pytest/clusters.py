@@ -88,7 +88,13 @@ def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> It
     folder = dumps.folder_of(request.config, request.node.nodeid or "session")
     started = StartedServers(Cluster(**processes({**common, **options}, folder)))
     with contextlib.closing(started), dumps.registered(request.node, started, request.fixturename):
-        yield started.cluster
+        try:
+            yield started.cluster
+        except (Exception, pytest.fail.Exception):
+            # the cluster is stopped before there is a report; a failed dump must not hide the failure
+            with contextlib.suppress(Exception):
+                print(f"{dumps.SECTION}: {started.dump(folder, request.node.nodeid)}")
+            raise
 
 
 def limited(config: pytest.Config, cluster: Cluster) -> Cluster:

@@ -183,6 +183,24 @@ def test_clusters_of_own_fixtures_have_dumps(suite):
     assert "test_a" in archive and b"what was there" in content(archive)
 
 
+def test_a_fixture_that_fails_with_its_cluster_has_a_dump(suite):
+    suite.python("""
+        from agencysh.pytest_plugin import start_cluster
+
+        @pytest.fixture
+        def cluster(request):
+            with start_cluster(request, agents=1) as cluster:
+                assert cluster.agency.exists("x")
+                yield cluster
+
+        def test_a(cluster):
+            pass
+    """)
+    result = suite.run()
+    result.assert_outcomes(errors=1)
+    result.stdout.fnmatch_lines(["agencysh dump: *.zip"])
+
+
 def test_fixtures_that_a_test_requests_itself_have_dumps(suite):
     suite.python("""
         from agencysh.pytest_plugin import start_cluster
