@@ -407,7 +407,8 @@ impl Host {
                     self.report_warnings(name, text, &ast)?;
                 }
                 // in case that the run panics
-                *run.script = Some(Arc::new(without_top_level_code(&ast, &Scope::new())));
+                let callable = || Arc::new(without_top_level_code(&ast, &Scope::new()));
+                *run.script = ast.has_functions().then(callable);
                 let leaks_data = self.builder.leaks_data;
                 let (result, callable) =
                     self.run_on_script_stack(move |Interpreter { engine, .. }| {

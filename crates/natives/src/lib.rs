@@ -106,12 +106,13 @@ pub static NAMESPACES: &[(&str, &ModuleManifest)] = namespaces! {
 
 /// Registers all namespaces on `engine`, for runs with `context`.
 pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
-    for (name, module) in modules() {
-        engine.register_static_module(name, Shared::clone(module));
-    }
     register_globals(engine);
     cluster::register(engine);
     agencysh_runtime::register(engine, context);
+    // last, because registering a function searches all modules for the names of its types
+    for (name, module) in modules() {
+        engine.register_static_module(name, Shared::clone(module));
+    }
 }
 
 /// Returns the namespaces as modules, created once for all engines of the process.

@@ -43,6 +43,10 @@ pub(crate) fn compile(
 
 /// Returns the edits for a script, in their order. With the directive, copies of lists and objects are the same ones.
 fn find_edits(ast: &AST, has_directive: bool) -> Vec<Edit> {
+    // all edits concern closures
+    if !ast.has_functions() {
+        return Vec::new();
+    }
     let (mut edits, mut shared) = (Vec::new(), HashSet::new());
     ast.walk(&mut |nodes| {
         if let Some(ASTNode::Stmt(Stmt::Share(variables))) = nodes.last() {

@@ -105,7 +105,7 @@ pub fn enable_methods(engine: &Engine, name: &str, script: &str, has_directive: 
     if let Some(run) = engine.default_tag().read_lock::<Arc<NativeContext>>() {
         run.extension::<ScriptsWithDirective>().set(name, has_directive);
         let scripts = run.extension::<ScriptsWithObjects>();
-        match has_directive || has_objects(script) {
+        match has_directive || calls(script, OBJECT_FUNCTIONS) {
             true => lock(&scripts.0).insert(name.to_owned()),
             false => lock(&scripts.0).remove(name),
         };
