@@ -3,8 +3,9 @@
 
 use std::any::TypeId;
 use std::cmp::Ordering;
+use std::mem::discriminant;
 
-use rhai::Engine;
+use rhai::{Engine, Identifier};
 
 use super::argument::{as_float, number};
 use super::container_overrides::{
@@ -198,6 +199,9 @@ fn returns_key(ctx: &Call, function: &FnPtr) -> bool {
 fn sorted_by_key(ctx: &Call, func: &str, array: &Array, key: &FnPtr) -> EngineResult<Array> {
     let with_key = |item: &Dynamic| Ok((key.call_raw(ctx, None, [item.clone()])?, item.clone()));
     let items = array.iter().map(with_key).collect::<EngineResult<Vec<_>>>()?;
+    if let Some(sorted) = sorted_by_simple_keys(&items) {
+        return Ok(sorted);
+    }
     let sorted = merge_sort(items, &mut |(a, _), (b, _)| match compare_keys(a, b) {
         Ok(order) => Ok(order == Ordering::Greater),
         Err(types) => {
@@ -209,6 +213,45 @@ fn sorted_by_key(ctx: &Call, func: &str, array: &Array, key: &FnPtr) -> EngineRe
         }
     })?;
     Ok(sorted.into_iter().map(|(_, item)| item).collect())
+}
+
+/// Maximum number of bytes of a string, and of elements of an array, in keys that are copied for sorting.
+const MAX_SIMPLE_LENGTH: usize = 32;
+
+/// A key, or an element of one, that is quicker to compare than a script value.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum SimpleKey {
+    Integer(INT),
+    Text(Identifier),
+}
+
+/// Sorts pairs of key and element; `None` unless all keys consist of the same sequence of integers and short strings.
+fn sorted_by_simple_keys(items: &[(Dynamic, Dynamic)]) -> Option<Array> {
+    let simple = |key: &Dynamic| match key.is_int() {
+        true => key.as_int().ok().map(SimpleKey::Integer),
+        false => {
+            let text = key.as_immutable_string_ref().ok()?;
+            (text.len() <= MAX_SIMPLE_LENGTH).then(|| SimpleKey::Text(text.as_str().into()))
+        }
+    };
+    let first = &items.first()?.0;
+    let width = first.as_array_ref().map_or(1, |parts| parts.len());
+    let mut keys = Vec::new();
+    for (key, _) in items {
+        match key.as_array_ref() {
+            Ok(parts) if first.is_array() && parts.len() == width && width <= MAX_SIMPLE_LENGTH => {
+                parts.iter().try_for_each(|part| simple(part).map(|part| keys.push(part)))?;
+            }
+            Err(_) if !first.is_array() => keys.push(simple(key)?),
+            _ => return None,
+        }
+    }
+    if keys.iter().zip(&keys[width..]).any(|(a, b)| discriminant(a) != discriminant(b)) {
+        return None;
+    }
+    let mut order: Vec<usize> = (0..items.len()).collect();
+    order.sort_by_key(|index| &keys[index * width..][..width]);
+    Some(order.into_iter().map(|index| items[index].1.clone()).collect())
 }
 
 /// Compares two keys, arrays by their first different elements. The error names types that cannot be compared.
@@ -285,6 +328,9 @@ mod tests {
             ("[2, 3, 1].order(|a, b| if a > b { 1 } else { 0 })", "[1, 2, 3]"),
             ("[2, 3, 1].order(|a, b| if a < b { -1 } else { 0 })", "[1, 2, 3]"),
             ("let l = [2, 3.5, 1]; l.sort(|n| -n); l", "[3.5, 2, 1]"),
+            ("[31, 12, 32, 11].order(|n| n / 10)", "[12, 11, 31, 32]"),
+            ("[[2], [1, 5], [1], []].order(|e| e)", "[[], [1], [1, 5], [2]]"),
+            ("[2, 1].order(|n| [])", "[2, 1]"),
             (
                 "[[\"b\", 1], [\"a\", 1], [\"b\", 2]].order_by(|e| [e[0], -e[1]])",
                 r#"[["a", 1], ["b", 2], ["b", 1]]"#,
@@ -297,6 +343,7 @@ mod tests {
             ("let l = [2, 1]; l.sort(|a, b| throw \"broken\")", "broken"),
             ("let l = [2, 1]; l.sort(|a, b| ())", "not ()"),
             ("[2, \"1\"].order(|a| [a])", "not an integer and a string"),
+            ("[2, [1]].order(|a| a)", "not an integer and an array"),
             ("[2, ()].order(|a| a)", "not an integer and ()"),
         ] {
             let error = run(script).unwrap_err();
