@@ -108,8 +108,8 @@ fn to_map(regex: &Regex, captures: &Captures<'_>, index: usize) -> Map {
     map_of([
         ("text", groups[0].clone()),
         ("index", INT::try_from(index).unwrap_or(INT::MAX).into()),
-        ("groups", groups.into()),
-        ("named", named.into()),
+        ("groups", Dynamic::from_array(groups)),
+        ("named", Dynamic::from_map(named)),
     ])
 }
 
@@ -210,7 +210,7 @@ pub(super) mod natives {
         let regex = cached_regex(run, pattern)?;
         let Some(captures) = regex.captures(text) else { return Ok(Dynamic::UNIT) };
         let start = captures.get_match().start();
-        Ok(to_map(&regex, &captures, text[..start].chars().count()).into())
+        Ok(Dynamic::from_map(to_map(&regex, &captures, text[..start].chars().count())))
     }
 
     /// Returns all matches of a regular expression.
@@ -228,7 +228,7 @@ pub(super) mod natives {
     fn find_all(run: &Run, text: &str, pattern: &str) -> Result<Array> {
         let mut all = Array::new();
         for_each_match(run, text, pattern, |_, found, _| {
-            all.push(found.into());
+            all.push(Dynamic::from_map(found));
             Ok(())
         })?;
         Ok(all)
