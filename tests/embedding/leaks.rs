@@ -66,7 +66,7 @@ fn dropped_hosts_leak_nothing() {
         let value = host.eval("fn next(x) { x + 1 } next(1)").unwrap().value;
         assert_eq!(value.as_int(), Ok(2));
     };
-    assert_no_leak(300, 2000, 2, evaluates);
+    assert_no_leak(300, 10_000, 1, evaluates);
     let fails = || {
         let host = Host::builder().build().unwrap();
         host.eval("import \"assert\" as assert; assert::equal(1, 2)").unwrap_err();
