@@ -73,12 +73,14 @@ fn unknown_variables_and_syntax_errors_are_found_in_each_file() {
 }
 
 #[test]
-fn the_scripts_of_the_project_pass() {
+fn the_scripts_of_the_project_pass_without_a_warning() {
     let root = env!("CARGO_MANIFEST_DIR");
     let scripts: Vec<String> = [
         "scripts",
         "scripts/bench",
+        "scripts/bench/languages",
         "scripts/maintenance",
+        "scripts/scenarios",
         "stdlib",
         "stdlib/commands",
         "stdlib/diagnosis",
@@ -93,7 +95,7 @@ fn the_scripts_of_the_project_pass() {
     let mut args = vec!["check"];
     args.extend(scripts.iter().map(String::as_str));
     let result = agencysh(&args);
-    assert_eq!(result.code, Some(0), "{}", result.stderr);
+    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
     assert!(scripts.len() >= 3);
 }
 

@@ -40,12 +40,12 @@ pub(super) struct Names {
     pub(super) methods: HashSet<String>,
     /// Functions of maps that return `this`.
     builders: HashSet<String>,
-    /// The script defines a function `log`.
-    has_own_log: bool,
+    /// The script defines a function `log`, or works with dumps, which have such a method.
+    has_other_log: bool,
 }
 
 impl Names {
-    pub(super) fn of(ast: &AST) -> Self {
+    pub(super) fn of(ast: &AST, text: &str) -> Self {
         let returns_this = |function: &&rhai::Shared<rhai::ScriptFuncDef>| {
             let mut is_this = false;
             body(function).walk(&mut |nodes| {
@@ -61,8 +61,9 @@ impl Names {
         };
         let builders: HashSet<&str> =
             ast.iter_fn_def().filter(returns_this).map(|one| one.name.as_str()).collect();
-        let has_own_log = ast.iter_fn_def().any(|function| function.name == "log");
-        let mut names = Self { has_own_log, ..Self::default() };
+        let has_other_log =
+            text.contains("dump") || ast.iter_fn_def().any(|function| function.name == "log");
+        let mut names = Self { has_other_log, ..Self::default() };
         // names that also mean other values
         let mut replaced: HashSet<String> = ast
             .iter_fn_def()
@@ -256,7 +257,7 @@ impl Names {
         let is_logarithm = call.name == "log"
             && call.args.is_empty()
             && !self.keys.contains("log")
-            && !self.has_own_log;
+            && !self.has_other_log;
         is_logarithm.then(|| SuspiciousExpression {
             kind: "logarithm",
             position: *position,

@@ -80,7 +80,7 @@ impl Interpreter {
         warnings.replaced_operands(&scan);
         // values of JavaScript are shared, and their functions return a result
         if has_directive || !js::has_objects(text) {
-            let names = Names::of(ast);
+            let names = Names::of(ast, text);
             warnings.results(ast, &names);
             warnings.empty_results(ast);
             warnings.lost_changes(unoptimized);
