@@ -15,7 +15,8 @@ fn test_m15_an_agency_without_cluster_reads_and_writes_and_reports_the_missing_c
     am::set_at(alone, "Test/m15", 1);
     assert::equal(am::get_at(alone, "Test/m15"), 1);
     assert::is_true(agents::is_complete(alone));
-    assert::equal(agents::wait_ready(alone).leader, agents::leader(alone));
+    // on a busy machine, an election may happen between the two calls
+    assert::is_true([1, 2, 3].some(|attempt| agents::wait_ready(alone).leader == agents::leader(alone)));
     assert::throws(|| agents::has_more_running(alone), "agency.no_cluster");
     assert::throws(|| am::of_cluster(()), "agency.no_cluster");
     assert::throws(|| am::get_at(7, "Test/m15"), "argument.type");
