@@ -227,9 +227,9 @@ enum SimpleKey {
 
 /// Sorts pairs of key and element; `None` unless all keys consist of the same sequence of integers and short strings.
 fn sorted_by_simple_keys(items: &[(Dynamic, Dynamic)]) -> Option<Array> {
-    let simple = |key: &Dynamic| match key.is_int() {
-        true => key.as_int().ok().map(SimpleKey::Integer),
-        false => {
+    let simple = |key: &Dynamic| match key.as_int() {
+        Ok(number) => Some(SimpleKey::Integer(number)),
+        Err(_) => {
             let text = key.as_immutable_string_ref().ok()?;
             (text.len() <= MAX_SIMPLE_LENGTH).then(|| SimpleKey::Text(text.as_str().into()))
         }
