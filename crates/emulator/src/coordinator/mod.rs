@@ -82,9 +82,8 @@ impl Coordinator {
         if !matches!(segments.first(), Some(&("_admin" | "_api" | "_open"))) {
             return None;
         }
-        // Requests for log entries are frequent and need only the Plan, which changes rarely.
-        if !matches!(segments[..], ["_api", "log", _, call, ..] if logs::LEADER_CALLS.contains(&call))
-        {
+        // Inserts are frequent, and only the leader of the log accepts them: see `forward`.
+        if !matches!(segments[..], ["_api", "log", _, "insert" | "multi-insert"]) {
             self.catch_up().await;
         }
         if let Err(error) = self.check_database(&request.database) {

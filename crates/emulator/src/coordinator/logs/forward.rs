@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
+use axum::response::Response;
 use serde_json::Value as Json;
 
 use super::{database_path, no_leader, planned_log};
@@ -41,26 +42,45 @@ impl Coordinator {
             return Err(ApiError::BodyTooLarge);
         }
         let body = request.value().await?;
-        if planned_log(&self.view().tree(), log).is_err() {
-            self.catch_up().await;
+        // Inserts arrive here with a possibly stale Plan.
+        let stale = planned_log(&self.view().tree(), log).ok().cloned();
+        if stale.is_some()
+            && let Some(response) = self.send_to_leader(request, log, call, body.as_ref()).await?
+        {
+            return Ok(response);
         }
+        self.catch_up().await;
+        if Some(planned_log(&self.view().tree(), log)?) == stale.as_ref() {
+            return Err(no_leader());
+        }
+        self.send_to_leader(request, log, call, body.as_ref()).await?.ok_or_else(no_leader)
+    }
+
+    /// Sends a request to the leader in the local Plan. Returns `None` if it certainly had no
+    /// effect, because there is no leader or that server does not lead.
+    async fn send_to_leader(
+        &self,
+        request: &ApiRequest,
+        log: &LogName,
+        call: &str,
+        body: Option<&Value>,
+    ) -> ApiResult<Option<Response>> {
         let tree = self.view().tree();
         let plan: LogPlan = from_value(planned_log(&tree, log)?).map_err(|_| no_leader())?;
-        let leader = plan.leader().and_then(|leader| tree.endpoint(&leader.server_id));
-        let leader = leader.ok_or_else(no_leader)?;
+        let Some(leader) = plan.leader().and_then(|leader| tree.endpoint(&leader.server_id)) else {
+            return Ok(None);
+        };
         let query = request.query.as_deref().map(|query| format!("?{query}")).unwrap_or_default();
         let target = database_path(&log.database, &format!("{}{query}", request.path.text));
         let timeout = self.timing.forward_timeout;
-        let sending = self.backend.send(leader, &request.method, &target, body.as_ref(), timeout);
+        let sending = self.backend.send(leader, &request.method, &target, body, timeout);
         let response = tokio::select! {
             response = sending => response,
             () = self.term_ended(log, plan.term()) => return Err(no_leader()),
         };
         match response {
-            Ok((status, body)) if !is_not_leader(&plan, call, status, &body) => {
-                Ok(response::value(status, &body))
-            }
-            Ok(_) => Err(no_leader()),
+            Ok((status, body)) if is_not_leader(&plan, call, status, &body) => Ok(None),
+            Ok((status, body)) => Ok(Some(response::value(status, &body))),
             Err(error) => {
                 tracing::debug!(%error, %log, "the leader of a log does not respond");
                 Err(no_leader())
@@ -150,6 +170,41 @@ mod tests {
             let body = json!({"error": true, "code": response.0, "errorNum": response.1, "errorMessage": "x"});
             cluster.serve("tcp://PRMR-a:1", move |_, _| (response.0, body.clone()));
             assert_eq!(number(&cluster).await, expected);
+        }
+    }
+
+    /// Sends a request to a coordinator that has not yet seen the next leader; returns the status.
+    async fn send_with_stale_plan(old: Option<&str>, new: Option<&str>, request: &str) -> u16 {
+        let cluster = cluster_with_log(old);
+        // as a follower, the old leader responds to reads and rejects inserts
+        cluster.serve("tcp://PRMR-a:1", |request, _| match request.starts_with("GET") {
+            true => (200, json!({})),
+            false => (403, json!({})),
+        });
+        cluster.serve("tcp://PRMR-b:1", |_, _| (201, json!({})));
+        let coordinator = cluster.coordinator("CRDN-1");
+        cluster.freeze();
+        cluster.set("/arango/Plan/ReplicatedLogs/d/4", plan(new));
+        let catching_up = async {
+            while cluster.commit_index_reads() == 0 {
+                tokio::task::yield_now().await;
+            }
+            cluster.thaw();
+            std::future::pending().await
+        };
+        tokio::select! {
+            status = coordinator.status(request, Some(json!(1))) => status,
+            () = catching_up => unreachable!(),
+        }
+    }
+
+    #[tokio::test]
+    async fn s59_a_stale_plan_does_not_decide_the_response() {
+        let (read, insert) = ("GET /_db/d/_api/log/4/head", "POST /_db/d/_api/log/4/insert");
+        for request in [read, insert] {
+            assert_eq!(send_with_stale_plan(Some("PRMR-a"), None, request).await, 503);
+            assert_eq!(send_with_stale_plan(None, Some("PRMR-b"), request).await, 201);
+            assert_eq!(send_with_stale_plan(Some("PRMR-a"), Some("PRMR-b"), request).await, 201);
         }
     }
 

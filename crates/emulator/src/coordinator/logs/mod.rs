@@ -19,7 +19,7 @@ use crate::web::{ApiError, ApiRequest, ApiResult};
 use agencysh_agency::{Value, from_value};
 
 /// Calls below `/_api/log/<id>` that are forwarded to the leader.
-pub(super) const LEADER_CALLS: [&str; 10] = [
+const LEADER_CALLS: [&str; 10] = [
     "head",
     "tail",
     "slice",
