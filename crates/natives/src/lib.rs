@@ -48,7 +48,7 @@ pub use required_permissions::{RequiredPermissions, required_permissions};
 pub use table::table;
 
 use std::any::TypeId;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::Duration;
 
 use nix::errno::Errno;
@@ -106,13 +106,20 @@ pub static NAMESPACES: &[(&str, &ModuleManifest)] = namespaces! {
 
 /// Registers all namespaces on `engine`, for runs with `context`.
 pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
-    register_globals(engine);
-    cluster::register(engine);
-    agencysh_runtime::register(engine, context);
-    // last, because registering a function searches all modules for the names of its types
-    for (name, module) in modules() {
-        engine.register_static_module(name, Shared::clone(module));
-    }
+    // created once for all engines of the process
+    static FUNCTIONS: LazyLock<Engine> = LazyLock::new(|| {
+        let mut engine = Engine::new_raw();
+        register_globals(&mut engine);
+        cluster::register(&mut engine);
+        agencysh_runtime::register_functions(&mut engine);
+        // last, because registering a function searches all modules for the names of its types
+        for (name, module) in modules() {
+            engine.register_static_module(name, Shared::clone(module));
+        }
+        engine
+    });
+    engine.register_modules_of(&FUNCTIONS);
+    agencysh_runtime::set_context(engine, context);
 }
 
 /// Returns the namespaces as modules, created once for all engines of the process.

@@ -85,14 +85,25 @@ pub use suggestion::{did_you_mean, nearest};
 /// Result of a built-in function for the engine.
 pub type EngineResult<T> = Result<T, Box<rhai::EvalAltResult>>;
 
-/// Registers Rhai's own functions, for runs with `context`.
-pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
+/// Registers the functions of the language. Engines can share them.
+pub fn register_functions(engine: &mut Engine) {
     container_overrides::register(engine);
     bounded_functions::register(engine);
     collection_functions::register(engine);
     engine.register_global_module(standard_functions::module());
-    js::register(engine, &context);
+    js::register_functions(engine);
+}
+
+/// Sets the callbacks of `engine`, and the context that its functions get.
+pub fn set_context(engine: &mut Engine, context: Arc<NativeContext>) {
+    js::set_callbacks(engine, &context);
     let output = Arc::clone(&context);
     engine.on_print(move |line| output.write(&format!("{line}\n")));
     engine.set_default_tag(Dynamic::from(context));
+}
+
+#[cfg(test)]
+fn register(engine: &mut Engine, context: Arc<NativeContext>) {
+    register_functions(engine);
+    set_context(engine, context);
 }

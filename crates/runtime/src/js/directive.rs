@@ -66,7 +66,7 @@ impl ScriptsWithDirective {
 }
 
 /// Converts the arrays and maps that scripts with the directive get.
-pub(super) fn register(engine: &mut Engine, context: &NativeContext) {
+pub(super) fn set_callbacks(engine: &mut Engine, context: &NativeContext) {
     let scripts = context.extension::<ScriptsWithDirective>();
     let with_directive = Arc::clone(&scripts);
     engine
@@ -76,6 +76,17 @@ pub(super) fn register(engine: &mut Engine, context: &NativeContext) {
         true => in_order(value, members),
         false => value,
     });
+    engine.on_type_of(|value| {
+        JsObject::of(value)?.with(|content| match content.kind {
+            Kind::Array(_) => Some("array"),
+            Kind::Plain => Some("map"),
+            _ => None,
+        })
+    });
+}
+
+/// Registers the functions whose result depends on the directive.
+pub(super) fn register_functions(engine: &mut Engine) {
     engine.register_fn("to_string", |ctx: Call, number: FLOAT| match usage_of_caller(&ctx) {
         Usage::Shared => number_to_string(number),
         _ => FloatWrapper::new(number).to_string(),
@@ -99,13 +110,6 @@ pub(super) fn register(engine: &mut Engine, context: &NativeContext) {
             }
         });
     }
-    engine.on_type_of(|value| {
-        JsObject::of(value)?.with(|content| match content.kind {
-            Kind::Array(_) => Some("array"),
-            Kind::Plain => Some("map"),
-            _ => None,
-        })
-    });
 }
 
 /// Converts the map of a literal to an object with the members in their order.

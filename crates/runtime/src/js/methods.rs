@@ -39,8 +39,8 @@ static METHODS: LazyLock<HashMap<&str, usize>> = LazyLock::new(|| {
     methods.flat_map(|(count, names)| names.split(' ').map(move |name| (name, count))).collect()
 });
 
-/// Created once for all engines of the process.
-static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
+/// Returns the methods as functions of objects.
+fn module() -> Shared<Module> {
     let mut module = Module::new();
     for (&name, &max) in &*METHODS {
         for count in 0..=max {
@@ -53,7 +53,7 @@ static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
         }
     }
     module.into()
-});
+}
 
 /// Methods that Rhai's arrays and maps lack.
 const ARRAY_METHODS: &str = "at concat entries every fill findIndex findLast findLastIndex flat flatMap forEach hasOwnProperty includes indexOf join lastIndexOf \
@@ -82,8 +82,9 @@ const METHOD_FUNCTIONS: &str = "date error map_of matches parse set split";
 /// Returns whether a script calls one of some functions of the library.
 fn calls(script: &str, names: &str) -> bool {
     let is_end = |letter: char| !letter.is_alphanumeric() && letter != '_';
-    let mut called = script.split("js::").skip(1);
-    called.any(|call| contains(names, call.split(is_end).next().unwrap_or_default()))
+    let is_named = |call: &str| contains(names, call.split(is_end).next().unwrap_or_default());
+    // most scripts have no such call, and `contains` is several times as fast as `split`
+    script.contains("js::") && script.split("js::").skip(1).any(is_named)
 }
 
 /// Returns whether a script makes objects of the library, such as dates, which have methods of their own.
@@ -131,10 +132,14 @@ pub fn is_method(info: &rhai::FuncInfo<'_>) -> bool {
     info.metadata.param_types.first() == Some(&TypeId::of::<JsObject>())
 }
 
-/// Lets `engine` call the methods.
+/// Lets `engine` call the methods of objects.
+pub(super) fn register_functions(engine: &mut Engine) {
+    engine.register_global_module(module());
+}
+
+/// Lets `engine` fall back on JavaScript's methods and operators for other values.
 #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
-pub(super) fn register(engine: &mut Engine) {
-    engine.register_global_module(Shared::clone(&MODULE));
+pub(super) fn set_callbacks(engine: &mut Engine) {
     engine.on_missing_function(|name, args, is_method, context| {
         let global = context.global_runtime_state();
         let ctx = Call::new_with_all_fields(context.engine(), name, None, global, Position::NONE);

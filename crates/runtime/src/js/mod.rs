@@ -151,10 +151,16 @@ fn add_function(
 }
 
 /// Lets `engine` use objects and call JavaScript's methods.
-pub(super) fn register(engine: &mut Engine, context: &NativeContext) {
-    directive::register(engine, context);
+pub(super) fn register_functions(engine: &mut Engine) {
+    directive::register_functions(engine);
     properties::register(engine);
-    methods::register(engine);
+    methods::register_functions(engine);
+}
+
+/// Sets the callbacks through which scripts with objects get JavaScript's behaviour.
+pub(super) fn set_callbacks(engine: &mut Engine, context: &NativeContext) {
+    directive::set_callbacks(engine, context);
+    methods::set_callbacks(engine);
 }
 
 /// The argument at `index`; `()` if it is missing.

@@ -1,7 +1,6 @@
 //! Property access: what Rhai calls for `object.name`, `object[key]`, `in`, `for`, and operators with objects.
 
 use std::any::TypeId;
-use std::sync::LazyLock;
 
 use rhai::{
     Array, Dynamic, Engine, FnPtr, FuncRegistration, INT, ImmutableString, Map, Module, Scope,
@@ -39,8 +38,8 @@ const IMPLICIT: [Implicit; 7] = [
     ("to_debug", 0, |ctx, object, _| to_string(ctx, &object.clone().into()).map(Into::into)),
 ];
 
-/// Created once for all engines of the process.
-static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
+/// Returns the implicit functions, the operators and the iterator of objects.
+fn module() -> Shared<Module> {
     let (object, any) = (TypeId::of::<JsObject>(), TypeId::of::<Dynamic>());
     let mut module = Module::new();
     for (name, count, action) in IMPLICIT {
@@ -70,7 +69,7 @@ static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
     }
     module.set_iter_result(TypeId::of::<JsObject>(), |value| collection::elements(&value));
     module.into()
-});
+}
 
 /// Lets `engine` read and write properties of objects, compare them, and loop over them.
 pub(super) fn register(engine: &mut Engine) {
@@ -81,7 +80,7 @@ pub(super) fn register(engine: &mut Engine) {
         .register_get("length", |text: &mut ImmutableString| text.chars().count() as INT)
         .register_fn("==", |a: FnPtr, b: FnPtr| is_same_function(&a, &b))
         .register_fn("!=", |a: FnPtr, b: FnPtr| !is_same_function(&a, &b))
-        .register_global_module(Shared::clone(&MODULE));
+        .register_global_module(module());
 }
 
 /// Returns the value of a captured variable, if it is an object.
