@@ -11,6 +11,7 @@ pub mod http;
 pub mod log_levels;
 pub mod owner;
 pub mod proc_stat;
+pub mod process_identity;
 pub mod replay;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -17,7 +17,6 @@ mod member;
 mod model;
 mod partition;
 pub mod process;
-mod process_identity;
 mod supervision;
 mod tasks;
 pub mod temporary_folder;

@@ -6,7 +6,7 @@ use std::{fs, io};
 
 use tempfile::TempDir;
 
-use crate::process_identity::{has_ended, own_identity};
+use agencysh_client::process_identity::{has_ended, own_identity};
 
 /// Beginning of the names of all folders.
 const FOLDER_PREFIX: &str = "agencysh-";

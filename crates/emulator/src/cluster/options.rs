@@ -9,8 +9,8 @@ use super::server::ServerCommand;
 use super::{LaunchOptions, ServerRole, TopologyServer, parent_lock};
 use crate::agent::SupervisionConfig;
 use crate::member::MemberRole;
-use crate::process_identity::own_identity;
 use crate::web::to_url;
+use agencysh_client::process_identity::own_identity;
 
 /// Minimum and maximum of the election timeout in test clusters: short, but longer than stalls of a busy disk.
 const ELECTION_TIMEOUT: (Duration, Duration) =

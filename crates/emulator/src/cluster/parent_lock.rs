@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::directory_lock::LOCK_FILE;
-use crate::process_identity::has_ended;
+use agencysh_client::process_identity::has_ended;
 
 /// Time between two checks of the parent process.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);

@@ -2,10 +2,10 @@
 
 use std::fs;
 
-use agencysh_client::proc_stat::ProcessStat;
+use crate::proc_stat::ProcessStat;
 
 /// Process id, PID namespace and start time of this process; `None` on systems without `/proc`.
-pub(crate) fn own_identity() -> Option<String> {
+pub fn own_identity() -> Option<String> {
     identity(std::process::id().try_into().ok()?)
 }
 
@@ -20,7 +20,7 @@ fn pid_namespace() -> Option<String> {
 }
 
 /// Processes of other PID namespaces are unknown, and count as running.
-pub(crate) fn has_ended(process: &str) -> bool {
+pub fn has_ended(process: &str) -> bool {
     let mut parts = process.split(' ');
     let Some(pid) = parts.next().and_then(|pid| pid.parse().ok()) else { return false };
     parts.next().map(str::to_owned) == pid_namespace() && identity(pid).as_deref() != Some(process)
