@@ -293,3 +293,18 @@ fn s10_the_target_gets_no_request_unless_the_script_sends_one() {
     let error = listener.accept().unwrap_err();
     assert_eq!(error.kind(), std::io::ErrorKind::WouldBlock, "a client connected");
 }
+
+#[test]
+fn the_next_run_removes_the_empty_temporary_directory_of_a_killed_one() {
+    let folder = Folder::new();
+    let eval = |script: &str| {
+        let output = output_of(program().env("TMPDIR", folder.path()).args(["eval", script]));
+        std::path::PathBuf::from(output.stdout.trim())
+    };
+    let kill = r#"print(fs::temp_dir()); process::run("sh", ["-c", "kill -9 $PPID"])"#;
+    let with_file = eval(&format!("fs::temp_file(\"\", true); {kill}"));
+    let empty = eval(kill);
+    assert!(empty.is_dir());
+    eval("fs::temp_dir()");
+    assert!(with_file.is_dir() && !empty.exists());
+}

@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::proc_stat::ProcessStat;
 
-/// Process id, PID namespace and start time of this process; `None` on systems without `/proc`.
+/// Process id, PID namespace and start time of this process, joined by `-`; `None` on systems without `/proc`.
 pub fn own_identity() -> Option<String> {
     identity(std::process::id().try_into().ok()?)
 }
@@ -12,16 +12,17 @@ pub fn own_identity() -> Option<String> {
 fn identity(pid: i32) -> Option<String> {
     // zombies have ended
     let stat = ProcessStat::of(pid).filter(|stat| !matches!(stat.state, 'Z' | 'X'))?;
-    Some(format!("{pid} {} {}", pid_namespace()?, stat.start_time))
+    Some(format!("{pid}-{}-{}", pid_namespace()?, stat.start_time))
 }
 
 fn pid_namespace() -> Option<String> {
-    Some(fs::read_link("/proc/self/ns/pid").ok()?.to_string_lossy().into_owned())
+    let link = fs::read_link("/proc/self/ns/pid").ok()?;
+    Some(link.to_string_lossy().matches(char::is_numeric).collect())
 }
 
-/// Processes of other PID namespaces are unknown, and count as running.
+/// Returns whether the process with this identity has ended. Processes of other PID namespaces are unknown, and count as running.
 pub fn has_ended(process: &str) -> bool {
-    let mut parts = process.split(' ');
+    let mut parts = process.split('-');
     let Some(pid) = parts.next().and_then(|pid| pid.parse().ok()) else { return false };
     parts.next().map(str::to_owned) == pid_namespace() && identity(pid).as_deref() != Some(process)
 }

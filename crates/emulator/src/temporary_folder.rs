@@ -58,7 +58,7 @@ mod tests {
         let parent = tempfile::tempdir().unwrap();
         let own = own_identity().unwrap();
         let earlier_process = format!("{own}0");
-        let other_namespace = own.replace("pid:[", "pid:[0");
+        let other_namespace = own.replacen('-', "-0", 1);
         let folders = [
             ("agencysh-own", Some(own.as_str()), true),
             ("agencysh-ended", Some(earlier_process.as_str()), false),

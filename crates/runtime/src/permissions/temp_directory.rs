@@ -1,10 +1,15 @@
 //! The directory for temporary files, which scripts may use whatever their root folders are.
 
-use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, Once, PoisonError};
+
+use agencysh_client::process_identity::{has_ended, own_identity};
 
 use super::resolve_symlinks;
 use crate::prelude::*;
+
+/// Beginning of the directory's name; the identity of the process and `_` follow.
+const PREFIX: &str = "agencysh_";
 
 /// The directory for temporary files of a run.
 #[derive(Debug, Default)]
@@ -30,7 +35,10 @@ impl TempDirectory {
             std::fs::create_dir_all(path)?;
             return Ok(path.clone());
         }
-        let path = tempfile::Builder::new().prefix("agencysh_").tempdir()?.keep().canonicalize()?;
+        static REMOVE_ABANDONED: Once = Once::new();
+        REMOVE_ABANDONED.call_once(|| remove_abandoned(&std::env::temp_dir()));
+        let prefix = format!("{PREFIX}{}_", own_identity().unwrap_or_default());
+        let path = tempfile::Builder::new().prefix(&prefix).tempdir()?.keep().canonicalize()?;
         Ok(created.insert(path).clone())
     }
 
@@ -46,6 +54,18 @@ impl Drop for TempDirectory {
         if let Some(path) = self.created.get_mut().unwrap_or_else(PoisonError::into_inner) {
             // fails if scripts have left files in it, which are kept
             let _ = std::fs::remove_dir(path);
+        }
+    }
+}
+
+/// Removes the empty directories of killed processes.
+fn remove_abandoned(parent: &Path) {
+    for entry in std::fs::read_dir(parent).into_iter().flatten().flatten() {
+        let name = entry.file_name();
+        let parts = name.to_str().and_then(|name| name.strip_prefix(PREFIX)?.split_once('_'));
+        if parts.is_some_and(|(owner, _)| has_ended(owner)) {
+            // fails if it has files, or belongs to another user
+            let _ = std::fs::remove_dir(entry.path());
         }
     }
 }
