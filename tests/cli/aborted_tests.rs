@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::support::{AGENT, Folder, is_running, test};
+use super::support::{AGENT, Folder, is_running, test, with_enough_time};
 use super::wait::wait_until;
 
 fn pid(number: u32) -> Pid {
@@ -22,9 +22,11 @@ fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
         fn tear_down_all() { print(\"all torn down\"); }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
-    let result = test(
-        &folder,
-        &["--deadline", "4", "--no-dump", "--legacy-reports", "r", "--report", "tap=t.tap"],
+    let reports = ["--no-dump", "--legacy-reports", "r", "--report", "tap=t.tap"];
+    let result = with_enough_time(
+        4.0,
+        |limit| test(&folder, &[&["--deadline", limit][..], &reports[..]].concat()),
+        |result| result.stdout.contains("before the end of test_a"),
     );
     assert_eq!(result.code, Some(124), "{}", result.stdout);
     let out = &result.stdout;

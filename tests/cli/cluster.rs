@@ -8,7 +8,9 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
 
-use crate::support::{Folder, ProgramOutput, agencysh, is_running, output_of, program};
+use crate::support::{
+    Folder, ProgramOutput, agencysh, is_running, output_of, program, with_enough_time,
+};
 use crate::wait::wait_until;
 
 /// A cluster that is stopped at the end of the test.
@@ -252,16 +254,19 @@ fn an_agent_persists_the_endpoints_of_the_others() {
     let agents = cluster.agents();
     let (id, url) = (agents[1]["id"].as_str().unwrap(), agents[1]["url"].as_str().unwrap());
     let endpoint = url.replace("http://127.0.0.1", "tcp://localhost");
-    let leader = cluster.eval("agency::current().leader()");
-    let leader = agents.iter().find(|agent| agent["id"] == leader.trim()).unwrap();
-    let to = format!("{}/_api/agency/config", leader["url"].as_str().unwrap());
     let body = serde_json::json!({ id: endpoint }).to_string();
-    assert_eq!(ureq::post(to).send(body).unwrap().status(), 200);
     wait_until("the new endpoint on all agents", || {
-        agents.iter().all(|agent| {
-            let file = Path::new(agent["data"].as_str().unwrap()).join("pool.json");
-            std::fs::read_to_string(file).unwrap().contains(&endpoint)
-        })
+        // sent each time, as an agent that is no longer the leader ignores it
+        let leader = cluster.eval("agency::current().leader()");
+        let leader = agents.iter().find(|agent| agent["id"] == leader.trim()).unwrap();
+        let to = format!("{}/_api/agency/config", leader["url"].as_str().unwrap());
+        let is_accepted =
+            ureq::post(to).send(&*body).is_ok_and(|response| response.status() == 200);
+        is_accepted
+            && agents.iter().all(|agent| {
+                let file = Path::new(agent["data"].as_str().unwrap()).join("pool.json");
+                std::fs::read_to_string(file).unwrap().contains(&endpoint)
+            })
     });
 }
 
@@ -555,7 +560,11 @@ fn a_cluster_exits_with_124_after_its_deadline() {
     let soon = agencysh(&[&args[..], &["--deadline", "0.001"]].concat());
     assert_eq!((soon.code, &*soon.stdout), (Some(124), ""), "{}", soon.stderr);
     assert!(soon.stderr.contains("the deadline has passed"), "{}", soon.stderr);
-    let later = agencysh(&[&args[..], &["--deadline", "5"]].concat());
+    let later = with_enough_time(
+        5.0,
+        |limit| agencysh(&[&args[..], &["--deadline", limit][..]].concat()),
+        |result| !result.stderr.contains("while the cluster was starting"),
+    );
     assert_eq!(later.code, Some(124), "{}", later.stderr);
     assert_eq!(later.stdout, format!("ready: {topology}\n"));
     assert!(!Path::new(&topology).exists());

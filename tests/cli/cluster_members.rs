@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::RunningCluster;
 use crate::support::{Folder, agencysh};
-use crate::wait::wait_until;
+use crate::wait::{wait_for, wait_until};
 
 fn topology(cluster: &RunningCluster) -> Value {
     serde_json::from_slice(&std::fs::read(cluster.file()).unwrap()).unwrap()
@@ -434,8 +434,9 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
         let config = get(&leader, "/_api/agency/config").unwrap_or_default();
         config["configuration"]["pool"][id].clone()
     };
-    let (old, new) = (&lost["endpoint"], &endpoint());
-    assert!(new.is_string() && new != old, "{new}");
+    let new = wait_for("the new address", || {
+        Some(endpoint()).filter(|new| new.is_string() && *new != lost["endpoint"])
+    });
     let url = new.as_str().unwrap().replace("tcp://", "http://");
     let tree = cluster.eval(&format!("http::get(\"{url}/_api/agency/stores\").body"));
     assert!(tree.contains("kept"), "{tree}");

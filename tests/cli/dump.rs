@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use crate::cluster::RunningCluster;
 use crate::files::file_names;
-use crate::support::{Folder, ProgramOutput, agencysh};
+use crate::support::{Folder, ProgramOutput, agencysh, with_enough_time};
+use crate::wait::wait_for;
 
 const SECRET: &str = "sesame-and-poppy";
 
@@ -46,13 +47,21 @@ fn a_dump_is_complete_and_contains_no_secrets() {
     let cluster = RunningCluster::start(&["--jwt-secret-file", &secret]);
     cluster.eval(&format!("let a = agency::current(); a.set(\"x\", 1); a.set(\"say\", \"{SECRET}\"); a.set(\"x\", 2); ()"));
     let out = Folder::new();
+    let mut dumps = 0;
     for (format, ending) in [("zip", ".zip"), ("gzip", ".json.gz"), ("folder", "")] {
-        let result = dump(&cluster, &out, &["--pack", format, "--reason", "to see"]);
-        assert_eq!((result.code, &*result.stderr), (Some(0), ""), "{format}");
-        let archive = archive(&result);
+        // a dump during an election has no leader, or two
+        let (archive, manifest) = wait_for("a dump with one leader", || {
+            let result = dump(&cluster, &out, &["--pack", format, "--reason", "to see"]);
+            assert_eq!((result.code, &*result.stderr), (Some(0), ""), "{format}");
+            dumps += 1;
+            let archive = archive(&result);
+            let manifest = manifest(&archive);
+            let agents = manifest["agents"].as_array().unwrap();
+            let leaders = agents.iter().filter(|agent| agent["leader"] == true).count();
+            (leaders == 1).then_some((archive, manifest))
+        });
         let name = Path::new(&archive).file_name().unwrap().to_str().unwrap();
         assert!(name.starts_with("agencydump_") && name.ends_with(ending), "{name}");
-        let manifest = manifest(&archive);
         assert_eq!(manifest["reason"], "to see");
         let pids: Vec<Value> = cluster.agents().iter().map(|agent| agent["pid"].clone()).collect();
         let found: Vec<Value> = manifest["agents"]
@@ -62,9 +71,6 @@ fn a_dump_is_complete_and_contains_no_secrets() {
             .map(|agent| agent["pid"].clone())
             .collect();
         assert_eq!(found, pids);
-        let leaders =
-            manifest["agents"].as_array().unwrap().iter().filter(|agent| agent["leader"] == true);
-        assert_eq!(leaders.count(), 1);
         for agent in manifest["agents"].as_array().unwrap() {
             let files = agent["files"].as_array().unwrap();
             let files: Vec<&str> =
@@ -89,7 +95,7 @@ fn a_dump_is_complete_and_contains_no_secrets() {
         let replay = agencysh(&["replay", &archive]);
         assert_eq!(replay.code, Some(0), "{}{}", replay.stdout, replay.stderr);
     }
-    assert_eq!(file_names(out.path()).len(), 3);
+    assert_eq!(file_names(out.path()).len(), dumps);
 }
 
 #[test]
@@ -159,8 +165,13 @@ fn a_deadline_keeps_the_data_received_so_far() {
     let endpoint = format!("http://{}", silent.local_addr().unwrap());
     let folder = Folder::new();
     let output = format!("{}/", folder.path().display());
-    let result =
-        agencysh(&["dump", "--endpoint", &endpoint, "--output", &output, "--deadline", "0.5"]);
+    let result = with_enough_time(
+        0.5,
+        |limit| {
+            agencysh(&["dump", "--endpoint", &endpoint, "--output", &output, "--deadline", limit])
+        },
+        |_| !file_names(folder.path()).is_empty(),
+    );
     assert_eq!(result.code, Some(124), "{}", result.stderr);
     assert_eq!(file_names(folder.path()).len(), 1);
 }

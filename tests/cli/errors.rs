@@ -1,6 +1,6 @@
 //! Reports of uncaught errors.
 
-use crate::support::{Folder, agencysh};
+use crate::support::{Folder, agencysh, with_enough_time};
 
 fn stderr(code: &str) -> String {
     let result = agencysh(&["eval", code]);
@@ -60,9 +60,11 @@ fn failed_assertions_show_both_values_and_the_line_of_the_script() {
 
 #[test]
 fn causes_and_a_hint_are_shown() {
-    let code =
-        "agency::connect(#{ endpoints: \"tcp://127.0.0.1:1\", connect_timeout: 0.1 }).get(\"x\")";
-    let result = agencysh(&["eval", code]);
+    let run = |limit: &str| {
+        let options = format!("endpoints: \"tcp://127.0.0.1:1\", connect_timeout: {limit}");
+        agencysh(&["eval", &format!("agency::connect(#{{ {options} }}).get(\"x\")")])
+    };
+    let result = with_enough_time(0.1, run, |result| result.stderr.contains("Connection refused"));
     assert_eq!(result.code, Some(3));
     assert!(result.stderr.contains("note: caused by: "), "{}", result.stderr);
     assert!(result.stderr.contains("Connection refused"), "{}", result.stderr);

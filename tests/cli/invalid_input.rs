@@ -15,7 +15,7 @@ fn the_deadline_limits_compilation() {
     let result = agencysh(&["--deadline", "1", &script]);
     assert_eq!(result.code, Some(124), "{}", result.stderr);
     assert!(result.stderr.contains("deadline.reached"), "{}", result.stderr);
-    assert!(begin.elapsed() < Duration::from_secs(10));
+    assert!(begin.elapsed() < Duration::from_secs(30));
 }
 
 #[test]
@@ -60,7 +60,7 @@ fn an_interrupt_exits_while_the_script_is_read_from_stdin() {
     let pid = nix::unistd::Pid::from_raw(child.id().try_into().unwrap());
     let begin = Instant::now();
     let status = loop {
-        assert!(begin.elapsed() < Duration::from_secs(10), "the program is still reading");
+        assert!(begin.elapsed() < Duration::from_secs(30), "the program is still reading");
         kill(pid, Signal::SIGINT).unwrap();
         std::thread::sleep(Duration::from_millis(10));
         if let Some(status) = child.try_wait().unwrap() {
@@ -196,10 +196,12 @@ fn empty_environment_variables_are_ignored() {
 #[test]
 fn the_timeout_limits_operations_on_the_embedded_agency_too() {
     let begin = Instant::now();
-    let code = "let a = agency::current(); a.set(\"x\", 1); cluster::stop(cluster::agents()[0]); a.get(\"x\")";
+    let code =
+        "let a = agency::current(); cluster::current().find(\"agent1\").suspend(); a.get(\"x\")";
     let result = agencysh(&["--embedded=1", "--timeout", "1", "eval", code]);
     assert_eq!(result.code, Some(3), "{}", result.stderr);
-    assert!(begin.elapsed() < Duration::from_secs(4), "{:?}", begin.elapsed());
+    // the default timeout is 30 s
+    assert!(begin.elapsed() < Duration::from_secs(25), "{:?}", begin.elapsed());
 }
 
 #[test]

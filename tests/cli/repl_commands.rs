@@ -38,7 +38,10 @@ fn commands_of_the_program_run_in_the_session() {
     let endpoint = &agency.endpoints()[0];
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.run("let kept = 41");
-    assert!(repl.run(&format!(":target {endpoint}")).contains("leader:"));
+    // the command does not wait long for a response
+    crate::wait::wait_until("the leader", || {
+        repl.run(&format!(":target {endpoint}")).contains("leader:")
+    });
     assert!(repl.run("agency::current().set(\"Test/x\", kept + 1)").contains('2'));
     assert!(repl.run(":get Test/x").contains("42\r\n"));
     assert!(repl.run(":set Test/y 'two words'").contains("Test/y is set"));
@@ -63,8 +66,9 @@ fn time_type_and_vars_show_values() {
     let mut repl = Repl::start();
     let shown = repl.run(":time time::sleep(0.2); 6 * 7");
     assert!(shown.contains("42\r\n"), "{shown}");
-    let took = shown.split("took ").nth(1).unwrap().split_whitespace().next().unwrap();
-    assert!(took.parse::<f64>().unwrap() >= 200.0, "{shown}");
+    let took: Vec<&str> = shown.split("took ").nth(1).unwrap().split_whitespace().collect();
+    let least = if took[1] == "s" { 0.2 } else { 200.0 };
+    assert!(took[0].parse::<f64>().unwrap() >= least, "{shown}");
     assert!(repl.run(":type [1].len() + 0.5").contains("f64\r\n"));
     repl.run("let number = 7; let list = [1, \"x\"]; let agency = agency::current;");
     repl.run("let a = 1; let a = \"shadowed\";");

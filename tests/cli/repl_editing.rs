@@ -12,6 +12,12 @@ fn leave(mut repl: Repl) {
     repl.ended();
 }
 
+/// Enters a line until its output contains a text: completion gives up on an agency that does not respond at once.
+#[track_caller]
+fn wait_for_completion(repl: &mut Repl, line: &str, output: &str) {
+    wait_until(line, || repl.run(line).contains(output));
+}
+
 #[test]
 fn tab_completes_functions_and_lists_candidates() {
     let mut repl = Repl::start();
@@ -60,10 +66,10 @@ fn tab_completes_files_help_topics_constants_and_commands() {
 fn tab_completes_methods_and_live_paths_of_the_agency() {
     let mut repl = Repl::start();
     repl.run("let a = agency::current(); a.set(\"Plan/Deep/Value\", 40 + 2); ()");
-    assert!(repl.run("a.get(\"Plan/De\tVal\t\")").contains("42\r\n"));
-    assert!(repl.run("agency::current().exi\t\"/arango/Plan/Dee\tVa\t\")").contains("true"));
+    wait_for_completion(&mut repl, "a.get(\"Plan/De\tVal\t\")", "42\r\n");
+    wait_for_completion(&mut repl, "agency::current().exi\t\"/arango/Plan/Dee\tVa\t\")", "true");
     repl.run("a.set(\"Quotes/Quo\\\"ted/In\", 50 + 2); ()");
-    assert!(repl.run("a.get(\"Quotes/Quo\tIn\t\")").contains("52\r\n"));
+    wait_for_completion(&mut repl, "a.get(\"Quotes/Quo\tIn\t\")", "52\r\n");
     // a new key appears when the cache has expired
     repl.run("a.set(\"Plan/Deep/Velvet\", 1); ()");
     wait_for("the new path", || {
@@ -90,7 +96,7 @@ fn tab_connects_to_existing_targets() {
     let mut repl = Repl::start_with(&["--endpoint", &url]);
     // the REPL has no connection yet
     repl.run("agency::connect(#{ endpoints: env::options().endpoint }).set(\"Plan/Sub/Leaf\", 40 + 2); ()");
-    assert!(repl.run("agency::current().get(\"Plan/Su\tL\t\")").contains("42\r\n"));
+    wait_for_completion(&mut repl, "agency::current().get(\"Plan/Su\tL\t\")", "42\r\n");
     let address = url.trim_start_matches("http://");
     wait_until("the leader in the prompt", || {
         repl.run("").contains(&format!("agencysh {address} t"))

@@ -95,10 +95,14 @@ fn steady(text: &str) -> String {
     args.collect()
 }
 
-#[test]
-fn examples_in_the_repl_documentation_have_the_shown_output() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/repl.md");
-    let page = std::fs::read_to_string(&path).unwrap();
+/// Returns whether the output of an entry depends on a request that the REPL gives up after a fraction of a second.
+fn needs_quick_response(entry: &str) -> bool {
+    entry == ":target" || entry.starts_with("a.get(") && entry.contains("<Tab>")
+}
+
+/// Types all entries of the page. Returns the page with their output, and whether an entry that needs a quick response had
+/// another output than before.
+fn with_output(page: &str) -> (String, bool) {
     let home = Folder::new();
     let folder = home.path().to_owned();
     let mut repl = Repl::at_home(home, |command| {
@@ -107,6 +111,7 @@ fn examples_in_the_repl_documentation_have_the_shown_output() {
     let mut made = String::new();
     let mut lines = page.lines().peekable();
     let mut in_session = false;
+    let mut was_slow = false;
     while let Some(line) = lines.next() {
         made.push_str(line);
         made.push('\n');
@@ -120,17 +125,34 @@ fn examples_in_the_repl_documentation_have_the_shown_output() {
             made.push_str(&format!("{more}\n"));
             entry.push_str(&format!("\n{more}"));
         }
-        made.push_str(&typed(&mut repl, &entry));
+        let output = typed(&mut repl, &entry);
+        made.push_str(&output);
         // replaces the old output
-        while lines
-            .peek()
-            .is_some_and(|next| !next.starts_with("```") && after_prompt(next).is_none())
+        let mut old = Vec::new();
+        while let Some(next) =
+            lines.next_if(|next| !next.starts_with("```") && after_prompt(next).is_none())
         {
-            lines.next();
+            old.push(next);
         }
+        was_slow |= needs_quick_response(&entry)
+            && steady(output.trim_end()) != steady(old.join("\n").trim_end());
     }
     repl.enter("exit");
     repl.ended();
+    (made, was_slow)
+}
+
+#[test]
+fn examples_in_the_repl_documentation_have_the_shown_output() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/repl.md");
+    let page = std::fs::read_to_string(&path).unwrap();
+    // a single entry cannot be repeated, as later ones count the entries
+    let (mut made, mut was_slow) = with_output(&page);
+    for _ in 0..4 {
+        if was_slow {
+            (made, was_slow) = with_output(&page);
+        }
+    }
     if std::env::var("AGENCYSH_EXPECT").is_ok_and(|value| value == "write") {
         std::fs::write(&path, &made).unwrap();
         return;

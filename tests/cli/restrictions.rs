@@ -1,6 +1,6 @@
 //! Options that restrict scripts.
 
-use crate::support::{Folder, agencysh, output_of, program};
+use crate::support::{Folder, agencysh, output_of, program, with_enough_time};
 
 #[test]
 fn everything_is_allowed_by_default() {
@@ -43,7 +43,11 @@ fn a_call_that_ignores_the_deadline_ends_with_the_process() {
     let pipe = folder.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
     let code = format!("dump::open({pipe:?})");
-    let result = agencysh(&["--endpoint", "none", "--deadline", "0.2", "-e", &code]);
+    let result = with_enough_time(
+        0.2,
+        |limit| agencysh(&["--endpoint", "none", "--deadline", limit, "-e", &code]),
+        |result| result.stderr.contains("has not returned"),
+    );
     assert_eq!(result.code, Some(124), "{}", result.stderr);
     assert!(result.stderr.contains("has not returned within 3 s"), "{}", result.stderr);
 }

@@ -4,7 +4,7 @@ use agencysh::emulator::{ClusterSize, EmbeddedCluster};
 use serde_json::{Value, json};
 
 use crate::files::recorded;
-use crate::support::{Folder, ProgramOutput, agencysh, output_of, program};
+use crate::support::{Folder, ProgramOutput, agencysh, output_of, program, with_enough_time};
 use crate::wait::{wait_for, wait_until};
 
 /// Servers in this process; the commands run as child processes.
@@ -220,7 +220,12 @@ fn watch_prints_each_change() {
     let script = "cat; echo \"$AGENCYSH_PATH\"; exit 7";
     let result = run_with_program(&servers, &["watch", "Test/w"], &["sh", "-c", script]);
     assert_output(&result, 7, "{\"a\":[1]}\nTest/w\n", "");
-    assert_output(&servers.run(&["watch", "Test/w", "--seconds", "0.1"]), 0, "{\"a\":[1]}\n", "");
+    let limited = with_enough_time(
+        0.1,
+        |limit| servers.run(&["watch", "Test/w", "--seconds", limit]),
+        |result| result.code == Some(0),
+    );
+    assert_output(&limited, 0, "{\"a\":[1]}\n", "");
     assert_output(
         &servers.run(&["watch", "Test/w", "--count", "0"]),
         2,
@@ -237,14 +242,21 @@ fn run_with_program(servers: &Servers, args: &[&str], server_program: &[&str]) -
 fn status_shows_leader_and_unreachable_agents() {
     let servers = Servers::start(3, 1, 1);
     servers.wait_for_health(2);
-    let status = servers.json(&["status"]);
-    let leader = servers.0.agency().leader_id().unwrap();
-    assert_eq!((&status["healthy"], &status["leader"]), (&json!(true), &json!(leader)), "{status}");
-    assert_eq!(status["servers"], json!({"dbservers": {"GOOD": 1}, "coordinators": {"GOOD": 1}}));
+    // the leader may change at any time, and a late heartbeat makes a server BAD for a moment
+    let good = json!({"dbservers": {"GOOD": 1}, "coordinators": {"GOOD": 1}});
+    let status = wait_for("a healthy status with the leader", || {
+        let status = servers.json(&["status"]);
+        let leader = servers.0.agency().leader_id()?;
+        let is_healthy = status["healthy"] == true && status["servers"] == good;
+        (is_healthy && status["leader"] == leader.as_str()).then_some(status)
+    });
     assert_eq!(status["agents"].as_array().unwrap().len(), 3);
-    let text = servers.run(&["status"]);
-    assert_eq!(text.code, Some(0), "{text:?}");
-    assert!(text.stdout.contains(&format!("leader       {leader}, term ")), "{text:?}");
+    let (leader, text) = wait_for("the same as text", || {
+        let text = servers.run(&["status"]);
+        let leader = servers.0.agency().leader_id()?;
+        let has_leader = text.stdout.contains(&format!("leader       {leader}, term "));
+        (text.code == Some(0) && has_leader).then_some((leader, text))
+    });
     assert!(text.stdout.contains("1 coordinators GOOD, 1 dbservers GOOD"), "{text:?}");
 
     let ids = servers.0.agency().agent_ids();

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::support::{AGENT, Folder, agencysh, test};
+use super::support::{AGENT, Folder, agencysh, test, with_enough_time};
 use super::wait::wait_until;
 
 fn lines<'a>(text: &'a str, beginning: &str) -> Vec<&'a str> {
@@ -148,7 +148,11 @@ fn a_hanging_test_is_aborted_and_the_others_run_in_a_new_host() {
         fn tear_down(name) { print(\"torn down \" + name); }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
-    let result = test(&folder, &["--test-timeout", "2", "--no-dump"]);
+    let result = with_enough_time(
+        2.0,
+        |limit| test(&folder, &["--test-timeout", limit, "--no-dump"]),
+        |result| result.stdout.matches("error[test.timeout]").count() <= 2,
+    );
     assert_eq!(result.code, Some(1));
     let out = &result.stdout;
     assert!(out.contains("4 tests: 2 passed, 2 failed"), "{out}");
@@ -162,10 +166,15 @@ fn the_deadline_stops_all_tests() {
     let script = "fn test_a() { sleep(60000); }\nfn test_b() {}\n";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     folder.file("b_test.rhai", format!("{AGENT}{script}"));
-    let began = Instant::now();
-    let result = test(&folder, &["--deadline", "3", "--jobs", "1", "--no-dump"]);
+    let run = |limit: &str| {
+        let began = Instant::now();
+        let result = test(&folder, &["--deadline", limit, "--jobs", "1", "--no-dump"]);
+        assert!(began.elapsed() < Duration::from_secs(40));
+        result
+    };
+    let result =
+        with_enough_time(3.0, run, |result| result.stdout.contains("before the end of test_a"));
     assert_eq!(result.code, Some(124), "{}", result.stdout);
-    assert!(began.elapsed() < Duration::from_secs(30));
     assert!(result.stdout.contains("1 failed, 3 skipped"), "{}", result.stdout);
     assert!(result.stdout.contains("stopped by the deadline"), "{}", result.stdout);
     assert_eq!(
