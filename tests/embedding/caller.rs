@@ -74,9 +74,11 @@ fn a_host_is_busy_inside_of_its_own_functions() {
 
 #[test]
 fn errors_name_settings_instead_of_options() {
-    let host = Host::builder().deadline(Duration::from_millis(200)).build().unwrap();
+    let limited = Host::builder().deadline(Duration::from_millis(200)).build().unwrap();
+    let host = Host::builder().build().unwrap();
     for code in ["loop {}", "fs::read(\"/etc/passwd\")", "agency::current()", "cluster::current()"]
     {
+        let host = if code == "loop {}" { &limited } else { &host };
         let error = host.eval(code).unwrap_err().to_json();
         assert!(!format!("{}{}", error["message"], error["hint"]).contains("--"), "{error}");
     }

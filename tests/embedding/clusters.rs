@@ -31,7 +31,7 @@ fn an_embedded_agent_can_be_suspended_killed_and_restarted() {
     let cluster = Cluster::embedded(3).unwrap();
     assert_eq!((cluster.backend(), cluster.root()), ("embedded", None));
     // a suspended agent costs the client a third of its timeout
-    let agency = cluster.agency().unwrap().with_timeout(Duration::from_secs(6));
+    let agency = cluster.agency().unwrap().with_timeout(Duration::from_secs(12));
     agency.set("Test/Number", json!(1)).unwrap();
     cluster.suspend("agent1").unwrap();
     assert_eq!(state_of(&cluster, "agent1"), "suspended");

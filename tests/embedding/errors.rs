@@ -59,7 +59,8 @@ fn an_error_as_json_has_all_members() {
 
 #[test]
 fn causes_are_sources_and_not_part_of_the_message() {
-    let code = "agency::connect(#{ endpoints: [\"tcp://127.0.0.1:1\"], timeout: 0.2, connect_timeout: 0.1 }).get(\"x\")";
+    let code =
+        "agency::connect(#{ endpoints: [\"tcp://127.0.0.1:1\"], connect_timeout: 0.1 }).get(\"x\")";
     let error = host().eval(code).unwrap_err();
     let sources = texts(&error);
     assert!(!sources.is_empty(), "{error:?}");

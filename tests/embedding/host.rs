@@ -8,6 +8,8 @@ use agencysh::host::{Host, HostBuilder, HostError, Permissions, ScriptError, Tar
 use agencysh::natives::Permission;
 use serde_json::json;
 
+use crate::wait::wait_for;
+
 const NO_ARGUMENTS: &[&str] = &[];
 
 fn script_error(result: Result<agencysh::host::ScriptOutcome, HostError>) -> ScriptError {
@@ -135,7 +137,9 @@ fn a_deadline_applies_to_each_run() {
         assert_eq!((error.kind.as_str(), error.stop), ("deadline.reached", Some(Stop::Deadline)));
         assert!(begin.elapsed() < Duration::from_secs(20));
     }
-    assert_eq!(host.eval("1 + 1").unwrap().to_json().unwrap(), json!(2));
+    // on a busy machine even this run can reach its own deadline
+    let outcome = wait_for("a run within its deadline", || host.eval("1 + 1").ok());
+    assert_eq!(outcome.to_json().unwrap(), json!(2));
 }
 
 #[test]

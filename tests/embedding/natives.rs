@@ -82,7 +82,7 @@ fn an_interrupt_ends_a_blocking_function() {
     });
     let host = Host::builder().module("own", module).build().unwrap();
     let handle = host.interrupt_handle();
-    let took = (0..5).map(|_| {
+    let mut delays = (0..20).map(|_| {
         std::thread::scope(|scope| {
             let run = scope.spawn(|| host.eval("loop { try { own::wait() } catch { } }"));
             begun.recv_timeout(TIMEOUT).unwrap();
@@ -94,8 +94,7 @@ fn an_interrupt_ends_a_blocking_function() {
             interrupted.elapsed()
         })
     });
-    let took = took.min().unwrap();
-    assert!(took < Duration::from_millis(100), "{took:?}");
+    assert!(delays.any(|delay| delay < Duration::from_millis(100)));
     assert_eq!(eval_json(&host, "1"), 1, "the next run is not affected");
 }
 

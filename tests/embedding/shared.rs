@@ -7,6 +7,7 @@ use agencysh::{Cluster, Host, Permissions, Target};
 use serde_json::json;
 
 use crate::eval_json;
+use crate::wait::wait_for;
 
 fn host(cluster: &Cluster) -> Host {
     Host::builder().target(Target::Shared(cluster.clone())).build().unwrap()
@@ -42,7 +43,10 @@ fn a_deadline_of_one_host_does_not_affect_the_others() {
         cluster.agency().unwrap().set("Test/Ready", json!(true)).unwrap();
         assert_eq!(waiting.join().unwrap(), true);
     });
-    assert_eq!(eval_json(&limited, "agency::current().get(\"Test/Ready\")"), true);
+    // on a busy machine even this run can reach its own deadline
+    let read = "agency::current().get(\"Test/Ready\")";
+    let outcome = wait_for("a run within its deadline", || limited.eval(read).ok());
+    assert_eq!(outcome.to_json().unwrap(), true);
 }
 
 #[test]

@@ -75,11 +75,7 @@ fn runs_of_one_host_from_several_threads_are_serialized() {
 
 #[test]
 fn a_client_is_usable_after_the_deadline_of_a_run() {
-    let host = Host::builder()
-        .target(Target::embedded(1))
-        .deadline(Duration::from_secs(10))
-        .build()
-        .unwrap();
+    let host = Host::builder().target(Target::embedded(1)).deadline(TIMEOUT).build().unwrap();
     host.eval("agency::current().set(\"Test/Number\", 1)").unwrap();
     let limited = host.eval("time::set_deadline(0.001); loop { sleep(1) }").unwrap_err();
     assert!(limited.is_deadline());

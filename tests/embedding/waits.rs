@@ -55,7 +55,11 @@ fn a_hook_can_end_a_waiting_client() {
 #[test]
 fn a_hook_is_called_during_tests() {
     let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join("a_test.rhai"), "fn test_pause() { sleep(0.3) }").unwrap();
+    std::fs::write(
+        folder.path().join("a_test.rhai"),
+        "fn test_pause() { for i in 0..3 { sleep(0.1) } }",
+    )
+    .unwrap();
     let calls = Arc::new(AtomicUsize::new(0));
     let count = Arc::clone(&calls);
     let host = Host::builder()

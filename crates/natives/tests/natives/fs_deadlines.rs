@@ -130,7 +130,7 @@ fn d4_directory_operations_end_with_the_run() {
 #[test]
 fn d4_functions_that_do_not_block_work_after_the_scripts_deadline() {
     TestEngine::new().assert_true(
-        "time::set_deadline(0.2); sleep(1); fs::create_dir(dir + \"/d\"); fs::write(dir + \"/d/x\", \"a,b\", #{ \"sync\": true, atomic: true });
+        "time::set_deadline(0.2); try { sleep(60); } catch { } fs::create_dir(dir + \"/d\"); fs::write(dir + \"/d/x\", \"a,b\", #{ \"sync\": true, atomic: true });
          fs::copy_dir(dir + \"/d\", dir + \"/e\"); fs::zip(dir + \"/z\", dir, [\"d/x\"]); fs::unzip(dir + \"/z\", dir + \"/f\");
          let seen = 0; fs::each_csv_row(dir + \"/d/x\", |row| seen += 1); fs::rename(dir + \"/e\", dir + \"/g\");
          fs::remove_dir_all(dir + \"/d\", true); seen == 1 && fs::read(dir + \"/f/d/x\") == \"a,b\" && fs::list(dir) == [\"f\", \"g\", \"z\"]",

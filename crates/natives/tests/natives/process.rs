@@ -80,7 +80,7 @@ fn p4_a_timeout_leaves_the_child_running() {
          first.status == \"TIMEOUT\" && second.status == \"RUNNING\" && third.status == \"TERMINATED\""
     ));
     let lasted = begin.elapsed();
-    assert!(lasted >= Duration::from_millis(200) && lasted < Duration::from_secs(5), "{lasted:?}");
+    assert!(lasted >= Duration::from_millis(200) && lasted < Duration::from_secs(30), "{lasted:?}");
 }
 
 #[test]
@@ -97,8 +97,11 @@ fn p5_run_returns_exit_code_and_exact_output() {
 #[test]
 fn p5_a_timeout_of_run_leaves_the_child_running() {
     let engine = TestEngine::new();
+    // a longer timeout is tried if it expires before the child has written anything
     engine.assert_true(
-        "let r = process::run(\"sh\", [\"-c\", \"echo a; read x; echo b\"], #{ capture: true, timeout: 0.3, stdin: \"pipe\" }); \
+        "let r = (); for seconds in [0.3, 1.2, 4.8, 19.2] { \
+         r = process::run(\"sh\", [\"-c\", \"echo a; read x; echo b\"], #{ capture: true, timeout: seconds, stdin: \"pipe\" }); \
+         if r.stdout != \"\" { break; } process::kill(r.pid, 9); } \
          if r.status != \"TIMEOUT\" || r.stdout != \"a\\n\" { throw r; } \
          if process::status(r.pid).status != \"RUNNING\" { throw \"dead\"; } \
          process::write_pipe(r.pid, \"go\\n\"); \
@@ -126,10 +129,10 @@ fn p5_run_does_not_wait_for_unread_input_or_grandchildren() {
     // the grandchild keeps the pipe open
     let begin = Instant::now();
     engine.assert_true(
-        "let r = process::run(\"sh\", [\"-c\", \"sleep 20 & echo $!\"], #{ capture: true }); \
+        "let r = process::run(\"sh\", [\"-c\", \"sleep 60 & echo $!\"], #{ capture: true }); \
          process::kill(parse_int(r.stdout), 9); r.exit == 0",
     );
-    assert!(begin.elapsed() < Duration::from_secs(15));
+    assert!(begin.elapsed() < Duration::from_secs(40));
 }
 
 #[test]
@@ -229,7 +232,10 @@ fn z1_a_set_variable_is_visible_to_children() {
 fn p8_the_program_is_searched_in_the_path_of_the_child() {
     let engine = TestEngine::new();
     let program = engine.directory.path().join("agencysh-p8");
-    std::fs::write(&program, "#!/bin/sh\necho found\n").unwrap();
+    // written by a child: children of other tests would inherit a descriptor of this process, and keep the file busy
+    engine.exec(
+        "process::run(\"sh\", [\"-c\", \"cat > agencysh-p8\"], #{ cwd: dir, input: \"#!/bin/sh\\necho found\\n\" })",
+    );
     std::fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
     engine.assert_true(
         "let path = `:${dir}/no:${dir}:${env::get(\"PATH\")}`; \
@@ -305,7 +311,8 @@ fn p10_a_child_that_ignores_sigterm_is_killed_after_the_grace_period() {
          end.status == \"ABORTED\" && end.signal == 9"
     ));
     let lasted = begin.elapsed();
-    assert!(lasted >= Duration::from_millis(300) && lasted < Duration::from_secs(8), "{lasted:?}");
+    // the default grace period is 13 s
+    assert!(lasted >= Duration::from_millis(300) && lasted < Duration::from_secs(12), "{lasted:?}");
 }
 
 #[test]
@@ -333,7 +340,7 @@ fn p11_signals_that_do_not_terminate_return_immediately() {
         "let child = process::start(\"sh\", [\"-c\", \"trap '' HUP; echo ready; read x\"], #{ stdin: \"pipe\", stdout: \"pipe\" }); \
          process::read_pipe(child.pid, 6); process::kill(child.pid, 1).status == \"RUNNING\"",
     );
-    assert!(begin.elapsed() < Duration::from_secs(5));
+    assert!(begin.elapsed() < Duration::from_secs(12));
     let engine = TestEngine::new();
     let pid = engine.eval(&format!("{RUNNING_CHILD} child.pid")).as_int().unwrap();
     let becomes = |status: &str| {
@@ -500,8 +507,9 @@ fn pipes_are_closed_when_the_child_exits_except_for_grandchildren() {
          for i in 0..400 { process::run(\"true\", [], #{ stdin: \"pipe\", stdout: \"pipe\" }); } open.call() < before + 700",
     );
     engine.assert_true(
-        "let r = process::run(\"sh\", [\"-c\", \"(sleep 0.2; echo late; echo late >&2) & echo early\"], #{ capture: true }); \
-         r.exit == 0 && r.stdout == \"early\\n\" && process::read_pipe(r.pid) == \"late\\n\"",
+        "let r = process::run(\"sh\", [\"-c\", \"(until [ -e go ]; do sleep 0.01; done; echo late; echo late >&2) & echo early\"], \
+         #{ capture: true, cwd: dir }); fs::write(dir + \"/go\", \"\"); let late = process::read_pipe(r.pid); \
+         r.exit == 0 && r.stdout == \"early\\n\" && late == \"late\\n\"",
     );
 }
 

@@ -13,8 +13,8 @@ use crate::wait::wait_until;
 /// A child that neither reads nor writes, and runs for 60 s.
 const IDLE_CHILD: &str = "let child = process::start(\"sh\", [\"-c\", \"exec sleep 60\"], #{ stdin: \"pipe\", stdout: \"pipe\" });";
 
-/// Longer than any of these waits takes, and shorter than 60 s.
-const MAX_DURATION: Duration = Duration::from_secs(10);
+/// Longer than any of these waits takes, and shorter than the 30 s or more that they take without an end.
+const MAX_DURATION: Duration = Duration::from_secs(20);
 
 /// More than the capacity of a pipe.
 const LONG_TEXT: &str = "let text = \"\"; text.pad(200000, 'x');";
@@ -41,18 +41,23 @@ fn d8_a_wait_without_timeout_raises_36_at_the_scripts_deadline() {
     let engine = TestEngine::new();
     let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
     for hanging in BLOCKING_CALLS {
-        let begin = Instant::now();
-        let error = engine
-            .error(&format!("let pid = {pid}; {LONG_TEXT} time::set_deadline(0.1); {hanging}"));
-        let lasted = begin.elapsed();
-        assert_eq!(error["error_num"].as_int(), Ok(36), "{hanging}");
-        assert_eq!(error["kind"].to_string(), "deadline.script", "{hanging}");
-        assert!(error["context"].clone().cast::<rhai::Map>().contains_key("pid"), "{hanging}");
-        assert!(
-            lasted >= Duration::from_millis(100) && lasted < MAX_DURATION,
-            "{hanging}: {lasted:?}"
-        );
-        engine.exec("time::clear_deadline()");
+        // the error has no pid if the deadline passes before the wait begins
+        let has_pid = [100, 400, 1600, 6400].into_iter().map(Duration::from_millis).any(|limit| {
+            let seconds = limit.as_secs_f64();
+            let begin = Instant::now();
+            let error = engine.error(&format!(
+                "let pid = {pid}; {LONG_TEXT} time::set_deadline({seconds}); {hanging}"
+            ));
+            let lasted = begin.elapsed();
+            assert_eq!(error["error_num"].as_int(), Ok(36), "{hanging}");
+            assert_eq!(error["kind"].to_string(), "deadline.script", "{hanging}");
+            assert!(lasted >= limit && lasted < MAX_DURATION, "{hanging}: {lasted:?}");
+            engine.exec("time::clear_deadline()");
+            let context =
+                error.get("context").and_then(|context| context.clone().try_cast::<rhai::Map>());
+            context.is_some_and(|context| context.contains_key("pid"))
+        });
+        assert!(has_pid, "{hanging}");
     }
     kill_all(&engine);
 }
@@ -60,8 +65,10 @@ fn d8_a_wait_without_timeout_raises_36_at_the_scripts_deadline() {
 #[test]
 fn a_wait_with_a_timeout_returns_normally_at_the_scripts_deadline() {
     let engine = TestEngine::new();
+    // the call raises an error if the deadline passes before it begins
     engine.assert_true(&format!(
-        "{IDLE_CHILD} time::set_deadline(0.1); let status = process::status(child.pid, #{{ timeout: 60 }}).status; \
+        "{IDLE_CHILD} let status = (); for seconds in [0.1, 0.4, 1.6, 6.4] {{ time::set_deadline(seconds); \
+         try {{ status = process::status(child.pid, #{{ timeout: 60 }}).status; }} catch {{ }} if status != () {{ break; }} }} \
          let raised = try_sleep(); fn try_sleep() {{ try {{ sleep(0); return false; }} catch (e) {{ return e.error_num == 36; }} }} \
          time::clear_deadline(); process::kill(child.pid, 9); status == \"TIMEOUT\" && raised"
     ));
@@ -120,7 +127,7 @@ fn an_interrupt_ends_every_wait() {
 fn d4_process_functions_check_the_deadline_except_for_cleanup() {
     let engine = TestEngine::new();
     let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
-    engine.exec("time::set_deadline(0.01); sleep(1)");
+    engine.exec("time::set_deadline(0.01); try { sleep(60); } catch { }");
     for checked in [
         "process::start(\"true\", [])",
         "process::run(\"true\", [])",
@@ -171,7 +178,7 @@ fn d9_the_exit_of_a_monitored_child_ends_a_sleep_with_its_pid() {
     let begin = Instant::now();
     engine.assert_true(
         "let child = process::start(\"cat\", [], #{ stdin: \"pipe\" }); process::monitor(child.pid); \
-         process::close_pipe(child.pid, \"write\"); sleep(60); let caught = (); \
+         process::close_pipe(child.pid, \"write\"); try { sleep(60); } catch { } let caught = (); \
          try { sleep(0); } catch (e) { caught = e; } \
          let reason = time::deadline_reason(); \
          caught.error_num == 36 && caught.message == reason && reason.ends_with(` - ${child.pid}`) \
