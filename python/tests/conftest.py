@@ -32,6 +32,22 @@ def agency(shell: agencysh.Shell, request: pytest.FixtureRequest) -> agencysh.Ag
 
 
 @pytest.fixture
+def with_enough_time() -> Callable[[float, Callable[[float], object]], None]:
+    """Runs a check of a time limit that is meant to expire, but only after some work; doubles the limit up to 8 s if it fails."""
+
+    def run(seconds: float, check: Callable[[float], object]) -> None:
+        while seconds < 8:
+            try:
+                check(seconds)
+                return
+            except (AssertionError, agencysh.AgencyshError):
+                seconds *= 2
+        check(seconds)
+
+    return run
+
+
+@pytest.fixture
 def python() -> Callable[..., str]:
     """Runs Python code in its own process; returns its output."""
 

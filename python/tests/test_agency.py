@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import threading
+import time
 from typing import Any, Callable
 
 import pytest
@@ -142,9 +143,13 @@ def test_watch_yields_each_change(agency: agencysh.Agency) -> None:
     assert list(changes) == []
 
 
-def test_watch_ends_after_its_timeout(agency: agencysh.Agency) -> None:
+def test_watch_ends_after_its_timeout(agency: agencysh.Agency, with_enough_time: Any) -> None:
     agency.set("x", 1)
-    assert [change.value for change in agency.watch("x", timeout=1)] == [1]
+
+    def check(seconds: float) -> None:
+        assert [change.value for change in agency.watch("x", timeout=seconds)] == [1]
+
+    with_enough_time(1, check)
 
 
 def test_closing_the_shell_ends_a_watch() -> None:
@@ -170,11 +175,14 @@ def test_wait_until_sees_changes_of_other_clients(agency: agencysh.Agency) -> No
     assert agency.wait_until("y", None, timeout=None) is None
 
 
-def test_wait_until_fails_after_its_timeout(agency: agencysh.Agency) -> None:
-    with pytest.raises(TimeoutError) as raised:
-        agency.wait_until("x", 1, timeout=1)
-    assert isinstance(raised.value, agencysh.DeadlineExceeded)
-    assert raised.value.kind == "agency.wait_timeout"
+def test_wait_until_fails_after_its_timeout(agency: agencysh.Agency, with_enough_time: Any) -> None:
+    def check(seconds: float) -> None:
+        with pytest.raises(TimeoutError) as raised:
+            agency.wait_until("x", 1, timeout=seconds)
+        assert isinstance(raised.value, agencysh.DeadlineExceeded)
+        assert raised.value.kind == "agency.wait_timeout"
+
+    with_enough_time(1, check)
     with pytest.raises(ValueError):
         agency.wait_until("x", 1, timeout=-1)
 
@@ -182,15 +190,18 @@ def test_wait_until_fails_after_its_timeout(agency: agencysh.Agency) -> None:
 def test_agents_report_their_configuration() -> None:
     with agencysh.Shell(embedded=3) as shell:
         agency = shell.agency
-        leader = agency.leader()
-        agents = agency.agents()
+        # the leader may change between two requests
+        end = time.monotonic() + 60
+        while True:
+            leader, agents, health = agency.leader(), agency.agents(), agency.health()
+            leaders = [agent["id"] for agent in agents if agent["leading"]]
+            leaders += [health["leader_id"], agency.config(leader)["leaderId"]]
+            if health["healthy"] and leaders == [leader] * 3:
+                break
+            assert time.monotonic() < end, (leader, leaders, health)
         assert len(agents) == 3
-        assert [agent["id"] for agent in agents if agent["leading"]] == [leader]
-        health = agency.health()
-        assert health["healthy"] and health["leader_id"] == leader
         assert all(agent["reachable"] for agent in health["agents"])
         assert set(agency.config()["configuration"]["pool"]) == {agent["id"] for agent in agents}
-        assert agency.config(leader)["leaderId"] == leader
         agency.set("x", 1)
         assert agency.state()["agency"]["arango"]["x"] == 1
         assert "log" in agency.state(leader)

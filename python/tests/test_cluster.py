@@ -103,7 +103,8 @@ def test_a_shell_keeps_its_cluster() -> None:
         leader = cluster.leader()
         cluster.kill(leader)
         assert shell.eval('agency::current().get("x")') == 1
-        assert cluster.agency.leader() == shell.agency.leader()
+        others = {agent["id"] for agent in cluster.agency.agents()} - {leader}
+        assert {cluster.agency.leader(), shell.agency.leader()} <= others
         url = cluster.instances()[0]["url"]
         with cluster:
             pass

@@ -46,18 +46,21 @@ def test_failed_assertions_are_assertion_errors(shell: agencysh.Shell) -> None:
     assert error.line == 1
 
 
-def test_deadlines_are_timeout_errors() -> None:
-    with agencysh.Shell(deadline=0.05) as shell:
-        for code in ("time::sleep(60)", "loop { try { while true {} } catch { } }"):
-            with pytest.raises(TimeoutError) as raised:
-                shell.eval(code)
-            assert isinstance(raised.value, agencysh.DeadlineExceeded)
-        # the next run has its own deadline
-        assert shell.eval("1") == 1
+def test_deadlines_are_timeout_errors(with_enough_time: Any) -> None:
+    def check(seconds: float) -> None:
+        with agencysh.Shell(deadline=seconds) as shell:
+            for code in ("time::sleep(60)", "loop { try { while true {} } catch { } }"):
+                with pytest.raises(TimeoutError) as raised:
+                    shell.eval(code)
+                assert isinstance(raised.value, agencysh.DeadlineExceeded)
+            # the next run has its own deadline
+            assert shell.eval("1") == 1
+
+    with_enough_time(0.05, check)
 
 
 def test_unreachable_agents_are_connection_errors() -> None:
-    with agencysh.Shell(endpoints="http://127.0.0.1:1", timeout=1.0, connect_timeout=0.2) as shell:
+    with agencysh.Shell(endpoints="http://127.0.0.1:1", connect_timeout=0.2) as shell:
         uses: list[Callable[[], Any]] = [
             lambda: shell.agency.get("x"),
             lambda: shell.eval('agency::current().get("x")'),

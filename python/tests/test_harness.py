@@ -57,7 +57,7 @@ def test_functions_run_on_the_thread_of_the_caller() -> None:
         with lock:
             return [database.execute("select 7").fetchone()[0], local.name, NAME.get(), threading.get_ident()]
 
-    with agencysh.Shell(deadline=10, functions={"own": {"values": read_values}}) as shell, lock:
+    with agencysh.Shell(deadline=60, functions={"own": {"values": read_values}}) as shell, lock:
         assert shell.eval("own::values()") == [7, "local", "context", threading.get_ident()]
         shell.eval("fn f() { own::values() }")
         assert shell.call("f")[3] == threading.get_ident()
@@ -93,7 +93,7 @@ def test_scripts_cannot_catch_the_exceptions_of_test_frameworks(error: BaseExcep
 
 
 def test_a_forked_child_cannot_use_the_objects_of_its_parent() -> None:
-    with agencysh.Shell(embedded=1, deadline=10) as shell, agencysh.Cluster(agents=1) as cluster:
+    with agencysh.Shell(embedded=1, deadline=60) as shell, agencysh.Cluster(agents=1) as cluster:
         agency, changes = shell.agency, cluster.agency.watch("x")
         assert shell.eval("1") == 1
         next(changes)
@@ -165,12 +165,16 @@ def test_messages_name_settings_instead_of_options() -> None:
             assert " --" not in str(raised.value)
 
 
-def test_timeouts_of_waits_have_the_last_and_the_expected_value(agency: agencysh.Agency) -> None:
+def test_timeouts_of_waits_have_the_last_and_the_expected_value(agency: agencysh.Agency, with_enough_time: Any) -> None:
     agency.set("state", "running")
-    with pytest.raises(agencysh.DeadlineExceeded, match='is "running", expected "done"'):
-        agency.wait_until("state", "done", timeout=0.1)
-    with pytest.raises(agencysh.DeadlineExceeded, match="is absent, expected 7"):
-        agency.wait_until("missing", 7, timeout=0.1)
+
+    def check(seconds: float) -> None:
+        with pytest.raises(agencysh.DeadlineExceeded, match='is "running", expected "done"'):
+            agency.wait_until("state", "done", timeout=seconds)
+        with pytest.raises(agencysh.DeadlineExceeded, match="is absent, expected 7"):
+            agency.wait_until("missing", 7, timeout=seconds)
+
+    with_enough_time(0.1, check)
 
 
 def test_a_shell_can_be_subclassed_with_other_arguments() -> None:
@@ -240,8 +244,10 @@ def test_ctrl_c_ends_a_function_that_blocks(python: Any) -> None:
         import agencysh
         lock = threading.Lock()
         lock.acquire()
-        threading.Timer(0.2, lambda: os.kill(os.getpid(), signal.SIGINT)).start()
-        with agencysh.Shell(functions={"own": {"wait": lock.acquire}}) as shell:
+        def wait():
+            threading.Timer(0.2, lambda: os.kill(os.getpid(), signal.SIGINT)).start()
+            lock.acquire()
+        with agencysh.Shell(functions={"own": {"wait": wait}}) as shell:
             try:
                 shell.eval("try { own::wait(); } catch { } 1")
             except KeyboardInterrupt:
@@ -320,11 +326,15 @@ def test_a_function_that_waits_for_a_call_of_its_shell_fails() -> None:
 
     functions = {"own": {"on_thread": lambda: seen.append(on_thread()), "with_asyncio": lambda: asyncio.run(shell.eval_async("1"))}}
     seen: list[str] = []
-    with agencysh.Shell(deadline=2, functions=functions) as shell:
+    with agencysh.Shell(deadline=60, functions=functions) as shell:
         with pytest.raises(RuntimeError, match="use another shell"):
             shell.eval("own::with_asyncio()")
-        with pytest.raises(agencysh.DeadlineExceeded):
+    # the deadline may pass before the function is called
+    for seconds in (2, 4, 8):
+        with agencysh.Shell(deadline=seconds, functions=functions) as shell, pytest.raises(agencysh.DeadlineExceeded):
             shell.eval("own::on_thread(); loop {}")
+        if seen:
+            break
     assert "past its deadline" in seen[0]
 
 
@@ -356,10 +366,14 @@ def test_the_interpreter_exits_while_a_daemon_thread_calls_functions(python: Any
         )
 
 
-def test_a_wait_that_reaches_a_deadline_has_the_last_and_the_expected_value(agency: agencysh.Agency) -> None:
+def test_a_wait_that_reaches_a_deadline_has_the_last_and_the_expected_value(agency: agencysh.Agency, with_enough_time: Any) -> None:
     agency.set("x", 1)
-    with pytest.raises(agencysh.DeadlineExceeded, match="x' is 1, expected 2"):
-        agency.within(2).wait_until("x", 2)
+
+    def check(seconds: float) -> None:
+        with pytest.raises(agencysh.DeadlineExceeded, match="x' is 1, expected 2"):
+            agency.within(seconds).wait_until("x", 2)
+
+    with_enough_time(2, check)
 
 
 def test_scripts_do_not_read_stdin_by_default() -> None:

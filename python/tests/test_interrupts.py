@@ -56,8 +56,7 @@ WAITS = {
         with agencysh.Shell(embedded=1) as shell:
             with shell.agency.watch("x") as changes:
                 next(changes)
-                soon()
-                measured(lambda: next(changes))
+                measured(lambda: soon() or next(changes))
             shell.agency.set("x", 1)
     """,
     "wait_until": """
@@ -70,16 +69,14 @@ WAITS = {
             agency = cluster.agency
             agency.set("x", 1)
             cluster.pause("agent1")
-            soon()
-            measured(lambda: agency.get("x"))
+            measured(lambda: soon() or agency.get("x"))
             cluster.resume("agent1")
             assert agency.get("x") == 1
     """,
     "unreachable": """
         with agencysh.Shell(endpoints="http://127.0.0.1:1", timeout=60, connect_timeout=60) as shell:
             agency = shell.agency
-            soon()
-            measured(lambda: agency.get("x"))
+            measured(lambda: soon() or agency.get("x"))
     """,
     "turn": """
         begun = threading.Event()
@@ -92,8 +89,7 @@ WAITS = {
             other = threading.Thread(target=run)
             other.start()
             begun.wait()
-            soon()
-            measured(lambda: shell.eval("1"))
+            measured(lambda: soon() or shell.eval("1"))
             shell.interrupt()
             other.join()
     """,
@@ -106,9 +102,8 @@ WAITS = {
         folder.cleanup()
     """,
     "start": """
-        soon()
         # the program does not become ready
-        measured(lambda: agencysh.Cluster(agents=1, backend="processes", arangod=sys.argv[1]))
+        measured(lambda: soon() or agencysh.Cluster(agents=1, backend="processes", arangod=sys.argv[1]))
     """,
     "functions that use agencysh": """
         with agencysh.Shell(embedded=1) as shell, agencysh.Shell() as other:
@@ -210,10 +205,21 @@ def test_other_threads_interrupt_operations(shell: agencysh.Shell, agency: agenc
 def test_other_threads_interrupt_and_close_watches(shell: agencysh.Shell, agency: agencysh.Agency) -> None:
     changes = agency.watch("x")
     next(changes)
-    timer = threading.Timer(0.05, shell.interrupt)
-    timer.start()
-    with pytest.raises(agencysh.Interrupted):
-        next(changes)
+    ended = threading.Event()
+
+    def interrupt() -> None:
+        # an interrupt before the wait has no effect
+        while not ended.wait(0.05):
+            shell.interrupt()
+
+    thread = threading.Thread(target=interrupt)
+    thread.start()
+    try:
+        with pytest.raises(agencysh.Interrupted):
+            next(changes)
+    finally:
+        ended.set()
+        thread.join()
     agency.set("x", 1)
     assert next(changes).value == 1
     timer = threading.Timer(0.05, changes.close)
@@ -242,9 +248,10 @@ def test_signals_reach_a_child_that_a_thread_has_forked(python: Callable[..., st
             agencysh.Shell().eval("1")
             child = os.fork()
             if child == 0:
-                signal.setitimer(signal.ITIMER_REAL, 0.2)
+                shell = agencysh.Shell(deadline=30)
                 try:
-                    agencysh.Shell(deadline=30).eval("loop { }")
+                    signal.setitimer(signal.ITIMER_REAL, 0.2)
+                    shell.eval("loop { }")
                 except KeyboardInterrupt:
                     os._exit(0)
                 os._exit(1)

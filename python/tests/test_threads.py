@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import threading
 import weakref
-from typing import Any
+from typing import Any, Callable
 
 import pytest
 
 import agencysh
 
 
-def test_other_threads_run_while_a_script_waits() -> None:
+def test_other_threads_run_while_a_script_waits(with_enough_time: Any) -> None:
     counted = 0
     ends = threading.Event()
 
@@ -24,14 +24,14 @@ def test_other_threads_run_while_a_script_waits() -> None:
     thread.start()
     try:
         with agencysh.Shell(embedded=1) as shell:
-            waits = (
-                lambda: shell.eval("time::sleep(0.2)"),
-                lambda: list(shell.agency.watch("x", timeout=1)),
-            )
-            for wait in waits:
+
+            def check(wait: Callable[[], object]) -> None:
                 before = counted
                 wait()
                 assert counted - before > 1000
+
+            with_enough_time(0.2, lambda seconds: check(lambda: shell.eval(f"time::sleep({seconds})")))
+            with_enough_time(1, lambda seconds: check(lambda: list(shell.agency.watch("x", timeout=seconds))))
     finally:
         ends.set()
         thread.join()

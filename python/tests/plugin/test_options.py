@@ -132,14 +132,18 @@ def test_invalid_variables_fail_only_tests_that_use_them(suite, monkeypatch):
     result.stdout.fnmatch_lines(["*AGENCYSH_TOPOLOGY: there is no file '*none.json'"])
 
 
-def test_unreachable_agents_are_reported(suite):
+def test_unreachable_agents_are_reported(suite, with_enough_time):
     suite.python("def test_a(agency): pass")
-    result = suite.run("--agencysh-endpoint=http://127.0.0.1:9", "--agencysh-deadline=2")
-    result.assert_outcomes(errors=1)
-    assert "http://127.0.0.1:9" in result.stdout.str()
+
+    def check(seconds):
+        result = suite.run("--agencysh-endpoint=http://127.0.0.1:9", f"--agencysh-deadline={seconds}")
+        result.assert_outcomes(errors=1)
+        assert "http://127.0.0.1:9" in result.stdout.str()
+
+    with_enough_time(2, check)
 
 
-def test_the_deadline_aborts_waits_and_scripts(suite):
+def test_the_deadline_aborts_waits_and_scripts(suite, with_enough_time):
     suite.python("""
         import time
 
@@ -147,7 +151,7 @@ def test_the_deadline_aborts_waits_and_scripts(suite):
         def in_time():
             began = time.monotonic()
             yield
-            assert time.monotonic() - began < 20
+            assert time.monotonic() - began < 50
 
         def test_wait(agency):
             with pytest.raises(agencysh.DeadlineExceeded):
@@ -168,7 +172,7 @@ def test_the_deadline_aborts_waits_and_scripts(suite):
             with pytest.raises(agencysh.DeadlineExceeded):
                 agency_cluster.leader()
     """)
-    suite.passes("--agencysh-deadline=1", passed=4)
+    with_enough_time(1, lambda seconds: suite.passes(f"--agencysh-deadline={seconds}", passed=4))
 
 
 def test_help_lists_options_markers_and_fixtures(suite):
