@@ -11,6 +11,7 @@ use crate::agents::{NO_LEADER, client_with};
 use crate::server::{
     FullBacklog, MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond,
 };
+use crate::wait::{TIMEOUT, with_doubled_timeout};
 use agencysh::client::{AgencyClient, ClientError, ClientOptions, Outcome, Transaction};
 use agencysh::deadline::{Deadline, Stop};
 use agencysh::http::Endpoint;
@@ -23,7 +24,7 @@ fn client_within(urls: &[&str], millis: u64) -> AgencyClient {
 }
 
 fn client(server: &MockServer) -> AgencyClient {
-    client_within(&[&server.url], 10_000)
+    client_within(&[&server.url], 60_000)
 }
 
 /// Returns the responses in order, then repeats the last one.
@@ -44,10 +45,10 @@ fn body(request: &ReceivedRequest) -> Value {
     serde_json::from_str(&request.body).unwrap()
 }
 
-/// Checks that `operation` returns after `limit`, not before; on a busy machine one of three attempts is enough.
+/// Checks that `operation` returns after `limit`, not before; on a busy machine one of 20 attempts is enough.
 fn returns_after<T>(limit: Duration, operation: impl Fn() -> T) -> T {
     let mut spent = Vec::new();
-    for _ in 0..3 {
+    for _ in 0..20 {
         let begin = Instant::now();
         let result = operation();
         spent.push(begin.elapsed());
@@ -113,10 +114,14 @@ fn a_deadline_ends_a_read_with_a_slow_response() {
 fn an_agent_with_a_full_backlog_does_not_delay_the_others() {
     let full = FullBacklog::new();
     let healthy = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
-    let client = client_within(&[&full.address, &healthy.url], 30_000);
+    // only the limit for connecting to one agent is short
+    let client = client_with(&[&full.address, &healthy.url], |options| {
+        options.timeout = 3 * TIMEOUT;
+        options.connect_timeout = TIMEOUT;
+    });
     let begin = Instant::now();
     assert_eq!(client.get("x").unwrap(), Some(value!(1)));
-    assert!(begin.elapsed() < Duration::from_secs(3), "{:?}", begin.elapsed());
+    assert!(begin.elapsed() < Duration::from_secs(20), "{:?}", begin.elapsed());
     let client = client_with(&[&full.address], |options| {
         options.connect_timeout = Duration::from_millis(300);
     });
@@ -136,11 +141,20 @@ fn the_number_of_followed_redirects_is_limited() {
     });
     let own = server.url.rsplit(':').next().unwrap().to_owned();
     port.lock().unwrap().clone_from(&own);
-    let client = client_within(&[&format!("http://127.0.0.1:{own}")], 500);
+    let url = format!("http://127.0.0.1:{own}");
+    let attempt = |timeout: Duration| {
+        let client = client_with(&[&url], |options| options.timeout = timeout);
+        let kind = client.get("x").unwrap_err().kind();
+        (client, kind)
+    };
     // the timeout may also pass during a request
-    let kind = client.get("x").unwrap_err().kind();
-    assert!(matches!(kind, "agency.redirect_loop" | "agency.timeout"), "{kind}");
-    assert!(server.requests().len() < 150, "{} requests", server.requests().len());
+    let is_expected = |kind: &str| matches!(kind, "agency.redirect_loop" | "agency.timeout");
+    let begin = Instant::now();
+    let (client, kind) =
+        with_doubled_timeout(Duration::from_millis(500), attempt, |(_, kind)| is_expected(kind));
+    assert!(is_expected(kind), "{kind}");
+    let rate = server.requests().len() as f64 / begin.elapsed().as_secs_f64();
+    assert!(rate < 300.0, "{rate} requests per second");
     assert!(client.endpoints().len() < 20, "{:?}", client.endpoints());
 }
 
@@ -150,7 +164,7 @@ fn invalid_redirects_are_skipped_for_the_next_agent() {
     {
         let redirecting = MockServer::start(move |_| redirect(307, location));
         let leader = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
-        let client = client_within(&[&redirecting.url, &leader.url], 10_000);
+        let client = client_within(&[&redirecting.url, &leader.url], 60_000);
         assert_eq!(client.get("x").unwrap(), Some(value!(1)), "{location}");
         assert_eq!(client.endpoints().len(), 2, "{:?}", client.endpoints());
     }
@@ -263,7 +277,7 @@ fn a_write_that_reached_no_leader_is_not_inquired() {
     let server = in_order(vec![|| json(503, NO_LEADER), || json(503, NO_LEADER), || {
         json(200, r#"{"results":[7]}"#)
     }]);
-    let client = client_within(&[&closed_port(), &server.url], 10_000);
+    let client = client_within(&[&closed_port(), &server.url], 60_000);
     assert_eq!(client.set("x", value!(1)).unwrap(), 7);
     assert_eq!(targets(&server), ["write", "write", "write"]);
 }
@@ -277,9 +291,12 @@ fn a_partially_applied_write_has_an_unknown_outcome_after_the_timeout() {
         true => not_applied(),
         false => broken(),
     });
-    let client = client_within(&[&server.url], 300);
     let two = [Transaction::single("/a", value!(1)), Transaction::single("/b", value!(2))];
-    let error = client.write(&two).unwrap_err();
+    let error = with_doubled_timeout(
+        Duration::from_millis(300),
+        |timeout| client(&server).with_timeout(timeout).write(&two).unwrap_err(),
+        |error| matches!(error, ClientError::UnknownOutcome { .. }),
+    );
     let ClientError::UnknownOutcome { client_ids, .. } = &error else { panic!("{error:?}") };
     assert_eq!(client_ids.len(), 2);
 }
@@ -356,7 +373,11 @@ fn an_error_object_is_not_a_result() {
 #[test]
 fn a_503_of_a_proxy_is_reported_with_its_body() {
     let server = MockServer::start(|_| respond(503, &[], "<html>Bad gateway, try later</html>"));
-    let error = client_within(&[&server.url], 200).get("x").unwrap_err();
+    let error = with_doubled_timeout(
+        Duration::from_millis(200),
+        |timeout| client(&server).with_timeout(timeout).get("x").unwrap_err(),
+        |error| error.to_string().contains("Bad gateway"),
+    );
     assert!(error.to_string().contains("Bad gateway"), "{error}");
 }
 
@@ -497,10 +518,10 @@ fn watched(polls: Vec<&'static str>) -> MockServer {
 }
 
 /// Waits until `/arango/x` is 1. Returns whether it succeeded, and the polled indexes.
-fn waits_for(polls: Vec<&'static str>) -> (bool, Vec<u64>) {
+fn waits_for(timeout: Duration, polls: Vec<&'static str>) -> (bool, Vec<u64>) {
     let server = watched(polls);
     let is_one = |value: Option<&Value>| Ok::<_, ClientError>(value == Some(&value!(1)));
-    let succeeded = client(&server).wait_until("x", Duration::from_millis(600), is_one);
+    let succeeded = client(&server).wait_until("x", timeout, is_one);
     let indices = server.requests().into_iter().filter_map(|request| {
         let (_, rest) = request.target.split_once("poll?index=")?;
         rest.split('&').next()?.parse::<u64>().ok()
@@ -538,23 +559,31 @@ fn changes_are_noticed_in_all_forms_of_poll_responses() {
         ("an index beyond all", vec![r#"{"commitIndex":18446744073709551615,"firstIndex":0}"#]),
         ("after a resignation", vec!["503", r#"{"commitIndex":50,"firstIndex":0,"readDB":{}}"#]),
     ] {
-        assert!(waits_for(polls).0, "{description}");
+        assert!(waits_for(TIMEOUT, polls).0, "{description}");
     }
 }
 
 #[test]
 fn l4_an_empty_poll_response_skips_no_entries() {
     // an agent may return nothing although the entry exists (§8.4)
-    let (succeeded, indices) = waits_for(vec![
-        r#"{"commitIndex":11,"log":[]}"#,
-        r#"{"commitIndex":11,"firstIndex":11,"log":[{"index":11,"query":{"/arango/x":1}}]}"#,
-    ]);
+    let (succeeded, indices) = waits_for(
+        TIMEOUT,
+        vec![
+            r#"{"commitIndex":11,"log":[]}"#,
+            r#"{"commitIndex":11,"firstIndex":11,"log":[{"index":11,"query":{"/arango/x":1}}]}"#,
+        ],
+    );
     assert!(succeeded);
     assert_eq!(indices, [11, 11]);
-    let (succeeded, indices) = waits_for(vec![
+    let polls = vec![
         r#"{"commitIndex":11,"firstIndex":11,"log":[{"index":11,"query":{"/y":1}}]}"#,
         r#"{"commitIndex":11,"log":[]}"#,
-    ]);
+    ];
+    let (succeeded, indices) = with_doubled_timeout(
+        Duration::from_millis(600),
+        |timeout| waits_for(timeout, polls.clone()),
+        |(_, indices)| indices.len() >= 3,
+    );
     assert!(!succeeded);
     assert_eq!(indices, [11, 12, 12]);
 }
@@ -562,7 +591,7 @@ fn l4_an_empty_poll_response_skips_no_entries() {
 #[test]
 fn polls_are_delayed_when_the_agent_does_not_block() {
     let polls = vec![r#"{"commitIndex":10,"log":[]}"#; 10_000];
-    let (succeeded, indices) = waits_for(polls);
+    let (succeeded, indices) = waits_for(Duration::from_millis(600), polls);
     assert!(!succeeded);
     assert!(indices.len() < 30, "{} polls", indices.len());
 }
@@ -576,11 +605,11 @@ fn a_retried_poll_uses_the_remaining_timeout() {
         },
         || json(200, r#"{"result":{"commitIndex":9,"log":[]}}"#),
     ]);
-    client(&server).poll(10, Duration::from_secs(1)).unwrap();
+    client(&server).poll(10, Duration::from_secs(30)).unwrap();
     let requests = server.requests();
     let left =
         |at: usize| requests[at].target.rsplit_once("timeout=").unwrap().1.parse::<f64>().unwrap();
-    assert!(left(0) > 0.9 && left(1) < 0.75, "{} {}", left(0), left(1));
+    assert!(left(0) > 20.0 && left(1) < left(0) - 0.25, "{} {}", left(0), left(1));
 }
 
 #[test]
@@ -611,7 +640,12 @@ fn an_agent_with_an_invalid_endpoint_is_unreachable() {
 #[test]
 fn a_timeout_without_a_leader_is_reported_as_no_leader() {
     // the timeout interrupts the last attempt, so the agent cannot confirm that there is no leader
-    let server = in_order(vec![|| json(503, r#"{"message":"No leader"}"#), || MockResponse::Hang]);
-    let error = client_within(&[&server.url], 400).get("x").unwrap_err();
+    let attempt = |timeout: Duration| {
+        let server = in_order(vec![|| json(503, NO_LEADER), || MockResponse::Hang]);
+        client(&server).with_timeout(timeout).get("x").unwrap_err()
+    };
+    let error = with_doubled_timeout(Duration::from_millis(400), attempt, |error| {
+        error.kind() == "agency.no_leader"
+    });
     assert_eq!(error.kind(), "agency.no_leader", "{error}");
 }

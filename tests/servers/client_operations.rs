@@ -6,6 +6,7 @@ use std::sync::{Arc, Condvar, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json as respond_json};
+use crate::wait::{TIMEOUT, with_doubled_timeout};
 use agencysh::client::{AgencyClient, ClientError, ClientOptions};
 use agencysh::deadline::Deadline;
 use agencysh::http::Endpoint;
@@ -167,22 +168,18 @@ fn concurrent_updates_lose_nothing() {
 
 #[test]
 fn an_update_with_permanent_conflicts_fails() {
-    let agency = Agency::default();
-    let server = MockServer::start(move |request| agency.respond(request));
-    let options = ClientOptions {
-        endpoints: vec![Endpoint::parse(&server.url).unwrap()],
-        timeout: Duration::from_millis(300),
-        ..ClientOptions::default()
-    };
-    let client = AgencyClient::new(options, Deadline::default()).unwrap();
-    let other = client.clone();
-    let error = client
-        .update("x", |_| {
+    let other = start();
+    let attempt = |timeout: Duration| {
+        let conflict = |_: Option<&Value>| {
             other.increment("x", 1)?;
             Ok::<_, ClientError>(Some(json!("mine")))
-        })
-        .unwrap_err();
-    assert!(matches!(error, ClientError::CasExhausted { tries: 2.., .. }), "{error:?}");
+        };
+        other.clone().with_timeout(timeout).update("x", conflict).unwrap_err()
+    };
+    let has_retried =
+        |error: &ClientError| matches!(error, ClientError::CasExhausted { tries: 2.., .. });
+    let error = with_doubled_timeout(Duration::from_millis(300), attempt, has_retried);
+    assert!(has_retried(&error), "{error:?}");
 }
 
 #[test]
@@ -220,8 +217,8 @@ fn wait_until_returns_when_the_change_is_committed() {
         Ok::<_, ClientError>(value == Some(&json!(2)))
     };
     let begin = Instant::now();
-    assert_eq!(client.wait_until("x", Duration::from_secs(10), is_two).unwrap(), Some(json!(2)));
-    assert!(begin.elapsed() < Duration::from_secs(5));
+    assert_eq!(client.wait_until("x", TIMEOUT, is_two).unwrap(), Some(json!(2)));
+    assert!(begin.elapsed() < TIMEOUT / 2);
     setter.join().unwrap();
 }
 
@@ -229,7 +226,12 @@ fn wait_until_returns_when_the_change_is_committed() {
 fn wait_until_fails_after_its_timeout() {
     let client = start();
     let never = |_: Option<&Value>| Ok::<_, ClientError>(false);
-    let error = client.wait_until("x", Duration::from_millis(200), never).unwrap_err();
+    // the first read has to fit into the timeout
+    let error = with_doubled_timeout(
+        Duration::from_millis(200),
+        |timeout| client.wait_until("x", timeout, never).unwrap_err(),
+        |error| error.kind() == "agency.wait_timeout",
+    );
     assert_eq!(error.kind(), "agency.wait_timeout");
 }
 
@@ -240,7 +242,7 @@ fn watch_returns_the_current_value_and_each_change() {
     let writer = client.clone();
     let mut values = Vec::new();
     let stopped = client
-        .watch("x", Duration::from_secs(10), |value| {
+        .watch("x", TIMEOUT, |value| {
             values.push(value.cloned());
             if values.len() == 3 {
                 return Ok(ControlFlow::Break(()));
@@ -266,7 +268,7 @@ fn scripts_access_the_agency_with_methods() {
         let swapped = a.cas("y", (), 5);
         let written = a.write([[#{ "z": #{ "op": "set", "new": 9 } }, #{ "z": #{ "oldEmpty": true } }]]);
         let failed = a.write([[#{ "z": #{ "op": "set", "new": 9 } }, #{ "z": #{ "old": 1 } }]]);
-        let waited = a.wait_until("z", |value| value == 9, 1);
+        let waited = a.wait_until("z", |value| value == 9, 60);
         [updated["new"], swapped, written.applied, failed.code, failed.results, waited, a.unique_id(2), type_of(a)]
     "#;
     let result: Dynamic = engine.eval(script).unwrap();

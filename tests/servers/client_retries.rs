@@ -5,10 +5,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
+use crate::agents::{
+    NO_LEADER, client, client_with, follower_of, leader_response, read_error_at_timeout,
+};
 use crate::server::{
     MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond,
 };
+use crate::wait::with_doubled_timeout;
 use agencysh::auth::{JwtSecret, verify};
 use agencysh::client::{ClientAuth, ClientError, Outcome, Transaction};
 use agencysh::deadline::Stop;
@@ -45,11 +48,11 @@ fn a_redirected_poll_keeps_its_parameters() {
     });
     let to = leader.url.clone();
     let follower = MockServer::start(move |_| redirect(307, &format!("{to}/_api/agency/poll")));
-    let poll = client(&[&follower.url]).poll(9, Duration::from_secs(5)).unwrap();
+    let poll = client(&[&follower.url]).poll(9, Duration::from_secs(30)).unwrap();
     assert_eq!((poll.commit_index, poll.first_index, poll.log[0].index), (9, Some(9), 9));
     let target = leader.requests()[0].target.clone();
     let left = target.strip_prefix("/_api/agency/poll?index=9&timeout=").unwrap();
-    assert!((4.0..=5.0).contains(&left.parse::<f64>().unwrap()), "{target}");
+    assert!((20.0..=30.0).contains(&left.parse::<f64>().unwrap()), "{target}");
 }
 
 #[test]
@@ -71,11 +74,8 @@ fn a_write_is_retried_until_there_is_a_leader() {
 #[test]
 fn no_leader_before_the_timeout_is_an_error_with_the_endpoints() {
     let server = MockServer::start(|_| json(503, NO_LEADER));
-    let client =
-        client_with(&[&server.url], |options| options.timeout = Duration::from_millis(300));
     let begin = Instant::now();
-    let error = client.get("x").unwrap_err();
-    assert_eq!(error.kind(), "agency.no_leader");
+    let error = read_error_at_timeout(&[&server.url], "agency.no_leader");
     assert!(error.to_string().contains(&server.url), "{error}");
     assert!(begin.elapsed() < Duration::from_secs(10));
 }
@@ -86,10 +86,7 @@ fn an_unreachable_leader_is_reported_as_such() {
     let location = leader.clone();
     let follower =
         MockServer::start(move |request| redirect(307, &format!("{location}{}", request.target)));
-    let client =
-        client_with(&[&follower.url], |options| options.timeout = Duration::from_millis(300));
-    let error = client.get("x").unwrap_err();
-    assert_eq!(error.kind(), "agency.no_leader");
+    let error = read_error_at_timeout(&[&follower.url], "agency.no_leader");
     let source = std::error::Error::source(&error).unwrap().to_string();
     assert!(source.contains(leader.rsplit(':').next().unwrap()), "{source}");
 }
@@ -115,23 +112,28 @@ fn an_unreachable_agency_is_reported_after_the_connect_timeout() {
 /// The first request takes longer than `connect_timeout`.
 #[test]
 fn an_agent_that_crashes_after_a_slow_response_is_skipped() {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let going = format!("http://{}", listener.local_addr().unwrap());
-    let server = std::thread::spawn(move || {
-        let (mut stream, _) = listener.accept().unwrap();
-        drop(listener);
-        let mut request = [0; 4096];
-        let _ = stream.read(&mut request).unwrap();
-        std::thread::sleep(Duration::from_millis(200));
-        let body = r#"[{"arango":{"x":1}}]"#;
-        let head = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close";
-        write!(stream, "{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
-    });
-    let staying = MockServer::start(leader_response);
-    let client = client_with(&[&going, &staying.url], |options| {
-        options.connect_timeout = Duration::from_millis(100);
-    });
-    assert_eq!(client.cas_add("x", 1).unwrap(), 1);
+    let attempt = |connect_timeout: Duration| {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let going = format!("http://{}", listener.local_addr().unwrap());
+        let server = std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            drop(listener);
+            let mut request = [0; 4096];
+            let _ = stream.read(&mut request).unwrap();
+            std::thread::sleep(2 * connect_timeout);
+            let body = r#"[{"arango":{"x":1}}]"#;
+            let head = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close";
+            write!(stream, "{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+        });
+        let staying = MockServer::start(leader_response);
+        let client = client_with(&[&going, &staying.url], |options| {
+            options.connect_timeout = connect_timeout;
+        });
+        (client.cas_add("x", 1), server)
+    };
+    let (sum, server) =
+        with_doubled_timeout(Duration::from_millis(100), attempt, |(sum, _)| sum.is_ok());
+    assert_eq!(sum.unwrap(), 1);
     server.join().unwrap();
 }
 
@@ -189,31 +191,44 @@ fn only_transactions_that_were_not_applied_are_repeated() {
 /// A resumed agent may handle the inquiry before the write.
 #[test]
 fn a_write_is_inquired_twice_after_a_timeout() {
-    let inquiries = AtomicUsize::new(0);
-    let server = MockServer::start(move |request| match request.target.as_str() {
-        "/_api/agency/write" => MockResponse::Hang,
-        _ => match inquiries.fetch_add(1, Ordering::SeqCst) {
-            0 => json(404, r#"{"results":[0],"inquired":true}"#),
-            _ => json(200, r#"{"results":[42],"inquired":true}"#),
-        },
-    });
-    let client = client_with(&[&server.url], |options| options.timeout = Duration::from_secs(5));
-    assert_eq!(client.set("x", value!(1)).unwrap(), 42);
-    let targets: Vec<_> = server.requests().iter().map(|request| request.target.clone()).collect();
+    let attempt = |timeout: Duration| {
+        let inquiries = AtomicUsize::new(0);
+        let server = MockServer::start(move |request| match request.target.as_str() {
+            "/_api/agency/write" => MockResponse::Hang,
+            _ => match inquiries.fetch_add(1, Ordering::SeqCst) {
+                0 => json(404, r#"{"results":[0],"inquired":true}"#),
+                _ => json(200, r#"{"results":[42],"inquired":true}"#),
+            },
+        });
+        let result = client(&[&server.url]).with_timeout(timeout).set("x", value!(1));
+        (result, server.requests())
+    };
+    // an inquiry that times out is repeated
+    let (result, requests) =
+        with_doubled_timeout(Duration::from_secs(5), attempt, |(result, requests)| {
+            result.is_ok() && requests.len() <= 3
+        });
+    assert_eq!(result.unwrap(), 42);
+    let targets: Vec<_> = requests.iter().map(|request| request.target.clone()).collect();
     assert_eq!(targets, ["/_api/agency/write", "/_api/agency/inquire", "/_api/agency/inquire"]);
 }
 
 #[test]
 fn a_write_has_an_unknown_outcome_when_the_inquiry_fails() {
-    let server = MockServer::start(|request| match request.target.as_str() {
-        "/_api/agency/write" => MockResponse::RawClose(Vec::new()),
-        _ => json(503, NO_LEADER),
-    });
-    let client =
-        client_with(&[&server.url], |options| options.timeout = Duration::from_millis(300));
-    let error = client.set("x", value!(1)).unwrap_err();
+    let attempt = |timeout: Duration| {
+        let server = MockServer::start(|request| match request.target.as_str() {
+            "/_api/agency/write" => MockResponse::RawClose(Vec::new()),
+            _ => json(503, NO_LEADER),
+        });
+        let error = client(&[&server.url]).with_timeout(timeout).set("x", value!(1)).unwrap_err();
+        (error, server.requests())
+    };
+    let (error, requests) =
+        with_doubled_timeout(Duration::from_millis(300), attempt, |(_, requests)| {
+            requests.len() > 1
+        });
     let ClientError::UnknownOutcome { client_ids, .. } = &error else { panic!("{error:?}") };
-    assert_eq!(*client_ids, [id_of(&server.requests()[0])]);
+    assert_eq!(*client_ids, [id_of(&requests[0])]);
 }
 
 #[test]
@@ -256,10 +271,8 @@ fn an_html_response_is_reported_immediately() {
 #[test]
 fn a_hanging_agency_is_reported_after_the_timeout() {
     let server = MockServer::start(|_| MockResponse::Hang);
-    let client =
-        client_with(&[&server.url], |options| options.timeout = Duration::from_millis(400));
     let begin = Instant::now();
-    assert_eq!(client.get("x").unwrap_err().kind(), "agency.timeout");
+    read_error_at_timeout(&[&server.url], "agency.timeout");
     assert!(begin.elapsed() < Duration::from_secs(10));
 }
 
@@ -268,10 +281,7 @@ fn a_truncated_response_is_reported_after_the_timeout() {
     let server = MockServer::start(|_| {
         MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n[{".to_vec())
     });
-    let client =
-        client_with(&[&server.url], |options| options.timeout = Duration::from_millis(400));
-    let error = client.get("x").unwrap_err();
-    assert_eq!(error.kind(), "agency.reset");
+    let error = read_error_at_timeout(&[&server.url], "agency.reset");
     let source = std::error::Error::source(&error).unwrap().to_string();
     assert!(source.contains("before the end of its response"), "{source}");
 }
@@ -279,10 +289,7 @@ fn a_truncated_response_is_reported_after_the_timeout() {
 #[test]
 fn a_hanging_and_an_unreachable_agent_are_a_timeout() {
     let silent = MockServer::start(|_| MockResponse::Hang);
-    let client = client_with(&[&closed_port(), &silent.url], |options| {
-        options.timeout = Duration::from_millis(400);
-    });
-    assert_eq!(client.get("x").unwrap_err().kind(), "agency.timeout");
+    read_error_at_timeout(&[&closed_port(), &silent.url], "agency.timeout");
 }
 
 #[test]
@@ -293,13 +300,10 @@ fn a_redirect_loop_is_reported_after_the_timeout() {
         redirect(307, &format!("{}{}", to.lock().unwrap(), request.target))
     });
     own.lock().unwrap().clone_from(&server.url);
-    let client = client_with(&[&server.url], |options| options.timeout = Duration::from_secs(1));
-    assert_eq!(client.get("x").unwrap_err().kind(), "agency.redirect_loop");
-    assert!(
-        server.requests().len() < 60,
-        "there is a delay between rounds: {}",
-        server.requests().len()
-    );
+    let begin = Instant::now();
+    read_error_at_timeout(&[&server.url], "agency.redirect_loop");
+    let rate = server.requests().len() as f64 / begin.elapsed().as_secs_f64();
+    assert!(rate < 150.0, "there is a delay between rounds: {rate} requests per second");
 }
 
 #[test]

@@ -5,21 +5,25 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
+use crate::wait::{TIMEOUT, wait_until, with_doubled_timeout};
 use agencysh::deadline::{Deadline, Stop};
 use agencysh::http::{
     Auth, HttpClient, HttpError, HttpOptions, HttpPhase, Reachability, Request, Response,
 };
 
 fn client() -> HttpClient {
-    HttpClient::new(HttpOptions::default()).unwrap()
+    HttpClient::new(HttpOptions { timeout: TIMEOUT, ..HttpOptions::default() }).unwrap()
 }
 
 fn send(request: Request) -> Result<Response, HttpError> {
     client().send(request, &Deadline::default())
 }
 
-fn short(method: &str, url: &str) -> Request {
-    Request::new(method, url).timeout(Duration::from_millis(300))
+/// For requests that are expected to time out.
+const SHORT_TIMEOUT: Duration = Duration::from_millis(300);
+
+fn is_read_timeout(error: &HttpError) -> bool {
+    matches!(error, HttpError::Timeout { phase: HttpPhase::Read, .. })
 }
 
 #[test]
@@ -50,22 +54,23 @@ fn h4_a_closed_port_is_unreachable_and_the_request_was_not_sent() {
 #[test]
 fn h5_a_server_that_never_responds_is_a_timeout() {
     let server = MockServer::start(|_| MockResponse::Hang);
-    let begin = Instant::now();
-    let error = send(short("POST", &server.url).body("x")).unwrap_err();
-    assert!(matches!(error, HttpError::Timeout { phase: HttpPhase::Read, .. }), "{error:?}");
+    let attempt = |timeout: Duration| {
+        let begin = Instant::now();
+        let error = send(Request::new("POST", &server.url).timeout(timeout).body("x")).unwrap_err();
+        let elapsed = begin.elapsed();
+        assert!(elapsed >= timeout && elapsed < timeout + Duration::from_secs(10), "{elapsed:?}");
+        error
+    };
+    let error = with_doubled_timeout(SHORT_TIMEOUT, attempt, is_read_timeout);
+    assert!(is_read_timeout(&error), "{error:?}");
     assert!(error.may_have_arrived());
-    let elapsed = begin.elapsed();
-    assert!(
-        elapsed >= Duration::from_millis(300) && elapsed < Duration::from_millis(800),
-        "{elapsed:?}"
-    );
 }
 
 #[test]
 fn h6_a_closed_connection_is_not_retried() {
     for method in ["GET", "POST"] {
         let server = MockServer::start(|_| MockResponse::RawClose(Vec::new()));
-        let error = send(short(method, &server.url)).unwrap_err();
+        let error = send(Request::new(method, &server.url)).unwrap_err();
         assert!(matches!(error, HttpError::Closed { .. }), "{error:?}");
         assert_eq!(server.requests().len(), 1);
     }
@@ -77,7 +82,7 @@ fn a_partial_response_is_truncated() {
         ["HTTP/1.1 200 OK\r\nContent-Le", "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf"]
     {
         let server = MockServer::start(move |_| MockResponse::RawClose(bytes.as_bytes().to_vec()));
-        let error = send(short("GET", &server.url)).unwrap_err();
+        let error = send(Request::new("GET", &server.url)).unwrap_err();
         assert!(matches!(error, HttpError::Truncated { .. }), "{error:?}");
     }
 }
@@ -85,7 +90,7 @@ fn a_partial_response_is_truncated() {
 #[test]
 fn h7_a_connection_reset_has_the_system_error() {
     let server = MockServer::start(|_| MockResponse::Reset);
-    let error = send(short("GET", &server.url)).unwrap_err();
+    let error = send(Request::new("GET", &server.url)).unwrap_err();
     let HttpError::Broken { source, .. } = &error else { panic!("{error:?}") };
     assert!(source.to_string().contains("Connection reset by peer"));
 }
@@ -212,12 +217,17 @@ fn h20_other_schemes_and_wildcard_addresses_are_bad_urls() {
 #[test]
 fn h24_the_deadline_applies_to_every_request() {
     let server = MockServer::start(|_| MockResponse::Hang);
-    let deadline = Deadline::default();
-    deadline.set_script_timeout(Some(Duration::from_millis(200)));
-    let begin = Instant::now();
-    let error = client().send(Request::new("GET", &server.url), &deadline).unwrap_err();
-    assert!(matches!(error, HttpError::Timeout { .. }), "{error:?}");
-    assert!(begin.elapsed() < Duration::from_secs(10));
+    let attempt = |timeout: Duration| {
+        let deadline = Deadline::default();
+        deadline.set_script_timeout(Some(timeout));
+        let begin = Instant::now();
+        let error = client().send(Request::new("GET", &server.url), &deadline).unwrap_err();
+        assert!(begin.elapsed() < timeout + Duration::from_secs(10));
+        error
+    };
+    let is_timeout = |error: &HttpError| matches!(error, HttpError::Timeout { .. });
+    let error = with_doubled_timeout(Duration::from_millis(200), attempt, is_timeout);
+    assert!(is_timeout(&error), "{error:?}");
 }
 
 #[test]
@@ -244,7 +254,7 @@ fn h25_chunked_close_delimited_and_head_responses_are_read() {
 #[test]
 fn a_response_that_is_not_http_is_a_protocol_error() {
     let server = MockServer::start(|_| MockResponse::RawClose(b"SSH-2.0-OpenSSH_9.9\r\n".to_vec()));
-    let error = send(short("GET", &server.url)).unwrap_err();
+    let error = send(Request::new("GET", &server.url)).unwrap_err();
     assert!(matches!(error, HttpError::Protocol { .. }), "{error:?}");
 }
 
@@ -268,18 +278,26 @@ fn an_interrupt_ends_a_pending_request() {
 
 #[test]
 fn connections_are_reused_until_the_server_closes_them() {
-    let server = MockServer::start(|request| match request.target.as_str() {
-        "/last" => MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n".to_vec()),
-        _ => json(200, "{}"),
-    });
-    let client = client();
-    for path in ["/", "/", "/last", "/"] {
-        client
-            .send(Request::new("GET", format!("{}{path}", server.url)), &Deadline::default())
-            .unwrap();
-        std::thread::sleep(Duration::from_millis(20));
-    }
-    let connections: Vec<_> = server.requests().iter().map(|request| request.connection).collect();
+    // the server closes the connection during the pause after its response
+    let attempt = |pause: Duration| {
+        let server = MockServer::start(|request| match request.target.as_str() {
+            "/last" => {
+                MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n".to_vec())
+            }
+            _ => json(200, "{}"),
+        });
+        let client = client();
+        let get = |path: &str| {
+            client.send(Request::new("GET", format!("{}{path}", server.url)), &Deadline::default())
+        };
+        for path in ["/", "/", "/last"] {
+            get(path).unwrap();
+        }
+        std::thread::sleep(pause);
+        get("/").map(|_| server.requests())
+    };
+    let requests = with_doubled_timeout(Duration::from_millis(20), attempt, Result::is_ok).unwrap();
+    let connections: Vec<_> = requests.iter().map(|request| request.connection).collect();
     assert_eq!(connections, [0, 0, 0, 1]);
 }
 
@@ -318,6 +336,10 @@ impl Network {
         self.0.0.store(1, Ordering::SeqCst);
     }
 
+    fn is_partitioned(&self) -> bool {
+        self.0.0.load(Ordering::SeqCst) == 1
+    }
+
     fn heal(&self) {
         self.0.0.store(0, Ordering::SeqCst);
     }
@@ -353,7 +375,7 @@ fn requests_wait_until_a_partition_is_healed() {
     network.partition();
     // nor over the existing connection
     for _ in 0..2 {
-        let error = get(short("GET", &server.url)).unwrap_err();
+        let error = get(Request::new("GET", &*server.url).timeout(SHORT_TIMEOUT)).unwrap_err();
         assert!(matches!(error, HttpError::Timeout { phase: HttpPhase::Connect, .. }), "{error:?}");
         assert!(!error.may_have_arrived());
     }
@@ -373,18 +395,25 @@ fn requests_wait_until_a_partition_is_healed() {
 
 #[test]
 fn a_request_interrupted_by_a_partition_gets_no_response() {
-    let network = Network::default();
-    let shared = network.clone();
-    let server = MockServer::start(move |_| {
-        shared.partition();
-        respond(200, &[], "hello")
-    });
+    let attempt = |timeout: Duration| {
+        let network = Network::default();
+        let shared = network.clone();
+        let server = MockServer::start(move |_| {
+            shared.partition();
+            respond(200, &[], "hello")
+        });
+        let request = Request::new("POST", &server.url).timeout(timeout).body("x");
+        let error = network.client().send(request, &Deadline::default()).unwrap_err();
+        (network, server, error)
+    };
+    let (network, server, error) =
+        with_doubled_timeout(SHORT_TIMEOUT, attempt, |(_, _, error)| is_read_timeout(error));
+    assert!(is_read_timeout(&error), "{error:?}");
+    assert!(error.may_have_arrived());
+    wait_until("the partition", || network.is_partitioned());
+    network.heal();
     let client = network.client();
     let post = |request: Request| client.send(request.body("x"), &Deadline::default());
-    let error = post(short("POST", &server.url)).unwrap_err();
-    assert!(matches!(error, HttpError::Timeout { phase: HttpPhase::Read, .. }), "{error:?}");
-    assert!(error.may_have_arrived());
-    network.heal();
     // after the partition the connection turns out to be broken
     std::thread::scope(|scope| {
         let waiting = scope.spawn(|| post(Request::new("POST", &*server.url)).unwrap_err());

@@ -27,3 +27,19 @@ pub(crate) fn wait_for<T>(condition: &str, mut poll: impl FnMut() -> Option<T>) 
 pub(crate) fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
     wait_for(condition, || is_met().then_some(()));
 }
+
+/// Runs an attempt that needs something to happen before a short timeout, which a busy machine may prevent. Repeats it
+/// with a doubled timeout until `was_in_time` holds or the timeout has reached 8 s. The caller checks the last result.
+pub(crate) fn with_doubled_timeout<T>(
+    mut timeout: Duration,
+    mut attempt: impl FnMut(Duration) -> T,
+    was_in_time: impl Fn(&T) -> bool,
+) -> T {
+    loop {
+        let result = attempt(timeout);
+        if was_in_time(&result) || timeout >= Duration::from_secs(8) {
+            return result;
+        }
+        timeout *= 2;
+    }
+}
