@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use agencysh::auth::{JwtSecret, sign};
 use agencysh::emulator::agent::JwtSecrets;
 
-use crate::protocol::support::{Agency, Response, send, try_send, wait_for};
+use crate::protocol::support::{Agency, Response, fast_elections, send, try_send, wait_for};
 
 fn put(url: &str, body: &Value) -> Response {
     send("PUT", &format!("{url}/_admin/log/level"), &[], body.to_string().as_bytes())
@@ -65,8 +65,9 @@ fn invalid_log_levels_are_rejected_and_change_nothing() {
 
 #[test]
 fn an_agent_responds_to_a_shutdown_request_and_exits() {
-    let agency = Agency::start(3);
-    let (url, id) = (agency.leader(), agency.leader_id());
+    let agency = Agency::start_configured(3, fast_elections);
+    let id = agency.leader_id();
+    let url = agency.url_of(&id);
     for method in ["GET", "POST", "PUT"] {
         send(method, &format!("{url}/_admin/shutdown"), &[], b"").assert_error(405, 405);
     }
@@ -76,7 +77,7 @@ fn an_agent_responds_to_a_shutdown_request_and_exits() {
     });
     wait_for("another leader", || agency.agents.leader_id().filter(|leader| *leader != id));
     assert!(!agency.agents.agent_ids().contains(&id));
-    agency.write(json!([[{ "after": 1 }]]));
+    agency.write_once(json!({ "after": 1 }), "after");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use agencysh::auth::{JwtSecret, sign};
 use agencysh::emulator::agent::JwtSecrets;
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, send, unique};
+use crate::protocol::support::{Agency, fast_elections, send, unique};
 
 /// Sends raw bytes, shuts down the sending side and returns the response.
 fn raw(url: &str, bytes: &[u8]) -> String {
@@ -125,7 +125,7 @@ fn compressed_bodies_are_accepted() {
 
 #[test]
 fn the_nesting_depth_is_limited() {
-    let agency = Agency::start(3);
+    let agency = Agency::start_configured(3, fast_elections);
     let path = |segments: usize| vec!["d"; segments].join("/");
     let too_deep = "Too deep nesting in path";
     for segments in [201, 100_000] {
@@ -141,7 +141,7 @@ fn the_nesting_depth_is_limited() {
 
     // the deepest possible tree: a deep value at the end of a long path
     let inner: Value = (0..150).fold(json!(1), |value, _| json!({ "v": value }));
-    agency.write(json!([[{ path(200): inner }]]));
+    agency.write_once(json!({ path(200): inner }), "deep");
     let found = agency.post("read", &json!([["/"]]));
     assert_eq!(found.status, 200);
     assert_eq!(found.body.iter().filter(|b| **b == b'{').count(), 350);

@@ -4,14 +4,15 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-use agencysh::emulator::{EmbeddedAgency, EmulatorError};
+use agencysh::emulator::{AgencyContents, EmbeddedAgency, EmulatorError};
 use serde_json::{Value, json};
 
-use crate::protocol::support::Agency;
+use crate::protocol::support::{Agency, stable_leader};
 
 #[test]
 fn starts_with_the_initial_tree() {
-    let agency = Agency { agents: EmbeddedAgency::start(3).unwrap() };
+    let agents = EmbeddedAgency::start_configured(3, AgencyContents::Initial, stable_leader);
+    let agency = Agency { agents: agents.unwrap() };
     assert_eq!(agency.members().len(), 3);
     let tree = agency.read("/arango")["arango"].clone();
     assert_eq!(tree["Plan"]["Version"], json!(1));

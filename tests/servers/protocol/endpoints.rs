@@ -2,7 +2,9 @@
 
 use serde_json::json;
 
-use crate::protocol::support::{Agency, send, shared, unique, wait_for, wait_until};
+use crate::protocol::support::{
+    Agency, fast_elections, send, shared, unique, wait_for, wait_until,
+};
 
 #[test]
 fn e1_unknown_missing_or_extra_segment_is_not_found() {
@@ -86,7 +88,7 @@ fn e4_followers_redirect_to_the_leader_without_the_query() {
 
 #[test]
 fn e5_without_a_leader_the_status_is_503() {
-    let agency = Agency::start(3);
+    let agency = Agency::start_configured(3, fast_elections);
     let survivor = agency.follower();
     for (url, id) in agency.members() {
         if url != survivor {
@@ -104,7 +106,8 @@ fn e5_without_a_leader_the_status_is_503() {
         let url = format!("{survivor}/_api/agency/{endpoint}");
         let response = wait_for("the remaining agent without a leader", || {
             let response = send(method, &url, &[], b"[[\"/\"]]");
-            (response.status != 307).then_some(response)
+            // it redirects at first, or has been elected in the meantime
+            (response.status == 503).then_some(response)
         });
         response.assert_message(503, "No leader");
     }

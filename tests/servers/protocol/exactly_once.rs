@@ -5,7 +5,7 @@ use std::thread;
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, Response, try_send, wait_for, wait_until};
+use crate::protocol::support::{Agency, Response, fast_elections, try_send, wait_for, wait_until};
 
 /// Sends a request, usually to the leader. Returns `None` if the outcome is unknown.
 fn request(agency: &Agency, endpoint: &str, body: &Value, attempt: &mut usize) -> Option<Response> {
@@ -59,7 +59,7 @@ fn increment_once(agency: &Agency, key: &str, attempt: &mut usize) {
 #[test]
 fn f2_every_write_is_applied_exactly_once_during_leader_changes() {
     const WRITERS: usize = 6;
-    let agency = Agency::start(5);
+    let agency = Agency::start_configured(5, fast_elections);
     let (done, stop) = (AtomicUsize::new(0), AtomicBool::new(false));
     let keys: Vec<String> = thread::scope(|scope| {
         let writers: Vec<_> = (0..WRITERS)

@@ -2,7 +2,9 @@
 
 use serde_json::json;
 
-use crate::protocol::support::{Agency, send, shared, stalled, unique, wait_until};
+use crate::protocol::support::{
+    Agency, fast_elections, send, shared, stalled, unique, wait_for, wait_until,
+};
 
 #[test]
 fn i1_known_unknown_and_mixed_ids() {
@@ -63,10 +65,12 @@ fn i5_malformed_inquiries() {
 
 #[test]
 fn i6_ids_survive_a_leader_change() {
-    let agency = Agency::start(3);
-    let written = agency.write(json!([[{ "i6": 1 }, {}, "i6-write"]]))[0];
-    let transacted = agency.post("transact", &json!([[{ "i6": 2 }, {}, "i6-transact"]]));
-    let transacted = transacted.json()[0].as_u64().unwrap();
+    let agency = Agency::start_configured(3, fast_elections);
+    let written = agency.write_once(json!({ "i6": 1 }), "i6-write");
+    // repeated if the leader changes before the commit; an inquiry returns the last index
+    let transacted = wait_for("a committed transaction", || {
+        agency.post("transact", &json!([[{ "i6": 2 }, {}, "i6-transact"]])).json()[0].as_u64()
+    });
     let old = agency.leader_id();
     agency.agents.stop_agent(&old).unwrap();
     let inquired = agency.post("inquire", &json!(["i6-write", "i6-transact"]));

@@ -10,9 +10,11 @@ use agencysh::emulator::agent::raft::types::node_id;
 use agencysh::emulator::agent::{AgentConfig, JwtSecrets, ServerLimits};
 use serde_json::json;
 
-use crate::protocol::support::{Agency, Response, TIMEOUT, send, wait_for, wait_until};
+use crate::protocol::support::{
+    Agency, Response, TIMEOUT, send, try_send, wait_for, wait_until, with_doubled_timeout,
+};
 
-/// Shorter than all other timeouts here, and longer than a response takes.
+/// Shorter than all other timeouts here. Tests that need a request to fit into it double it on a busy machine.
 const SHORT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Starts a single agent with changed limits.
@@ -159,8 +161,14 @@ fn a_slow_request_head_is_aborted() {
 
 #[test]
 fn an_idle_connection_stays_open() {
-    let (_agency, url) = limited(|limits| limits.head_timeout = SHORT_TIMEOUT);
-    let mut idle = Client::with_request(&url, "/_api/version");
+    let attempt = |timeout: Duration| {
+        let (agency, url) = limited(|limits| limits.head_timeout = timeout);
+        let idle = Client::with_request(&url, "/_api/version");
+        (agency, url, idle)
+    };
+    let (_agency, url, mut idle) = with_doubled_timeout(SHORT_TIMEOUT, attempt, |(_, _, idle)| {
+        idle.0.peek(&mut [0]).is_ok_and(|read| read > 0)
+    });
     idle.read_response();
     let mut incomplete = Client::connect(&url);
     incomplete.write("GET");
@@ -197,13 +205,21 @@ fn readable(client: &Client) -> bool {
 
 #[test]
 fn a_client_that_does_not_read_its_response_is_disconnected() {
-    let (agency, url) = limited(|limits| limits.stall_timeout = SHORT_TIMEOUT);
-    let big = "x".repeat(16 << 20);
-    agency.write(json!([[{ "big": big }]]));
-    let client = Client::with_request(&url, "/_api/agency/state");
-    wait_for("reset of the connection", || client.0.take_error().unwrap());
-    // others are not affected
-    assert_eq!(agency.read("/big")["big"].as_str().map(str::len), Some(16 << 20));
+    let write = json!([[{ "big": "x".repeat(16 << 20) }]]).to_string();
+    let attempt = |timeout: Duration| {
+        let (_agency, url) = limited(|limits| limits.stall_timeout = timeout);
+        let post = |endpoint: &str, body: &str| {
+            let url = format!("{url}/_api/agency/{endpoint}");
+            try_send("POST", &url, &[], body.as_bytes()).ok().filter(|one| one.status == 200)
+        };
+        post("write", &write)?;
+        let client = Client::with_request(&url, "/_api/agency/state");
+        wait_for("reset of the connection", || client.0.take_error().unwrap());
+        // others are not affected
+        let read = post("read", r#"[["/big"]]"#)?.json();
+        read[0]["big"].as_str().map(str::len)
+    };
+    assert_eq!(with_doubled_timeout(SHORT_TIMEOUT, attempt, Option::is_some), Some(16 << 20));
 }
 
 #[test]
@@ -241,25 +257,33 @@ fn a_body_above_the_limit_is_rejected() {
 
 #[test]
 fn async_requests_are_limited_by_number_and_age() {
+    let start = |url: &str, path: &str| {
+        send("GET", &format!("{url}{path}"), &[("x-arango-async", "store")], b"")
+    };
+    let start_job = |url: &str, path: &str| {
+        let accepted = start(url, path);
+        assert_eq!(accepted.status, 202);
+        format!("{url}/_api/job/{}", accepted.header("x-arango-async-id").unwrap())
+    };
+    // one agent per limit, so that no timeout ends the check of another limit
+    let (_agency, url) = limited(|limits| limits.max_jobs = 1);
+    start_job(&url, LONG_POLL);
+    start(&url, LONG_POLL).assert_error(503, 21003);
+
     let (_agency, url) = limited(|limits| {
         limits.max_jobs = 1;
         limits.job_timeout = SHORT_TIMEOUT;
-        limits.job_result_lifetime = SHORT_TIMEOUT;
     });
-    let store = [("x-arango-async", "store")];
-    let poll = || send("GET", &format!("{url}{LONG_POLL}"), &store, b"");
-    let first = poll();
-    assert_eq!(first.status, 202);
-    let job = format!("{url}/_api/job/{}", first.header("x-arango-async-id").unwrap());
-    poll().assert_error(503, 21003);
+    let job = start_job(&url, LONG_POLL);
     let response = wait_for("the timeout of the job", || {
         let response = send("PUT", &job, &[], b"");
         (response.status != 204).then_some(response)
     });
     response.assert_error(408, 408);
+    wait_until("room for another job", || start(&url, "/_api/version").status == 202);
 
-    let kept = send("GET", &format!("{url}/_api/version"), &store, b"");
-    let job = format!("{url}/_api/job/{}", kept.header("x-arango-async-id").unwrap());
+    let (_agency, url) = limited(|limits| limits.job_result_lifetime = SHORT_TIMEOUT);
+    let job = start_job(&url, "/_api/version");
     wait_until("expiry of the result", || send("GET", &job, &[], b"").status == 404);
 }
 

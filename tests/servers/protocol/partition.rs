@@ -101,11 +101,11 @@ impl Cluster {
         send("POST", &url, &[], body.to_string().as_bytes())
     }
 
-    /// Sends the transaction to the leader until it is applied.
+    /// Sends the transaction to the leader until it is applied, or its precondition shows that it was.
     fn write(&self, transaction: &Value) {
         wait_until("a successful write", || {
             let response = self.post(self.leader(), "write", &json!([transaction]));
-            response.status == 200
+            matches!(response.status, 200 | 412)
         });
     }
 
@@ -135,8 +135,9 @@ fn f2_a_follower_catches_up_after_a_partition() {
         let isolated = (leader + 1) % 3;
         cluster.links[isolated].set_partitioned(true);
         for n in 0..100 {
-            cluster
-                .write(&json!([{ format!("meanwhile/{n}"): n, "counter": { "op": "increment" } }]));
+            let key = format!("meanwhile/{n}");
+            let operations = json!({ &key: n, "counter": { "op": "increment" } });
+            cluster.write(&json!([operations, { &key: { "oldEmpty": true } }]));
         }
         let missed = cluster.commit_index(cluster.leader());
         assert!(cluster.commit_index(isolated) < missed);

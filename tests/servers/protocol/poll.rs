@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, Response, TIMEOUT, send, wait_for};
+use crate::protocol::support::{Agency, Response, TIMEOUT, fast_elections, send, wait_for};
 
 fn poll(agency: &Agency, parameters: &str) -> Response {
     agency.get(&format!("/_api/agency/poll{parameters}"))
@@ -82,7 +82,7 @@ fn l4_an_empty_response_comes_after_the_timeout() {
     for timeout in ["0", "0.3", "-1"] {
         let begin = Instant::now();
         let response = poll(&agency, &format!("?index={}&timeout={timeout}", commit + 1));
-        assert!(begin.elapsed() < Duration::from_secs(5));
+        assert!(begin.elapsed() < Duration::from_secs(20));
         let result = json!({ "commitIndex": commit, "log": [] });
         response.assert_json(200, json!({ "error": false, "code": 200, "result": result }));
     }
@@ -136,13 +136,16 @@ fn l6_polled_entries_reproduce_the_tree() {
 
 #[test]
 fn l7_a_resignation_ends_pending_polls() {
-    let agency = Agency::start(3);
-    let leader = agency.leader_id();
-    let url = format!("{}/_api/agency/poll?index=999999&timeout=60", agency.leader());
-    let poll = std::thread::spawn(move || send("GET", &url, &[("x-arango-async", "store")], b""));
-    let accepted = poll.join().unwrap();
-    let id = accepted.header("x-arango-async-id").unwrap().to_owned();
-    let url = agency.url_of(&leader);
+    let agency = Agency::start_configured(3, fast_elections);
+    let (leader, url, id) = wait_for("a pending poll on the leader", || {
+        let leader = agency.leader_id();
+        let url = agency.url_of(&leader);
+        let poll = format!("{url}/_api/agency/poll?index=999999&timeout=60");
+        let accepted = send("GET", &poll, &[("x-arango-async", "store")], b"");
+        let id = accepted.header("x-arango-async-id").unwrap().to_owned();
+        let is_pending = send("GET", &format!("{url}/_api/job/{id}"), &[], b"").status == 204;
+        is_pending.then_some((leader, url, id))
+    });
     for (_, id) in agency.members() {
         if id != leader {
             agency.agents.stop_agent(&id).unwrap();

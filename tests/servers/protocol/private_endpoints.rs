@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, config, send, shared, unique};
+use crate::protocol::support::{Agency, config, send, shared, unique, wait_until};
 
 fn call(method: &str, url: &str, route: &str, body: &str) -> crate::protocol::support::Response {
     send(method, &format!("{url}/_api/agency_priv/{route}"), &[], body.as_bytes())
@@ -19,6 +19,7 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
         json!({ "id": configuration["id"], "endpoint": configuration["endpoint"] })
     };
     for (url, _) in agency.members() {
+        wait_until("the agent in sync", || config(&url)["commitIndex"] == before["commitIndex"]);
         let signed = identity(&url);
         let with = |more: Value| -> Value {
             let mut body = signed.clone();

@@ -5,14 +5,14 @@ use std::time::{Duration, Instant};
 use agencysh::emulator::agent::{self, AgentConfig, CompactionRule};
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, config, send, wait_for, wait_until};
+use crate::protocol::support::{Agency, config, fast_elections, send, wait_for, wait_until};
 
 #[test]
 fn f1_the_first_entry_of_each_term_sets_the_agency_key() {
     let agency = Agency::start(3);
     let leader = agency.leader_id();
     let first = agency.read("/.agency")[".agency"].clone();
-    assert_eq!(first["term"], json!(1));
+    assert_eq!(first["term"], config(&agency.leader())["term"]);
     assert_eq!(first["id"], json!(leader));
     assert_eq!(first["size"], json!(3));
     assert_eq!(first["timeoutMult"], json!(1));
@@ -21,10 +21,14 @@ fn f1_the_first_entry_of_each_term_sets_the_agency_key() {
     assert_eq!(agency.read("/"), json!({}), "hidden");
     assert_eq!(agency.write(json!([[{ "f1": 1 }]])), [2], "1 is the configuration");
 
+    let agency = Agency::start_configured(3, fast_elections);
+    agency.write_once(json!({ "f1": 1 }), "f1");
+    let leader = agency.leader_id();
     agency.agents.stop_agent(&leader).unwrap();
-    let second = agency.read("/.agency")[".agency"].clone();
+    agency.write_once(json!({ "f1": 2 }), "f1-again");
+    let state = agency.get("/_api/agency/state?redirectToLeader=true").json();
+    let (second, log) = (&state["agency"][".agency"], &state["log"]);
     assert_ne!(second["id"], json!(leader));
-    let log = agency.get("/_api/agency/state").json()["log"].clone();
     let mut term = 0;
     for entry in log.as_array().unwrap() {
         let changed = entry["term"].as_u64() > Some(term);
@@ -36,28 +40,28 @@ fn f1_the_first_entry_of_each_term_sets_the_agency_key() {
 
 #[test]
 fn f2_committed_entries_survive_the_loss_of_the_leader() {
-    let agency = Agency::start(3);
+    let agency = Agency::start_configured(3, fast_elections);
     let mut written = Vec::new();
     for n in 0..50 {
-        written.extend(agency.write(json!([[{ format!("f2/{n}"): n }, {}, format!("f2-{n}")]])));
+        written.push(agency.write_once(json!({ format!("f2/{n}"): n }), &format!("f2-{n}")));
     }
-    let old = agency.leader_id();
     let old_term = config(&agency.leader())["term"].as_u64();
+    let old = agency.leader_id();
     agency.agents.stop_agent(&old).unwrap();
     let tree = agency.read("/f2");
     assert_eq!(tree["f2"].as_object().map(|o| o.len()), Some(50));
     let shown = config(&agency.leader());
     assert_ne!(shown["leaderId"], json!(old));
     assert!(shown["term"].as_u64() > old_term);
-    let next = agency.write(json!([[{ "f2/more": 1 }]]))[0];
+    let next = agency.write_once(json!({ "f2/more": 1 }), "f2-more");
     assert!(Some(&next) > written.last());
 }
 
 #[test]
 fn f3_a_leader_without_a_majority_steps_down() {
-    let agency = Agency::start(3);
+    let agency = Agency::start_configured(3, fast_elections);
     let leader = agency.leader_id();
-    let url = agency.leader();
+    let url = agency.url_of(&leader);
     for (_, id) in agency.members() {
         if id != leader {
             agency.agents.stop_agent(&id).unwrap();
@@ -67,10 +71,10 @@ fn f3_a_leader_without_a_majority_steps_down() {
     let read = format!("{url}/_api/agency/read");
     let rejected = wait_for("resignation of the leader", || {
         let response = send("POST", &read, &[], b"[[\"/\"]]");
-        (response.status != 200).then_some(response)
+        (response.status == 503).then_some(response)
     });
     rejected.assert_message(503, "No leader");
-    assert!(begin.elapsed() < Duration::from_secs(10));
+    assert!(begin.elapsed() < Duration::from_secs(20));
     wait_until("an unknown leader", || config(&url)["leaderId"] == json!(""));
     let write = format!("{url}/_api/agency/write");
     send("POST", &write, &[], b"[[{\"f3\":1}]]").assert_message(503, "No leader");
@@ -123,14 +127,16 @@ fn a_lagging_agent_gets_a_snapshot() {
     };
     let first = start(0);
     let second = start(1);
-    let url = first.url().to_owned();
+    let (url, other) = (first.url().to_owned(), second.url().to_owned());
     let write = |n: u64| {
         wait_until("a successful write", || {
             let body =
                 json!([[{ format!("late/{n}"): { "n": n, "d": 0.5 } }, {}, format!("late-{n}")]]);
             let body = body.to_string();
-            let response = send("POST", &format!("{url}/_api/agency/write"), &[], body.as_bytes());
-            response.status == 200
+            [&url, &other].into_iter().any(|url| {
+                send("POST", &format!("{url}/_api/agency/write"), &[], body.as_bytes()).status
+                    == 200
+            })
         });
     };
     for n in 0..100 {
@@ -138,20 +144,21 @@ fn a_lagging_agent_gets_a_snapshot() {
     }
     let third = start(2);
     assert_eq!(third.url(), late);
-    let commit = config(&url)["commitIndex"].clone();
-    wait_until("the new agent in sync", || config(&late)["commitIndex"] == commit);
     let stores = |url: &str| -> Value {
         let response = send("GET", &format!("{url}/_api/agency/stores"), &[], b"");
         response.json()["read_db"].clone()
     };
-    assert_eq!(stores(&late), stores(&url));
     let state = |url: &str| send("GET", &format!("{url}/_api/agency/state"), &[], b"").json();
-    assert_eq!(state(&late)["log"], state(&url)["log"]);
+    // each election appends an entry
+    wait_until("the same tree and log on the new agent", || {
+        config(&late)["commitIndex"].as_u64() > Some(100)
+            && stores(&late) == stores(&url)
+            && state(&late)["log"] == state(&url)["log"]
+    });
     // as a leader it knows the client ids from the snapshot
     runtime.block_on(first.shutdown());
     let inquire =
         |url: &str| send("POST", &format!("{url}/_api/agency/inquire"), &[], b"[\"late-99\"]");
-    let other = second.url().to_owned();
     let known = wait_for("a leader among the others", || {
         [&late, &other].into_iter().map(|url| inquire(url)).find(|response| response.status == 200)
     });

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
-use crate::protocol::support::{Agency, config, send, try_send, wait_until};
+use crate::protocol::support::{Agency, config, send, stable_leader, try_send, wait_until};
 
 fn directory() -> TempDir {
     tempfile::tempdir().unwrap()
@@ -36,7 +36,7 @@ fn keys(state: &Value) -> Vec<u64> {
 #[test]
 fn f4_i6_a_restarted_agency_has_its_former_state() {
     let directory = directory();
-    let agency = Agency::start_in(directory.path(), |_| {});
+    let agency = Agency::start_in(directory.path(), stable_leader);
     let ids = agency.agents.agent_ids();
     assert_eq!(config(&agency.leader())["configuration"]["startup"], json!("origin"));
     for n in 0..20 {
@@ -59,7 +59,7 @@ fn f4_i6_a_restarted_agency_has_its_former_state() {
     let again = again.as_array().unwrap();
     assert_eq!(json!(again[..log.as_array().unwrap().len()]), log);
     assert_eq!(agency.post("inquire", &json!(["f4-0", "f4-19"])).results(), [2, 21]);
-    assert!(agency.write(json!([[{ "f4/more": 1 }]]))[0] > index + 1);
+    assert!(agency.write_once(json!({ "f4/more": 1 }), "f4-more") > index + 1);
     let pool = agency.read("/.agency")[".agency"]["pool"].clone();
     assert_eq!(pool[&ids[0]], json!(agency.url_of(&ids[0]).replace("http", "tcp")));
 }
@@ -67,7 +67,10 @@ fn f4_i6_a_restarted_agency_has_its_former_state() {
 #[test]
 fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
     let directory = directory();
-    let agency = Agency::start_in(directory.path(), compact_often);
+    let agency = Agency::start_in(directory.path(), |c| {
+        stable_leader(c);
+        compact_often(c);
+    });
     for n in 0..58 {
         agency.write(json!([[{ format!("f4/{n}"): n }, {}, format!("f4-{n}")]]));
     }
@@ -107,7 +110,10 @@ fn f4_a_restarted_follower_catches_up() {
         [(30, CompactionRule::default()), (80, CompactionRule { step: 10, keep: 15 })]
     {
         let directory = directory();
-        let agency = Agency::start_in(directory.path(), |c| c.compaction = rule);
+        let agency = Agency::start_in(directory.path(), |c| {
+            stable_leader(c);
+            c.compaction = rule;
+        });
         agency.write(json!([[{ "before": 1 }]]));
         let leader = agency.leader_id();
         let follower = agency.agents.agent_ids().into_iter().find(|id| *id != leader).unwrap();
@@ -268,7 +274,7 @@ fn f4_no_acknowledged_write_is_lost_or_duplicated_when_the_agents_are_killed() {
     let others = written.keys().filter(|key| !acknowledged.contains(key));
     assert!(others.into_iter().all(|key| unknown.contains(key)), "{tree}");
     let index = agency.commit_index();
-    assert!(agency.write(json!([[{ "after": 1 }]]))[0] > index);
+    assert!(agency.write_once(json!({ "after": 1 }), "after") > index);
 }
 
 /// Increments one key after the other until the agents are gone. Returns the keys with success and those with unknown
@@ -314,8 +320,9 @@ fn f4_acknowledged_writes_survive_the_drop_of_the_agents() {
         let counted = |agency: &Agency| agency.read("/drop")["drop"].as_u64().unwrap_or(0);
         let before = counted(&agency);
         assert!(before >= (round - 1) * 20, "{before}");
-        for _ in 0..20 {
-            agency.write(json!([[{ "drop": { "op": "increment" } }]]));
+        for n in 0..20 {
+            agency
+                .write_once(json!({ "drop": { "op": "increment" } }), &format!("drop-{round}-{n}"));
         }
         assert_eq!(counted(&agency), before + 20);
         let leader = agency.leader();

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request};
 use ureq::tls::TlsConfig;
 
-pub(crate) use crate::wait::{TIMEOUT, wait_for, wait_until};
+pub(crate) use crate::wait::{TIMEOUT, wait_for, wait_until, with_doubled_timeout};
 
 #[derive(Debug)]
 pub struct Response {
@@ -127,19 +127,41 @@ pub fn shared() -> &'static Agency {
     &SHARED
 }
 
+/// Election timeouts with which a leader stays when agents are not scheduled for 4 s.
+pub fn stable_leader(config: &mut AgentConfig) {
+    config.min_ping = Duration::from_secs(1);
+    config.max_ping = Duration::from_secs(8);
+}
+
+/// Election timeouts for tests that wait for an election or a resignation. The leader may change at any time.
+pub fn fast_elections(config: &mut AgentConfig) {
+    config.min_ping = Duration::from_millis(400);
+    config.max_ping = Duration::from_millis(1200);
+}
+
+/// Election timeouts with which a leader stays for 600 s without followers.
+pub fn permanent_leader(config: &mut AgentConfig) {
+    // the first election is not repeated in time, so its votes need a long timeout: half of this one
+    config.min_ping = Duration::from_secs(10);
+    config.max_ping = Duration::from_secs(600);
+}
+
 impl Agency {
-    /// Starts an empty agency.
+    /// Starts an empty agency with a [`stable_leader`].
     pub fn start(agents: usize) -> Self {
         Self::start_configured(agents, |_| {})
     }
 
-    /// Starts an empty agency with a changed configuration.
+    /// As [`Self::start`], with a changed configuration.
     pub fn start_configured(agents: usize, configure: impl Fn(&mut AgentConfig)) -> Self {
-        let agents = EmbeddedAgency::start_configured(agents, AgencyContents::Empty, configure);
+        let agents = EmbeddedAgency::start_configured(agents, AgencyContents::Empty, |config| {
+            stable_leader(config);
+            configure(config);
+        });
         Self { agents: agents.unwrap() }
     }
 
-    /// Starts three agents with the persisted state in this directory.
+    /// Starts three agents with the persisted state in this directory, and with fast elections: a restart needs one.
     pub fn start_in(directory: &Path, configure: impl Fn(&mut AgentConfig)) -> Self {
         let agents = EmbeddedAgency::start_in(directory, 3, AgencyContents::Empty, configure);
         Self { agents: agents.unwrap() }
@@ -223,6 +245,28 @@ impl Agency {
         results
     }
 
+    /// Applies operations exactly once, even if the leader changes meanwhile, and returns their index.
+    #[track_caller]
+    pub fn write_once(&self, operations: Value, client_id: &str) -> u64 {
+        let write = json!([[operations, {}, client_id]]);
+        let mut is_unknown = false;
+        let index = wait_for("an applied write", || {
+            let response = match is_unknown {
+                true => self.post("inquire", &json!([client_id])),
+                false => self.post("write", &write),
+            };
+            match response.status {
+                200 => return Some(response.results()[0]),
+                404 if is_unknown => is_unknown = false,
+                503 => is_unknown = true,
+                _ => panic!("{response:?}"),
+            }
+            None
+        });
+        assert_ne!(index, 0, "{write}");
+        index
+    }
+
     /// Returns the tree with this path.
     #[track_caller]
     pub fn read(&self, path: &str) -> Value {
@@ -247,7 +291,7 @@ pub const STALLED_COMMIT_TIMEOUT: Duration = Duration::from_secs(3);
 pub fn stalled() -> &'static Agency {
     static STALLED: LazyLock<Agency> = LazyLock::new(|| {
         let agency = Agency::start_configured(3, |c| {
-            c.max_ping = Duration::from_secs(600);
+            permanent_leader(c);
             c.commit_timeout = STALLED_COMMIT_TIMEOUT;
         });
         let leader = agency.leader_id();

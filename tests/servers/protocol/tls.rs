@@ -8,7 +8,9 @@ use agencysh::emulator::agent::{AgentConfig, ServerCertificate};
 use rustls::pki_types::{CertificateDer, ServerName};
 use serde_json::json;
 
-use crate::protocol::support::{Agency, TIMEOUT, config, send, unique, wait_for, wait_until};
+use crate::protocol::support::{
+    Agency, TIMEOUT, config, fast_elections, send, unique, wait_for, wait_until,
+};
 
 /// A self-signed certificate with its key.
 static SELF_SIGNED: LazyLock<(ServerCertificate, CertificateDer<'static>)> = LazyLock::new(|| {
@@ -66,12 +68,15 @@ fn negotiated(url: &str, offered: &[&[u8]]) -> Option<Vec<u8>> {
 
 #[test]
 fn agents_with_tls_replicate_and_elect_a_new_leader() {
-    let agency = Agency::start_configured(3, with_tls(&[0, 1, 2]));
+    let agency = Agency::start_configured(3, |config| {
+        fast_elections(config);
+        with_tls(&[0, 1, 2])(config);
+    });
     let key = unique("tls");
-    agency.write(json!([[{ &key: 1 }]]));
+    agency.write_once(json!({ &key: 1 }), "first");
     let leader = agency.leader_id();
     agency.agents.stop_agent(&leader).unwrap();
-    agency.write(json!([[{ &key: { "op": "increment" } }]]));
+    agency.write_once(json!({ &key: { "op": "increment" } }), "second");
     assert_ne!(agency.leader_id(), leader);
     assert_eq!(agency.read(&key), json!({ &key: 2 }));
 }
@@ -81,10 +86,10 @@ fn an_agent_with_tls_restarts_with_its_persisted_state() {
     let directory = tempfile::tempdir().unwrap();
     let agency = Agency::start_in(directory.path(), with_tls(&[0, 1, 2]));
     let key = unique("back");
-    agency.write(json!([[{ &key: 1 }]]));
+    agency.write_once(json!({ &key: 1 }), "first");
     let leader = agency.leader_id();
     agency.agents.stop_agent(&leader).unwrap();
-    let index = agency.write(json!([[{ &key: 2 }]]))[0];
+    let index = agency.write_once(json!({ &key: 2 }), "second");
     agency.agents.restart_agent(&leader).unwrap();
     let url = agency.url_of(&leader);
     assert!(url.starts_with("https://"), "{url}");

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::protocol::support::{Agency, shared, unique};
+use crate::protocol::support::{Agency, fast_elections, shared, unique};
 
 #[test]
 fn n1_booleans_and_objects_always_200() {
@@ -34,7 +34,7 @@ fn n2_transient_writes_are_not_logged_and_invisible_to_read() {
 
 #[test]
 fn n3_the_transient_store_is_empty_after_a_leader_change() {
-    let agency = Agency::start(3);
+    let agency = Agency::start_configured(3, fast_elections);
     agency.post("transient", &json!([[{ "/n3": 1 }]])).assert_json(200, json!([true]));
     let old = agency.leader_id();
     agency.agents.stop_agent(&old).unwrap();

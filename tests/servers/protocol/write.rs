@@ -6,7 +6,8 @@ use agencysh::emulator::agent::AgentConfig;
 use serde_json::{Value, json};
 
 use crate::protocol::support::{
-    Agency, STALLED_COMMIT_TIMEOUT, send, shared, stalled, unique, wait_until,
+    Agency, STALLED_COMMIT_TIMEOUT, TIMEOUT, fast_elections, permanent_leader, send, shared,
+    stalled, unique, wait_until, with_doubled_timeout,
 };
 
 #[test]
@@ -172,7 +173,7 @@ fn w12_wait_modes() {
 #[test]
 fn p17_a_failed_precondition_waits_for_the_commit_it_depends_on() {
     let agency = Agency::start_configured(3, |c| {
-        c.max_ping = Duration::from_secs(600);
+        permanent_leader(c);
         c.commit_timeout = Duration::from_millis(300);
     });
     let (leader, url) = (agency.leader_id(), agency.leader());
@@ -216,15 +217,24 @@ fn w13_a_write_without_a_commit_is_408() {
 #[test]
 fn w13_a_write_during_a_loss_of_leadership_is_503() {
     // the leader steps down late enough to accept the write
-    let agency = Agency::start_configured(3, |c| c.max_ping = Duration::from_secs(3));
-    let leader = agency.leader_id();
-    let url = agency.leader();
-    for (_, id) in agency.members() {
-        if id != leader {
-            agency.agents.stop_agent(&id).unwrap();
+    let attempt = |max_ping: Duration| {
+        let agency = Agency::start_configured(3, |c| {
+            fast_elections(c);
+            c.max_ping = max_ping;
+            c.commit_timeout = TIMEOUT;
+        });
+        let leader = agency.leader_id();
+        let url = agency.url_of(&leader);
+        for (_, id) in agency.members() {
+            if id != leader {
+                agency.agents.stop_agent(&id).unwrap();
+            }
         }
-    }
-    let response = send("POST", &format!("{url}/_api/agency/write"), &[], br#"[[{"w13":1}]]"#);
+        send("POST", &format!("{url}/_api/agency/write"), &[], br#"[[{"w13":1}]]"#)
+    };
+    let response = with_doubled_timeout(Duration::from_secs(3), attempt, |response| {
+        response.status != 307 && response.json().get("message").is_none()
+    });
     response.assert_error(503, 503);
     assert_eq!(response.json()["errorMessage"], json!("service unavailable"));
 }
