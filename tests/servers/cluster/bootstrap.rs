@@ -54,7 +54,7 @@ fn s2_no_id_is_returned_twice() {
 
 #[test]
 fn s3_a_restarted_server_has_the_next_reboot_id_and_the_same_short_name() {
-    let cluster = TestCluster::with_members(1, 1);
+    let cluster = TestCluster::healthy(1, 1);
     for id in [cluster.dbservers()[0].clone(), cluster.coordinator()] {
         let short = format!("Target/MapUniqueToShortID/{id}");
         let before = cluster.client.get(&short).unwrap().unwrap();

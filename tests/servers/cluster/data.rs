@@ -72,7 +72,7 @@ fn s58_an_insert_returns_the_quorum() {
 
 #[test]
 fn s59_committed_entries_survive_a_term_without_leader() {
-    let cluster = TestCluster::with_members(3, 1);
+    let cluster = TestCluster::healthy(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let mut written = Vec::new();
@@ -105,7 +105,7 @@ fn s59_committed_entries_survive_a_term_without_leader() {
 
 #[test]
 fn s60_a_log_is_ready_when_the_create_request_returns() {
-    let cluster = TestCluster::with_members(4, 1);
+    let cluster = TestCluster::healthy(4, 1);
     let path = format!("/_db/{DATABASE}/_api/log");
     let body =
         json!({ "config": { "writeConcern": 2, "softWriteConcern": 2, "waitForSync": false } });

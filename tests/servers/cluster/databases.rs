@@ -1,6 +1,7 @@
 //! Databases with replication 1 and 2 and their collections, through coordinators.
 
-use std::time::Duration;
+use std::io::Write;
+use std::net::TcpStream;
 
 use serde_json::{Value, json};
 
@@ -101,19 +102,19 @@ fn c6_1_a_database_without_replicated_logs_is_created_and_dropped() {
 
 #[test]
 fn c6_1_a_database_is_completed_after_its_client_has_disconnected() {
-    let cluster = TestCluster::with_members(2, 1);
+    let cluster = TestCluster::healthy(2, 1);
     let server = cluster.dbservers()[0].clone();
     cluster.embedded.suspend(&server).unwrap();
     let body = json!({ "name": "late" });
-    let timeout = Duration::from_millis(300);
-    assert!(
-        cluster
-            .send_to_coordinator_within("POST", "/_api/database", body.clone(), timeout)
-            .is_none()
-    );
+    let url = cluster.url(&cluster.coordinator()).unwrap();
+    let mut client = TcpStream::connect(url.trim_start_matches("http://")).unwrap();
+    let text = body.to_string();
+    let head = format!("POST /_api/database HTTP/1.1\r\nHost: x\r\nContent-Length: {}", text.len());
+    client.write_all(format!("{head}\r\n\r\n{text}").as_bytes()).unwrap();
     cluster.wait("the database in the plan", |tree| {
         (tree["Plan"]["Databases"]["late"]["isBuilding"] == true).then_some(())
     });
+    drop(client);
     cluster.embedded.resume(&server).unwrap();
     cluster.wait("completion of the database", |tree| {
         let planned = tree["Plan"]["Databases"].get("late")?;
@@ -125,7 +126,7 @@ fn c6_1_a_database_is_completed_after_its_client_has_disconnected() {
 
 #[test]
 fn c3_5_maintenance_mode_of_a_server_is_enabled_and_disabled() {
-    let cluster = TestCluster::with_members(2, 1);
+    let cluster = TestCluster::healthy(2, 1);
     let server = cluster.dbservers()[0].clone();
     let path = format!("/_admin/cluster/maintenance/{server}");
     request(&cluster, "PUT", &path, json!({ "mode": "maintenance", "timeout": 600 }));

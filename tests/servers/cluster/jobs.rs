@@ -74,14 +74,14 @@ fn s43_jobs_for_unknown_logs_fail_and_two_for_one_log_both_finish() {
     let cluster = shared();
     let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
     log.wait_established();
-    let follower = log.follower();
+    let (leader, follower) = (log.leader(), log.follower());
     let lead = |server: &str| json!([{ "operation": "set-leader", "participant": server }]);
     for id in [json!(1), json!(log.id.to_string())] {
         let id = reconfigure(&log, id, &lead(&follower));
         wait_job(cluster, &id, "Failed");
     }
     let first = reconfigure(&log, json!(log.id), &lead(&follower));
-    let second = reconfigure(&log, json!(log.id), &lead(&log.leader()));
+    let second = reconfigure(&log, json!(log.id), &lead(&leader));
     wait_job(cluster, &first, "Finished");
     wait_job(cluster, &second, "Finished");
     assert_eq!(log.state().target["version"], 3);
@@ -114,7 +114,7 @@ fn s44_a_job_stays_pending_until_it_can_finish() {
 
 #[test]
 fn s45_resign_leadership_is_undone_afterwards() {
-    let cluster = TestCluster::with_members(3, 1);
+    let cluster = TestCluster::healthy(3, 1);
     let servers = cluster.dbservers();
     let logs: Vec<_> = (0..2)
         .map(|_| cluster.create_log(&servers, |target| target["leader"] = json!(servers[0])))
@@ -154,7 +154,7 @@ fn s45_resign_leadership_is_undone_afterwards() {
 
 #[test]
 fn s46_a_server_is_cleaned_out() {
-    let cluster = TestCluster::with_members(4, 1);
+    let cluster = TestCluster::healthy(4, 1);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();

@@ -157,8 +157,9 @@ fn s38_the_write_concern_is_increased_and_decreased() {
     assert_eq!(assumed(&state), 2);
 
     log.edit_target(|target| target["config"] = concern(4));
-    let state = log.wait("the commit status", |state| state.commit_status().is_some());
-    assert_eq!(state.commit_status(), Some("FewerParticipantsThanWriteConcern"));
+    let state = log.wait("the commit status", |state| {
+        state.commit_status() == Some("FewerParticipantsThanWriteConcern")
+    });
     let status = &state.current["leader"]["commitStatus"];
     assert_eq!(
         (&status["effectiveWriteConcern"], &status["numParticipants"]),
@@ -193,15 +194,16 @@ fn s39_wait_for_sync_is_enabled_and_disabled() {
 
 #[test]
 fn s40_a_suspended_forced_participant_blocks_commits() {
-    let cluster = TestCluster::with_members(3, 0);
+    let cluster = TestCluster::healthy(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = log.wait_established();
     let follower = log.follower();
     cluster.embedded.suspend(&follower).unwrap();
     let version =
         log.edit_target(|target| target["participants"][&follower] = json!({ "forced": true }));
-    let state = log.wait("the commit status", |state| state.commit_status().is_some());
-    assert_eq!(state.commit_status(), Some("ForcedParticipantNotInQuorum"));
+    let state = log.wait("the commit status", |state| {
+        state.commit_status() == Some("ForcedParticipantNotInQuorum")
+    });
     assert_eq!(state.current["leader"]["commitStatus"]["who"], follower);
     assert!(state.generation() > before.generation() && !state.is_established());
     cluster.embedded.resume(&follower).unwrap();

@@ -17,7 +17,7 @@ fn stop(cluster: &TestCluster, server: &str) {
 
 #[test]
 fn s48_a_running_server_is_not_removed_and_an_unknown_one_is_404() {
-    let cluster = TestCluster::with_members(3, 1);
+    let cluster = TestCluster::healthy(3, 1);
     assert_eq!(remove(&cluster, "PRMR-unknown"), 404);
     let body = json!("PRMR-unknown");
     let response = cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));

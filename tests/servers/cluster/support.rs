@@ -52,7 +52,7 @@ pub(crate) struct TestCluster {
     http: HttpClient,
 }
 
-/// Short timings that are still reliable on a busy machine.
+/// Timings with which a stopped server soon becomes FAILED. On a busy machine others may be BAD for a moment.
 fn short_timings() -> ClusterConfig {
     let mut config =
         ClusterConfig { heartbeat: Duration::from_millis(100), ..ClusterConfig::default() };
@@ -61,25 +61,45 @@ fn short_timings() -> ClusterConfig {
     config.supervision.frequency = 0.2;
     config.timing.commit_warning_delay = Duration::from_secs(1);
     config.timing.removal_retry_delay = Duration::from_millis(100);
+    config.timing.max_removal_attempts = 500;
+    config
+}
+
+/// Timings with which no server becomes BAD or FAILED after its first heartbeat.
+fn healthy_timings() -> ClusterConfig {
+    let mut config = short_timings();
+    config.supervision.ok_threshold = 600.0;
+    config.supervision.grace_period = 1200.0;
+    // running servers are never removed
+    config.timing.max_removal_attempts = 5;
     config
 }
 
 /// Returns the cluster of all tests that neither stop servers nor change their reboot ids.
 pub(crate) fn shared() -> &'static TestCluster {
-    static SHARED: LazyLock<TestCluster> = LazyLock::new(|| TestCluster::with_members(6, 1));
+    static SHARED: LazyLock<TestCluster> = LazyLock::new(|| TestCluster::healthy(6, 1));
     &SHARED
 }
 
 impl TestCluster {
-    /// Starts a cluster with one agent, and waits until all servers are GOOD.
+    /// Starts a cluster with one agent in which stopped servers fail, and waits until all servers are GOOD.
     pub(crate) fn with_members(dbservers: usize, coordinators: usize) -> Self {
+        Self::start_configured(ClusterSize { agents: 1, dbservers, coordinators }, short_timings())
+    }
+
+    /// As [`Self::start`], with one agent.
+    pub(crate) fn healthy(dbservers: usize, coordinators: usize) -> Self {
         Self::start(ClusterSize { agents: 1, dbservers, coordinators })
     }
 
-    /// Starts a cluster, and waits until all servers are GOOD.
+    /// Starts a cluster in which no server fails, and waits until all servers are GOOD.
     pub(crate) fn start(size: ClusterSize) -> Self {
+        Self::start_configured(size, healthy_timings())
+    }
+
+    fn start_configured(size: ClusterSize, config: ClusterConfig) -> Self {
         let ClusterSize { dbservers, coordinators, .. } = size;
-        let embedded = EmbeddedCluster::start_configured(size, short_timings()).unwrap();
+        let embedded = EmbeddedCluster::start_configured(size, config).unwrap();
         let endpoints = embedded.endpoints();
         let endpoints = endpoints.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
         let options = ClientOptions { endpoints, ..ClientOptions::default() };
@@ -156,7 +176,7 @@ impl TestCluster {
         servers.map(|server| server.id).collect()
     }
 
-    fn url(&self, id: &str) -> Option<String> {
+    pub(crate) fn url(&self, id: &str) -> Option<String> {
         let servers = self.embedded.servers().into_iter();
         servers.filter(|server| server.id == id).map(|server| server.url).next()
     }

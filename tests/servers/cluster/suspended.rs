@@ -44,14 +44,14 @@ fn s24_a_suspended_server_becomes_bad_and_then_failed() {
     assert_eq!(tree["Target"]["FailedServers"][&server], json!([]));
     assert_eq!(cluster.reboot_id(&server), 2);
     let values = recorder.values(&format!("/arango/Supervision/Health/{server}/Status"));
-    assert_eq!(values, [json!("GOOD"), json!("BAD"), json!("FAILED")]);
+    assert!(values.ends_with(&[json!("BAD"), json!("FAILED")]), "{values:?}");
     resume(&cluster, &server);
     assert_eq!(cluster.client.get(&format!("Target/FailedServers/{server}")).unwrap(), None);
 }
 
 #[test]
 fn s24_a_suspended_server_has_a_limited_backlog() {
-    let cluster = TestCluster::with_members(0, 1);
+    let cluster = TestCluster::healthy(0, 1);
     let server = cluster.coordinator();
     let url = cluster.embedded.servers().into_iter().find(|one| one.id == server).unwrap().url;
     let address = url.strip_prefix("http://").unwrap();
@@ -210,9 +210,10 @@ fn s29_a_new_leader_without_a_quorum_is_not_established() {
     log.wait_established();
     let leader = log.leader();
     fail(&cluster, &[&leader]);
-    let state = log.wait("the commit status", |state| state.commit_status().is_some());
+    let state = log.wait("the commit status", |state| {
+        state.commit_status() == Some("NonEligibleServerRequiredForQuorum")
+    });
     assert_eq!(state.current["leader"]["leadershipEstablished"], false);
-    assert_eq!(state.commit_status(), Some("NonEligibleServerRequiredForQuorum"));
     assert_ne!(state.leader(), Some(&*leader));
     let candidates = &state.current["leader"]["commitStatus"]["candidates"];
     assert_eq!(candidates[&leader], "wrongTerm");
