@@ -464,7 +464,7 @@ mod tests {
 
     #[test]
     fn d3_script_deadline_lets_the_pause_end_normally_and_the_next_call_fail() {
-        let deadline = Deadline::default();
+        let deadline = Deadline::with_clock(Clock::manual());
         deadline.set_script_timeout(Some(Duration::from_millis(30)));
         assert_eq!(deadline.sleep(Duration::from_secs(60)), Ok(()));
         assert!(matches!(deadline.sleep(Duration::ZERO), Err(Stop::ScriptDeadline { .. })));

@@ -366,15 +366,13 @@ fn agents_alone_are_not_supervised() {
     assert_eq!(test.cluster.servers().len(), 1);
 }
 
-/// Three persistent agents.
-fn persistent_agents() -> TestCluster {
+/// Three persistent agents, and a client with this timeout.
+fn persistent_agents(timeout: Duration) -> TestCluster {
     let size = ClusterSize::agents(3);
     let config = ClusterConfig { persistent_agents: true, ..ClusterConfig::default() };
     let cluster = EmbeddedCluster::start_configured(size, config).unwrap();
     let endpoints = cluster.endpoints();
     let endpoints = endpoints.iter().map(|url| Endpoint::parse(url).unwrap());
-    // a request to a suspended agent takes a third of this timeout
-    let timeout = Duration::from_secs(6);
     let options =
         ClientOptions { endpoints: endpoints.collect(), timeout, ..ClientOptions::default() };
     let agency = AgencyClient::new(options, Deadline::default()).unwrap();
@@ -382,12 +380,18 @@ fn persistent_agents() -> TestCluster {
 }
 
 fn leader(test: &TestCluster) -> String {
-    test.cluster.agency().leader_id().unwrap_or_default()
+    let mut leader = None;
+    wait_for("a leader", || {
+        leader = test.cluster.agency().leader_id();
+        leader.is_some()
+    });
+    leader.unwrap()
 }
 
 #[test]
 fn a_suspended_leader_is_replaced_and_catches_up_later() {
-    let test = persistent_agents();
+    // a request to a suspended agent takes a third of this timeout
+    let test = persistent_agents(Duration::from_secs(6));
     let old = leader(&test);
     let servers = test.cluster.servers();
     let url = servers.iter().find(|server| server.id == old).unwrap().url.clone();
@@ -395,8 +399,9 @@ fn a_suspended_leader_is_replaced_and_catches_up_later() {
     assert!(matches!(test.cluster.suspend(&old), Err(EmulatorError::WrongState { .. })));
     let short = Duration::from_millis(200);
     assert!(send("GET", format!("{url}/_api/version"), "", short).is_err());
-    test.agency.set("Test/while_suspended", json!(1)).unwrap();
-    assert_ne!(test.agency.leader().unwrap().id, old);
+    // the election may take longer than the timeout of the client
+    wait_for("a write", || test.agency.set("Test/while_suspended", json!(1)).is_ok());
+    wait_for("another leader", || test.agency.leader().is_ok_and(|leader| leader.id != old));
     test.cluster.resume(&old).unwrap();
     wait_for("the old leader has caught up", || {
         let stores = send("GET", format!("{url}/_api/agency/stores"), "", TIMEOUT);
@@ -411,7 +416,7 @@ fn a_suspended_leader_is_replaced_and_catches_up_later() {
 
 #[test]
 fn persistent_agents_restart_with_their_data_and_port() {
-    let test = persistent_agents();
+    let test = persistent_agents(TIMEOUT);
     test.agency.set("Test/persisted", json!("x")).unwrap();
     let before = test.cluster.servers();
     for name in ["agent1", "agent2", "agent3"] {

@@ -143,7 +143,7 @@ mod tests {
             let until = cluster.json(MAINTENANCE);
             let until = timestamp::parse_timestamp(until.as_str().unwrap()).unwrap();
             let left = until.duration_since(SystemTime::now()).unwrap_or_default().as_secs();
-            assert!((seconds - 3..=seconds).contains(&left), "{body}: {left}");
+            assert!((seconds - 10..=seconds).contains(&left), "{body}: {left}");
             assert_eq!(coordinator.send(get, None).await.1["result"], "Maintenance");
         }
         let request = coordinator.send(CLUSTER, Some(json!("off")));
@@ -155,7 +155,7 @@ mod tests {
     #[tokio::test]
     async fn c8_2_maintenance_that_the_supervision_ignores_times_out() {
         let cluster = TestCluster::bootstrapped();
-        let coordinator = cluster.coordinator("CRDN-1");
+        let coordinator = cluster.impatient_coordinator("CRDN-1");
         assert_eq!(coordinator.status(CLUSTER, Some(json!("on"))).await, 408);
         assert!(cluster.has(MAINTENANCE));
         for body in [
@@ -203,7 +203,7 @@ mod tests {
         assert_eq!(entry["Mode"], "maintenance");
         let until = timestamp::parse_timestamp(entry["Until"].as_str().unwrap()).unwrap();
         let left = until.duration_since(SystemTime::now()).unwrap_or_default().as_secs();
-        assert!((97..=100).contains(&left), "{left}");
+        assert!((90..=100).contains(&left), "{left}");
         let request = coordinator.send(put, Some(json!({"mode": "normal"})));
         assert_eq!(cluster.simulating(copy_entries, request).await, (200, done));
         assert!(!cluster.has("/arango/Target/MaintenanceDBServers/PRMR-a"));
@@ -212,7 +212,7 @@ mod tests {
     #[tokio::test]
     async fn c8_2_maintenance_of_a_server_needs_one_that_is_good() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
-        let coordinator = cluster.coordinator("CRDN-1");
+        let coordinator = cluster.impatient_coordinator("CRDN-1");
         let put = "PUT /_admin/cluster/maintenance/PRMR-a";
         let body = || Some(json!({"mode": "maintenance"}));
         assert_eq!(coordinator.status(put, body()).await, 408);

@@ -223,6 +223,7 @@ mod tests {
         assert_eq!((other.0, &other.1["replicationFactor"]), (200, &json!(3)));
         let (_, response) = send(CHANGE, json!({"schema": null})).await;
         assert_eq!(response["schema"], Json::Null);
+        let coordinator = cluster.impatient_coordinator("CRDN-1");
         assert_eq!(coordinator.status(CHANGE, Some(json!({"waitForSync": false}))).await, 408);
     }
 
@@ -344,6 +345,7 @@ mod drop_tests {
         let coordinator = cluster.coordinator("CRDN-1");
         let create = coordinator.send("POST /_db/d/_api/collection", Some(json!({"name": "a"})));
         cluster.simulating(db_servers, create).await;
+        let coordinator = cluster.impatient_coordinator("CRDN-1");
         assert_eq!(coordinator.status("DELETE /_db/d/_api/collection/a", None).await, 408);
     }
 }

@@ -358,6 +358,7 @@ mod create_tests {
         assert!(!cluster.has("/arango/Plan/Databases/d"));
         assert_eq!(coordinator.status(CREATE, Some(json!({"name": "d"}))).await, 500);
         cluster.delete("/arango/Current/Databases/d");
+        let coordinator = cluster.impatient_coordinator("CRDN-1");
         assert_eq!(coordinator.status(CREATE, Some(json!({"name": "d"}))).await, 408);
         assert!(!cluster.has("/arango/Plan/Databases/d"));
     }
@@ -532,7 +533,8 @@ mod drop_tests {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         cluster.add_database("d", "2");
         cluster.set("/arango/Current/Databases/d/PRMR-a", json!({}));
-        let status = cluster.coordinator("CRDN-1").status("DELETE /_api/database/d", None).await;
+        let status =
+            cluster.impatient_coordinator("CRDN-1").status("DELETE /_api/database/d", None).await;
         assert_eq!(status, 408);
     }
 }

@@ -343,7 +343,7 @@ mod create_tests {
     #[tokio::test]
     async fn s60_creation_returns_when_the_log_is_ready() {
         let cluster = cluster();
-        let coordinator = cluster.coordinator("CRDN-1");
+        let coordinator = cluster.impatient_coordinator("CRDN-1");
         let [target, plan, current] = cluster.versions();
         let body = json!({"id": 12});
         assert_eq!(coordinator.status(CREATE, Some(body)).await, 408);

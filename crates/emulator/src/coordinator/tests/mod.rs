@@ -240,7 +240,7 @@ async fn invalid_values_in_the_tree_cause_no_crashes() {
             let entry = json!({"id": "4", "name": "c", "groupId": 9, "shards": {"s1": ["PRMR-a"]}});
             cluster.set("/arango/Plan/Collections/d/4", entry);
             cluster.set(&format!("/arango/{path}"), value.clone());
-            let coordinator = cluster.coordinator("CRDN-1");
+            let coordinator = cluster.impatient_coordinator("CRDN-1");
             for (request, body) in &requests {
                 let (status, _) = coordinator.send(request, Some(body.clone())).await;
                 assert!((200..600).contains(&status), "{path} {value}: {request}");

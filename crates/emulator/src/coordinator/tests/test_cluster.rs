@@ -89,12 +89,21 @@ impl TestCluster {
         self.set(&format!("/arango/Plan/Databases/{name}"), entry);
     }
 
-    /// A coordinator with short timeouts.
+    /// A coordinator that gives simulated servers enough time, and has short timeouts otherwise.
     pub(crate) fn coordinator(&self, id: &str) -> Arc<Coordinator> {
+        self.coordinator_with_timeout(id, Duration::from_secs(30))
+    }
+
+    /// A coordinator for requests that no server completes.
+    pub(crate) fn impatient_coordinator(&self, id: &str) -> Arc<Coordinator> {
+        self.coordinator_with_timeout(id, Duration::from_millis(500))
+    }
+
+    fn coordinator_with_timeout(&self, id: &str, completion_timeout: Duration) -> Arc<Coordinator> {
         let timing = MemberTiming {
             removal_retry_delay: Duration::from_millis(2),
             max_removal_attempts: 5,
-            completion_timeout: Duration::from_millis(500),
+            completion_timeout,
             probe_timeout: Duration::from_millis(200),
             forward_timeout: Duration::from_millis(500),
             ..MemberTiming::default()

@@ -164,6 +164,7 @@ async fn c6_2_a_collection_is_removed_if_a_server_cannot_create_its_shards() {
     let (status, response) = cluster.simulating(fails, creating).await;
     assert_eq!((status, &response["errorMessage"]), (500, &json!("disk full")));
     assert_eq!(cluster.json("/arango/Plan/Collections/d"), json!({}));
+    let coordinator = cluster.impatient_coordinator("CRDN-1");
     let (status, _) = coordinator.send(CREATE, Some(json!({"name": "c"}))).await;
     assert_eq!(status, 408);
     assert_eq!(cluster.json("/arango/Plan/Collections/d"), json!({}));
