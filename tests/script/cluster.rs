@@ -70,7 +70,8 @@ fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
         assert::equal(twice.instances("agent").len(), 3);
         assert::equal(twice.number, c.number);
         assert::equal(fs::list(folder), files);
-        assert::equal(twice.agency().leader(), c.agency().leader());
+        // an election may happen between the two calls
+        wait::wait_for(|| twice.agency().leader() == c.agency().leader());
         assert::throws(|| twice.find("dbserver1").suspend(), "cluster.not_ours");
         assert::throws(|| twice.shutdown(), "cluster.not_ours");
         // suspended servers are still suspended
@@ -161,7 +162,7 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
         let agent = c.find("agent1");
         fs::write(folder + "/root/agent1/alubsan.log.agencysh.1", "heap-use-after-free");
         process::kill(agent.pid, process::SIGKILL);
-        wait::wait_for(|| !c.check_alive().is_empty(), #{ timeout: 10 });
+        wait::wait_for(|| !c.check_alive().is_empty(), #{ timeout: 60 });
         let crash = c.check_alive()[0];
         assert::equal([crash.instance, crash.pid, crash.signal], ["agent1", agent.pid, 9]);
         assert::is_true(crash.log.contains("serves at"));
@@ -224,7 +225,7 @@ fn m83_a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
         dbserver.restart();
         assert::is_true("all=debug" in dbserver.arguments);
         process::kill(dbserver.pid, process::SIGABRT);
-        wait::wait_for(|| !c.check_alive().is_empty(), #{ timeout: 10 });
+        wait::wait_for(|| !c.check_alive().is_empty(), #{ timeout: 60 });
         assert::equal(c.check_alive()[0].signal, 6);
         assert::equal(im::restart_ended(c).map(|one| one.name), ["dbserver1"]);
         assert::equal(c.add_dbserver().name, "dbserver2");

@@ -4,6 +4,8 @@
 
 use std::io::Read;
 use std::net::{TcpListener, TcpStream};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::server::{FullBacklog, MockResponse, MockServer, json};
@@ -13,7 +15,7 @@ use agencysh::host::{Host, HostError, Permissions};
 /// Accepted delay after the deadline; calls that ignore it take much longer.
 const TOLERANCE: Duration = Duration::from_millis(500);
 const DEADLINE: Duration = Duration::from_millis(150);
-const MAX_ATTEMPTS: usize = 5;
+const MAX_ATTEMPTS: usize = 10;
 
 /// Address of a server that never responds, and reads requests only on demand.
 fn silent(reads: bool) -> String {
@@ -68,15 +70,24 @@ fn assert_stops(what: &str, script: &str) {
     });
     assert!(delay <= TOLERANCE, "{what}: {delay:?} after the deadline");
     let delay = shortest_delay(|| {
-        let host = host().deadline(Duration::from_secs(30)).build().unwrap();
+        let started = Arc::new(AtomicBool::new(false));
+        let sink = Arc::clone(&started);
+        let host = host()
+            .deadline(Duration::from_secs(30))
+            .log_sink(move |_| sink.store(true, Ordering::SeqCst))
+            .build()
+            .unwrap();
+        let announced = format!("log::info(`started`); {guarded}");
         let handle = host.interrupt_handle();
         std::thread::scope(|scope| {
             let interrupted = scope.spawn(move || {
+                // the start of a run clears earlier interrupts
+                crate::wait::wait_until("the start of the run", || started.load(Ordering::SeqCst));
                 std::thread::sleep(DEADLINE);
                 handle.interrupt();
                 Instant::now()
             });
-            assert_eq!(run(&host, &guarded), Stop::Interrupted, "{what}");
+            assert_eq!(run(&host, &announced), Stop::Interrupted, "{what}");
             Instant::now().saturating_duration_since(interrupted.join().unwrap())
         })
     });

@@ -495,8 +495,7 @@ fn deadlines_and_recursion_are_errors_that_can_be_caught() {
         let n = 0;
         try { time::with_deadline(0.05, || { loop { n += 1; } }); } catch (e) { print(e.kind); }
         try { time::with_deadline(0.05, || { loop {} }); } catch (e) { print(e.kind); }
-        time::set_deadline(0.05);
-        try { loop { n += 1; } } catch (e) { print(e.kind); }
+        try { time::set_deadline(0.05); loop { n += 1; } } catch (e) { print(e.kind); }
         time::clear_deadline();
         fn down(n) { down(n + 1) }
         try { down(1); } catch (e) { print(e.message); }

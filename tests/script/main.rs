@@ -21,6 +21,7 @@ mod restrictions;
 mod stdlib_agents;
 #[cfg(feature = "emulator")]
 mod stdlib_logs;
+mod timeouts;
 mod waits;
 
 #[path = "../support/agents.rs"]

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
 use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect};
+use crate::timeouts::{assert_eq_with_doubled_timeout, with_doubled_timeout};
 use agencysh::auth::{JwtSecret, verify};
 use agencysh::client::{AgencyRequest, ClientAuth};
 use serde_json::{Value, json as value};
@@ -64,17 +65,23 @@ fn m22_a_redirect_loop_has_delays_between_its_rounds() {
         .collect();
     urls.lock().unwrap().extend(servers.iter().map(|server| server.url.clone()));
     let both = [servers[0].url.as_str(), servers[1].url.as_str()];
-    let client = client_with(&both, |options| {
-        options.timeout = Duration::from_millis(800);
-        options.learn_leaders = false;
-    });
-    let begin = Instant::now();
-    let error = client.get("x").unwrap_err();
-    assert_eq!(error.kind(), "agency.redirect_loop");
-    assert!(begin.elapsed() < Duration::from_secs(3), "{:?}", begin.elapsed());
+    let attempt = |timeout: Duration| {
+        times.lock().unwrap().clear();
+        let client = client_with(&both, |options| {
+            options.timeout = timeout;
+            options.learn_leaders = false;
+        });
+        let begin = Instant::now();
+        let error = client.get("x").unwrap_err();
+        assert!(begin.elapsed() < timeout + Duration::from_secs(10), "{:?}", begin.elapsed());
+        (error.kind() == "agency.redirect_loop", error, timeout)
+    };
+    let (is_loop, error, timeout) = with_doubled_timeout(800, attempt, |outcome| outcome.0);
+    assert!(is_loop, "{error}");
     // a round has five requests, that is four redirects; delays grow from at least 5 ms to at least 125 ms
+    let rounds = 8 + usize::try_from(timeout.as_millis() / 125).unwrap();
     let requests = times.lock().unwrap().len();
-    assert!((5..=5 * 14).contains(&requests), "{requests} requests");
+    assert!((5..=5 * rounds).contains(&requests), "{requests} requests");
 }
 
 #[test]
@@ -89,9 +96,11 @@ fn m23_an_unknown_leader_is_reported_by_url_and_a_missing_one_as_a_bad_response(
     assert!(unknown_leader.requests().is_empty());
 
     let silent = MockServer::start(|_| crate::server::respond(307, &[], ""));
-    let client =
-        client_with(&[&silent.url], |options| options.timeout = Duration::from_millis(300));
-    assert_eq!(client.get("x").unwrap_err().kind(), "agency.bad_response");
+    let attempt = |timeout: Duration| {
+        let client = client_with(&[&silent.url], |options| options.timeout = timeout);
+        client.get("x").unwrap_err().kind().to_owned()
+    };
+    assert_eq_with_doubled_timeout(300, attempt, "agency.bad_response".to_owned());
 }
 
 #[test]
@@ -104,12 +113,10 @@ fn m24_reads_and_writes_succeed_while_the_first_agent_is_stopped_or_suspended() 
             options.timeout = Duration::from_secs(12);
         });
         assert_eq!(client.get("x").unwrap(), Some(value!(1)));
-        let again = Instant::now();
+        let detours = || suspended.requests().len() + follower.requests().len();
+        let before = detours();
         assert_eq!(client.set("x", value!(1)).unwrap(), 7);
-        assert!(
-            again.elapsed() < Duration::from_secs(3),
-            "the request goes directly to the leader"
-        );
+        assert_eq!(detours(), before, "the request goes directly to the leader");
     }
 }
 
@@ -126,12 +133,15 @@ fn m25_an_election_is_awaited_up_to_the_timeout() {
     assert!(begin.elapsed() >= Duration::from_secs(1));
 
     let leaderless = MockServer::start(|_| json(503, NO_LEADER));
-    let client =
-        client_with(&[&leaderless.url], |options| options.timeout = Duration::from_millis(400));
-    let begin = Instant::now();
-    assert_eq!(client.get("x").unwrap_err().kind(), "agency.no_leader");
-    assert!(begin.elapsed() >= Duration::from_millis(400));
-    assert!(begin.elapsed() < Duration::from_secs(3), "{:?}", begin.elapsed());
+    let attempt = |timeout: Duration| {
+        let client = client_with(&[&leaderless.url], |options| options.timeout = timeout);
+        let begin = Instant::now();
+        let error = client.get("x").unwrap_err();
+        assert!(begin.elapsed() >= timeout);
+        assert!(begin.elapsed() < timeout + Duration::from_secs(10), "{:?}", begin.elapsed());
+        error.kind().to_owned()
+    };
+    assert_eq_with_doubled_timeout(400, attempt, "agency.no_leader".to_owned());
 }
 
 #[test]
@@ -160,8 +170,11 @@ fn m27_a_request_to_one_agent_is_not_retried() {
         (MockServer::start(|_| MockResponse::Hang).url, "agency.timeout"),
         (MockServer::start(|_| MockResponse::Reset).url, "agency.reset"),
     ] {
-        let hasty = client(&[&url]).with_timeout(Duration::from_millis(200));
-        assert_eq!(hasty.send_to_agent(&url, &request).unwrap_err().kind(), kind);
+        let attempt = |timeout: Duration| {
+            let hasty = client(&[&url]).with_timeout(timeout);
+            hasty.send_to_agent(&url, &request).unwrap_err().kind().to_owned()
+        };
+        assert_eq_with_doubled_timeout(200, attempt, kind.to_owned());
     }
 }
 
@@ -191,11 +204,14 @@ fn d30_connection_failures_have_different_kinds() {
         (MockServer::start(|_| MockResponse::Reset).url, "agency.reset"),
     ];
     for (url, kind) in kinds {
-        let client = client_with(&[&url], |options| {
-            options.timeout = Duration::from_millis(400);
-            options.connect_timeout = Duration::from_millis(200);
-        });
-        assert_eq!(client.get("x").unwrap_err().kind(), kind);
+        let attempt = |timeout: Duration| {
+            let client = client_with(&[&url], |options| {
+                options.timeout = timeout;
+                options.connect_timeout = timeout / 2;
+            });
+            client.get("x").unwrap_err().kind().to_owned()
+        };
+        assert_eq_with_doubled_timeout(400, attempt, kind.to_owned());
     }
 }
 
@@ -316,13 +332,21 @@ fn d48_additions_with_permanent_conflicts_fail() {
         true => json(200, r#"[{"arango":{"x":9}}]"#),
         false => json(412, r#"{"results":[0]}"#),
     });
-    let client = client(&[&server.url]).with_timeout(Duration::from_millis(300));
-    let error = client.cas_add("x", 1).unwrap_err();
+    let all_writes =
+        || server.requests().iter().filter(|request| request.target.ends_with("/write")).count();
+    let attempt = |timeout: Duration| {
+        let before = all_writes();
+        let error = client(&[&server.url]).with_timeout(timeout).cas_add("x", 1).unwrap_err();
+        (error, all_writes() - before, timeout)
+    };
+    let (error, writes, timeout) = with_doubled_timeout(300, attempt, |outcome| {
+        outcome.0.kind() == "agency.cas_exhausted" && outcome.1 >= 2
+    });
     assert_eq!(error.kind(), "agency.cas_exhausted");
     assert!(error.to_string().contains("'/arango/x'"), "{error}");
-    let writes =
-        server.requests().iter().filter(|request| request.target.ends_with("/write")).count();
-    assert!((2..40).contains(&writes), "{writes} writes");
+    // delays grow to at least 125 ms
+    let most = 38 + usize::try_from(timeout.as_millis() / 125).unwrap();
+    assert!((2..most).contains(&writes), "{writes} writes");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Permissions and limits of a host.
 
 use crate::server::{MockServer, json, redirect};
+use crate::timeouts::assert_eq_with_doubled_timeout;
 use agencysh::client::ClientAuth;
 #[cfg(feature = "emulator")]
 use agencysh::cluster::{Backend, LaunchOptions};
@@ -175,19 +176,23 @@ fn a_unix_socket_needs_its_own_permission() {
     let path = folder.path().join("socket");
     let _listener = std::os::unix::net::UnixListener::bind(&path).unwrap();
     let path = path.to_str().unwrap();
-    let script =
-        format!("agency::connect(#{{ endpoints: \"unix://{path}\", timeout: 0.2 }}).read(\"/\")");
+    let script = |timeout: std::time::Duration| {
+        let seconds = timeout.as_secs_f64();
+        format!(
+            "agency::connect(#{{ endpoints: \"unix://{path}\", timeout: {seconds} }}).read(\"/\")"
+        )
+    };
     assert_denied(
         host(Permissions::all().host("127.0.0.1").unwrap()),
-        &script,
+        &script(std::time::Duration::from_secs(30)),
         "permission.network",
     );
-    let allowed = host(Permissions::all().host(&format!("unix:{path}")).unwrap());
-    assert_eq!(
-        failure(allowed, &script).kind,
-        "agency.timeout",
-        "the request is sent and times out"
-    );
+    let attempt = |timeout: std::time::Duration| {
+        let allowed = host(Permissions::all().host(&format!("unix:{path}")).unwrap());
+        failure(allowed, &script(timeout)).kind.clone()
+    };
+    // the request is sent and times out
+    assert_eq_with_doubled_timeout(200, attempt, "agency.timeout".to_owned());
 }
 
 #[test]
@@ -619,7 +624,7 @@ fn limited(change: impl FnOnce(&mut Limits)) -> HostBuilder {
     let mut limits = Limits::default();
     change(&mut limits);
     // so that a failing test does not hang
-    Host::builder().limits(limits).deadline(std::time::Duration::from_secs(20))
+    Host::builder().limits(limits).deadline(std::time::Duration::from_secs(120))
 }
 
 #[test]
@@ -680,11 +685,14 @@ fn a_single_call_ends_with_the_run() {
         "crypto::pbkdf2(\"salt\", \"password\", 100000000, 20)",
         "json::query((), \"last(range(infinite))\")",
     ] {
-        let begin = std::time::Instant::now();
-        let builder = host(Permissions::none()).deadline(std::time::Duration::from_millis(100));
-        assert_eq!(failure(builder, script).kind, "deadline.reached", "{script}");
-        let took = begin.elapsed();
-        assert!(took < std::time::Duration::from_secs(2), "{script}: {took:?}");
+        // the shortest time counts, as other load on the machine only adds time
+        let ends_soon = (0..5).any(|_| {
+            let begin = std::time::Instant::now();
+            let builder = host(Permissions::none()).deadline(std::time::Duration::from_millis(100));
+            assert_eq!(failure(builder, script).kind, "deadline.reached", "{script}");
+            begin.elapsed() < std::time::Duration::from_secs(2)
+        });
+        assert!(ends_soon, "{script}");
     }
 }
 

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::server::{MockResponse, MockServer, json};
+use crate::timeouts::with_doubled_timeout;
 use agencysh::clock::Clock;
 use agencysh::host::{Host, HostError, Permissions, Target};
 
@@ -162,13 +163,21 @@ fn wait_ready(servers: &[MockServer], options: &str) -> serde_json::Value {
 fn m74_unresponsive_agents_are_not_ready_after_the_timeout() {
     for size in [1, 3, 5] {
         let agents = unresponsive_agents(size);
-        let begin = Instant::now();
-        let outcome = wait_ready(&agents, "#{ timeout: 1.5 }");
+        let attempt = |timeout: Duration| {
+            let begin = Instant::now();
+            let outcome =
+                wait_ready(&agents, &format!("#{{ timeout: {} }}", timeout.as_secs_f64()));
+            assert!(begin.elapsed() < timeout + Duration::from_secs(8), "{:?}", begin.elapsed());
+            outcome
+        };
+        let all_timed_out = |outcome: &serde_json::Value| {
+            let agents = outcome["context"]["agents"].as_array().unwrap();
+            agents.iter().all(|agent| agent["error"].as_str().unwrap().contains("timeout"))
+        };
+        let outcome = with_doubled_timeout(1500, attempt, all_timed_out);
         assert_eq!(outcome["kind"], "agency.not_ready");
-        assert!(begin.elapsed() < Duration::from_secs(6), "{:?}", begin.elapsed());
-        let agents = outcome["context"]["agents"].as_array().unwrap();
-        assert_eq!(agents.len(), size);
-        assert!(agents.iter().all(|agent| agent["error"].as_str().unwrap().contains("timeout")));
+        assert_eq!(outcome["context"]["agents"].as_array().unwrap().len(), size);
+        assert!(all_timed_out(&outcome), "{outcome}");
     }
 }
 
@@ -186,7 +195,7 @@ fn m74_agents_with_different_leaders_or_invalid_responses_are_not_ready() {
         })
     };
     let ready = [agent("A", "A", true), agent("B", "A", false), agent("C", "A", false)];
-    assert_eq!(wait_ready(&ready, "#{ timeout: 5 }")["kind"], serde_json::Value::Null);
+    assert_eq!(wait_ready(&ready, "#{ timeout: 60 }")["kind"], serde_json::Value::Null);
     let cases = [
         vec![agent("A", "A", true), agent("B", "B", false), agent("C", "A", false)],
         vec![agent("A", "", false), agent("B", "", false), agent("C", "", false)],

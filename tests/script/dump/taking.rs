@@ -6,10 +6,10 @@ use agencysh::auth::JwtSecret;
 use agencysh::client::ClientAuth;
 use agencysh::deadline::Stop;
 use agencysh::dump::{
-    AgentProcessState, DumpDestination, DumpFormat, DumpOptions, DumpTarget, discover_agents,
-    dump_agency,
+    AgentProcessState, CompletedDump, DumpDestination, DumpFormat, DumpOptions, DumpTarget,
+    discover_agents, dump_agency,
 };
-use agencysh::emulator::EmbeddedAgency;
+use agencysh::emulator::{AgencyContents, EmbeddedAgency};
 use serde_json::Value;
 
 use crate::dump::support::{agent, client, files, mock_agent, options, take};
@@ -17,6 +17,8 @@ use crate::files::file_names;
 use crate::server::{
     MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond,
 };
+use crate::timeouts::with_doubled_timeout;
+use crate::wait::wait_until;
 
 const FORMATS: [DumpFormat; 3] = [DumpFormat::Zip, DumpFormat::Gzip, DumpFormat::Folder];
 
@@ -26,9 +28,19 @@ fn parse(text: &str) -> Value {
 
 #[test]
 fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
-    let agency = EmbeddedAgency::start(3).unwrap();
+    // long election timeouts keep the leader on a busy machine
+    let agency = EmbeddedAgency::start_configured(3, AgencyContents::Initial, |config| {
+        config.min_ping = Duration::from_secs(5);
+        config.max_ping = Duration::from_secs(8);
+    })
+    .unwrap();
     let client = client(&agency.endpoints()[0], ClientAuth::None);
-    client.set("Test/dump", 17.into()).unwrap();
+    let index = client.set("Test/dump", 17.into()).unwrap();
+    for id in agency.agent_ids() {
+        wait_until("the write reaches the agent", || {
+            client.config(Some(id.as_str())).unwrap()["commitIndex"].as_u64().unwrap() >= index
+        });
+    }
     let leader = client.leader().unwrap().id;
     let agents = discover_agents(&client, Duration::MAX);
     assert_eq!(agents.len(), 3);
@@ -272,20 +284,26 @@ fn m72_unresponsive_agents_are_limited_by_the_total_timeout() {
     ];
     let folder = tempfile::tempdir().unwrap();
     let client = client(&good.url, ClientAuth::None);
-    let begin = Instant::now();
-    let total_timeout = Duration::from_millis(400);
-    let options = DumpOptions { total_timeout, ..options(folder.path()) };
-    let taken = take(&client, &agents, &options).unwrap();
-    assert!(begin.elapsed() < Duration::from_secs(15), "{:?}", begin.elapsed());
-    for index in [0, 1] {
-        let errors = &taken.manifest.agents[index].errors;
-        assert_eq!(errors.len(), 3);
-        assert!(
-            errors.iter().all(|error| matches!(&*error.kind, "dump.timeout" | "http.timeout")),
-            "{errors:?}"
-        );
-    }
-    assert_eq!(taken.manifest.agents[2].files.len(), 3);
+    let attempt = |total_timeout: Duration| {
+        let begin = Instant::now();
+        let options = DumpOptions { total_timeout, ..options(folder.path()) };
+        let taken = take(&client, &agents, &options).unwrap();
+        assert!(begin.elapsed() < Duration::from_secs(15), "{:?}", begin.elapsed());
+        taken
+    };
+    let is_as_expected = |taken: &CompletedDump| {
+        let records = &taken.manifest.agents;
+        let timed_out = records[..2].iter().all(|record| {
+            let errors = &record.errors;
+            errors.len() == 3
+                && errors
+                    .iter()
+                    .all(|error| matches!(&*error.kind, "dump.timeout" | "http.timeout"))
+        });
+        timed_out && records[2].files.len() == 3
+    };
+    let taken = with_doubled_timeout(400, attempt, is_as_expected);
+    assert!(is_as_expected(&taken), "{:?}", taken.manifest);
 }
 
 #[test]
@@ -296,9 +314,14 @@ fn each_request_has_its_own_timeout() {
     });
     let folder = tempfile::tempdir().unwrap();
     let client = client(&silent.url, ClientAuth::None);
-    let options =
-        DumpOptions { request_timeout: Duration::from_millis(300), ..options(folder.path()) };
-    let taken = take(&client, &[agent("a", None, &silent.url)], &options).unwrap();
+    let attempt = |request_timeout: Duration| {
+        let options = DumpOptions { request_timeout, ..options(folder.path()) };
+        take(&client, &[agent("a", None, &silent.url)], &options).unwrap()
+    };
+    let taken = with_doubled_timeout(300, attempt, |taken| {
+        let record = &taken.manifest.agents[0];
+        record.files.len() == 2 && record.errors[0].kind == "http.timeout"
+    });
     let record = &taken.manifest.agents[0];
     assert_eq!(record.files.len(), 2, "{record:?}");
     assert_eq!(record.errors[0].kind, "http.timeout");

@@ -11,8 +11,8 @@ use rhai::{Blob, Engine, EvalAltResult, Map, Scope};
 use crate::server::{FullBacklog, MockServer, redirect};
 use crate::stop_cause::StopCause;
 
-/// Interval between the bytes of a slow server; longer than any deadline here.
-const SLOW: Duration = Duration::from_secs(1);
+/// Interval between the bytes of a slow server; longer than any deadline or late interrupt here.
+const SLOW: Duration = Duration::from_secs(10);
 
 /// Calls `serve` for each connection, on its own thread. Returns the URL.
 fn listen(serve: impl Fn(TcpStream) + Send + Clone + 'static) -> String {

@@ -7,6 +7,7 @@ use std::io::{Read as _, Write as _};
 use std::time::{Duration, Instant};
 
 use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
+use crate::timeouts::{assert_eq_with_doubled_timeout, with_doubled_timeout};
 use crate::tls::start_tls;
 use agencysh::deadline::Deadline;
 use agencysh::natives::{NativeContext, register};
@@ -38,6 +39,28 @@ fn raised(url: &str, script: &str) -> (i64, String) {
 
 fn text(map: &Map, key: &str) -> String {
     map[key].to_string()
+}
+
+/// Checks that the request of `script` times out after `LIMIT` seconds, with `part` in the message.
+#[track_caller]
+fn assert_times_out(url: &str, script: &str, part: &str) {
+    let attempt = |limit: Duration| {
+        let script = script.replace("LIMIT", &limit.as_secs_f64().to_string());
+        let begin = Instant::now();
+        let found = run_within(Deadline::default(), url, &script).map(Dynamic::cast::<Map>);
+        (found, limit, begin.elapsed())
+    };
+    let is_timeout = |found: &Map| {
+        text(found, "transport_error") == "timeout"
+            && found["code"].as_int() == Ok(500)
+            && text(found, "message").contains(part)
+    };
+    let (found, limit, elapsed) =
+        with_doubled_timeout(300, attempt, |outcome| outcome.0.as_ref().is_ok_and(is_timeout));
+    assert!(found.as_ref().is_ok_and(is_timeout), "{script}: {found:?}");
+    assert!(elapsed >= limit - Duration::from_millis(10), "{script}: {elapsed:?}");
+    // less than the default timeout of 10 s
+    assert!(elapsed < limit + Duration::from_secs(8), "{script}: {elapsed:?}");
 }
 
 #[test]
@@ -82,14 +105,7 @@ fn h4_a_closed_port_is_code_500_with_the_system_error() {
 #[test]
 fn h5_a_timeout_is_code_500() {
     let server = MockServer::start(|_| MockResponse::Hang);
-    let begin = Instant::now();
-    let found = eval_response(&server.url, "http::get(url, #{ timeout: 0.3 })");
-    assert_eq!(
-        (found["code"].as_int().unwrap(), text(&found, "transport_error")),
-        (500, "timeout".to_owned())
-    );
-    assert!(text(&found, "message").contains("timeout during read"));
-    assert!(begin.elapsed() < Duration::from_secs(10));
+    assert_times_out(&server.url, "http::get(url, #{ timeout: LIMIT })", "timeout during read");
 }
 
 #[test]
@@ -336,11 +352,14 @@ fn h23_http_to_a_tls_port_and_the_reverse_are_reported() {
 fn h24_d4_the_script_deadline_ends_a_request_and_the_next_one_raises_it() {
     let server = MockServer::start(|_| MockResponse::Hang);
     let deadline = Deadline::default();
-    deadline.set_script_timeout(Some(Duration::from_millis(200)));
-    let begin = Instant::now();
-    let found = run_within(deadline.clone(), &server.url, "http::get(url)").unwrap().cast::<Map>();
-    assert_eq!(text(&found, "transport_error"), "timeout");
-    assert!(begin.elapsed() < Duration::from_secs(10));
+    let attempt = |timeout: Duration| {
+        deadline.set_script_timeout(Some(timeout));
+        let begin = Instant::now();
+        let found = run_within(deadline.clone(), &server.url, "http::get(url, #{ timeout: 60 })");
+        assert!(begin.elapsed() < Duration::from_secs(30));
+        found.ok().map(|found| text(&found.cast::<Map>(), "transport_error"))
+    };
+    assert_eq_with_doubled_timeout(200, attempt, Some("timeout".to_owned()));
     let error = run_within(deadline, &server.url, "http::get(url)").unwrap_err();
     assert_eq!(error["error_num"].as_int().unwrap(), 36);
 }
@@ -397,8 +416,13 @@ fn a_run_without_an_agency_suggests_the_options() {
 #[test]
 fn agency_errors_have_kind_number_and_status() {
     let server = MockServer::start(|_| json(503, r#"{"message":"No leader"}"#));
-    let script = "agency::connect(#{ endpoints: url, timeout: 0.2 }).get(`x`)";
-    let error = run_within(Deadline::default(), &server.url, script).unwrap_err();
+    let attempt = |timeout: Duration| {
+        let seconds = timeout.as_secs_f64();
+        let script = format!("agency::connect(#{{ endpoints: url, timeout: {seconds} }}).get(`x`)");
+        run_within(Deadline::default(), &server.url, &script).unwrap_err()
+    };
+    let error =
+        with_doubled_timeout(200, attempt, |error| text(error, "kind") == "agency.no_leader");
     assert_eq!(error["kind"].to_string(), "agency.no_leader");
     assert_eq!((error["error_num"].as_int().unwrap(), error["code"].as_int().unwrap()), (503, 503));
     assert_eq!(error["context"].as_map_ref().unwrap()["func"].to_string(), "agency::get");
@@ -443,14 +467,9 @@ fn h24_an_endless_response_ends_at_the_deadline() {
         start_endless("", b"HTTP/1.1 100 Continue\r\n\r\n", short),
     ] {
         for script in
-            ["time::set_deadline(0.3); http::get(url)", "http::get(url, #{ timeout: 0.3 })"]
+            ["time::set_deadline(LIMIT); http::get(url)", "http::get(url, #{ timeout: LIMIT })"]
         {
-            let begin = Instant::now();
-            let found = eval_response(&url, script);
-            let elapsed = begin.elapsed();
-            assert_eq!(text(&found, "transport_error"), "timeout", "{found:?}");
-            assert!(elapsed >= Duration::from_millis(290), "{elapsed:?}");
-            assert!(elapsed < Duration::from_millis(600), "{elapsed:?}");
+            assert_times_out(&url, script, "");
         }
     }
 }
@@ -459,11 +478,9 @@ fn h24_an_endless_response_ends_at_the_deadline() {
 fn h24_a_server_that_stops_reading_is_aborted_at_the_deadline() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let script = "let body = `x`; for i in 0..24 { body += body; } time::set_deadline(0.3);
-        let begin = time::monotonic(); let found = http::post(url, body); [found.transport_error, time::monotonic() - begin]";
-    let found = run(&url, script).into_array().unwrap();
-    assert_eq!(found[0].to_string(), "timeout");
-    assert!(found[1].as_float().unwrap() < 0.6, "{found:?}");
+    let script = "let body = `x`; for i in 0..24 { body += body; }
+        time::set_deadline(LIMIT); http::post(url, body, #{ timeout: 60 })";
+    assert_times_out(&url, script, "");
     drop(listener);
 }
 

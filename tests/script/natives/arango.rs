@@ -17,6 +17,7 @@ use crate::engine::TestEngine;
 use crate::server::{
     MockResponse, MockServer, ReceivedRequest, closed_port, json as respond_json, respond,
 };
+use crate::timeouts::assert_eq_with_doubled_timeout;
 
 /// Starts a server that handles login and version requests; `handler` handles all others.
 pub(crate) fn server(
@@ -420,12 +421,15 @@ fn a10_a_path_with_a_database_keeps_it() {
 fn a11_a_slow_request_is_408_after_the_timeout() {
     let server = server(|_| MockResponse::Hang);
     let engine = connected_engine(&server);
-    engine.exec("arango::set_timeout(0.2)");
-    let begin = Instant::now();
-    let found = map(&engine, "arango::get_raw(`/x`)");
-    assert!(begin.elapsed() < Duration::from_secs(10), "{:?}", begin.elapsed());
-    assert_eq!((int(&found, "code"), int(&found, "error_num")), (0, 408));
-    engine.assert_true("let r = arango::post(`/x`, 1); r.error_num == 408 && r.code == 500");
+    let attempt = |timeout: Duration| {
+        engine.exec(&format!("arango::set_timeout({})", timeout.as_secs_f64()));
+        let begin = Instant::now();
+        let raw = map(&engine, "arango::get_raw(`/x`)");
+        assert!(begin.elapsed() < Duration::from_secs(30), "{:?}", begin.elapsed());
+        let parsed = map(&engine, "arango::post(`/x`, 1)");
+        [raw, parsed].map(|found| (int(&found, "code"), int(&found, "error_num")))
+    };
+    assert_eq_with_doubled_timeout(200, attempt, [(0, 408), (500, 408)]);
     engine.assert_true("arango::set_timeout(0); arango::timeout() == 86400.0");
     for odd in ["-1", "0.0 / 0.0", "`1`"] {
         assert_eq!(engine.error_num(&format!("arango::set_timeout({odd})")), 10, "{odd}");

@@ -15,7 +15,7 @@ use crate::wait::wait_until;
 fn d4_arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
     let server = server(|_| respond_json(200, "1"));
     let engine = connected_engine(&server);
-    engine.exec("let h = arango::handle(); time::set_deadline(0.01); sleep(1)");
+    engine.exec("let h = arango::handle(); time::set_deadline(0.01); try { sleep(60); } catch {}");
     for checked in [
         "get(`/x`)",
         "head(`/x`)",
@@ -83,6 +83,10 @@ fn stop_delay(
         });
         let outcome = engine.try_eval(script).map(drop);
         let stopped = Instant::now();
+        if cause == StopCause::Interrupt && outcome.is_ok() {
+            // the call was complete before the interrupt
+            return Duration::MAX;
+        }
         if cause != StopCause::ScriptDeadline {
             let error = outcome.expect_err(script);
             assert!(matches!(*error, EvalAltResult::ErrorTerminated(..)), "{script} {cause:?}");
@@ -122,9 +126,17 @@ fn d4_blocked_requests_end_at_a_deadline_or_an_interrupt() {
     ];
     for (script, hanging) in &scripts {
         for cause in [StopCause::RunDeadline, StopCause::ScriptDeadline, StopCause::Interrupt] {
-            let delay = stop_delay(script, &current, hanging, cause);
             // 50 ms, plus a margin for a busy machine
-            assert!(delay < Duration::from_millis(350), "{script} {cause:?}: {delay:?}");
+            let tolerance = Duration::from_millis(350);
+            // the shortest delay counts, as other load on the machine only adds time
+            let mut delay = Duration::MAX;
+            for _ in 0..10 {
+                delay = delay.min(stop_delay(script, &current, hanging, cause));
+                if delay < tolerance {
+                    break;
+                }
+            }
+            assert!(delay < tolerance, "{script} {cause:?}: {delay:?}");
         }
     }
 }

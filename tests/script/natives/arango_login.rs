@@ -1,5 +1,7 @@
 //! Authentication of connections, which never ask for a password (A12).
 
+use std::time::{Duration, Instant};
+
 use agencysh::auth::{JwtSecret, verify};
 use agencysh::client::ClientAuth;
 use agencysh::host::{Host, Target};
@@ -9,6 +11,7 @@ use serde_json::json;
 use crate::engine::TestEngine;
 use crate::natives::arango::{connected_engine, server};
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json as respond_json};
+use crate::timeouts::assert_eq_with_doubled_timeout;
 
 /// Starts a server with this response to logins.
 fn with_tokens(status: u16, body: String) -> MockServer {
@@ -151,8 +154,13 @@ fn a_hanging_login_ends_at_the_timeout_of_the_request() {
     let auth = ClientAuth::Basic { username: "u".to_owned(), password: String::new() };
     let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], auth);
     let host = Host::builder().target(target).build().unwrap();
-    let begin = std::time::Instant::now();
-    let found = host.eval("arango::set_timeout(0.2); arango::get_raw(`/x`).error_num");
-    assert_eq!(found.unwrap().to_json().unwrap(), json!(408));
-    assert!(begin.elapsed() < std::time::Duration::from_secs(10), "{:?}", begin.elapsed());
+    let attempt = |timeout: Duration| {
+        let seconds = timeout.as_secs_f64();
+        let begin = Instant::now();
+        let found =
+            host.eval(&format!("arango::set_timeout({seconds}); arango::get_raw(`/x`).error_num"));
+        assert!(begin.elapsed() < Duration::from_secs(30), "{:?}", begin.elapsed());
+        found.unwrap().to_json().unwrap()
+    };
+    assert_eq_with_doubled_timeout(200, attempt, json!(408));
 }

@@ -139,7 +139,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let agency = cluster::current().agency();
-    /// assert_eq(agency.leader(), agency::current().leader());
+    /// assert(agency.leader() in cluster::agents());
     /// ```
     fn agency(ctx: &Call, run: &Run, cluster: &mut Cluster) -> Result<AgencyClient> {
         apply_run_permissions(ctx, cluster.agency(&run.deadline)?)

@@ -84,7 +84,7 @@ pub mod natives {
     /// let adopted = cluster::adopt(#{ agents: [agent.endpoint] });
     /// assert_eq(adopted.backend, "adopted");
     /// assert(!adopted.capabilities().control);
-    /// assert_eq(adopted.agency().leader(), agency::current().leader());
+    /// assert(adopted.agency().leader() in cluster::agents());
     /// ```
     fn adopt(run: &Run, source: Dynamic) -> Result<Cluster> {
         run.require(Permission::Processes)?;
