@@ -88,7 +88,8 @@ fn test_counting_continues_while_leaders_fail() {
     let suspended = instance_of(m, first);
     suspended.suspend();
     let count = am::get_at(m, "Test/counter");
-    wait_count(m, count + 1);
+    // the workers may be done already
+    wait_count(m, min(count + 1, 4 * increments()));
     let second = wait_other_leader(m, first);
     suspended.resume();
     instance_of(m, second).kill();

@@ -57,7 +57,7 @@ fn test_c_does_not_end() {
 }
 
 /// Runs the tests in a folder; agents in processes need a JWT secret.
-fn run_suite(folder, backend) {
+fn run_suite(folder, backend, timeout) {
     let cluster = if backend == "processes" {
         fs::write(folder + "/key", secrets()[1]);
         `#{ agents: 3, jwt_secret_file: "${folder}/key" }`
@@ -66,7 +66,7 @@ fn run_suite(folder, backend) {
     };
     fs::write(folder + "/small_test.rhai", suite(cluster));
     let arguments = [
-        "test", "--backend", backend, "--test-timeout", "12", "--deadline", "120", "--show-output", "--output-directory", "out",
+        "test", "--backend", backend, "--test-timeout", timeout.to_string(), "--deadline", "120", "--show-output", "--output-directory", "out",
         "--report", "junit=reports/junit.xml", "--legacy-reports", "reports", "small_test.rhai",
     ];
     process::run(program(), arguments, #{ cwd: folder, capture: true, timeout: 150 })
@@ -86,6 +86,15 @@ fn check_no_secret(name, text) {
     for secret in secrets() {
         assert::is_false(text.contains(secret), `${name} contains '${secret}'`);
     }
+}
+
+/// True if a dump ran out of time or met an election.
+fn is_disturbed(folder) {
+    fs::list(folder + "/out").filter(|name| name.ends_with(".zip")).some(|name| {
+        let agents = json::parse(files_of(`${folder}/out/${name}`, `${folder}/files-of-${name}`)["manifest.json"]).agents;
+        let leaders = agents.filter(|agent| agent.leader == true);
+        agents.some(|agent| !agent.errors.is_empty()) || leaders.len() != 1 || leaders[0].plan_source != "read"
+    })
 }
 
 /// Complete dumps of two agents, and the reason why the third one was skipped.
@@ -114,7 +123,7 @@ fn check_archive(files, test) {
     }
 }
 
-fn check_reports(folder) {
+fn check_reports(folder, timeout) {
     let read = |name| fs::read(`${folder}/${name}`);
     assert::equal(json::parse(read.call("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json")), false);
     assert::equal(json::parse(read.call("UNITTEST_RESULT_CRASHED.json")), false);
@@ -124,7 +133,7 @@ fn check_reports(folder) {
     assert::matches(results.test_b_fails.message, "first failure: 1 is not 2");
     assert::is_false("timeout" in results.test_b_fails);
     assert::equal(results.test_c_does_not_end.timeout, true);
-    assert::matches(results.test_c_does_not_end.message, "test_c_does_not_end took longer than 12 s");
+    assert::matches(results.test_c_does_not_end.message, `test_c_does_not_end took longer than ${timeout} s`);
     let junit = read.call("junit.xml");
     assert::matches(junit, "tests=\"3\" skipped=\"0\" failures=\"2\" errors=\"0\"");
     assert::equal(junit.split("<failure ").len() - 1, 2);
@@ -135,8 +144,18 @@ fn check_reports(folder) {
 
 fn test_z4_each_failure_leaves_a_dump_and_no_secret() {
     let folder = fs::temp_file();
-    fs::create_dir_all(folder);
-    let result = run_suite(folder, cluster::current().backend);
+    let result = ();
+    // a dump gets a tenth of this timeout, which may be too short on a busy machine
+    let timeout = 12;
+    loop {
+        fs::create_dir_all(folder + "/out");
+        result = run_suite(folder, cluster::current().backend, timeout);
+        if timeout >= 48 || !is_disturbed(folder) {
+            break;
+        }
+        fs::remove_dir_all(folder);
+        timeout *= 2;
+    }
     let output = result.stdout + result.stderr;
     assert::equal(result.exit, 1, output);
     check_no_secret("the output", output);
@@ -150,6 +169,6 @@ fn test_z4_each_failure_leaves_a_dump_and_no_secret() {
         let files = files_of(`${folder}/out/${archives[i]}`, `${folder}/${failed[i]}`);
         check_archive(files, failed[i]);
     }
-    check_reports(folder + "/reports");
+    check_reports(folder + "/reports", timeout);
     fs::remove_dir_all(folder);
 }

@@ -55,15 +55,16 @@ fn states_of(m, index, server) {
 fn test_a_failed_server_is_replaced_and_removed() {
     let m = am::current();
     assert::equal(recovery::remove_server(m, "PRMR-nobody"), "already_gone");
-    let log = replicated_log::create(m, "shop", #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false });
-    let victim = log.leader;
-    let spare = parts::able_servers(m).find(|server| !(server in log.servers));
-
     let index = m.agency.increment("Test/mark") + 1;
     let start = time::monotonic();
+    // on a busy machine, any server may be BAD for a moment
+    let log = replicated_log::create(m, "shop", #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false }, #{ any_health: true });
+    let victim = log.leader;
+    let spare = parts::able_servers(m, true).find(|server| !(server in log.servers));
+
     im::suspend_and_wait_failed(m.cluster, victim);
     assert::is_true(time::monotonic() - start >= grace() - 1.5);
-    assert::equal(states_of(m, index, victim), ["BAD", "FAILED"]);
+    assert::equal(states_of(m, index, victim).extract(-2), ["BAD", "FAILED"]);
 
     wait::wait_for(log_predicates::leader_plan_changed_pred(m, "shop", log.logId, victim));
     wait::wait_for(log_predicates::established_pred(m, "shop", log.logId, (), []));

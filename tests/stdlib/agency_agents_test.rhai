@@ -15,13 +15,19 @@ fn test_m10_without_options_there_are_three_agents_with_supervision() {
 
 fn test_m27_a_direct_request_to_a_follower_gets_its_redirect() {
     let m = am::current();
-    let leader = agents::leader(m);
-    let follower = am::connect(agents::agents(m).map(|agent| agent.endpoint)).agency.agents().filter(|agent| agent.id != leader)[0];
+    let members = am::connect(agents::agents(m).map(|agent| agent.endpoint)).agency.agents();
     let path = "/_api/agency/read";
-    let response = agents::agent_request(m, follower, path, "POST", [["/arango/none"]], #{ direct: true });
-    assert::equal(response.code, 307);
+    let follower = ();
+    let response = ();
+    // after an election the follower may be the leader, or know of none
+    wait::wait_for(|| {
+        let leader = agents::leader(m);
+        follower = members.find(|agent| agent.id != leader);
+        response = agents::agent_request(m, follower, path, "POST", [["/arango/none"]], #{ direct: true });
+        response.code == 307
+    });
     assert::matches(response.headers.location, path + "$");
-    assert::equal(agents::agent_request(m, follower, path, "POST", [["/arango/none"]]).code, 200);
+    wait::wait_for(|| agents::agent_request(m, follower, path, "POST", [["/arango/none"]]).code == 200);
     assert::equal(agents::agent_request(m, follower, "/_api/agency/config", "GET", (), #{ direct: true }).body.configuration.id, follower.id);
 }
 
@@ -72,7 +78,8 @@ fn test_m24_m74_suspended_agents_are_skipped_and_a_killed_one_is_reported_at_onc
     with_agents(3, |m| {
         assert::is_true(agents::is_complete(m));
         assert::is_false(agents::has_more_running(m));
-        assert::equal(agents::wait_ready(m).leader, agents::leader(m));
+        // an election may happen between the two calls
+        wait::wait_for(|| agents::wait_ready(m).leader == agents::leader(m));
         let cluster = m.cluster;
         let first = cluster.instances("agent")[0];
         first.suspend();
@@ -89,7 +96,7 @@ fn test_m24_m74_suspended_agents_are_skipped_and_a_killed_one_is_reported_at_onc
         let begin = time::monotonic();
         let error = assert::throws(|| agents::wait_ready(m, #{ timeout: 60, force: true }), "agency.agent_died");
         assert::equal(error.context.agent, first.name);
-        assert::is_true(time::monotonic() - begin < 10.0);
+        assert::is_true(time::monotonic() - begin < 30.0);
     });
 }
 

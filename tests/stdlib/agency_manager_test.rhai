@@ -4,6 +4,11 @@ import "agency_agents" as agents;
 import "agency_manager" as am;
 import "assert" as assert;
 
+/// One agent, so that there are no elections.
+fn cluster() {
+    #{ agents: 1 }
+}
+
 /// The operations of the log entry at an index.
 private fn logged(m, index) {
     agents::agent_request(m, agents::leader(m), `/_api/agency/poll?index=${index}&timeout=0`, "GET", ())
@@ -15,8 +20,7 @@ fn test_m15_an_agency_without_cluster_reads_and_writes_and_reports_the_missing_c
     am::set_at(alone, "Test/m15", 1);
     assert::equal(am::get_at(alone, "Test/m15"), 1);
     assert::is_true(agents::is_complete(alone));
-    // on a busy machine, an election may happen between the two calls
-    assert::is_true([1, 2, 3].some(|attempt| agents::wait_ready(alone).leader == agents::leader(alone)));
+    assert::equal(agents::wait_ready(alone).leader, agents::leader(alone));
     assert::throws(|| agents::has_more_running(alone), "agency.no_cluster");
     assert::throws(|| am::of_cluster(()), "agency.no_cluster");
     assert::throws(|| am::get_at(7, "Test/m15"), "argument.type");
@@ -170,16 +174,18 @@ fn test_d40_errors_contain_the_request() {
 
 fn test_a_timeout_can_be_given_for_each_operation() {
     let m = am::current();
-    assert::is_unit(am::get_at(m, "Test/none", (), #{ timeout: 5 }));
-    assert::is_false(am::has_at(m, "Test/none", #{ timeout: 5 }));
+    assert::is_unit(am::get_at(m, "Test/none", (), #{ timeout: 30 }));
+    assert::is_false(am::has_at(m, "Test/none", #{ timeout: 30 }));
     assert::throws(|| am::has_at(m, "Test/none", #{ timout: 5 }), "argument.invalid");
 }
 
 fn test_m12_a_snapshot_that_is_taken_up_gives_the_same_snapshot() {
-    let alone = am::connect(agents::agents(am::current()).map(|agent| agent.endpoint));
+    let three = cluster::launch(#{ backend: "embedded", agents: 3 });
+    let alone = am::connect(three.instances("agent").map(|agent| agent.endpoint));
     let taken = am::snapshot(alone);
     let again = am::restore(taken);
     assert::equal(am::snapshot(again), taken);
     assert::equal(agents::agents(am::restore(am::snapshot(again))).len(), 3);
     assert::throws(|| am::restore(#{}), "argument.invalid");
+    three.shutdown(#{ dump: false });
 }

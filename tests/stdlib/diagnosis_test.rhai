@@ -9,6 +9,7 @@ import "diagnosis/logs" as logs;
 import "diagnosis/collections" as collections;
 import "diagnosis/jobs" as jobs;
 import "diagnosis/keys" as keys;
+import "wait" as wait;
 
 /// A log in Target.
 fn wanted_log(id) {
@@ -363,14 +364,24 @@ fn test_the_last_log_entry_is_the_time_of_a_dump() {
     fs::remove_file(file);
 }
 
-fn test_a_dump_has_the_health_of_its_agents() {
+fn snapshot_of_a_new_dump() {
     let folder = fs::temp_file();
     fs::create_dir(folder);
     let taken = dump::agency(agency::current(), #{ output: folder });
     let snapshot = diagnosis::snapshot_of_dump(dump::open(taken.archive));
     fs::remove_dir_all(folder);
+    snapshot
+}
+
+fn test_a_dump_has_the_health_of_its_agents() {
+    let snapshot = ();
+    // a dump during an election has findings
+    wait::wait_for(|| {
+        snapshot = snapshot_of_a_new_dump();
+        let found = ids(agents::no_leader(snapshot) + agents::missing(snapshot) + agents::lagging(snapshot));
+        if found.is_empty() { true } else { `findings: ${found}` }
+    }, #{ timeout: 60 });
     assert::is_true(snapshot.agents.leader_id.starts_with("AGNT-"));
     assert::equal(snapshot.agents.agents.filter(|agent| agent.leading && agent.reachable).len, 1);
     assert::is_true(snapshot.now > 1.7e9);
-    assert::equal(agents::no_leader(snapshot) + agents::missing(snapshot) + agents::lagging(snapshot), []);
 }

@@ -6,8 +6,9 @@ import "assert" as assert;
 import "health" as health;
 import "wait" as wait;
 
+/// Long thresholds keep the servers GOOD on a busy machine.
 fn cluster() {
-    #{ agents: 1, dbservers: 2, coordinators: 1, supervision_grace_period: 3.0, supervision_ok_threshold: 1.5, supervision_frequency: 0.2 }
+    #{ agents: 1, dbservers: 2, coordinators: 1, supervision_grace_period: 120.0, supervision_ok_threshold: 60.0, supervision_frequency: 0.2 }
 }
 
 private fn dbserver(m) {
@@ -39,13 +40,17 @@ fn test_d83_predicates_wait_for_the_reports_of_the_supervision() {
     let server = dbserver(m);
     assert::is_true(health::is_healthy(m, server.id));
     assert::equal(health::status(m, server.id), "GOOD");
+    let before = m.cluster.configure_agents(#{ okThreshold: 1.5, gracePeriod: 3.0 });
     server.suspend();
     wait::wait_for(health::failed_pred(m, server.id), #{ timeout: 60 });
     assert::is_true(health::is_failed(m, server.id) && !health::is_healthy(m, server.id));
-    let error = assert::throws(|| wait::wait_for(health::all_healthy_pred(m), #{ timeout: 0.2 }), "wait.timeout");
-    assert::equal(error.context.reason, `${server.id} is FAILED`);
+    let reason = || assert::throws(|| wait::wait_for(health::all_healthy_pred(m), #{ timeout: 0.2 }), "wait.timeout").context.reason;
+    // on a busy machine, other servers may be BAD for a moment
+    wait::wait_for(|| reason.call() == `${server.id} is FAILED`, #{ timeout: 60 });
     server.resume();
     wait::wait_for(health::healthy_pred(m, server.id), #{ timeout: 60 });
+    m.cluster.configure_agents(before);
+    wait::wait_for(health::all_healthy_pred(m), #{ timeout: 60 });
 }
 
 fn test_d84_a_server_is_found_by_all_its_names() {

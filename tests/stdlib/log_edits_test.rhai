@@ -5,6 +5,11 @@ import "assert" as assert;
 import "log_edits" as log_edits;
 import "log_parts" as parts;
 
+/// One agent, so that there are no elections.
+fn cluster() {
+    #{ agents: 1 }
+}
+
 fn test_d71_invalid_configurations_are_not_written() {
     let m = am::current();
     let plan = #{ id: 71, currentTerm: #{ term: 2 } };

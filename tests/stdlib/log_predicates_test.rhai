@@ -4,6 +4,11 @@ import "agency_manager" as am;
 import "assert" as assert;
 import "log_predicates" as log_predicates;
 
+/// One agent, so that there are no elections.
+fn cluster() {
+    #{ agents: 1 }
+}
+
 fn assert_check(predicate, expected) {
     assert::equal(predicate.check.call(), expected);
 }

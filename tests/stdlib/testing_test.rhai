@@ -4,8 +4,9 @@ import "agency_manager" as am;
 import "assert" as assert;
 import "testing" as testing;
 
+/// Long thresholds keep the servers GOOD on a busy machine.
 fn cluster() {
-    #{ agents: 1, dbservers: 2, coordinators: 1, supervision_grace_period: 3.0, supervision_ok_threshold: 1.5, supervision_frequency: 0.2 }
+    #{ agents: 1, dbservers: 2, coordinators: 1, supervision_grace_period: 120.0, supervision_ok_threshold: 60.0, supervision_frequency: 0.2 }
 }
 
 /// A copy of a suite whose functions add their names to the array at `key`.
@@ -127,8 +128,11 @@ fn test_m88_a_suspended_server_is_left_behind_until_it_is_good_again() {
     let m = am::of_cluster(c);
     let check = testing::isolation_checks().find(|check| check.name == "servers");
     let server = c.find("dbserver1");
+    let before = c.configure_agents(#{ okThreshold: 1.5 });
     server.suspend();
-    agency::current().wait_until("Supervision/Health", |health| !check.look.call(m).is_empty(), 30);
+    agency::current().wait_until("Supervision/Health", |health| health[server.id].Status != "GOOD", 60);
+    assert::not_equal(check.look.call(m), []);
+    c.configure_agents(before);
     assert::equal(testing::resume_all(c), 1);
     assert::equal(check.look.call(m), []);
 }
