@@ -19,30 +19,35 @@ fn tear_down(name) {
     im::check_good(c);
 }
 
-fn status(server) {
-    agency::current().get(`Supervision/Health/${server.id}/Status`)
+fn status(c, server) {
+    c.agency().get(`Supervision/Health/${server.id}/Status`)
 }
 
 /// On a busy machine, a server that was GOOD a moment ago may be BAD.
-fn assert_alive(server) {
-    let found = status(server);
+fn assert_alive(c, server) {
+    let found = status(c, server);
     assert::is_true(found in ["GOOD", "BAD"], `${server.name} is ${found}`);
 }
 
 fn test_m61_suspends_and_waits_however_a_server_is_called() {
-    let c = cluster::current();
+    // one agent, as every election suspends the health checks for several grace periods
+    let c = cluster::launch(#{
+        backend: "embedded", agents: 1, dbservers: 2,
+        supervision_grace_period: 3.0, supervision_ok_threshold: 1.5, supervision_frequency: 0.2,
+    });
     let server = c.find("dbserver2");
     // a time before the last heartbeat of the server
     let resumed = ();
     for name in [server.id, server.short_name, server.url, server.endpoint, server] {
         let suspended = im::suspend_and_wait_failed(c, name);
         assert::equal(suspended.name, "dbserver2");
-        assert::equal(status(server), "FAILED");
+        assert::equal(status(c, server), "FAILED");
         assert::is_true(resumed == () || time::monotonic() - resumed >= 1.5);
         resumed = time::monotonic();
         im::resume_and_wait_healthy(c, name);
-        assert_alive(server);
+        assert_alive(c, server);
     }
+    c.shutdown(#{ dump: false });
 }
 
 fn test_m61_without_a_server_all_that_are_suspended_go_on() {
@@ -53,8 +58,8 @@ fn test_m61_without_a_server_all_that_are_suspended_go_on() {
     c.find("agent2").suspend();
     let resumed = im::resume_and_wait_healthy(m);
     assert::equal(resumed.map(|instance| instance.name), ["agent2", "dbserver1", "dbserver3"]);
-    assert_alive(c.find("dbserver1"));
-    assert_alive(c.find("dbserver3"));
+    assert_alive(c, c.find("dbserver1"));
+    assert_alive(c, c.find("dbserver3"));
     assert::equal(im::resume_all(c), []);
 }
 

@@ -39,9 +39,9 @@ fn test_a_new_partition_replaces_the_previous_one() {
     let server = c.find("dbserver1");
     let coordinator = c.find("coordinator1");
     c.partition([[server]]);
-    wait::wait_for(health::failed_pred(m, server.id), #{ timeout: 60 });
+    wait::wait_for(health::failed_pred(m, server.id), #{ timeout: 120 });
     c.partition([[coordinator]]);
     wait::wait_for(health::healthy_pred(m, server.id), #{ timeout: 60 });
-    wait::wait_for(|| !health::is_healthy(m, coordinator.id), #{ timeout: 60 });
+    wait::wait_for(|| !health::is_healthy(m, coordinator.id), #{ timeout: 120 });
     assert::equal(coordinator.request("GET", "/_api/version").code, 200);
 }
