@@ -308,3 +308,19 @@ fn the_next_run_removes_the_empty_temporary_directory_of_a_killed_one() {
     eval("fs::temp_dir()");
     assert!(with_file.is_dir() && !empty.exists());
 }
+
+#[test]
+fn waiting_during_the_cleanup_after_a_deadline_raises_no_further_error() {
+    let script = r#"
+        let child = process::start("sh", ["-c", "trap '' TERM; echo; exec sleep 60"], #{ stdout: "pipe" });
+        process::read_pipe(child.pid, 1);
+        time::set_deadline(0.001);
+        try { sleep(60); } catch { }
+        process::kill(child.pid, process::SIGTERM, #{ grace: 0.4 });
+        let count = 0;
+        for i in 0..1000 { count += 1; }
+        count
+    "#;
+    let result = agencysh(&["eval", script]);
+    assert_eq!(result.stdout, "1000\n", "{}", result.stderr);
+}

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use nix::sys::resource::{UsageWho, getrusage};
+use nix::time::{ClockId, clock_gettime};
 use rhai::{Array, Blob, Dynamic, Engine, EvalAltResult, EvalContext, Map, Position};
 
 use agencysh_client::deadline::{Deadline, Stop};
@@ -14,7 +15,8 @@ use agencysh_client::proc_stat::ProcessStat;
 use crate::natives::{ErrorName, NativeError};
 use agencysh_runtime::js;
 
-/// A script has this long after its deadline to notice it and to clean up; then again after each error.
+/// Processor time that a script has after its deadline to notice it and to clean up; then again after each error. Time in which it
+/// waits, or is not scheduled, does not count.
 const GRACE_PERIOD: Duration = Duration::from_millis(250);
 
 /// Milliseconds between two measurements of the memory.
@@ -32,8 +34,8 @@ pub(crate) struct RuntimeChecks {
     memory_limit: u64,
     /// Set when the next use of a variable has to check deadline and memory.
     is_due: Arc<AtomicBool>,
-    /// Milliseconds between the script's deadline and the last error; `u64::MAX` before it.
-    last_error: AtomicU64,
+    /// Processor time of the thread at the start of the grace period, in milliseconds; `u64::MAX` before the deadline.
+    grace_start: AtomicU64,
     /// Time of the last measurement of the memory, in milliseconds.
     measured: AtomicU64,
 }
@@ -49,7 +51,7 @@ impl RuntimeChecks {
             deadline,
             memory_limit,
             is_due: Arc::default(),
-            last_error: AtomicU64::new(u64::MAX),
+            grace_start: AtomicU64::new(u64::MAX),
             measured: AtomicU64::new(0),
         });
         engine.limit_on_var(Arc::clone(&checks.is_due));
@@ -66,25 +68,26 @@ impl RuntimeChecks {
 
     /// Checks the script's own deadline. Fails if the script has ignored it without using a variable.
     pub(crate) fn check_deadline(&self) -> Result<(), Stop> {
-        let Some(overdue) = self.deadline.script_overdue() else {
-            self.last_error.store(u64::MAX, Ordering::Relaxed);
-            return Ok(());
-        };
-        if overdue > GRACE_PERIOD * 4 && self.is_due.load(Ordering::Relaxed) {
+        let Some(used) = self.used_grace() else { return Ok(()) };
+        if used > GRACE_PERIOD * 4 && self.is_due.load(Ordering::Relaxed) {
             return Err(Stop::ScriptDeadline { reason: self.deadline.reason() });
         }
-        if self.is_error_due(overdue) {
+        if used >= GRACE_PERIOD {
             self.is_due.store(true, Ordering::Relaxed);
         }
         Ok(())
     }
 
-    fn is_error_due(&self, overdue: Duration) -> bool {
-        let overdue = millis(overdue);
-        let last = self.last_error.load(Ordering::Relaxed);
-        // a smaller value belongs to a new deadline
-        overdue >= millis(GRACE_PERIOD)
-            && (overdue < last || overdue - last >= millis(GRACE_PERIOD))
+    /// Returns the processor time used in the grace period, which the first call after the deadline starts; `None` before the deadline.
+    fn used_grace(&self) -> Option<Duration> {
+        if self.deadline.script_overdue().is_none() {
+            self.grace_start.store(u64::MAX, Ordering::Relaxed);
+            return None;
+        }
+        let time = clock_gettime(ClockId::CLOCK_THREAD_CPUTIME_ID).ok()?;
+        let now = millis(time.into());
+        let start = self.grace_start.fetch_min(now, Ordering::Relaxed);
+        Some(Duration::from_millis(now.saturating_sub(start)))
     }
 
     /// Measures the memory of the process from time to time. `now` is a time in milliseconds.
@@ -107,10 +110,8 @@ impl RuntimeChecks {
         context: &EvalContext<'_, '_, '_, '_, '_, '_>,
     ) -> Result<(), Box<EvalAltResult>> {
         self.is_due.store(false, Ordering::Relaxed);
-        if let Some(overdue) = self.deadline.script_overdue()
-            && self.is_error_due(overdue)
-        {
-            self.last_error.store(millis(overdue), Ordering::Relaxed);
+        if self.used_grace().is_some_and(|used| used >= GRACE_PERIOD) {
+            self.grace_start.store(u64::MAX, Ordering::Relaxed);
             let stop = Stop::ScriptDeadline { reason: self.deadline.reason() };
             return Err(NativeError::from(stop).into_engine_error(Position::NONE));
         }
