@@ -68,14 +68,20 @@ fn wait_for(predicate, options) {
         if rounds >= options.max_tries || elapsed >= timeout {
             break;
         }
-        if changes == () && condition.paths != () {
-            changes = condition.agency.changes(condition.paths);
-        }
         let pause = min(pause_of(options.policy, rounds - 1), timeout - elapsed);
-        if changes == () {
-            time::sleep(pause);
-        } else {
-            triggered = changes.wait(pause);
+        try {
+            if changes == () && condition.paths != () {
+                changes = condition.agency.changes(condition.paths);
+            }
+            if changes == () {
+                time::sleep(pause);
+            } else {
+                triggered = changes.wait(pause);
+            }
+        } catch {
+            // the deadline may have passed before the pause
+            check_deadline(progress);
+            throw;
         }
     }
     check_deadline(progress);
@@ -137,7 +143,13 @@ fn retry(action, options) {
         if !is_temporary || elapsed >= timeout || (options.max_tries != () && progress.tries >= options.max_tries) {
             throw failure;
         }
-        time::sleep(min(pause_of(options.policy, progress.tries - 1), timeout - elapsed));
+        try {
+            time::sleep(min(pause_of(options.policy, progress.tries - 1), timeout - elapsed));
+        } catch {
+            // the deadline may have passed before the pause
+            check_deadline(progress);
+            throw;
+        }
     }
 }
 

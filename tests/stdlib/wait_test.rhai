@@ -129,6 +129,17 @@ fn test_m8_a_script_deadline_ends_a_wait_and_the_last_reason_is_reported() {
     assert::is_true((wait::remaining() ?? 100.0) > 5.0);
 }
 
+fn test_m8_a_deadline_that_passes_before_a_pause_is_reported_as_reached() {
+    let pass_deadline = || {
+        while !time::deadline_reached() {}
+    };
+    let waiting = || wait::wait_for(|| { pass_deadline(); "not yet" });
+    let retrying = || wait::retry(|| { pass_deadline(); throw errors::of_kind("agency.unreachable", "down"); });
+    for work in [waiting, retrying] {
+        assert::throws(|| wait::with_deadline(0.05, work), "deadline.reached");
+    }
+}
+
 fn test_m9_a_deadline_is_given_back_after_an_error_and_never_extended() {
     wait::with_deadline(50, || {
         assert::throws(|| wait::with_deadline(10, || { throw "oops" }));
