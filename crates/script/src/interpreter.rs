@@ -1,6 +1,7 @@
 //! Compiles scripts and explains their errors.
 
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, OnceLock};
 
 use rhai::{AST, ASTFlags, Engine, EvalAltResult, Expr, ParseError, Scope, Stmt};
 
@@ -27,6 +28,8 @@ pub struct Interpreter {
     pub sources: Arc<Sources>,
     /// Resolves imports.
     pub resolver: Arc<Resolver>,
+    /// Accepted numbers of arguments by the name of a built-in function; empty until the first check.
+    pub arities: OnceLock<BTreeMap<String, BTreeSet<usize>>>,
 }
 
 impl Interpreter {

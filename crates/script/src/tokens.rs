@@ -123,7 +123,10 @@ fn next_token(rest: &str) -> (TokenKind, usize, bool) {
             (TokenKind::Operator, 3)
         }
         _ => {
-            let operator = OPERATORS.iter().find(|operator| rest.starts_with(**operator));
+            // comparing the first bytes needs no call of memcmp
+            let mut similar =
+                OPERATORS.iter().filter(|one| one.bytes().next() == rest.bytes().next());
+            let operator = similar.find(|operator| rest.starts_with(**operator));
             (TokenKind::Operator, operator.map_or(first.len_utf8(), |operator| operator.len()))
         }
     };

@@ -54,6 +54,11 @@ impl Interpreter {
         known.dedup();
         known
     }
+
+    /// Returns the functions of the host and of Rhai.
+    pub(super) fn host_functions(&self) -> &FunctionArities {
+        self.arities.get_or_init(|| arities(&self.engine))
+    }
 }
 
 /// Returns the functions that a script defines with the given access.
@@ -77,8 +82,7 @@ pub(super) fn accepted_arities<'a>(
     functions.get(name).into_iter().flatten().filter_map(move |count| count.checked_sub(before))
 }
 
-/// Returns the functions of the host and of Rhai.
-pub(super) fn host_functions(engine: &Engine) -> FunctionArities {
+fn arities(engine: &Engine) -> FunctionArities {
     let named = |info: rhai::FuncInfo| {
         // methods of the library `js` are for its objects only
         if js::is_method(&info) {

@@ -21,6 +21,7 @@ mod source_text;
 mod usage;
 mod warnings;
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
@@ -32,9 +33,7 @@ use super::interpreter::Interpreter;
 use crate::natives::reference::{constants, reference};
 use crate::tokens::{Token, TokenKind, tokenize};
 use agencysh_runtime::js;
-use functions::{
-    FunctionArities, LANGUAGE_FUNCTIONS, accepted_arities, host_functions, script_functions,
-};
+use functions::{FunctionArities, LANGUAGE_FUNCTIONS, accepted_arities, script_functions};
 use options::OPTION_MAPS;
 use recovery::{RecoveredScript, position_of};
 use usage::{FunctionCall, ScriptUsage, calls_in_try};
@@ -135,8 +134,8 @@ impl Interpreter {
         has_syntax_errors: bool,
     ) -> Vec<ScriptError> {
         let mut findings = Vec::new();
-        let known = self.callable_functions(script);
-        let host_functions = host_functions(&self.engine);
+        let known = LazyCell::new(|| self.callable_functions(script));
+        let host_functions = self.host_functions();
         let own = script_functions(ast, |_| true);
         // objects of the library `js` have methods of their own
         let has_objects =
@@ -164,7 +163,7 @@ impl Interpreter {
                 }
                 None => accepted_arities(&own, &call.name, 0)
                     .chain(accepted_arities(
-                        &host_functions,
+                        host_functions,
                         &call.name,
                         usize::from(call.is_method),
                     ))
@@ -174,8 +173,10 @@ impl Interpreter {
                         accepted_arities(&imported.functions, &call.name, 0).collect()
                     }
                     // it may come from an import with a computed path
-                    None if !has_module(&known, module) => continue,
-                    None => accepted_arities(&host_functions, &full, 0).collect(),
+                    None if !host_functions.contains_key(&full) && !has_module(&known, module) => {
+                        continue;
+                    }
+                    None => accepted_arities(host_functions, &full, 0).collect(),
                 },
             };
             let error = |message: String, hint: Option<String>| {

@@ -7,7 +7,7 @@ use rhai::{AST, ASTNode, Array, Dynamic, Expr, ImmutableString, Map, ScriptFuncD
 
 use super::{TEST_HOOKS, Warnings};
 use crate::ast_path::{body, closure_name, uses_this};
-use crate::check::functions::{FunctionArities, host_functions, script_functions};
+use crate::check::functions::{FunctionArities, script_functions};
 use crate::check::source_scan::Scan;
 use crate::check::source_text::position;
 
@@ -87,7 +87,7 @@ impl Warnings<'_> {
         if calls.is_empty() {
             return;
         }
-        let built_in = host_functions(&self.interpreter.engine);
+        let built_in = self.interpreter.host_functions();
         for (name, count, position, reason) in calls {
             if built_in.get(&name).is_some_and(|counts| counts.contains(&count)) {
                 let position = self.original_position(position);

@@ -9,6 +9,9 @@ const ARITHMETIC: &[&str] = &["+", "-", "*", "/", "%"];
 impl Warnings<'_> {
     /// Shifts whose operands have arithmetic without parentheses.
     pub(super) fn shifts(&mut self, text: &str) {
+        if !text.contains("<<") && !text.contains(">>") {
+            return;
+        }
         let tokens: Vec<Token> =
             tokenize(text).into_iter().filter(|token| !token.is_trivia()).collect();
         for (index, shift) in tokens.iter().enumerate() {
