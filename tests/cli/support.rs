@@ -42,19 +42,14 @@ pub(crate) fn output_of(command: &mut Command) -> ProgramOutput {
 }
 
 /// For a time limit that is meant to expire, but only after the program has reached a certain point: doubles the limit, up to
-/// 10 s or more, while the result shows that it expired before. Returns the last result.
+/// 8 s or more, while the result shows that it expired before. Returns the last result.
 pub(crate) fn with_enough_time<T>(
-    mut seconds: f64,
+    seconds: f64,
     mut run: impl FnMut(&str) -> T,
     was_enough: impl Fn(&T) -> bool,
 ) -> T {
-    loop {
-        let result = run(&seconds.to_string());
-        if was_enough(&result) || seconds >= 10.0 {
-            return result;
-        }
-        seconds *= 2.0;
-    }
+    let attempt = |limit: std::time::Duration| run(&limit.as_secs_f64().to_string());
+    crate::wait::with_doubled_timeout((seconds * 1000.0) as u64, attempt, was_enough)
 }
 
 /// A temporary folder for scripts.

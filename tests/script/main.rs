@@ -21,7 +21,6 @@ mod restrictions;
 mod stdlib_agents;
 #[cfg(feature = "emulator")]
 mod stdlib_logs;
-mod timeouts;
 mod waits;
 
 #[path = "../support/agents.rs"]

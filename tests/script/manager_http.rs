@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
 use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect};
-use crate::timeouts::{assert_eq_with_doubled_timeout, with_doubled_timeout};
+use crate::wait::{assert_eq_with_doubled_timeout, with_doubled_timeout};
 use agencysh::auth::{JwtSecret, verify};
 use agencysh::client::{AgencyRequest, ClientAuth};
 use serde_json::{Value, json as value};

@@ -1,7 +1,7 @@
 //! Permissions and limits of a host.
 
 use crate::server::{MockServer, json, redirect};
-use crate::timeouts::assert_eq_with_doubled_timeout;
+use crate::wait::assert_eq_with_doubled_timeout;
 use agencysh::client::ClientAuth;
 #[cfg(feature = "emulator")]
 use agencysh::cluster::{Backend, LaunchOptions};

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json, respond};
-use crate::timeouts::with_doubled_timeout;
+use crate::wait::with_doubled_timeout;
 use agencysh::emulator::EmbeddedAgency;
 use agencysh::host::{Host, Permissions};
 

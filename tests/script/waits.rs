@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::server::{MockResponse, MockServer, json};
-use crate::timeouts::with_doubled_timeout;
+use crate::wait::with_doubled_timeout;
 use agencysh::clock::Clock;
 use agencysh::host::{Host, HostError, Permissions, Target};
 

@@ -150,8 +150,7 @@ fn the_number_of_followed_redirects_is_limited() {
     // the timeout may also pass during a request
     let is_expected = |kind: &str| matches!(kind, "agency.redirect_loop" | "agency.timeout");
     let begin = Instant::now();
-    let (client, kind) =
-        with_doubled_timeout(Duration::from_millis(500), attempt, |(_, kind)| is_expected(kind));
+    let (client, kind) = with_doubled_timeout(500, attempt, |(_, kind)| is_expected(kind));
     assert!(is_expected(kind), "{kind}");
     let rate = server.requests().len() as f64 / begin.elapsed().as_secs_f64();
     assert!(rate < 300.0, "{rate} requests per second");
@@ -293,7 +292,7 @@ fn a_partially_applied_write_has_an_unknown_outcome_after_the_timeout() {
     });
     let two = [Transaction::single("/a", value!(1)), Transaction::single("/b", value!(2))];
     let error = with_doubled_timeout(
-        Duration::from_millis(300),
+        300,
         |timeout| client(&server).with_timeout(timeout).write(&two).unwrap_err(),
         |error| matches!(error, ClientError::UnknownOutcome { .. }),
     );
@@ -374,7 +373,7 @@ fn an_error_object_is_not_a_result() {
 fn a_503_of_a_proxy_is_reported_with_its_body() {
     let server = MockServer::start(|_| respond(503, &[], "<html>Bad gateway, try later</html>"));
     let error = with_doubled_timeout(
-        Duration::from_millis(200),
+        200,
         |timeout| client(&server).with_timeout(timeout).get("x").unwrap_err(),
         |error| error.to_string().contains("Bad gateway"),
     );
@@ -580,7 +579,7 @@ fn l4_an_empty_poll_response_skips_no_entries() {
         r#"{"commitIndex":11,"log":[]}"#,
     ];
     let (succeeded, indices) = with_doubled_timeout(
-        Duration::from_millis(600),
+        600,
         |timeout| waits_for(timeout, polls.clone()),
         |(_, indices)| indices.len() >= 3,
     );
@@ -644,8 +643,6 @@ fn a_timeout_without_a_leader_is_reported_as_no_leader() {
         let server = in_order(vec![|| json(503, NO_LEADER), || MockResponse::Hang]);
         client(&server).with_timeout(timeout).get("x").unwrap_err()
     };
-    let error = with_doubled_timeout(Duration::from_millis(400), attempt, |error| {
-        error.kind() == "agency.no_leader"
-    });
+    let error = with_doubled_timeout(400, attempt, |error| error.kind() == "agency.no_leader");
     assert_eq!(error.kind(), "agency.no_leader", "{error}");
 }

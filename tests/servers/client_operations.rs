@@ -178,7 +178,7 @@ fn an_update_with_permanent_conflicts_fails() {
     };
     let has_retried =
         |error: &ClientError| matches!(error, ClientError::CasExhausted { tries: 2.., .. });
-    let error = with_doubled_timeout(Duration::from_millis(300), attempt, has_retried);
+    let error = with_doubled_timeout(300, attempt, has_retried);
     assert!(has_retried(&error), "{error:?}");
 }
 
@@ -228,7 +228,7 @@ fn wait_until_fails_after_its_timeout() {
     let never = |_: Option<&Value>| Ok::<_, ClientError>(false);
     // the first read has to fit into the timeout
     let error = with_doubled_timeout(
-        Duration::from_millis(200),
+        200,
         |timeout| client.wait_until("x", timeout, never).unwrap_err(),
         |error| error.kind() == "agency.wait_timeout",
     );

@@ -131,8 +131,7 @@ fn an_agent_that_crashes_after_a_slow_response_is_skipped() {
         });
         (client.cas_add("x", 1), server)
     };
-    let (sum, server) =
-        with_doubled_timeout(Duration::from_millis(100), attempt, |(sum, _)| sum.is_ok());
+    let (sum, server) = with_doubled_timeout(100, attempt, |(sum, _)| sum.is_ok());
     assert_eq!(sum.unwrap(), 1);
     server.join().unwrap();
 }
@@ -204,10 +203,9 @@ fn a_write_is_inquired_twice_after_a_timeout() {
         (result, server.requests())
     };
     // an inquiry that times out is repeated
-    let (result, requests) =
-        with_doubled_timeout(Duration::from_secs(5), attempt, |(result, requests)| {
-            result.is_ok() && requests.len() <= 3
-        });
+    let (result, requests) = with_doubled_timeout(5000, attempt, |(result, requests)| {
+        result.is_ok() && requests.len() <= 3
+    });
     assert_eq!(result.unwrap(), 42);
     let targets: Vec<_> = requests.iter().map(|request| request.target.clone()).collect();
     assert_eq!(targets, ["/_api/agency/write", "/_api/agency/inquire", "/_api/agency/inquire"]);
@@ -223,10 +221,7 @@ fn a_write_has_an_unknown_outcome_when_the_inquiry_fails() {
         let error = client(&[&server.url]).with_timeout(timeout).set("x", value!(1)).unwrap_err();
         (error, server.requests())
     };
-    let (error, requests) =
-        with_doubled_timeout(Duration::from_millis(300), attempt, |(_, requests)| {
-            requests.len() > 1
-        });
+    let (error, requests) = with_doubled_timeout(300, attempt, |(_, requests)| requests.len() > 1);
     let ClientError::UnknownOutcome { client_ids, .. } = &error else { panic!("{error:?}") };
     assert_eq!(*client_ids, [id_of(&requests[0])]);
 }

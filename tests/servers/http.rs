@@ -61,7 +61,7 @@ fn h5_a_server_that_never_responds_is_a_timeout() {
         assert!(elapsed >= timeout && elapsed < timeout + Duration::from_secs(10), "{elapsed:?}");
         error
     };
-    let error = with_doubled_timeout(SHORT_TIMEOUT, attempt, is_read_timeout);
+    let error = with_doubled_timeout(SHORT_TIMEOUT.as_millis() as u64, attempt, is_read_timeout);
     assert!(is_read_timeout(&error), "{error:?}");
     assert!(error.may_have_arrived());
 }
@@ -226,7 +226,7 @@ fn h24_the_deadline_applies_to_every_request() {
         error
     };
     let is_timeout = |error: &HttpError| matches!(error, HttpError::Timeout { .. });
-    let error = with_doubled_timeout(Duration::from_millis(200), attempt, is_timeout);
+    let error = with_doubled_timeout(200, attempt, is_timeout);
     assert!(is_timeout(&error), "{error:?}");
 }
 
@@ -296,7 +296,7 @@ fn connections_are_reused_until_the_server_closes_them() {
         std::thread::sleep(pause);
         get("/").map(|_| server.requests())
     };
-    let requests = with_doubled_timeout(Duration::from_millis(20), attempt, Result::is_ok).unwrap();
+    let requests = with_doubled_timeout(20, attempt, Result::is_ok).unwrap();
     let connections: Vec<_> = requests.iter().map(|request| request.connection).collect();
     assert_eq!(connections, [0, 0, 0, 1]);
 }
@@ -407,7 +407,9 @@ fn a_request_interrupted_by_a_partition_gets_no_response() {
         (network, server, error)
     };
     let (network, server, error) =
-        with_doubled_timeout(SHORT_TIMEOUT, attempt, |(_, _, error)| is_read_timeout(error));
+        with_doubled_timeout(SHORT_TIMEOUT.as_millis() as u64, attempt, |(_, _, error)| {
+            is_read_timeout(error)
+        });
     assert!(is_read_timeout(&error), "{error:?}");
     assert!(error.may_have_arrived());
     wait_until("the partition", || network.is_partitioned());

@@ -51,7 +51,7 @@ pub(crate) fn client(urls: &[&str]) -> AgencyClient {
 #[track_caller]
 pub(crate) fn read_error_at_timeout(urls: &[&str], kind: &str) -> ClientError {
     let error = with_doubled_timeout(
-        Duration::from_millis(300),
+        300,
         |timeout| client_with(urls, |options| options.timeout = timeout).get("x").unwrap_err(),
         |error| error.kind() == kind,
     );

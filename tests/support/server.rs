@@ -106,10 +106,14 @@ impl MockServer {
     }
 }
 
-/// URL of a free port.
+/// URL of a port that refuses connections.
 pub fn closed_port() -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    format!("http://{}", listener.local_addr().unwrap())
+    use nix::sys::socket::{self, AddressFamily, SockFlag, SockType, SockaddrIn};
+    let socket = socket::socket(AddressFamily::Inet, SockType::Stream, SockFlag::empty(), None);
+    // stays bound without listening, so that no other test gets the port
+    let socket = std::os::fd::IntoRawFd::into_raw_fd(socket.unwrap());
+    socket::bind(socket, &SockaddrIn::new(127, 0, 0, 1, 0)).unwrap();
+    format!("http://{}", socket::getsockname::<SockaddrIn>(socket).unwrap())
 }
 
 /// A listener whose backlog is full, so that connection attempts time out.

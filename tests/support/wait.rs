@@ -31,10 +31,11 @@ pub(crate) fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
 /// Runs an attempt that needs something to happen before a short timeout, which a busy machine may prevent. Repeats it
 /// with a doubled timeout until `was_in_time` holds or the timeout has reached 8 s. The caller checks the last result.
 pub(crate) fn with_doubled_timeout<T>(
-    mut timeout: Duration,
+    millis: u64,
     mut attempt: impl FnMut(Duration) -> T,
     was_in_time: impl Fn(&T) -> bool,
 ) -> T {
+    let mut timeout = Duration::from_millis(millis);
     loop {
         let result = attempt(timeout);
         if was_in_time(&result) || timeout >= Duration::from_secs(8) {
@@ -42,4 +43,15 @@ pub(crate) fn with_doubled_timeout<T>(
         }
         timeout *= 2;
     }
+}
+
+/// Checks a result of `attempt` that depends on how far it gets before its timeout.
+#[track_caller]
+pub(crate) fn assert_eq_with_doubled_timeout<T: PartialEq + std::fmt::Debug>(
+    millis: u64,
+    attempt: impl FnMut(Duration) -> T,
+    expected: T,
+) {
+    let found = with_doubled_timeout(millis, attempt, |found| *found == expected);
+    assert_eq!(found, expected);
 }

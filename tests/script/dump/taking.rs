@@ -17,8 +17,7 @@ use crate::files::file_names;
 use crate::server::{
     MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond,
 };
-use crate::timeouts::with_doubled_timeout;
-use crate::wait::wait_until;
+use crate::wait::{wait_until, with_doubled_timeout};
 
 const FORMATS: [DumpFormat; 3] = [DumpFormat::Zip, DumpFormat::Gzip, DumpFormat::Folder];
 

@@ -7,8 +7,8 @@ use std::io::{Read as _, Write as _};
 use std::time::{Duration, Instant};
 
 use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
-use crate::timeouts::{assert_eq_with_doubled_timeout, with_doubled_timeout};
 use crate::tls::start_tls;
+use crate::wait::{assert_eq_with_doubled_timeout, with_doubled_timeout};
 use agencysh::deadline::Deadline;
 use agencysh::natives::{NativeContext, register};
 use rhai::{Dynamic, Engine, Map, Scope};

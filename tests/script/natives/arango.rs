@@ -17,7 +17,7 @@ use crate::engine::TestEngine;
 use crate::server::{
     MockResponse, MockServer, ReceivedRequest, closed_port, json as respond_json, respond,
 };
-use crate::timeouts::assert_eq_with_doubled_timeout;
+use crate::wait::assert_eq_with_doubled_timeout;
 
 /// Starts a server that handles login and version requests; `handler` handles all others.
 pub(crate) fn server(

@@ -11,7 +11,7 @@ use serde_json::json;
 use crate::engine::TestEngine;
 use crate::natives::arango::{connected_engine, server};
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json as respond_json};
-use crate::timeouts::assert_eq_with_doubled_timeout;
+use crate::wait::assert_eq_with_doubled_timeout;
 
 /// Starts a server with this response to logins.
 fn with_tokens(status: u16, body: String) -> MockServer {

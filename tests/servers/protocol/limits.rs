@@ -166,9 +166,10 @@ fn an_idle_connection_stays_open() {
         let idle = Client::with_request(&url, "/_api/version");
         (agency, url, idle)
     };
-    let (_agency, url, mut idle) = with_doubled_timeout(SHORT_TIMEOUT, attempt, |(_, _, idle)| {
-        idle.0.peek(&mut [0]).is_ok_and(|read| read > 0)
-    });
+    let (_agency, url, mut idle) =
+        with_doubled_timeout(SHORT_TIMEOUT.as_millis() as u64, attempt, |(_, _, idle)| {
+            idle.0.peek(&mut [0]).is_ok_and(|read| read > 0)
+        });
     idle.read_response();
     let mut incomplete = Client::connect(&url);
     incomplete.write("GET");
@@ -219,7 +220,10 @@ fn a_client_that_does_not_read_its_response_is_disconnected() {
         let read = post("read", r#"[["/big"]]"#)?.json();
         read[0]["big"].as_str().map(str::len)
     };
-    assert_eq!(with_doubled_timeout(SHORT_TIMEOUT, attempt, Option::is_some), Some(16 << 20));
+    assert_eq!(
+        with_doubled_timeout(SHORT_TIMEOUT.as_millis() as u64, attempt, Option::is_some),
+        Some(16 << 20)
+    );
 }
 
 #[test]

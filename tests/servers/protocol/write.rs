@@ -232,7 +232,7 @@ fn w13_a_write_during_a_loss_of_leadership_is_503() {
         }
         send("POST", &format!("{url}/_api/agency/write"), &[], br#"[[{"w13":1}]]"#)
     };
-    let response = with_doubled_timeout(Duration::from_secs(3), attempt, |response| {
+    let response = with_doubled_timeout(3000, attempt, |response| {
         response.status != 307 && response.json().get("message").is_none()
     });
     response.assert_error(503, 503);
