@@ -148,10 +148,7 @@ impl ProcessCluster {
             ControlCommand::Suspend if state != ProcessState::Running => {
                 return Err(wrong_state(process, "paused"));
             }
-            ControlCommand::Suspend => {
-                process.signal(Signal::SIGSTOP);
-                process.status.state = ProcessState::Suspended;
-            }
+            ControlCommand::Suspend => process.suspend(),
             ControlCommand::Resume if state != ProcessState::Suspended => {
                 return Err(wrong_state(process, "resumed"));
             }

@@ -7,6 +7,7 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -19,6 +20,9 @@ use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
 
 /// Length of the excerpt from the log of a crashed server.
 const LOG_TAIL_BYTES: u64 = 4096;
+
+/// Longest wait for a process to stop after SIGSTOP: a thread that waits for a disk stops only afterwards.
+const SUSPEND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// State of a server process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -165,6 +169,22 @@ impl Process {
             // fails if the process ends at this moment
             let _ = kill(Pid::from_raw(pid), signal);
         }
+    }
+
+    /// Sends SIGSTOP, and waits until all threads have stopped. Until then the server can respond, and the system would
+    /// not resume it if this process died.
+    pub(super) fn suspend(&mut self) {
+        self.signal(Signal::SIGSTOP);
+        let end = Instant::now() + SUSPEND_TIMEOUT;
+        while cfg!(target_os = "linux")
+            && self.status.state == ProcessState::Running
+            && matches!(self.child.try_wait(), Ok(None))
+            && Instant::now() < end
+        {
+            std::thread::sleep(Duration::from_millis(1));
+            self.detect_suspension();
+        }
+        self.status.state = ProcessState::Suspended;
     }
 
     /// Updates the state if another process has suspended or resumed the server.
