@@ -112,7 +112,9 @@ fn everything() -> Vec<NativeDoc> {
 #[test]
 fn every_example_runs() {
     let url = start_fixture_server();
-    let docs = everything();
+    let mut docs = everything();
+    // the standard library first: some of its examples wait for seconds
+    docs.reverse();
     let failures = Mutex::new(Vec::new());
     let next = AtomicUsize::new(0);
     std::thread::scope(|scope| {
