@@ -278,26 +278,21 @@ fn an_interrupt_ends_a_pending_request() {
 
 #[test]
 fn connections_are_reused_until_the_server_closes_them() {
-    // the server closes the connection during the pause after its response
-    let attempt = |pause: Duration| {
-        let server = MockServer::start(|request| match request.target.as_str() {
-            "/last" => {
-                MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n".to_vec())
-            }
-            _ => json(200, "{}"),
-        });
-        let client = client();
-        let get = |path: &str| {
-            client.send(Request::new("GET", format!("{}{path}", server.url)), &Deadline::default())
-        };
-        for path in ["/", "/", "/last"] {
-            get(path).unwrap();
-        }
-        std::thread::sleep(pause);
-        get("/").map(|_| server.requests())
+    let server = MockServer::start(|request| match request.target.as_str() {
+        "/last" => MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n".to_vec()),
+        _ => json(200, "{}"),
+    });
+    let client = client();
+    let get = |path: &str| {
+        let request = Request::new("GET", format!("{}{path}", server.url));
+        client.send(request, &Deadline::default()).unwrap();
     };
-    let requests = with_doubled_timeout(20, attempt, Result::is_ok).unwrap();
-    let connections: Vec<_> = requests.iter().map(|request| request.connection).collect();
+    for path in ["/", "/", "/last"] {
+        get(path);
+    }
+    wait_until("the server closes the connection", || server.has_closed_last_connection());
+    get("/");
+    let connections: Vec<_> = server.requests().iter().map(|request| request.connection).collect();
     assert_eq!(connections, [0, 0, 0, 1]);
 }
 

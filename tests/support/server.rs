@@ -71,6 +71,8 @@ pub fn redirect(status: u16, location: &str) -> MockResponse {
 pub struct MockServer {
     pub url: String,
     requests: Arc<Mutex<Vec<ReceivedRequest>>>,
+    /// Indices of the connections that have ended.
+    closed: Arc<Mutex<Vec<usize>>>,
 }
 
 impl MockServer {
@@ -89,20 +91,31 @@ impl MockServer {
         let url = format!("http://{}", listener.local_addr().unwrap());
         let requests = Arc::new(Mutex::new(Vec::new()));
         let handler = Arc::new(handler);
-        let log = Arc::clone(&requests);
+        let closed = Arc::new(Mutex::new(Vec::new()));
+        let (log, ended) = (Arc::clone(&requests), Arc::clone(&closed));
         std::thread::spawn(move || {
             for (number, stream) in listener.incoming().enumerate() {
                 let Ok(stream) = stream else { return };
-                let (log, handler) = (Arc::clone(&log), Arc::clone(&handler));
-                std::thread::spawn(move || serve(stream, number, &log, &*handler));
+                let (log, ended) = (Arc::clone(&log), Arc::clone(&ended));
+                let handler = Arc::clone(&handler);
+                std::thread::spawn(move || {
+                    serve(stream, number, &log, &*handler);
+                    ended.lock().unwrap().push(number);
+                });
             }
         });
-        Self { url, requests }
+        Self { url, requests, closed }
     }
 
     /// Returns all requests received so far.
     pub fn requests(&self) -> Vec<ReceivedRequest> {
         self.requests.lock().unwrap().clone()
+    }
+
+    /// Returns whether the connection of the latest request has ended.
+    pub fn has_closed_last_connection(&self) -> bool {
+        let last = self.requests().pop();
+        last.is_some_and(|request| self.closed.lock().unwrap().contains(&request.connection))
     }
 }
 

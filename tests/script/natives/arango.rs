@@ -17,7 +17,7 @@ use crate::engine::TestEngine;
 use crate::server::{
     MockResponse, MockServer, ReceivedRequest, closed_port, json as respond_json, respond,
 };
-use crate::wait::assert_eq_with_doubled_timeout;
+use crate::wait::{assert_eq_with_doubled_timeout, wait_until};
 
 /// Starts a server that handles login and version requests; `handler` handles all others.
 pub(crate) fn server(
@@ -208,9 +208,9 @@ fn a5_a_request_is_retried_only_before_it_was_sent() {
         _ => respond_json(200, "{}"),
     });
     let engine = connected_engine(&server);
-    engine.assert_true(
-        "arango::get_raw(`/last`).code == 200 && arango::post_raw(`/next`, `x`).code == 200",
-    );
+    engine.assert_true("arango::get_raw(`/last`).code == 200");
+    wait_until("the server closes the connection", || server.has_closed_last_connection());
+    engine.assert_true("arango::post_raw(`/next`, `x`).code == 200");
     let requests = api_requests(&server);
     assert_eq!(
         requests.iter().map(|one| one.target.as_str()).collect::<Vec<_>>(),
