@@ -15,6 +15,7 @@ use crate::absent::Absent;
 use crate::changes::Changes;
 use crate::clients::ClientPool;
 use crate::errors::{self, Failure};
+use crate::exit::attach_unless_exiting;
 use crate::signals::run_interruptible;
 use crate::tests;
 use crate::transactions;
@@ -161,10 +162,10 @@ impl Agency {
     ) -> PyResult<Bound<'py, PyAny>> {
         let path = self.path(path);
         let change = |old: Option<&Value>| {
-            Python::attach(|py| -> Result<_, Failure> {
+            attach_unless_exiting(|py| -> Result<_, Failure> {
                 let new = r#fn.bind(py).call1((optional(py, old)?,))?;
                 Ok(if new.is_none() { None } else { Some(argument("the new value", &new)?) })
-            })
+            })?
         };
         let value = self.run(py, |client| client.update(&path, change))?;
         optional(py, value.as_ref())
@@ -274,7 +275,7 @@ impl Agency {
         let last = || last_value.lock().unwrap_or_else(PoisonError::into_inner);
         let holds = |value: Option<&Value>| {
             *last() = Some(value.cloned());
-            Python::attach(|py| -> Result<bool, Failure> {
+            attach_unless_exiting(|py| -> Result<bool, Failure> {
                 let predicate = predicate.bind(py);
                 if predicate.is_instance_of::<Absent>() {
                     return Ok(value.is_none());
@@ -284,7 +285,7 @@ impl Agency {
                     true => predicate.call1((value,))?.is_truthy()?,
                     false => predicate.eq(value)?,
                 })
-            })
+            })?
         };
         let expected = match predicate.bind(py) {
             value if is_function => value.getattr("__name__").map(|name| format!("{name}(value)")),

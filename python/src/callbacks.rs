@@ -83,7 +83,7 @@ impl Callbacks {
     ) -> Option<PyResult<T>> {
         ACTIVE.with_borrow_mut(|active| active.push(self.shell));
         let guard = ActiveGuard;
-        let result = on_caller_stack(|| attach_unless_exiting(function));
+        let result = on_caller_stack(|| attach_unless_exiting(function).ok());
         drop(guard);
         result
     }
@@ -120,7 +120,7 @@ impl Callbacks {
         let describe =
             |py: Python<'_>| (errors::describe(py, &error), errors::ends_run(py, &error));
         let (described, ends_run) =
-            on_caller_stack(|| attach_unless_exiting(describe)).ok_or_else(ended)?;
+            on_caller_stack(|| attach_unless_exiting(describe).ok()).ok_or_else(ended)?;
         if ends_run {
             // scripts can catch an interrupt, but not this
             run.stop_run(Stop::Interrupted);

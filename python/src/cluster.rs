@@ -13,13 +13,13 @@ use agencysh::natives::cluster::InstanceStatus;
 use agencysh::owner::OwnerProcess;
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
-use pyo3::sync::PyOnceLock;
-use pyo3::types::{PyDict, PyString, PyType};
+use pyo3::types::{PyDict, PyString};
 
 use crate::agency::{Agency, deadline_within, remaining};
 use crate::clients::ClientPool;
 use crate::cluster_json::{crash_json, instance_json};
 use crate::cluster_options::launch_options;
+use crate::shell::Shell;
 use crate::signals::{check_signals, drop_detached, run_detached, run_interruptible};
 use crate::values::from_json;
 use crate::{errors, program};
@@ -314,10 +314,9 @@ impl Cluster {
         settings: Option<Bound<'py, PyDict>>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let py = slf.py();
-        static SHELL: PyOnceLock<Py<PyType>> = PyOnceLock::new();
         let settings = settings.unwrap_or_else(|| PyDict::new(py));
         settings.set_item("cluster", slf)?;
-        SHELL.import(py, "agencysh", "Shell")?.call((), Some(&settings))
+        py.get_type::<Shell>().call((), Some(&settings))
     }
 
     /// Returns the same cluster with a deadline ``seconds`` from now: later operations, also of its `agency`, raise `DeadlineExceeded`. This object

@@ -9,6 +9,7 @@ use pyo3::types::PyDict;
 use serde_json::{Map, Value, json};
 
 use crate::errors;
+use crate::exit::ExitGuard;
 use crate::settings::normalize;
 use crate::values::json as value_of;
 
@@ -25,6 +26,7 @@ pub(crate) fn launch_options(
     arangod: Option<PathBuf>,
     launch: Option<Bound<'_, PyDict>>,
 ) -> PyResult<LaunchOptions> {
+    let _guard = ExitGuard::new()?;
     let mut options = match launch {
         None => Map::new(),
         Some(launch) => {

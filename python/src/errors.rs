@@ -10,6 +10,7 @@ use pyo3::sync::PyOnceLock;
 use pyo3::types::PyType;
 
 use crate::callbacks::Callbacks;
+use crate::exit::ExitGuard;
 use crate::values::from_json;
 
 const MODULE: &str = "agencysh._errors";
@@ -58,6 +59,7 @@ pub(crate) fn of_host(py: Python<'_>, error: &HostError) -> PyErr {
 
 fn new_exception(py: Python<'_>, error: &HostError) -> PyResult<PyErr> {
     static FROM_MEMBERS: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
+    let _guard = ExitGuard::new()?;
     let make = FROM_MEMBERS.import(py, MODULE, "from_members")?;
     let members = from_json(py, &error.to_json())?;
     Ok(PyErr::from_value(make.call1((members, error.script().is_some()))?))
@@ -74,8 +76,11 @@ pub(crate) fn of_run(py: Python<'_>, error: &HostError, callbacks: &Callbacks) -
         None => exception,
         Some(original) => {
             static ADD: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
-            let add = ADD.import(py, MODULE, "add_script_error");
-            match add.and_then(|add| add.call1((original.value(py), exception.value(py)))) {
+            let added = ExitGuard::new().and_then(|_guard| {
+                let add = ADD.import(py, MODULE, "add_script_error")?;
+                add.call1((original.value(py), exception.value(py)))
+            });
+            match added {
                 Ok(_) => original,
                 Err(error) => error,
             }
@@ -119,6 +124,7 @@ pub(crate) fn named<'py>(
     value: impl IntoPyObject<'py>,
 ) -> PyErr {
     let make = || {
+        let _guard = ExitGuard::new()?;
         let error = py.import(MODULE)?.getattr(class)?.call1((message,))?;
         error.setattr(attribute, value)?;
         Ok::<_, PyErr>(PyErr::from_value(error))

@@ -1,13 +1,14 @@
-//! The exit of the interpreter. It ends daemon threads when they need the GIL, which aborts the process if they are inside a callback.
+//! The exit of the interpreter. It ends daemon threads when they need the GIL, which aborts the process if they run Python code that Rust has called.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
+use pyo3::exceptions::PySystemExit;
 use pyo3::prelude::*;
 
-/// Time that running callbacks get to return.
+/// Time that such Python code gets to return.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
@@ -15,22 +16,42 @@ const POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// The thread that runs the handlers of `atexit`.
 static EXITING_THREAD: OnceLock<ThreadId> = OnceLock::new();
 
-static RUNNING_CALLBACKS: AtomicUsize = AtomicUsize::new(0);
+/// Number of [`ExitGuard`]s in all threads.
+static GUARDS: AtomicUsize = AtomicUsize::new(0);
 
-/// Runs `function` with the GIL; `None` on other threads than the exiting one, once the exit has begun.
-pub(crate) fn attach_unless_exiting<T>(function: impl FnOnce(Python<'_>) -> T) -> Option<T> {
-    RUNNING_CALLBACKS.fetch_add(1, Ordering::SeqCst);
-    let _running = CallbackGuard;
-    let is_too_late = EXITING_THREAD.get().is_some_and(|id| *id != thread::current().id());
-    if is_too_late { None } else { Python::try_attach(function) }
+/// Delays the exit of the interpreter. Rust code holds one while it runs Python code.
+pub(crate) struct ExitGuard(());
+
+impl ExitGuard {
+    /// # Errors
+    /// `SystemExit`, which ends a thread silently, if another thread has begun the exit.
+    pub(crate) fn new() -> PyResult<Self> {
+        GUARDS.fetch_add(1, Ordering::SeqCst);
+        let guard = Self(());
+        match EXITING_THREAD.get() {
+            Some(id) if *id != thread::current().id() => Err(exiting()),
+            _ => Ok(guard),
+        }
+    }
 }
 
-struct CallbackGuard;
-
-impl Drop for CallbackGuard {
+impl Drop for ExitGuard {
     fn drop(&mut self) {
-        RUNNING_CALLBACKS.fetch_sub(1, Ordering::SeqCst);
+        GUARDS.fetch_sub(1, Ordering::SeqCst);
     }
+}
+
+fn exiting() -> PyErr {
+    PySystemExit::new_err("Python is shutting down")
+}
+
+/// Runs `function` with the GIL. Replaces `Python::attach`, which crashes once the interpreter has shut down.
+///
+/// # Errors
+/// See [`ExitGuard::new`].
+pub(crate) fn attach_unless_exiting<T>(function: impl FnOnce(Python<'_>) -> T) -> PyResult<T> {
+    let _guard = ExitGuard::new()?;
+    Python::try_attach(function).ok_or_else(exiting)
 }
 
 /// Handler for `atexit`.
@@ -39,7 +60,7 @@ pub(crate) fn finish_callbacks(py: Python<'_>) {
     EXITING_THREAD.get_or_init(|| thread::current().id());
     let begin = Instant::now();
     py.detach(|| {
-        while RUNNING_CALLBACKS.load(Ordering::SeqCst) > 0 && begin.elapsed() < EXIT_TIMEOUT {
+        while GUARDS.load(Ordering::SeqCst) > 0 && begin.elapsed() < EXIT_TIMEOUT {
             thread::sleep(POLL_INTERVAL);
         }
     });

@@ -7,9 +7,12 @@ use std::path::PathBuf;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 
+use crate::exit::ExitGuard;
+
 /// The installed console script, if there is one: it starts the servers, as the current executable is Python.
 pub(crate) fn server_program(py: Python<'_>) -> PyResult<Option<PathBuf>> {
     static PROGRAM: PyOnceLock<Option<PathBuf>> = PyOnceLock::new();
+    let _guard = ExitGuard::new()?;
     let find = || py.import("agencysh._program")?.getattr("program")?.call0()?.extract();
     PROGRAM.get_or_try_init(py, find).cloned()
 }

@@ -10,6 +10,7 @@ use serde_json::{Map, Value};
 
 use crate::callbacks::Callbacks;
 use crate::cluster::Cluster;
+use crate::exit::ExitGuard;
 use crate::{errors, functions, program, signals, sinks, values};
 
 /// Keyword arguments of `Shell`.
@@ -31,6 +32,7 @@ impl ShellSettings<'_, '_> {
         py: Python<'_>,
         callbacks: &Arc<Callbacks>,
     ) -> PyResult<HostBuilder> {
+        let _guard = ExitGuard::new()?;
         let given = self.host.into_iter().filter_map(|(name, value)| Some((name, value?)));
         let settings = given
             .map(|(name, value)| Ok((name.to_owned(), setting(name, &value)?)))

@@ -19,6 +19,7 @@ use crate::callbacks::Callbacks;
 use crate::clients::ClientPool;
 use crate::cluster::{Cluster, Owner};
 use crate::errors;
+use crate::exit::ExitGuard;
 use crate::open_shell::OpenShell;
 use crate::settings::ShellSettings;
 use crate::tests::{EventCallback, TestArguments, TestRun};
@@ -443,6 +444,7 @@ fn awaitable<'py>(
     method: &str,
     arguments: &Bound<'py, PyTuple>,
 ) -> PyResult<Bound<'py, PyAny>> {
+    let _guard = ExitGuard::new()?;
     let call = shell.py().import("agencysh._asynchronous")?.getattr("call")?;
     call.call1((shell, shell.getattr(method)?, arguments))
 }

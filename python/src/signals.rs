@@ -13,6 +13,8 @@ use agencysh::host::on_caller_stack;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 
+use crate::exit::ExitGuard;
+
 /// Time between two checks for signals.
 const SIGNAL_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -58,6 +60,7 @@ fn is_main(py: Python<'_>) -> PyResult<bool> {
     if IS_MAIN.get() {
         return Ok(true);
     }
+    let _guard = ExitGuard::new()?;
     static MAIN_THREAD: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     static CURRENT_IDENT: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     let main = MAIN_THREAD.import(py, "threading", "main_thread")?.call0()?.getattr("ident")?;

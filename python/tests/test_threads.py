@@ -166,6 +166,45 @@ def test_a_process_exits_with_open_shells(python: Any) -> None:
     )
 
 
+@pytest.mark.parametrize(
+    "call",
+    [
+        'agency.wait_until("x", pause)',
+        'agency.update("x", pause)',
+        "agencysh.Shell(limits=SlowMapping())",
+        "agencysh.Cluster(agents=1, options=SlowMapping())",
+    ],
+)
+def test_a_process_exits_while_a_call_of_a_daemon_thread_needs_python(python: Any, call: str) -> None:
+    python(
+        f"""
+        import sys, threading, time
+        import agencysh
+
+        class SlowShutdown:
+            def __del__(self, sleep=time.sleep):
+                sleep(0.3)
+
+        class SlowMapping:
+            def keys(self):
+                return pause(None) or []
+
+        def pause(_):
+            called.set()
+            time.sleep(0.05)
+
+        called = threading.Event()
+        shell = agencysh.Shell(embedded=1)
+        agency = shell.agency
+        agency.set("x", 1)
+        # the daemon thread wakes up while the interpreter destroys this
+        sys.modules["slow"] = SlowShutdown()
+        threading.Thread(target=lambda: {call}, daemon=True).start()
+        called.wait()
+        """
+    )
+
+
 def test_shells_in_reference_cycles_are_collected(python: Any) -> None:
     python(
         """
