@@ -28,7 +28,7 @@ mod users;
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
@@ -37,7 +37,8 @@ use tokio::task::JoinSet;
 
 use super::member::{AgencyView, MemberTiming};
 use super::model::{ServerId, Transaction, Tree};
-use super::web::{ApiError, ApiRequest, ApiResult};
+use super::web::routes::Segments;
+use super::web::{ApiError, ApiRequest, ApiResult, Routes};
 use agencysh_client::{JwtSecret, Outcome};
 use backend::{CommitIndexReader, CoordinatorBackend, PeerResponse};
 use http_json::{not_found, request_timeout};
@@ -46,6 +47,18 @@ pub(crate) use users::AgencyUsers;
 
 /// Attempts to write a change while others change the same part of the tree.
 const MAX_WRITE_ATTEMPTS: usize = 100;
+
+static ROUTES: LazyLock<Routes<Coordinator>> = LazyLock::new(|| {
+    cluster::routes()
+        .merge(collections::routes())
+        .merge(databases::routes())
+        .merge(logs::routes())
+        .merge(users::routes())
+        .get("/_api/replication/clusterInventory", async |this, request| this.inventory(&request))
+        .any("/_admin/deployment/id", async |this, _| this.deployment_id())
+        .any("/_admin/support-info", async |this, _| this.support_info())
+        .fallback(async |_, request| Err(no_route(&request)))
+});
 
 /// The coordinator-specific part of a cluster member.
 pub(crate) struct Coordinator {
@@ -75,50 +88,36 @@ impl Coordinator {
         })
     }
 
-    /// Handles an authorized request; `None` if the path does not belong to the coordinator API.
-    pub(crate) async fn respond(&self, request: &ApiRequest) -> Option<ApiResult> {
+    /// Handles an authorized request.
+    pub(crate) async fn respond(self: &Arc<Self>, request: ApiRequest) -> ApiResult {
+        self.prepare(&request).await?;
+        ROUTES.respond(Arc::clone(self), Segments::Decoded, request).await
+    }
+
+    /// Updates the local tree, and checks whether the database permits the request.
+    async fn prepare(&self, request: &ApiRequest) -> ApiResult<()> {
         let segments = request.path.decoded_segments();
         let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();
-        if !matches!(segments.first(), Some(&("_admin" | "_api" | "_open"))) {
-            return None;
+        match segments[..] {
+            // Inserts are frequent, and only the leader of the log accepts them: see `forward`.
+            ["_api", "log", _, "insert" | "multi-insert"] => {}
+            ["_admin" | "_api" | "_open", ..] => self.catch_up().await,
+            _ => return Ok(()),
         }
-        // Inserts are frequent, and only the leader of the log accepts them: see `forward`.
-        if !matches!(segments[..], ["_api", "log", _, "insert" | "multi-insert"]) {
-            self.catch_up().await;
+        self.check_database(&request.database)?;
+        let tree = self.view().tree();
+        match segments[..] {
+            ["_api", "collection" | "database" | "index", ..]
+                if !request.is_read() && tree.is_read_only() =>
+            {
+                Err(ApiError::standard(StatusCode::FORBIDDEN, 11))
+            }
+            ["_api", "log", ..] if !tree.uses_replication2(&request.database) => {
+                let message = "only databases of replication version 2 have replicated logs";
+                Err(ApiError::forbidden(message))
+            }
+            _ => Ok(()),
         }
-        if let Err(error) = self.check_database(&request.database) {
-            return Some(Err(error));
-        }
-        if matches!(segments[..], ["_api", "collection" | "database" | "index", ..])
-            && request.method_name() != "GET"
-            && self.view().tree().is_read_only()
-        {
-            return Some(Err(ApiError::standard(StatusCode::FORBIDDEN, 11)));
-        }
-        Some(match segments.as_slice() {
-            ["_admin", "cluster", rest @ ..] => self.handle_admin_cluster(request, rest).await,
-            ["_api", "cluster", rest @ ..] => self.handle_api_cluster(request, rest).await,
-            ["_api", "log", rest @ ..] => self.handle_logs(request, rest).await,
-            ["_api", "database", rest @ ..] => self.handle_databases(request, rest).await,
-            ["_api", "collection", rest @ ..] => self.handle_collections(request, rest).await,
-            ["_api", "index", rest @ ..] => self.handle_indexes(request, rest).await,
-            ["_api", "replication", "clusterInventory"] => self.inventory(request),
-            ["_api", "user", rest @ ..] => self.handle_users(request, rest).await,
-            ["_open", "auth"] => self.log_in(request).await,
-            ["_open", "auth", "renew"] => self.renew_session(request),
-            ["_admin", "deployment", "id"] => self.deployment_id(),
-            ["_admin", "support-info"] => self.support_info(),
-            ["_api", "foxx", ..] => Err(ApiError::forbidden("service API disabled")),
-            [
-                "_api",
-                "aqlfunction" | "batch" | "control_pseudo" | "cursor" | "document" | "edges"
-                | "explain" | "export" | "gharial" | "import" | "query" | "query-cache"
-                | "replication" | "simple" | "tasks" | "transaction" | "traversal" | "ttl" | "view"
-                | "wal",
-                ..,
-            ] => Err(documents_not_supported(&request.path.text)),
-            _ => return None,
-        })
     }
 
     /// As [`Self::check_database`], but does not miss a database that another coordinator has just created.
@@ -259,6 +258,27 @@ impl Coordinator {
         condition: impl Fn(&Tree) -> bool,
     ) -> ApiResult<()> {
         self.wait_for_result(message, |tree| condition(tree).then_some(Ok(()))).await
+    }
+}
+
+/// The error for a path without a route.
+fn no_route(request: &ApiRequest) -> ApiError {
+    let path = &request.path.text;
+    let segments = request.path.decoded_segments();
+    let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();
+    match segments[..] {
+        ["_admin", "cluster", ..] | ["_api", "cluster" | "database" | "index" | "user", ..] => {
+            unknown_path(path)
+        }
+        ["_api", "foxx", ..] => ApiError::forbidden("service API disabled"),
+        [
+            "_api",
+            "aqlfunction" | "batch" | "control_pseudo" | "cursor" | "document" | "edges"
+            | "explain" | "export" | "gharial" | "import" | "query" | "query-cache" | "replication"
+            | "simple" | "tasks" | "transaction" | "traversal" | "ttl" | "view" | "wal",
+            ..,
+        ] => documents_not_supported(path),
+        _ => ApiError::NotImplemented { path: path.clone() },
     }
 }
 

@@ -7,14 +7,11 @@ use super::collections::{PlannedCollection, PlannedShard, all_collections, prope
 use super::http_json::object;
 use super::lookup::child_at;
 use crate::model::{Tree, paths};
-use crate::web::{ApiError, ApiRequest, ApiResult, response};
+use crate::web::{ApiRequest, ApiResult, response};
 use agencysh_agency::{Object, Value};
 
 impl Coordinator {
     pub(super) fn inventory(&self, request: &ApiRequest) -> ApiResult {
-        if request.method_name() != "GET" {
-            return Err(ApiError::MethodNotSupported);
-        }
         let tree = self.view().tree();
         let mut collections = all_collections(&tree, &request.database);
         if !request.flag("includeSystem", true) {

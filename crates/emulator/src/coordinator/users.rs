@@ -14,7 +14,7 @@ use super::http_json::{self, JsonBody, bad_request, object, success};
 use super::{Coordinator, unknown_path};
 use crate::member::AgencyView;
 use crate::model::{Transaction, Tree};
-use crate::web::{ApiError, ApiRequest, ApiResult, UserDirectory, response};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, UserDirectory, response};
 use agencysh_client::auth::sign_session;
 
 const USERS: &str = "/agencysh/Users";
@@ -149,12 +149,48 @@ impl UserDirectory for AgencyUsers {
     }
 }
 
+/// The endpoints below `/_api/user` and `/_open`.
+pub(super) fn routes() -> Routes<Coordinator> {
+    let mut routes = Routes::<Coordinator>::new();
+    for path in [
+        "/_api/user/{user}/database/{database}",
+        "/_api/user/{user}/database/{database}/{collection}",
+    ] {
+        routes = routes
+            .get(path, async |this, request| this.show_level(&request))
+            .put(path, async |this, request| this.grant(&request).await)
+            .delete(path, async |this, request| this.revoke(&request).await);
+    }
+    routes
+        .get("/_api/user/{user}/database", async |this, request| this.list_levels(&request))
+        // an unknown user is reported first
+        .other_methods(async |this, request| {
+            this.named_user(&request).and(Err(ApiError::MethodNotSupported))
+        })
+        .any("/_api/user/{user}/database/{database}/{collection}/{*rest}", async |this, request| {
+            this.named_user(&request).and(Err(unknown_path(&request.path.text)))
+        })
+        .get("/_api/user", async |this, _| this.list_users())
+        .post("/_api/user", async |this, request| this.create_user(&request).await)
+        .get("/_api/user/{user}", async |this, request| {
+            http_json::ok(this.named_user(&request)?.summary())
+        })
+        .put("/_api/user/{user}", async |this, request| this.update_user(&request).await)
+        .patch("/_api/user/{user}", async |this, request| this.update_user(&request).await)
+        .delete("/_api/user/{user}", async |this, request| this.delete_user(&request).await)
+        .post("/_open/auth", async |this, request| this.log_in(&request).await)
+        .any("/_open/auth/renew", async |this, request| this.renew_session(&request))
+}
+
+/// The database in the path, and the collection if there is one.
+fn access_target(request: &ApiRequest) -> (&str, Option<&str>) {
+    let collection = Some(request.path_parameter("collection")).filter(|name| !name.is_empty());
+    (request.path_parameter("database"), collection)
+}
+
 impl Coordinator {
     /// `POST /_open/auth`: a session token for a user with a password.
-    pub(super) async fn log_in(&self, request: &ApiRequest) -> ApiResult {
-        if request.method != Method::POST {
-            return Err(ApiError::MethodNotSupported);
-        }
+    async fn log_in(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
         let (name, password) =
             (body.required_string("username")?, body.required_string("password")?);
@@ -165,7 +201,7 @@ impl Coordinator {
     }
 
     /// `POST /_open/auth/renew`: a new session token for the user of the current one.
-    pub(super) fn renew_session(&self, request: &ApiRequest) -> ApiResult {
+    fn renew_session(&self, request: &ApiRequest) -> ApiResult {
         match &request.user {
             Some(name) => self.start_session(name),
             None => Err(ApiError::Unauthorized { silent: false }),
@@ -183,7 +219,7 @@ impl Coordinator {
         let Some(name) = &request.user else { return Ok(()) };
         let unauthorized = ApiError::Unauthorized { silent: false };
         let Ok(user) = find_user(&self.view().tree(), name) else { return Err(unauthorized) };
-        let is_read = matches!(request.method, Method::GET | Method::HEAD);
+        let is_read = request.is_read();
         // decoded as for the lookup, so that `/%5fapi` is as protected as `/_api`
         let segments = request.path.decoded_segments();
         let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();
@@ -259,92 +295,88 @@ impl Coordinator {
         Ok(())
     }
 
-    /// Handles requests below `/_api/user`.
-    pub(super) async fn handle_users(&self, request: &ApiRequest, path: &[&str]) -> ApiResult {
-        let tree = self.view().tree();
-        match (request.method_name(), path) {
-            ("GET", []) => {
-                http_json::result(users(&tree).iter().map(User::summary).collect::<Vec<_>>())
-            }
-            ("POST", []) => {
-                let body = JsonBody::read(request).await?;
-                let name = body.string("user")?.or(body.string("username")?).unwrap_or_default();
-                if name.is_empty() {
-                    return Err(ApiError::standard(StatusCode::BAD_REQUEST, 1700));
-                }
-                let user = User::new(name).apply(&body)?;
-                match self.write_user(&user, Transaction::when_missing).await? {
-                    true => Ok(success(StatusCode::CREATED, user.summary())),
-                    false => Err(ApiError::standard(StatusCode::CONFLICT, 1702)),
-                }
-            }
-            ("GET", [name]) => http_json::ok(find_user(&tree, name)?.summary()),
-            (method @ ("PUT" | "PATCH"), [name]) => {
-                let mut user = find_user(&tree, name)?;
-                if method == "PUT" {
-                    // also resets the access levels
-                    user = User::new(name);
-                }
-                let user = user.apply(&JsonBody::read(request).await?)?;
-                self.change_user(&user).await?;
-                http_json::ok(user.summary())
-            }
-            ("DELETE", [name]) => {
-                let user = find_user(&tree, name)?;
-                self.change_user(&user).await?;
-                self.write(Transaction::new().delete(user.path())).await?;
-                Ok(success(StatusCode::ACCEPTED, json!({})))
-            }
-            (_, [name, "database", rest @ ..]) => {
-                self.handle_access(request, find_user(&tree, name)?, rest).await
-            }
-            (_, [] | [_]) => Err(ApiError::MethodNotSupported),
-            _ => Err(unknown_path(&request.path.text)),
+    /// The user that the path names.
+    fn named_user(&self, request: &ApiRequest) -> ApiResult<User> {
+        find_user(&self.view().tree(), request.path_parameter("user"))
+    }
+
+    fn list_users(&self) -> ApiResult {
+        http_json::result(users(&self.view().tree()).iter().map(User::summary).collect::<Vec<_>>())
+    }
+
+    async fn create_user(&self, request: &ApiRequest) -> ApiResult {
+        let body = JsonBody::read(request).await?;
+        let name = body.string("user")?.or(body.string("username")?).unwrap_or_default();
+        if name.is_empty() {
+            return Err(ApiError::standard(StatusCode::BAD_REQUEST, 1700));
+        }
+        let user = User::new(name).apply(&body)?;
+        match self.write_user(&user, Transaction::when_missing).await? {
+            true => Ok(success(StatusCode::CREATED, user.summary())),
+            false => Err(ApiError::standard(StatusCode::CONFLICT, 1702)),
         }
     }
 
-    /// Handles requests below `/_api/user/<name>/database`.
-    async fn handle_access(
-        &self,
-        request: &ApiRequest,
-        mut user: User,
-        path: &[&str],
-    ) -> ApiResult {
-        match (request.method_name(), path) {
-            ("GET", []) => {
-                let tree = self.view().tree();
-                let databases = tree.children("/arango/Plan/Databases").map(|(name, _)| name);
-                let levels = databases.chain([WILDCARD]).map(|database| {
-                    let mut level = json!(user.level(database));
-                    if request.flag("full", false) {
-                        let access = user.databases.get(database).cloned().unwrap_or_default();
-                        level = json!({ "permission": level, "collections": access.collections });
-                    }
-                    (database.to_owned(), level)
-                });
-                http_json::result(levels.collect::<Map<String, Json>>())
-            }
-            ("GET", [database]) => http_json::result(json!(user.level(database))),
-            ("GET", [database, collection]) => {
-                http_json::result(json!(user.collection_level(database, collection)))
-            }
-            ("PUT", [database, rest @ ..]) if rest.len() < 2 => {
-                let body = JsonBody::read(request).await?;
-                let level = serde_json::from_value(body.get("grant").cloned().unwrap_or_default());
-                let level: AccessLevel =
-                    level.map_err(|_| bad_request("'grant' must be \"rw\", \"ro\" or \"none\""))?;
-                user.set_level(database, rest.first().copied(), Some(level));
-                self.change_user(&user).await?;
-                http_json::ok(json!({ path.join("/"): level }))
-            }
-            ("DELETE", [database, rest @ ..]) if rest.len() < 2 => {
-                user.set_level(database, rest.first().copied(), None);
-                self.change_user(&user).await?;
-                Ok(success(StatusCode::ACCEPTED, json!({})))
-            }
-            (_, [] | [_] | [_, _]) => Err(ApiError::MethodNotSupported),
-            _ => Err(unknown_path(&request.path.text)),
+    /// `PATCH` changes a user; `PUT` replaces it, which also resets its access levels.
+    async fn update_user(&self, request: &ApiRequest) -> ApiResult {
+        let mut user = self.named_user(request)?;
+        if request.method == Method::PUT {
+            user = User::new(request.path_parameter("user"));
         }
+        let user = user.apply(&JsonBody::read(request).await?)?;
+        self.change_user(&user).await?;
+        http_json::ok(user.summary())
+    }
+
+    async fn delete_user(&self, request: &ApiRequest) -> ApiResult {
+        let user = self.named_user(request)?;
+        self.change_user(&user).await?;
+        self.write(Transaction::new().delete(user.path())).await?;
+        Ok(success(StatusCode::ACCEPTED, json!({})))
+    }
+
+    /// The access levels of a user for all databases.
+    fn list_levels(&self, request: &ApiRequest) -> ApiResult {
+        let (user, tree) = (self.named_user(request)?, self.view().tree());
+        let databases = tree.children("/arango/Plan/Databases").map(|(name, _)| name);
+        let levels = databases.chain([WILDCARD]).map(|database| {
+            let mut level = json!(user.level(database));
+            if request.flag("full", false) {
+                let access = user.databases.get(database).cloned().unwrap_or_default();
+                level = json!({ "permission": level, "collections": access.collections });
+            }
+            (database.to_owned(), level)
+        });
+        http_json::result(levels.collect::<Map<String, Json>>())
+    }
+
+    fn show_level(&self, request: &ApiRequest) -> ApiResult {
+        let user = self.named_user(request)?;
+        http_json::result(match access_target(request) {
+            (database, None) => json!(user.level(database)),
+            (database, Some(collection)) => json!(user.collection_level(database, collection)),
+        })
+    }
+
+    async fn grant(&self, request: &ApiRequest) -> ApiResult {
+        let mut user = self.named_user(request)?;
+        let body = JsonBody::read(request).await?;
+        let level = serde_json::from_value(body.get("grant").cloned().unwrap_or_default());
+        let level: AccessLevel =
+            level.map_err(|_| bad_request("'grant' must be \"rw\", \"ro\" or \"none\""))?;
+        let (database, collection) = access_target(request);
+        user.set_level(database, collection, Some(level));
+        self.change_user(&user).await?;
+        let key = collection.map_or(database.to_owned(), |name| format!("{database}/{name}"));
+        http_json::ok(json!({ key: level }))
+    }
+
+    async fn revoke(&self, request: &ApiRequest) -> ApiResult {
+        let mut user = self.named_user(request)?;
+        let (database, collection) = access_target(request);
+        user.set_level(database, collection, None);
+        self.change_user(&user).await?;
+        Ok(success(StatusCode::ACCEPTED, json!({})))
     }
 }
 

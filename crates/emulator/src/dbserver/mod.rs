@@ -16,6 +16,7 @@ use std::sync::{Arc, Mutex};
 
 use crate::lock;
 use crate::member::{Member, MemberTiming};
+use crate::web::routes::Segments;
 use crate::web::{ApiRequest, ApiResult};
 use engine::{LogEngine, LogEngineHandle};
 
@@ -53,14 +54,11 @@ impl DbServer {
         })
     }
 
-    /// Handles requests below `/_api/log`; returns `None` for other paths. Requests to a suspended
-    /// server wait.
-    pub(crate) async fn respond(&self, request: &ApiRequest) -> Option<ApiResult> {
-        let segments = request.path.segments();
-        let ["_api", "log", rest @ ..] = segments.as_slice() else { return None };
+    /// Handles an authorized request. Requests to a suspended server wait.
+    pub(crate) async fn respond(self: &Arc<Self>, request: ApiRequest) -> ApiResult {
         self.member.suspension.wait_resumed().await;
-        let response = api::respond(self, request, rest).await;
+        let response = api::ROUTES.respond(Arc::clone(self), Segments::Raw, request).await;
         self.member.suspension.wait_resumed().await;
-        Some(response)
+        response
     }
 }

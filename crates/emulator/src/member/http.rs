@@ -1,6 +1,6 @@
 //! HTTP server of a member: endpoints of all servers here, those of its role in `service`.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::Duration;
 
 use axum::body::Body;
@@ -18,15 +18,32 @@ use crate::model::{ServerId, Transaction};
 use crate::tasks::BackgroundTasks;
 use crate::web::async_jobs::AsyncJobs;
 use crate::web::peer_client::PeerRequest;
-use crate::web::route::route;
-use crate::web::server_info::ServerInfo;
+use crate::web::routes::Segments;
+use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::ServerStatistics;
-use crate::web::{ApiError, ApiRequest, ApiResult, response, service};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response, service};
 use agencysh_client::{Deadline, Outcome};
 
 /// Timeout of requests that are forwarded to another server.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_FORWARDED_BYTES: usize = 16 << 20;
+
+/// The endpoints of all members; other paths belong to the role.
+static ROUTES: LazyLock<Routes<RunningMember>> = LazyLock::new(|| {
+    server_info::routes::<RunningMember>()
+        // scripts use POST to check whether a server is up
+        .any("/_api/version", async |member, request| Ok(member.info().version(&request)))
+        .get("/_admin/shutdown", async |member, _| member.shutdown_progress())
+        .delete("/_admin/shutdown", async |member, request| Ok(member.shut_down(&request)))
+        .get("/_admin/status", async |member, _| Ok(member.status()))
+        .get("/_admin/server/availability", async |member, _| member.mode())
+        .get("/_admin/server/mode", async |member, _| member.mode())
+        .put("/_admin/server/mode", async |member, request| member.set_mode(&request).await)
+        .get("/_admin/server/id", async |member, _| {
+            Ok(response::ok(&json!({ "error": false, "code": 200, "id": &*member.id })))
+        })
+        .fallback(async |member, request| member.registered()?.service.handle(request).await)
+});
 
 /// Effect of a graceful shutdown on the registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,56 +98,52 @@ impl RunningMember {
         }
     }
 
-    async fn handle(&self, call: ApiRequest) -> ApiResult {
+    async fn handle(self: Arc<Self>, request: ApiRequest) -> ApiResult {
         if let Some(registered) = self.registered.get() {
-            registered.service.authorize(&call)?;
+            registered.service.authorize(&request)?;
         }
-        let is_log = matches!(call.path.segments().as_slice(), ["_api", "log", ..]);
+        let is_log = matches!(request.path.segments().as_slice(), ["_api", "log", ..]);
         // `/_api/log` handlers check the database themselves
-        if call.database != "_system" && !is_log {
-            self.registered()?.service.check_database(&call.database).await?;
+        if request.database != "_system" && !is_log {
+            self.registered()?.service.check_database(&request.database).await?;
         }
         // the other server gets the token of a superuser, so this is limited to monitoring
-        if let Some(server) = call.parameter("serverId")
-            && matches!(call.path.segments().as_slice(), ["_admin", ..])
+        if let Some(server) = request.parameter("serverId")
+            && matches!(request.path.segments().as_slice(), ["_admin", ..])
             && self.config.role == MemberRole::Coordinator
             && *server != *self.id
         {
-            return self.forward(&call, &server).await;
+            return self.forward(&request, &server).await;
         }
-        if let Some(result) = self.common_endpoint(&call).await {
-            return result;
-        }
-        let result = self.registered()?.service.handle(&call).await;
-        result.unwrap_or(Err(ApiError::NotImplemented { path: call.path.text }))
+        ROUTES.respond(self, Segments::Raw, request).await
     }
 
     /// Sends a request for monitoring to the server that it names, and responds with its response.
-    async fn forward(&self, call: &ApiRequest, server: &str) -> ApiResult {
+    async fn forward(&self, request: &ApiRequest, server: &str) -> ApiResult {
         let member = &self.registered()?.member;
         let tree = member.view.tree();
         let Some(endpoint) = tree.endpoint(server) else {
             let detail = format!("server '{server}'");
             return Err(ApiError::standard_with_detail(StatusCode::NOT_FOUND, 404, &detail));
         };
-        let query = form_urlencoded::parse(call.query.as_deref().unwrap_or_default().as_bytes());
+        let query = form_urlencoded::parse(request.query.as_deref().unwrap_or_default().as_bytes());
         let query = query.filter(|(name, _)| name != "serverId");
         let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(query).finish();
-        let request = PeerRequest {
-            method: call.method.clone(),
+        let forwarded = PeerRequest {
+            method: request.method.clone(),
             endpoint,
-            target: &format!("{}?{query}", call.path.text),
+            target: &format!("{}?{query}", request.path.text),
             header: None,
-            body: call.body()?,
+            body: request.body()?,
             timeout: FORWARD_TIMEOUT,
             max_response_bytes: MAX_FORWARDED_BYTES,
         };
-        let (status, body) = member.peers.send(request).await.map_err(|error| {
+        let (status, body) = member.peers.send(forwarded).await.map_err(|error| {
             ApiError::standard_with_detail(StatusCode::SERVICE_UNAVAILABLE, 503, &error.to_string())
         })?;
         let mut response = response::raw_json(body.into());
         *response.status_mut() = status;
-        if call.path.text.contains("/metrics") {
+        if request.path.text.contains("/metrics") {
             let text = HeaderValue::from_static("text/plain");
             response.headers_mut().insert(header::CONTENT_TYPE, text);
         }
@@ -142,38 +155,6 @@ impl RunningMember {
             let message = "the server is starting: it is not registered in the agency yet";
             ApiError::numbered(StatusCode::SERVICE_UNAVAILABLE, 503, message)
         })
-    }
-
-    /// Handles the endpoints that every server has; `None` for other paths.
-    async fn common_endpoint(&self, call: &ApiRequest) -> Option<ApiResult> {
-        let info = self.info();
-        if let Some(response) = info.respond(call, Vec::new).await {
-            return Some(response);
-        }
-        Some(route!((call.method_name(), call.path.segments().as_slice()) {
-            // scripts use POST to check whether a server is up
-            (_, ["_api", "version"]) => Ok(info.version(call)),
-            ("DELETE", ["_admin", "shutdown"]) => Ok(self.shut_down(call)),
-            ("GET", ["_admin", "shutdown"]) => self.shutdown_progress(),
-            ("PUT", ["_admin", "server", "mode"]) => self.set_mode(call).await,
-            ("GET", ["_admin", "status"]) => Ok(self.status()),
-            ("GET", ["_admin", "server", "availability" | "mode"]) => self.mode(),
-            ("GET", ["_admin", "server", "id"]) => {
-                Ok(response::ok(&json!({ "error": false, "code": 200, "id": &*self.id })))
-            },
-            _ => return None,
-        }))
-    }
-
-    fn info(&self) -> ServerInfo<'_> {
-        ServerInfo {
-            role: self.config.role.api_name(),
-            id: &self.id,
-            version: &self.config.version,
-            log: &self.config.log,
-            statistics: &self.statistics,
-            jobs: &self.jobs,
-        }
     }
 
     fn status(&self) -> Response {
@@ -199,8 +180,8 @@ impl RunningMember {
     }
 
     /// Makes the cluster read-only, or writable again.
-    async fn set_mode(&self, call: &ApiRequest) -> ApiResult {
-        let mode = call.value().await?.map(Json::from).unwrap_or_default()["mode"].clone();
+    async fn set_mode(&self, request: &ApiRequest) -> ApiResult {
+        let mode = request.value().await?.map(Json::from).unwrap_or_default()["mode"].clone();
         let read_only = match mode.as_str() {
             Some("readonly") => true,
             Some("default") => false,
@@ -239,13 +220,26 @@ impl RunningMember {
     }
 
     /// Requests the shutdown, which begins after this response.
-    fn shut_down(&self, call: &ApiRequest) -> Response {
-        let leave = call.flag("remove_from_cluster", false);
+    fn shut_down(&self, request: &ApiRequest) -> Response {
+        let leave = request.flag("remove_from_cluster", false);
         tracing::info!(leave, "shutdown of {} requested", self.id);
         let mode =
             if leave { ShutdownMode::RemoveFromCluster } else { ShutdownMode::KeepRegistered };
         self.shutdown_requested.send_replace(Some(mode));
         response::ok(&Json::from("OK"))
+    }
+}
+
+impl Server for RunningMember {
+    fn info(&self) -> ServerInfo<'_> {
+        ServerInfo {
+            role: self.config.role.api_name(),
+            id: &self.id,
+            version: &self.config.version,
+            log: &self.config.log,
+            statistics: &self.statistics,
+            jobs: &self.jobs,
+        }
     }
 }
 
@@ -256,7 +250,9 @@ pub(super) async fn respond(
 ) -> Response {
     http.suspension.wait_resumed().await;
     let max_body_bytes = http.config.limits.max_body_bytes;
-    let response = service::respond(request, max_body_bytes, |request| http.handle(request)).await;
+    let response =
+        service::respond(request, max_body_bytes, |request| Arc::clone(&http).handle(request))
+            .await;
     http.suspension.wait_resumed().await;
     response
 }

@@ -52,8 +52,8 @@ impl MemberService {
         }
     }
 
-    /// Handles an authorized request; `None` if the path is not one of this role.
-    pub(super) async fn handle(&self, request: &ApiRequest) -> Option<ApiResult> {
+    /// Handles an authorized request for an endpoint of this role.
+    pub(super) async fn handle(&self, request: ApiRequest) -> ApiResult {
         match self {
             Self::DbServer(server) => server.respond(request).await,
             Self::Coordinator(coordinator) => coordinator.respond(request).await,

@@ -11,7 +11,7 @@ pub(crate) mod listener;
 pub(crate) mod log;
 pub(crate) mod peer_client;
 pub(crate) mod response;
-pub(crate) mod route;
+pub(crate) mod routes;
 pub(crate) mod server_info;
 pub(crate) mod service;
 pub(crate) mod statistics;
@@ -32,6 +32,7 @@ pub(crate) use error::ApiError;
 pub use limits::ServerLimits;
 pub use log::{LogControl, LogLevel, LogLevelError, LogMessages, TopicLevels};
 pub(crate) use response::ApiResult;
+pub(crate) use routes::Routes;
 pub use tls::{KeyFileError, ServerCertificate};
 
 /// A boxed future, for object-safe async methods.

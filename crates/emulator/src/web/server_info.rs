@@ -9,9 +9,8 @@ use axum::response::Response;
 use serde_json::{Value as Json, json};
 
 use super::async_jobs::{self, AsyncJobs};
-use super::route::route;
 use super::statistics::{Metric, ServerStatistics};
-use super::{ApiRequest, ApiResult, LogControl, log, response};
+use super::{ApiRequest, ApiResult, LogControl, Routes, log, response};
 
 /// Types of indexes that a collection may have.
 pub(crate) const INDEX_TYPES: [&str; 11] = [
@@ -33,7 +32,17 @@ const MAX_DATA_BYTES: u64 = 100 << 30;
 /// Time to reduce larger data until the server accepts no writes, and as long again until it ends.
 const DATA_GRACE_SECONDS: u64 = 2 * 24 * 3600;
 
-/// Description of a server for [`ServerInfo::respond`].
+/// A server that has the endpoints of [`routes`].
+pub(crate) trait Server: Send + Sync + 'static {
+    fn info(&self) -> ServerInfo<'_>;
+
+    /// The metrics of its role.
+    fn metrics(&self) -> Vec<Metric> {
+        Vec::new()
+    }
+}
+
+/// Description of a server.
 pub(crate) struct ServerInfo<'a> {
     /// `AGENT`, `PRIMARY` or `COORDINATOR`.
     pub(crate) role: &'static str,
@@ -44,50 +53,69 @@ pub(crate) struct ServerInfo<'a> {
     pub(crate) jobs: &'a AsyncJobs,
 }
 
+/// The endpoints that all servers have.
+pub(crate) fn routes<S: Server>() -> Routes<S> {
+    Routes::<S>::new()
+        .any("/_api/job", async |server, request| server.info().job(&request))
+        .any("/_api/job/{*rest}", async |server, request| server.info().job(&request))
+        .any("/_admin/log/level", async |server, request| {
+            log::respond(server.info().log, &request).await
+        })
+        .any("/_admin/echo", async |_, request| ok(echo(&request)))
+        .any("/_admin/time", async |_, _| {
+            let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+            ok(json!({ "error": false, "code": 200, "time": now.as_secs_f64() }))
+        })
+        .get("/_admin/version", async |server, request| Ok(server.info().version(&request)))
+        .get("/_admin/server/role", async |server, _| {
+            ok(json!({ "error": false, "code": 200, "role": server.info().role, "mode": "default" }))
+        })
+        .get("/_admin/statistics", async |server, _| ok(server.info().statistics.to_json()))
+        .get("/_admin/statistics-description", async |server, _| {
+            ok(server.info().statistics.descriptions())
+        })
+        .get("/_admin/metrics", metrics)
+        .get("/_admin/metrics/v2", metrics)
+        .get("/_admin/license", async |_, _| ok(license()))
+        // there are no documents and no Foxx services, so there is nothing to do
+        .put("/_admin/compact", async |_, _| ok(json!({})))
+        .post("/_admin/routing/reload", async |_, _| ok(json!({ "error": false, "code": 200 })))
+        .get("/_admin/log", async |server, request| {
+            server.info().log.messages().entries_as_columns(&request)
+        })
+        .get("/_admin/log/entries", async |server, request| {
+            server.info().log.messages().entries(&request)
+        })
+        .get("/_admin/database/target-version", async |server, _| {
+            let version = version_number(server.info().version).to_string();
+            ok(json!({ "error": false, "code": 200, "version": version }))
+        })
+        .get("/_api/engine", async |_, _| ok(engine()))
+}
+
+fn ok(body: Json) -> ApiResult {
+    Ok(response::ok(&body))
+}
+
+async fn metrics<S: Server>(server: Arc<S>, _: ApiRequest) -> ApiResult {
+    let info = server.info();
+    Ok(text(info.statistics.to_prometheus(info.role, server.metrics())))
+}
+
+fn engine() -> Json {
+    json!({
+        "name": "rocksdb",
+        "supports": {
+            "indexes": INDEX_TYPES,
+            "aliases": { "indexes": { "skiplist": "persistent", "hash": "persistent" } },
+        },
+    })
+}
+
 impl ServerInfo<'_> {
-    /// Handles an authorized request; `None` for other paths. `metrics` returns those of the role.
-    pub(crate) async fn respond(
-        &self,
-        request: &ApiRequest,
-        metrics: impl FnOnce() -> Vec<Metric>,
-    ) -> Option<ApiResult> {
-        let ok = |body: Json| Ok(response::ok(&body));
-        Some(route!((request.method_name(), request.path.segments().as_slice()) {
-            (_, ["_api", "job", rest @ ..]) => async_jobs::respond(self.jobs, request, rest),
-            (_, ["_admin", "log", "level"]) => log::respond(self.log, request).await,
-            (_, ["_admin", "echo"]) => ok(echo(request)),
-            (_, ["_admin", "time"]) => {
-                let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-                ok(json!({ "error": false, "code": 200, "time": now.as_secs_f64() }))
-            },
-            ("GET", ["_admin", "version"]) => Ok(self.version(request)),
-            ("GET", ["_admin", "server", "role"]) => ok(json!({
-                "error": false, "code": 200, "role": self.role, "mode": "default",
-            })),
-            ("GET", ["_admin", "statistics"]) => ok(self.statistics.to_json()),
-            ("GET", ["_admin", "statistics-description"]) => ok(self.statistics.descriptions()),
-            ("GET", ["_admin", "metrics"] | ["_admin", "metrics", "v2"]) => {
-                Ok(text(self.statistics.to_prometheus(self.role, metrics())))
-            },
-            ("GET", ["_admin", "license"]) => ok(license()),
-            // there are no documents and no Foxx services, so there is nothing to do
-            ("PUT", ["_admin", "compact"]) => ok(json!({})),
-            ("POST", ["_admin", "routing", "reload"]) => ok(json!({ "error": false, "code": 200 })),
-            ("GET", ["_admin", "log"]) => self.log.messages().entries_as_columns(request),
-            ("GET", ["_admin", "log", "entries"]) => self.log.messages().entries(request),
-            ("GET", ["_admin", "database", "target-version"]) => {
-                let version = version_number(self.version).to_string();
-                ok(json!({ "error": false, "code": 200, "version": version }))
-            },
-            ("GET", ["_api", "engine"]) => ok(json!({
-                "name": "rocksdb",
-                "supports": {
-                    "indexes": INDEX_TYPES,
-                    "aliases": { "indexes": { "skiplist": "persistent", "hash": "persistent" } },
-                },
-            })),
-            _ => return None,
-        }))
+    fn job(&self, request: &ApiRequest) -> ApiResult {
+        let path: Vec<&str> = request.path_parameter("rest").split_terminator('/').collect();
+        async_jobs::respond(self.jobs, request, &path)
     }
 
     /// Handles `/_api/version`.

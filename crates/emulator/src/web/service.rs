@@ -13,13 +13,15 @@ use agencysh_agency::Value;
 use agencysh_agency::path::with_single_slashes;
 
 /// An authorized request with its body.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct ApiRequest {
     pub(crate) method: Method,
     /// Database of the prefix `/_db/<name>`; `_system` without one.
     pub(crate) database: String,
     /// The path without that prefix.
     pub(crate) path: RequestPath,
+    /// Names and values of the parameters in the path of the route.
+    pub(crate) path_parameters: Vec<(String, String)>,
     pub(crate) query: Option<String>,
     pub(crate) headers: HeaderMap,
     /// The user that has sent the request; `None` for superusers, who may do everything.
@@ -29,9 +31,15 @@ pub(crate) struct ApiRequest {
 }
 
 impl ApiRequest {
-    /// The name of the method; HEAD is handled as GET.
-    pub(crate) fn method_name(&self) -> &str {
-        if self.method == Method::HEAD { "GET" } else { self.method.as_str() }
+    /// Returns whether the method is GET or HEAD.
+    pub(crate) fn is_read(&self) -> bool {
+        matches!(self.method, Method::GET | Method::HEAD)
+    }
+
+    /// The value of `{name}` in the path of the route; empty if the route has no such parameter.
+    pub(crate) fn path_parameter(&self, name: &str) -> &str {
+        let parameter = self.path_parameters.iter().find(|(key, _)| key == name);
+        parameter.map_or("", |(_, value)| value)
     }
 
     /// The value of a query parameter.
@@ -98,6 +106,7 @@ pub(crate) async fn respond<F: Future<Output = ApiResult>>(
         method: head.method,
         database: database.into_owned(),
         path,
+        path_parameters: Vec::new(),
         query: head.uri.query().map(str::to_owned),
         headers: head.headers,
         user,

@@ -9,7 +9,7 @@ mod peers;
 mod state;
 mod write;
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use axum::body::Body;
 use axum::extract::State;
@@ -18,15 +18,27 @@ use axum::response::Response;
 use axum::{Router, middleware};
 use serde_json::json;
 
-use super::raft::network::{APPEND_ROUTE, LAST_LOG_ROUTE, SNAPSHOT_ROUTE, VOTE_ROUTE};
+use super::raft::network::{
+    APPEND_ROUTE, LAST_LOG_ROUTE, PRIVATE_PREFIX, SNAPSHOT_ROUTE, VOTE_ROUTE,
+};
 use super::{Agent, RaftRole};
 use crate::ARANGODB_VERSION;
-use crate::web::route::route;
-use crate::web::server_info::ServerInfo;
+use crate::web::routes::Segments;
+use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::Metric;
-use crate::web::{ApiError, ApiRequest, ApiResult, async_jobs, response, service, to_url};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, async_jobs, response, service, to_url};
 
 pub(super) use peers::is_peer;
+
+static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
+    let routes = server_info::routes().merge(server_routes());
+    routes.merge(agency_routes()).merge(peer_routes()).fallback(async |_, request| {
+        Err(match request.path.segments()[..] {
+            ["_api", "agency" | "agency_priv", ..] => ApiError::NotFound,
+            _ => ApiError::NotImplemented { path: request.path.text },
+        })
+    })
+});
 
 /// The router for all requests to `agent`.
 pub(in super::super) fn router(agent: Arc<Agent>) -> Router {
@@ -42,57 +54,104 @@ async fn dispatch(State(agent): State<Arc<Agent>>, request: Request<Body>) -> Re
         return response::reject(request, ApiError::UnknownMethod);
     }
     let max_body_bytes = agent.config.limits.max_body_bytes;
-    service::respond(request, max_body_bytes, |request| handle(&agent, request)).await
+    service::respond(request, max_body_bytes, |request| handle(agent, request)).await
 }
 
-async fn handle(agent: &Agent, request: ApiRequest) -> ApiResult {
+async fn handle(agent: Arc<Agent>, request: ApiRequest) -> ApiResult {
     if request.database != "_system" {
         return Err(ApiError::DatabaseNotFound);
     }
     if agent.tasks.shutdown.is_cancelled() {
         return Err(ApiError::ShuttingDown);
     }
-    let config = &agent.config;
-    let info = ServerInfo {
-        role: "AGENT",
-        id: &config.id,
-        version: ARANGODB_VERSION,
-        log: &config.log,
-        statistics: &agent.statistics,
-        jobs: &agent.async_jobs,
-    };
-    if let Some(response) = info.respond(&request, || metrics(agent)).await {
-        return response;
-    }
-    let (method, path) = (request.method.clone(), request.path.clone());
-    route!((method.as_str(), path.segments().as_slice()) {
-        (method, ["_api", "agency", name]) => agency(agent, request, method, name).await,
-        (method, ["_api", "agency_priv", name]) => agency_priv(agent, request, method, name).await,
-        (_, ["_api", "agency" | "agency_priv", ..]) => Err(ApiError::NotFound),
-        ("DELETE", ["_admin", "shutdown"]) => Ok(shut_down(agent)),
-        ("GET", ["_api", "version"]) => Ok(info.version(&request)),
-        ("GET", ["_admin", "status"]) => Ok(status(agent, &info)),
-        ("GET", ["_admin", "server", "availability" | "mode"]) => {
-            Ok(response::ok(&json!({ "error": false, "code": 200, "mode": "default" })))
-        },
+    ROUTES.respond(agent, Segments::Raw, request).await
+}
+
+/// The endpoints about the agent itself.
+fn server_routes() -> Routes<Agent> {
+    let mode =
+        async |_, _| Ok(response::ok(&json!({ "error": false, "code": 200, "mode": "default" })));
+    Routes::<Agent>::new()
+        .delete("/_admin/shutdown", async |agent, _| Ok(shut_down(&agent)))
+        .get_only("/_api/version", async |agent, request| Ok(agent.info().version(&request)))
+        .get_only("/_admin/status", async |agent, _| Ok(status(&agent)))
+        .get_only("/_admin/server/availability", mode)
+        .get_only("/_admin/server/mode", mode)
         // only cluster members have an id
-        ("GET", ["_admin", "server", "id"]) => Err(ApiError::internal("internal error")),
-        _ => Err(ApiError::NotImplemented { path: request.path.text }),
-    })
+        .get_only("/_admin/server/id", async |_, _| Err(ApiError::internal("internal error")))
 }
 
-/// Metrics of agents.
-fn metrics(agent: &Agent) -> Vec<Metric> {
-    let commit_index = agent.machine.read(|state| state.commit_index()) as f64;
-    vec![
-        ("arangodb_agency_term", "Term of the agent", agent.term() as f64),
-        ("arangodb_agency_local_commit_index", "Commit index of the agent", commit_index),
-    ]
+/// The endpoints below `/_api/agency`.
+fn agency_routes() -> Routes<Agent> {
+    let config = async |agent: Arc<Agent>, request| config::config(&agent, request).await;
+    Routes::<Agent>::new()
+        .post("/_api/agency/read", async |agent, request| write::read(&agent, request).await)
+        .post("/_api/agency/write", async |agent, request| write::write(&agent, request).await)
+        .post("/_api/agency/transact", async |agent, request| {
+            write::transact(&agent, request).await
+        })
+        .post("/_api/agency/transient", async |agent, request| {
+            write::transient(&agent, request).await
+        })
+        .post("/_api/agency/inquire", async |agent, request| write::inquire(&agent, request).await)
+        .post("/_api/agency/store", async |agent, request| state::store(&agent, request).await)
+        .get_only("/_api/agency/poll", async |agent, request| state::poll(&agent, request).await)
+        .get_only("/_api/agency/state", async |agent, request| state::state(&agent, &request))
+        .get_only("/_api/agency/stores", async |agent, _| Ok(state::stores(&agent)))
+        .get_only("/_api/agency/config", config)
+        .put("/_api/agency/config", config)
+        .post("/_api/agency/config", config)
 }
 
-fn status(agent: &Agent, info: &ServerInfo<'_>) -> Response {
+/// The endpoints below `/_api/agency_priv`: those of this emulator's Raft messages, and those of the
+/// original protocol.
+fn peer_routes() -> Routes<Agent> {
+    let path = |name: &str| format!("{PRIVATE_PREFIX}{name}");
+    Routes::<Agent>::new()
+        .post(&path(APPEND_ROUTE), async |agent, request| {
+            peers::append_entries(&agent, request).await
+        })
+        .post(&path(VOTE_ROUTE), async |agent, request| peers::request_vote(&agent, request).await)
+        .get_only(&path(LAST_LOG_ROUTE), async |agent, _| peers::last_log_id(&agent))
+        .post(&path(SNAPSHOT_ROUTE), async |agent, request| {
+            peers::install_snapshot(&agent, request).await
+        })
+        .post(&path("appendEntries"), async |agent, request| {
+            legacy_peers::append_entries(&agent, request).await
+        })
+        .post(&path("gossip"), async |agent, request| legacy_peers::gossip(&agent, request).await)
+        .post(&path("inform"), async |agent, request| legacy_peers::inform(&agent, request).await)
+        .post(&path("notifyAll"), async |agent, request| legacy_peers::notify_all(&agent, &request))
+        .get_only(&path("activeAgents"), async |agent, _| Ok(legacy_peers::active_agents(&agent)))
+        .any(&path("requestVote"), async |agent, request| {
+            Ok(legacy_peers::request_vote(&agent, &request))
+        })
+}
+
+impl Server for Agent {
+    fn info(&self) -> ServerInfo<'_> {
+        ServerInfo {
+            role: "AGENT",
+            id: &self.config.id,
+            version: ARANGODB_VERSION,
+            log: &self.config.log,
+            statistics: &self.statistics,
+            jobs: &self.async_jobs,
+        }
+    }
+
+    fn metrics(&self) -> Vec<Metric> {
+        let commit_index = self.machine.read(|state| state.commit_index()) as f64;
+        vec![
+            ("arangodb_agency_term", "Term of the agent", self.term() as f64),
+            ("arangodb_agency_local_commit_index", "Commit index of the agent", commit_index),
+        ]
+    }
+}
+
+fn status(agent: &Agent) -> Response {
     let role = agent.role();
-    let mut status = info.status("in wait", false);
+    let mut status = agent.info().status("in wait", false);
     status["agent"] = json!({
         "term": agent.term(),
         "id": agent.config.id,
@@ -108,41 +167,6 @@ fn shut_down(agent: &Agent) -> Response {
     tracing::info!("shutdown of agent {} requested", agent.config.id);
     agent.shutdown_requested.send_replace(true);
     response::ok(&json!("OK"))
-}
-
-/// The endpoints below `/_api/agency`.
-async fn agency(agent: &Agent, request: ApiRequest, method: &str, name: &str) -> ApiResult {
-    route!((method, name) {
-        ("POST", "read") => write::read(agent, request).await,
-        ("POST", "write") => write::write(agent, request).await,
-        ("POST", "transact") => write::transact(agent, request).await,
-        ("POST", "transient") => write::transient(agent, request).await,
-        ("POST", "inquire") => write::inquire(agent, request).await,
-        ("POST", "store") => state::store(agent, request).await,
-        ("GET", "poll") => state::poll(agent, request).await,
-        ("GET", "state") => state::state(agent, &request),
-        ("GET", "stores") => Ok(state::stores(agent)),
-        ("GET" | "PUT" | "POST", "config") => config::config(agent, request).await,
-        _ => Err(ApiError::NotFound),
-    })
-}
-
-/// The endpoints below `/_api/agency_priv`: those of this emulator's Raft messages, and those of the
-/// original protocol.
-async fn agency_priv(agent: &Agent, request: ApiRequest, method: &str, name: &str) -> ApiResult {
-    route!((method, name) {
-        ("POST", APPEND_ROUTE) => peers::append_entries(agent, request).await,
-        ("POST", VOTE_ROUTE) => peers::request_vote(agent, request).await,
-        ("GET", LAST_LOG_ROUTE) => peers::last_log_id(agent),
-        ("POST", SNAPSHOT_ROUTE) => peers::install_snapshot(agent, request).await,
-        ("POST", "appendEntries") => legacy_peers::append_entries(agent, request).await,
-        ("POST", "gossip") => legacy_peers::gossip(agent, request).await,
-        ("POST", "inform") => legacy_peers::inform(agent, request).await,
-        ("POST", "notifyAll") => legacy_peers::notify_all(agent, &request),
-        ("GET", "activeAgents") => Ok(legacy_peers::active_agents(agent)),
-        (_, "requestVote") => Ok(legacy_peers::request_vote(agent, &request)),
-        _ => Err(ApiError::NotFound),
-    })
 }
 
 fn term_or_redirect(role: &RaftRole, path: &str) -> ApiResult<u64> {

@@ -16,63 +16,78 @@ mod shards;
 
 use axum::http::Method;
 
-use super::{Coordinator, unknown_path};
+use super::Coordinator;
 use crate::coordinator::http_json::{bad_request, not_found, unavailable};
 use crate::coordinator::lookup::server_id;
-use crate::web::route::route;
-use crate::web::{ApiRequest, ApiResult, response};
+use crate::web::{ApiRequest, ApiResult, Routes, response};
 
 const STATISTICS: &str = "/_admin/statistics";
 
+/// The endpoints below `/_admin/cluster` and `/_api/cluster`.
+pub(super) fn routes() -> Routes<Coordinator> {
+    Routes::<Coordinator>::new()
+        .get("/_admin/cluster/health", async |this, _| this.health().await)
+        .post("/_admin/cluster/removeServer", async |this, request| {
+            this.remove_server(&request).await
+        })
+        .post("/_admin/cluster/cleanOutServer", async |this, request| {
+            this.clean_out_server(&request).await
+        })
+        .post("/_admin/cluster/resignLeadership", async |this, request| {
+            this.resign_leadership(&request).await
+        })
+        .post("/_admin/cluster/moveShard", async |this, request| this.move_shard(&request).await)
+        .get("/_admin/cluster/queryAgencyJob", async |this, request| this.query_job(&request))
+        .post("/_admin/cluster/cancelAgencyJob", async |this, request| {
+            this.cancel_job(&request).await
+        })
+        .get("/_admin/cluster/numberOfServers", async |this, _| this.number_of_servers())
+        .put("/_admin/cluster/numberOfServers", async |this, request| {
+            this.set_number_of_servers(&request).await
+        })
+        .get("/_admin/cluster/maintenance", async |this, _| this.supervision_mode())
+        .put("/_admin/cluster/maintenance", async |this, request| {
+            this.set_supervision_mode(&request).await
+        })
+        .get("/_admin/cluster/maintenance/{server}", async |this, request| {
+            this.server_maintenance(request.path_parameter("server"))
+        })
+        .put("/_admin/cluster/maintenance/{server}", async |this, request| {
+            this.set_server_maintenance(&request, request.path_parameter("server")).await
+        })
+        .put("/_admin/cluster/uniqId", async |this, request| this.allocate_ids(&request).await)
+        .get("/_admin/cluster/nodeVersion", async |this, request| {
+            this.ask_server(&request, "ServerID", "/_api/version").await
+        })
+        .get("/_admin/cluster/nodeEngine", async |this, request| {
+            this.ask_server(&request, "ServerID", "/_api/engine").await
+        })
+        .get("/_admin/cluster/nodeStatistics", async |this, request| {
+            this.ask_server(&request, "ServerID", STATISTICS).await
+        })
+        .get("/_admin/cluster/statistics", async |this, request| {
+            this.ask_server(&request, "DBserver", STATISTICS).await
+        })
+        .get("/_admin/cluster/shardDistribution", async |this, request| {
+            this.shard_distribution(&request)
+        })
+        .put("/_admin/cluster/collectionShardDistribution", async |this, request| {
+            this.shards_of_collection(&request).await
+        })
+        .get("/_admin/cluster/shardStatistics", async |this, request| {
+            this.shard_statistics(&request)
+        })
+        .get("/_admin/cluster/rebalance", async |this, _| this.show_imbalance())
+        .post("/_admin/cluster/rebalance", async |this, request| this.rebalance(&request).await)
+        .put("/_admin/cluster/rebalance", async |this, request| this.rebalance(&request).await)
+        .post("/_admin/cluster/rebalance/execute", async |this, request| {
+            this.execute_moves(&request).await
+        })
+        .get("/_api/cluster/endpoints", async |this, _| this.endpoints())
+        .get("/_api/cluster/agency-dump", async |this, _| this.agency_dump().await)
+}
+
 impl Coordinator {
-    /// Handles requests below `/_admin/cluster`.
-    pub(super) async fn handle_admin_cluster(
-        &self,
-        request: &ApiRequest,
-        path: &[&str],
-    ) -> ApiResult {
-        route!((request.method_name(), path) {
-            ("GET", ["health"]) => self.health().await,
-            ("POST", ["removeServer"]) => self.remove_server(request).await,
-            ("POST", ["cleanOutServer"]) => self.clean_out_server(request).await,
-            ("POST", ["resignLeadership"]) => self.resign_leadership(request).await,
-            ("POST", ["moveShard"]) => self.move_shard(request).await,
-            ("GET", ["queryAgencyJob"]) => self.query_job(request),
-            ("POST", ["cancelAgencyJob"]) => self.cancel_job(request).await,
-            ("GET", ["numberOfServers"]) => self.number_of_servers(),
-            ("PUT", ["numberOfServers"]) => self.set_number_of_servers(request).await,
-            ("GET", ["maintenance"]) => self.supervision_mode(),
-            ("PUT", ["maintenance"]) => self.set_supervision_mode(request).await,
-            ("GET", ["maintenance", server]) => self.server_maintenance(server),
-            ("PUT", ["maintenance", server]) => self.set_server_maintenance(request, server).await,
-            ("PUT", ["uniqId"]) => self.allocate_ids(request).await,
-            ("GET", ["nodeVersion"]) => self.ask_server(request, "ServerID", "/_api/version").await,
-            ("GET", ["nodeEngine"]) => self.ask_server(request, "ServerID", "/_api/engine").await,
-            ("GET", ["nodeStatistics"]) => self.ask_server(request, "ServerID", STATISTICS).await,
-            ("GET", ["statistics"]) => self.ask_server(request, "DBserver", STATISTICS).await,
-            ("GET", ["shardDistribution"]) => self.shard_distribution(request),
-            ("PUT", ["collectionShardDistribution"]) => self.shards_of_collection(request).await,
-            ("GET", ["shardStatistics"]) => self.shard_statistics(request),
-            ("GET", ["rebalance"]) => self.show_imbalance(),
-            ("POST" | "PUT", ["rebalance"]) => self.rebalance(request).await,
-            ("POST", ["rebalance", "execute"]) => self.execute_moves(request).await,
-            _ => Err(unknown_path(&request.path.text)),
-        })
-    }
-
-    /// Handles requests below `/_api/cluster`.
-    pub(super) async fn handle_api_cluster(
-        &self,
-        request: &ApiRequest,
-        path: &[&str],
-    ) -> ApiResult {
-        route!((request.method_name(), path) {
-            ("GET", ["endpoints"]) => self.endpoints(),
-            ("GET", ["agency-dump"]) => self.agency_dump().await,
-            _ => Err(unknown_path(&request.path.text)),
-        })
-    }
-
     /// Responds with what the server that `parameter` names responds at `target`.
     async fn ask_server(&self, request: &ApiRequest, parameter: &str, target: &str) -> ApiResult {
         let name = request.parameter(parameter);

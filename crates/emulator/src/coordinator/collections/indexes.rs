@@ -4,11 +4,11 @@ use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
 use super::find::{PlannedCollection, find_collection};
+use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{JsonBody, bad_request, object, ok, success};
-use crate::coordinator::{Coordinator, unknown_path};
 use crate::model::{Transaction, Tree, paths};
 use crate::web::server_info::INDEX_TYPES;
-use crate::web::{ApiError, ApiRequest, ApiResult};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
 use agencysh_agency::Value;
 
 fn indexes(collection: &PlannedCollection) -> Vec<Json> {
@@ -49,40 +49,53 @@ fn is_same(one: &Json, other: &Json) -> bool {
     ["type", "fields", "unique", "sparse"].iter().all(|name| one[name] == other[name])
 }
 
+/// The endpoints below `/_api/index`.
+pub(super) fn routes() -> Routes<Coordinator> {
+    Routes::<Coordinator>::new()
+        .get("/_api/index", async |this, request| {
+            this.list_indexes(&request, &collection_parameter(&request)?)
+        })
+        .post("/_api/index", async |this, request| {
+            this.create_index(&request, &collection_parameter(&request)?).await
+        })
+        .get("/_api/index/{collection}/{id}", async |this, request| {
+            this.show_index(
+                &request,
+                request.path_parameter("collection"),
+                request.path_parameter("id"),
+            )
+        })
+        .delete("/_api/index/{collection}/{id}", async |this, request| {
+            this.drop_index(
+                &request,
+                request.path_parameter("collection"),
+                request.path_parameter("id"),
+            )
+            .await
+        })
+}
+
+fn collection_parameter(request: &ApiRequest) -> ApiResult<String> {
+    request.parameter("collection").ok_or_else(|| bad_request("'collection' is missing"))
+}
+
 impl Coordinator {
-    /// Handles requests below `/_api/index`.
-    pub(in crate::coordinator) async fn handle_indexes(
-        &self,
-        request: &ApiRequest,
-        path: &[&str],
-    ) -> ApiResult {
-        let find = |name: &str| find_collection(&self.view().tree(), &request.database, name);
-        let in_query = || {
-            request.parameter("collection").ok_or_else(|| bad_request("'collection' is missing"))
-        };
-        match (request.method_name(), path) {
-            ("GET", []) => {
-                let collection = find(&in_query()?)?;
-                let indexes = indexes(&collection).into_iter().map(|index| {
-                    let index = to_response(&collection, &index);
-                    (index["id"].as_str().unwrap_or_default().to_owned(), index)
-                });
-                let by_id: Map<String, Json> = indexes.collect();
-                let indexes: Vec<&Json> = by_id.values().collect();
-                ok(json!({ "indexes": indexes, "identifiers": by_id }))
-            }
-            ("GET", [name, id]) => {
-                let collection = find(name)?;
-                let found =
-                    indexes(&collection).into_iter().find(|index| has_id_or_name(index, id));
-                let found = found.ok_or_else(|| ApiError::standard(StatusCode::NOT_FOUND, 1212))?;
-                ok(to_response(&collection, &found))
-            }
-            ("POST", []) => self.create_index(request, &in_query()?).await,
-            ("DELETE", [name, id]) => self.drop_index(request, name, id).await,
-            (_, [] | [_, _]) => Err(ApiError::MethodNotSupported),
-            _ => Err(unknown_path(&request.path.text)),
-        }
+    fn list_indexes(&self, request: &ApiRequest, name: &str) -> ApiResult {
+        let collection = find_collection(&self.view().tree(), &request.database, name)?;
+        let indexes = indexes(&collection).into_iter().map(|index| {
+            let index = to_response(&collection, &index);
+            (index["id"].as_str().unwrap_or_default().to_owned(), index)
+        });
+        let by_id: Map<String, Json> = indexes.collect();
+        let indexes: Vec<&Json> = by_id.values().collect();
+        ok(json!({ "indexes": indexes, "identifiers": by_id }))
+    }
+
+    fn show_index(&self, request: &ApiRequest, name: &str, id: &str) -> ApiResult {
+        let collection = find_collection(&self.view().tree(), &request.database, name)?;
+        let found = indexes(&collection).into_iter().find(|index| has_id_or_name(index, id));
+        let found = found.ok_or_else(|| ApiError::standard(StatusCode::NOT_FOUND, 1212))?;
+        ok(to_response(&collection, &found))
     }
 
     async fn create_index(&self, request: &ApiRequest, name: &str) -> ApiResult {

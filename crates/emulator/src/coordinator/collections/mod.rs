@@ -22,28 +22,34 @@ pub(super) use find::{
 };
 
 use super::{Coordinator, documents_not_supported};
-use crate::web::{ApiError, ApiRequest, ApiResult};
+use crate::web::Routes;
 
-impl Coordinator {
-    /// Handles requests below `/_api/collection`.
-    pub(super) async fn handle_collections(
-        &self,
-        request: &ApiRequest,
-        path: &[&str],
-    ) -> ApiResult {
-        match (request.method_name(), path) {
-            ("GET", []) => self.list_collections(request),
-            ("POST", []) => self.create_collection(request).await,
-            ("GET", [name]) => self.show_collection(request, name),
-            ("DELETE", [name]) => self.drop_collection(request, name).await,
-            ("GET", [name, "properties"]) => self.show_properties(request, name),
-            ("PUT", [name, "properties"]) => self.update_properties(request, name).await,
-            ("GET", [name, "shards"]) => self.show_shards(request, name),
-            (_, [] | [_] | [_, "properties" | "shards"]) => Err(ApiError::MethodNotSupported),
-            (_, [name, ..]) => {
-                find_collection(&self.view().tree(), &request.database, name)?;
-                Err(documents_not_supported(&request.path.text))
-            }
-        }
-    }
+/// The endpoints below `/_api/collection` and `/_api/index`.
+pub(super) fn routes() -> Routes<Coordinator> {
+    indexes::routes()
+        .get("/_api/collection", async |this, request| this.list_collections(&request))
+        .post("/_api/collection", async |this, request| this.create_collection(&request).await)
+        .get("/_api/collection/{name}", async |this, request| {
+            this.show_collection(&request, request.path_parameter("name"))
+        })
+        .delete("/_api/collection/{name}", async |this, request| {
+            this.drop_collection(&request, request.path_parameter("name")).await
+        })
+        .get("/_api/collection/{name}/properties", async |this, request| {
+            this.show_properties(&request, request.path_parameter("name"))
+        })
+        .put("/_api/collection/{name}/properties", async |this, request| {
+            this.update_properties(&request, request.path_parameter("name")).await
+        })
+        .get("/_api/collection/{name}/shards", async |this, request| {
+            this.show_shards(&request, request.path_parameter("name"))
+        })
+        .any("/_api/collection/{name}/{*rest}", async |this, request| {
+            find_collection(
+                &this.view().tree(),
+                &request.database,
+                request.path_parameter("name"),
+            )?;
+            Err(documents_not_supported(&request.path.text))
+        })
 }

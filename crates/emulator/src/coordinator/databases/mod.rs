@@ -3,36 +3,49 @@
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
+use super::Coordinator;
 use super::lookup::{complete_database, database};
-use super::{Coordinator, http_json, unknown_path};
 use crate::coordinator::collections::ReplicationFactor;
 use crate::coordinator::http_json::{JsonBody, bad_request, object, result, success};
 use crate::coordinator::lookup::{child_at, combined_result, is_valid_name, running_db_servers};
 use crate::model::{Transaction, Tree, paths};
-use crate::web::route::route;
-use crate::web::{ApiError, ApiRequest, ApiResult};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
 use agencysh_agency::Object;
 
 const SYSTEM_DATABASE: &str = "_system";
 
-impl Coordinator {
-    /// Handles requests below `/_api/database`.
-    pub(super) async fn handle_databases(&self, request: &ApiRequest, path: &[&str]) -> ApiResult {
-        let method = request.method_name();
-        let is_global = matches!((method, path), ("GET" | "POST", []) | ("DELETE", [_]));
-        if is_global && request.database != SYSTEM_DATABASE {
-            let message = "operation only allowed in system database";
-            return Err(ApiError::numbered(StatusCode::FORBIDDEN, 1230, message));
-        }
-        route!((method, path) {
-            ("GET", [] | ["user"]) => http_json::result(names(&self.view().tree())),
-            ("GET", ["current"]) => http_json::result(self.current_database(request)?),
-            ("POST", []) => self.create_database(request).await,
-            ("DELETE", [name]) => self.drop_database(name).await,
-            _ => Err(unknown_path(&request.path.text)),
+/// The endpoints below `/_api/database`.
+pub(super) fn routes() -> Routes<Coordinator> {
+    Routes::<Coordinator>::new()
+        .get("/_api/database", async |this, request| {
+            require_system_database(&request)?;
+            result(names(&this.view().tree()))
         })
-    }
+        .post("/_api/database", async |this, request| {
+            require_system_database(&request)?;
+            this.create_database(&request).await
+        })
+        // not routes of their own, which would prevent dropping databases of these names
+        .get("/_api/database/{name}", async |this, request| match request.path_parameter("name") {
+            "user" => result(names(&this.view().tree())),
+            "current" => result(this.current_database(&request)?),
+            _ => Err(ApiError::MethodNotSupported),
+        })
+        .delete("/_api/database/{name}", async |this, request| {
+            require_system_database(&request)?;
+            this.drop_database(request.path_parameter("name")).await
+        })
+}
 
+fn require_system_database(request: &ApiRequest) -> ApiResult<()> {
+    if request.database == SYSTEM_DATABASE {
+        return Ok(());
+    }
+    let message = "operation only allowed in system database";
+    Err(ApiError::numbered(StatusCode::FORBIDDEN, 1230, message))
+}
+
+impl Coordinator {
     fn current_database(&self, request: &ApiRequest) -> ApiResult<Json> {
         let tree = self.view().tree();
         let database = database(&tree, &request.database).ok_or(ApiError::DatabaseNotFound)?;

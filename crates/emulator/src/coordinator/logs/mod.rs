@@ -15,75 +15,65 @@ use super::http_json::{self, bad_request};
 use super::lookup::server_id;
 use super::{Coordinator, not_found, unknown_path};
 use crate::model::{LogName, LogPlan, ServerId, Tree, is_valid_key};
-use crate::web::{ApiError, ApiRequest, ApiResult};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
 use agencysh_agency::{Value, from_value};
 
-/// Calls below `/_api/log/<id>` that are forwarded to the leader.
-const LEADER_CALLS: [&str; 10] = [
-    "head",
-    "tail",
-    "slice",
-    "poll",
-    "entry",
-    "insert",
-    "multi-insert",
-    "ping",
-    "release",
-    "compact",
-];
+/// Calls below `/_api/log/<id>` that are forwarded to the leader, besides `entry/<index>`.
+const LEADER_CALLS: [&str; 9] =
+    ["head", "tail", "slice", "poll", "insert", "multi-insert", "ping", "release", "compact"];
+
+/// The endpoints below `/_api/log`.
+pub(super) fn routes() -> Routes<Coordinator> {
+    Routes::<Coordinator>::new()
+        .get("/_api/log/{log}", async |this, request| {
+            http_json::result(this.global_status(&log(&request)?, false).await?)
+        })
+        .delete("/_api/log/{log}", async |this, request| this.delete_log(&log(&request)?).await)
+        .get("/_api/log/{log}/global-status", async |this, request| {
+            let is_cached = request.flag("useLocalCache", false);
+            http_json::result(this.global_status(&log(&request)?, is_cached).await?)
+        })
+        .post("/_api/log/{log}/leader/{server}", async |this, request| {
+            this.set_leader(&log(&request)?, request.path_parameter("server")).await
+        })
+        .delete("/_api/log/{log}/leader", async |this, request| {
+            this.unset_leader(&log(&request)?).await
+        })
+        .post("/_api/log/{log}/participant/{old}/replace-with/{new}", async |this, request| {
+            let (old, new) = (request.path_parameter("old"), request.path_parameter("new"));
+            this.replace_participant(&log(&request)?, old, new).await
+        })
+        // an invalid id is reported first
+        .other_methods(async |_, request| log(&request).and(Err(ApiError::MethodNotSupported)))
+        .any("/_api/log/{log}/entry/{index}", async |this, request| {
+            this.forward(&request, &log(&request)?, "entry").await
+        })
+        .any("/_api/log/{log}/{*call}", async |this, request| {
+            let log = log(&request)?;
+            match request.path_parameter("call") {
+                call if LEADER_CALLS.contains(&call) => this.forward(&request, &log, call).await,
+                "local-status" => {
+                    let message = "only DB-servers have a local status";
+                    Err(ApiError::numbered(StatusCode::NOT_IMPLEMENTED, 9, message))
+                }
+                _ => Err(unknown_path(&request.path.text)),
+            }
+        })
+        .get("/_api/log", async |this, request| this.list_logs(&request))
+        .post("/_api/log", async |this, request| this.create_log(&request).await)
+        .get("/_api/log/collection-status/{name}", async |this, request| {
+            this.collection_status(&request, request.path_parameter("name")).await
+        })
+}
+
+/// The log that the path names.
+fn log(request: &ApiRequest) -> ApiResult<LogName> {
+    let id = request.path_parameter("log");
+    let log = id.parse().map_err(|_| bad_request(format!("invalid log id '{id}'")))?;
+    Ok(LogName { database: request.database.as_str().into(), log })
+}
 
 impl Coordinator {
-    /// Handles requests below `/_api/log`.
-    pub(super) async fn handle_logs(&self, request: &ApiRequest, path: &[&str]) -> ApiResult {
-        if !self.view().tree().uses_replication2(&request.database) {
-            let message = "only databases of replication version 2 have replicated logs";
-            return Err(ApiError::forbidden(message));
-        }
-        match (request.method_name(), path) {
-            ("GET", []) => self.list_logs(request),
-            ("POST", []) => self.create_log(request).await,
-            ("GET", ["collection-status", name]) => self.collection_status(request, name).await,
-            (_, [] | ["collection-status", _]) => Err(ApiError::MethodNotSupported),
-            (_, [id, rest @ ..]) => {
-                let log = id.parse().map_err(|_| bad_request(format!("invalid log id '{id}'")))?;
-                let log = LogName { database: request.database.as_str().into(), log };
-                self.handle_log(request, &log, rest).await
-            }
-        }
-    }
-
-    /// Handles requests below `/_api/log/<id>`.
-    async fn handle_log(&self, request: &ApiRequest, log: &LogName, path: &[&str]) -> ApiResult {
-        match (request.method_name(), path) {
-            ("GET", [] | ["global-status"]) => {
-                let is_cached = !path.is_empty() && request.flag("useLocalCache", false);
-                http_json::result(self.global_status(log, is_cached).await?)
-            }
-            ("DELETE", []) => self.delete_log(log).await,
-            ("POST", ["leader", server]) => self.set_leader(log, server).await,
-            ("DELETE", ["leader"]) => self.unset_leader(log).await,
-            ("POST", ["participant", old, "replace-with", new]) => {
-                self.replace_participant(log, old, new).await
-            }
-            (_, ["local-status"]) => {
-                let message = "only DB-servers have a local status";
-                Err(ApiError::numbered(StatusCode::NOT_IMPLEMENTED, 9, message))
-            }
-            (
-                _,
-                []
-                | ["global-status" | "leader"]
-                | ["leader", _]
-                | ["participant", _, "replace-with", _],
-            ) => Err(ApiError::MethodNotSupported),
-            (_, [call @ "entry", _]) => self.forward(request, log, call).await,
-            (_, [call]) if *call != "entry" && LEADER_CALLS.contains(call) => {
-                self.forward(request, log, call).await
-            }
-            _ => Err(unknown_path(&request.path.text)),
-        }
-    }
-
     /// `GET /_api/log`: the participants of each log.
     fn list_logs(&self, request: &ApiRequest) -> ApiResult {
         let tree = self.view().tree();

@@ -35,10 +35,7 @@ async fn coordinator_futures_are_send_and_unknown_paths_are_not_handled() {
     }
     let (_agency, _client, coordinator) = cluster();
     for request in ["GET /_api/version", "GET /", "GET /_admin/server/id", "GET /_api"] {
-        assert!(
-            sendable(coordinator.respond(&parse_request(request, None))).await.is_none(),
-            "{request}"
-        );
+        assert_eq!(sendable(coordinator.status(request, None)).await, 501, "{request}");
     }
     let tasks = BackgroundTasks::default();
     tasks.spawn(async move { coordinator.remove_unfinished_databases().await });

@@ -305,6 +305,7 @@ pub(crate) fn parse_request(request: &str, body: Option<Json>) -> ApiRequest {
         method: method.parse::<Method>().unwrap(),
         database: database.into_owned(),
         path,
+        path_parameters: Vec::new(),
         query,
         headers: HeaderMap::new(),
         user: None,
@@ -314,9 +315,8 @@ pub(crate) fn parse_request(request: &str, body: Option<Json>) -> ApiRequest {
 
 impl Coordinator {
     /// Handles a request and returns status and body; an empty body becomes `null`.
-    pub(crate) async fn send(&self, request: &str, body: Option<Json>) -> (u16, Json) {
-        let response = self.respond(&parse_request(request, body)).await;
-        let response = response.unwrap_or_else(|| panic!("unknown path: {request}"));
+    pub(crate) async fn send(self: &Arc<Self>, request: &str, body: Option<Json>) -> (u16, Json) {
+        let response = self.respond(parse_request(request, body)).await;
         let response = response.unwrap_or_else(ApiError::into_response);
         let response = response::encode(response, BodyFormat::Json);
         let status = response.status().as_u16();
@@ -328,7 +328,7 @@ impl Coordinator {
         (status, body)
     }
 
-    pub(crate) async fn status(&self, request: &str, body: Option<Json>) -> u16 {
+    pub(crate) async fn status(self: &Arc<Self>, request: &str, body: Option<Json>) -> u16 {
         self.send(request, body).await.0
     }
 }

@@ -1,6 +1,6 @@
 //! Requests of other DB-servers: `/_api/log/internal`.
 
-use axum::http::{Method, StatusCode};
+use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 
 use crate::dbserver::DbServer;
@@ -20,14 +20,11 @@ pub(super) struct CompactRequest {
     pub(super) log: LogName,
 }
 
-pub(super) async fn respond(server: &DbServer, request: &ApiRequest, call: &str) -> ApiResult {
-    if request.method != Method::POST {
-        return Err(ApiError::MethodNotSupported);
-    }
+pub(super) async fn respond(server: &DbServer, request: &ApiRequest) -> ApiResult {
     let body = request.value().await?.unwrap_or_default();
     let invalid =
         |error: DeserializeError| ApiError::invalid_request(format!("invalid body: {error}"));
-    match call {
+    match request.path_parameter("call") {
         "append" => {
             let batch: AppendBatch = from_value(&body).map_err(invalid)?;
             check_receiver(server, &batch.to)?;

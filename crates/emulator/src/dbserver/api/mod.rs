@@ -8,6 +8,8 @@ mod internal;
 mod read;
 mod write;
 
+use std::sync::LazyLock;
+
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 
@@ -15,35 +17,63 @@ use super::DbServer;
 use super::engine::{CommitReceiver, ReplicatedLogError};
 use super::log::message::CommitState;
 use crate::model::LogName;
-use crate::web::route::route;
-use crate::web::{ApiError, ApiRequest, ApiResult, response};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
 
-/// Handles requests below `/_api/log`.
-pub(super) async fn respond(server: &DbServer, request: &ApiRequest, path: &[&str]) -> ApiResult {
-    let method = request.method_name();
-    let (id, rest) = match path {
-        ["internal", call] => return internal::respond(server, request, call).await,
-        [] if method == "GET" => return read::all_statuses(server, request).await,
-        [] => return Err(ApiError::MethodNotSupported),
-        [id, rest @ ..] => (id, rest),
-    };
-    let log = id.parse();
-    let log = log.map_err(|_| ApiError::invalid_request(format!("invalid log id '{id}'")))?;
-    let log = LogName { database: request.database.as_str().into(), log };
-    route!((method, rest) {
-        ("GET", [] | ["local-status"]) => read::status(server, log).await,
-        ("GET", ["head"]) => read::head(server, request, log).await,
-        ("GET", ["tail"]) => read::tail(server, request, log).await,
-        ("GET", ["slice"]) => read::slice(server, request, log).await,
-        ("GET", ["poll"]) => read::poll(server, request, log).await,
-        ("GET", ["entry", index]) => read::entry(server, log, index).await,
-        ("POST", ["insert"]) => write::insert(server, request, log).await,
-        ("POST", ["multi-insert"]) => write::multi_insert(server, request, log).await,
-        ("POST", ["ping"]) => write::ping(server, request, log).await,
-        ("POST", ["release"]) => write::release(server, request, log).await,
-        ("POST", ["compact"]) => write::compact(server, log).await,
-        _ => Err(ApiError::NotImplemented { path: request.path.text.clone() }),
-    })
+/// The endpoints below `/_api/log`.
+pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
+    Routes::<DbServer>::new()
+        .get("/_api/log/{log}", async |server, request| read::status(&server, log(&request)?).await)
+        .get("/_api/log/{log}/local-status", async |server, request| {
+            read::status(&server, log(&request)?).await
+        })
+        .get("/_api/log/{log}/head", async |server, request| {
+            read::head(&server, &request, log(&request)?).await
+        })
+        .get("/_api/log/{log}/tail", async |server, request| {
+            read::tail(&server, &request, log(&request)?).await
+        })
+        .get("/_api/log/{log}/slice", async |server, request| {
+            read::slice(&server, &request, log(&request)?).await
+        })
+        .get("/_api/log/{log}/poll", async |server, request| {
+            read::poll(&server, &request, log(&request)?).await
+        })
+        .get("/_api/log/{log}/entry/{index}", async |server, request| {
+            read::entry(&server, log(&request)?, request.path_parameter("index")).await
+        })
+        .post("/_api/log/{log}/insert", async |server, request| {
+            write::insert(&server, &request, log(&request)?).await
+        })
+        .post("/_api/log/{log}/multi-insert", async |server, request| {
+            write::multi_insert(&server, &request, log(&request)?).await
+        })
+        .post("/_api/log/{log}/ping", async |server, request| {
+            write::ping(&server, &request, log(&request)?).await
+        })
+        .post("/_api/log/{log}/release", async |server, request| {
+            write::release(&server, &request, log(&request)?).await
+        })
+        .post("/_api/log/{log}/compact", async |server, request| {
+            write::compact(&server, log(&request)?).await
+        })
+        // an invalid id is reported first
+        .other_methods(async |_, request| log(&request).and(Err(ApiError::MethodNotSupported)))
+        .any("/_api/log/{log}/{*rest}", async |_, request| {
+            log(&request).and(Err(ApiError::NotImplemented { path: request.path.text }))
+        })
+        .get("/_api/log", async |server, request| read::all_statuses(&server, &request).await)
+        .post("/_api/log/internal/{call}", async |server, request| {
+            internal::respond(&server, &request).await
+        })
+        .fallback(async |_, request| Err(ApiError::NotImplemented { path: request.path.text }))
+});
+
+/// The log that the path names.
+fn log(request: &ApiRequest) -> ApiResult<LogName> {
+    let id = request.path_parameter("log");
+    let log =
+        id.parse().map_err(|_| ApiError::invalid_request(format!("invalid log id '{id}'")))?;
+    Ok(LogName { database: request.database.as_str().into(), log })
 }
 
 /// Waits for a commit until the timeout.

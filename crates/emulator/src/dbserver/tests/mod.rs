@@ -20,7 +20,7 @@ use crate::member::{Member, MemberAgency, MemberTiming, PeerClient, Suspension};
 use crate::model::{Transaction, Tree, paths};
 use crate::tasks::BackgroundTasks;
 use crate::web::listener::{self, ListenerConfig};
-use crate::web::{ApiError, ServerLimits, service};
+use crate::web::{ServerLimits, service};
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientOptions, Deadline, Outcome};
 
@@ -236,9 +236,5 @@ fn is_operational(tree: &Tree, id: u64, term: u64, generation: u64, servers: &[&
 
 /// Handles requests without authentication and async jobs.
 async fn serve(State(server): State<Arc<DbServer>>, request: Request) -> Response {
-    service::respond(request, 64 << 20, async |request| match server.respond(&request).await {
-        Some(response) => response,
-        None => Err(ApiError::NotImplemented { path: request.path.text }),
-    })
-    .await
+    service::respond(request, 64 << 20, |request| server.respond(request)).await
 }
