@@ -1,7 +1,7 @@
 //! Time and peak memory of whole processes: a trivial evaluation, and one that waits for the embedded agency.
 //!
-//! `cargo bench --bench startup [-- ROUNDS]` runs the programs in turns, drops the first round and prints medians and the
-//! ratio to node. Programs that are not installed are skipped.
+//! `cargo bench --bench startup [-- ROUNDS [PROGRAM…]]` runs the programs in turns, drops the first round and prints medians and the
+//! ratio to node. Programs that are not installed are skipped. Each `PROGRAM` is the path of a build of agencysh to measure instead of this one.
 //!
 //! A process inherits the peak memory of the process that forked it, so each program is started by a copy of this small one.
 
@@ -18,13 +18,26 @@ use nix::sys::resource::{UsageWho, getrusage};
 
 mod common;
 
-const AGENCYSH: &str = env!("CARGO_BIN_EXE_agencysh");
-const PROGRAMS: &[(&str, &[&str])] = &[
-    ("agencysh eval 1", &[AGENCYSH, "eval", "1"]),
-    ("agencysh eval, agency with leader", &[AGENCYSH, "eval", "agency::current().leader(); 0"]),
-    ("node -e 1", &["node", "-e", "1"]),
-    ("python3 -c 1", &["python3", "-c", "1"]),
-];
+/// Name and command line.
+type Program<'a> = (String, Vec<&'a str>);
+
+fn programs(arguments: &[String]) -> Vec<Program<'_>> {
+    let mut builds: Vec<&str> =
+        arguments.iter().map(String::as_str).filter(|it| it.contains('/')).collect();
+    if builds.is_empty() {
+        builds.push(env!("CARGO_BIN_EXE_agencysh"));
+    }
+    let mut programs = Vec::new();
+    for (case, code) in [("1", "1"), ("with a leader", "agency::current().leader(); 0")] {
+        for &build in &builds {
+            let name = build.rsplit('/').next().unwrap_or(build);
+            programs.push((format!("{name} eval {case}"), vec![build, "eval", code]));
+        }
+    }
+    let peers = [vec!["node", "-e", "1"], vec!["python3", "-c", "1"]];
+    programs.extend(peers.map(|command| (command.join(" "), command)));
+    programs
+}
 
 struct Figure {
     milliseconds: f64,
@@ -37,9 +50,10 @@ fn main() {
         return measure_one(&arguments[1..]);
     }
     let rounds = common::number_argument(15);
-    let mut figures: Vec<Option<Vec<Figure>>> = PROGRAMS.iter().map(|_| Some(Vec::new())).collect();
+    let programs = programs(&arguments);
+    let mut figures: Vec<Option<Vec<Figure>>> = programs.iter().map(|_| Some(Vec::new())).collect();
     for round in 0..=rounds {
-        for ((_, command), figures) in PROGRAMS.iter().zip(&mut figures) {
+        for ((_, command), figures) in programs.iter().zip(&mut figures) {
             match (measure(command), figures.as_mut()) {
                 (Some(figure), Some(figures)) if round > 0 => figures.push(figure),
                 (Some(_), _) => {}
@@ -47,7 +61,7 @@ fn main() {
             }
         }
     }
-    report(&figures);
+    report(&programs, &figures);
 }
 
 /// Runs a command and prints its wall time in milliseconds and its peak memory in kilobytes.
@@ -79,7 +93,7 @@ fn measure(command: &[&str]) -> Option<Figure> {
     })
 }
 
-fn report(figures: &[Option<Vec<Figure>>]) {
+fn report(programs: &[Program<'_>], figures: &[Option<Vec<Figure>>]) {
     let medians: Vec<Option<(f64, f64, f64, f64)>> = figures
         .iter()
         .map(|figures| {
@@ -90,12 +104,12 @@ fn report(figures: &[Option<Vec<Figure>>]) {
             Some((time, times[0], times[times.len() - 1], size))
         })
         .collect();
-    let node = medians[PROGRAMS.iter().position(|(name, _)| name.starts_with("node")).unwrap_or(0)];
+    let node = medians[programs.iter().position(|(name, _)| name.starts_with("node")).unwrap_or(0)];
     println!(
         "{:34}{:>8}{:>18}{:>8}{:>11}{:>13}",
         "program", "ms", "[min-max]", "MB", "time/node", "memory/node"
     );
-    for ((name, _), medians) in PROGRAMS.iter().zip(&medians) {
+    for ((name, _), medians) in programs.iter().zip(&medians) {
         let Some((time, min, max, size)) = medians else {
             println!("{name:34}not installed or failed");
             continue;
