@@ -5,9 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use axum::Router;
 use axum::body::{self, Body};
-use axum::extract::State;
 use axum::http::request::Parts;
 use axum::http::{Method, Request, StatusCode};
 use axum::response::Response;
@@ -236,7 +234,7 @@ async fn send_gossip(
 async fn serve(listener: &TcpListener, state: &Arc<GossipState>) -> std::convert::Infallible {
     let authenticated = Arc::clone(state);
     let config = ListenerConfig {
-        router: Router::new().fallback(handle).with_state(Arc::clone(state)),
+        handler: listener::handler(state, handle),
         is_peer: Arc::new(move |head| check(&authenticated, head).is_ok()),
         limits: ServerLimits::default(),
         statistics: Arc::default(),
@@ -255,7 +253,7 @@ fn check(state: &GossipState, head: &Parts) -> ApiResult<()> {
     }
 }
 
-async fn handle(State(state): State<Arc<GossipState>>, request: Request<Body>) -> Response {
+async fn handle(state: Arc<GossipState>, request: Request<Body>) -> Response {
     let (head, body) = request.into_parts();
     if let Err(error) = check(&state, &head) {
         return response::encode_json(Err(error));

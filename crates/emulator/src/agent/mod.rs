@@ -283,7 +283,7 @@ pub async fn start(listener: TcpListener, config: AgentConfig) -> Result<AgentGu
     });
     let peer_agent = Arc::clone(&agent);
     let listener_config = ListenerConfig {
-        router: api::router(Arc::clone(&agent)),
+        handler: listener::handler(&agent, api::respond),
         is_peer: Arc::new(move |head| api::is_peer(&peer_agent, head)),
         limits: agent.config.limits.clone(),
         statistics: Arc::clone(&agent.statistics),

@@ -4,7 +4,6 @@ use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::Duration;
 
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::{HeaderValue, Request, StatusCode, header};
 use axum::response::Response;
 use serde_json::{Value as Json, json};
@@ -16,12 +15,12 @@ use super::service::MemberService;
 use super::{Member, MemberConfig, MemberError, MemberRole, Suspension};
 use crate::model::{ServerId, Transaction};
 use crate::tasks::BackgroundTasks;
-use crate::web::async_jobs::AsyncJobs;
+use crate::web::async_jobs::{self, AsyncJobs, Next};
 use crate::web::peer_client::PeerRequest;
 use crate::web::routes::Segments;
 use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::ServerStatistics;
-use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response, service};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, cors, response, service};
 use agencysh_client::{Deadline, Outcome};
 
 /// Timeout of requests that are forwarded to another server.
@@ -243,17 +242,33 @@ impl Server for RunningMember {
     }
 }
 
-/// Handles an authorized request. Async jobs bypass the middleware that waits for a suspended member.
-pub(super) async fn respond(
-    State(http): State<Arc<RunningMember>>,
-    request: Request<Body>,
-) -> Response {
-    http.suspension.wait_resumed().await;
-    let max_body_bytes = http.config.limits.max_body_bytes;
-    let response =
-        service::respond(request, max_body_bytes, |request| Arc::clone(&http).handle(request))
-            .await;
-    http.suspension.wait_resumed().await;
+/// Handles a request to `member`.
+pub(super) async fn respond(member: Arc<RunningMember>, request: Request<Body>) -> Response {
+    cors::allow_origin(request, |request| respond_when_resumed(member, request)).await
+}
+
+/// Holds back requests and responses while the member is suspended, as with a stopped process. The number of waiting
+/// requests is limited, as it is by the listen queue of such a process.
+async fn respond_when_resumed(member: Arc<RunningMember>, request: Request<Body>) -> Response {
+    let (suspension, jobs) = (member.suspension.clone(), Arc::clone(&member.jobs));
+    if suspension.wait_resumed_queued().await.is_err() {
+        let mut response = response::encode_json(Err(ApiError::TooManyClients));
+        response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+        return response;
+    }
+    let next: Next = Box::new(|request| Box::pin(respond_authenticated(member, request)));
+    let response = async_jobs::authenticate_and_run(jobs, request, next).await;
+    suspension.wait_resumed().await;
+    response
+}
+
+/// Async jobs run after their request has been answered, so they have to wait for a suspended member themselves.
+async fn respond_authenticated(member: Arc<RunningMember>, request: Request<Body>) -> Response {
+    member.suspension.wait_resumed().await;
+    let max_body_bytes = member.config.limits.max_body_bytes;
+    let handle = |request| Arc::clone(&member).handle(request);
+    let response = service::respond(request, max_body_bytes, handle).await;
+    member.suspension.wait_resumed().await;
     response
 }
 

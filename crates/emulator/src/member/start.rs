@@ -3,11 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Router;
-use axum::extract::{Request, State};
-use axum::http::{HeaderValue, header};
-use axum::middleware::{self, Next};
-use axum::response::Response;
 use tokio::net::TcpListener;
 
 use super::agency::{RetryingAgency, connect};
@@ -23,7 +18,7 @@ use crate::coordinator::AgencyUsers;
 use crate::model::Transaction;
 use crate::model::paths::CURRENT_VERSION;
 use crate::tasks::run_blocking;
-use crate::web::{ApiError, ListenerConfig, async_jobs, cors, listener, response};
+use crate::web::{ListenerConfig, listener};
 
 /// Time limit for writing the shutdown to the agency.
 const UNREGISTER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -66,35 +61,13 @@ pub(crate) async fn start(listener: TcpListener, config: MemberConfig) -> Result
 }
 
 fn listener_config(running: &Arc<RunningMember>) -> ListenerConfig {
-    let jobs =
-        middleware::from_fn_with_state(running.jobs.clone(), async_jobs::authenticate_and_run);
-    let suspension = running.suspension.clone();
-    let suspension = middleware::from_fn_with_state(suspension, wait_while_suspended);
-    let router = Router::new().fallback(http::respond).with_state(running.clone());
     ListenerConfig {
-        router: router.layer(jobs).layer(suspension).layer(middleware::from_fn(cors::allow_origin)),
+        handler: listener::handler(running, http::respond),
         is_peer: Arc::new(|_| false),
         limits: running.config.limits.clone(),
         statistics: Arc::clone(&running.statistics),
         certificate: running.config.certificate.clone(),
     }
-}
-
-/// Holds back requests and responses while the member is suspended, as with a stopped process. The number of waiting
-/// requests is limited, as it is by the listen queue of such a process.
-async fn wait_while_suspended(
-    State(suspension): State<Suspension>,
-    request: Request,
-    next: Next,
-) -> Response {
-    if suspension.wait_resumed_queued().await.is_err() {
-        let mut response = response::encode_json(Err(ApiError::TooManyClients));
-        response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-        return response;
-    }
-    let response = next.run(request).await;
-    suspension.wait_resumed().await;
-    response
 }
 
 /// Connects to the agency, registers the member and starts its background tasks.

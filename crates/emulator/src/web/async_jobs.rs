@@ -8,9 +8,7 @@ use std::task::Poll;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use axum::body::{Body, Bytes};
-use axum::extract::State;
 use axum::http::{self, HeaderName, HeaderValue, Request, StatusCode};
-use axum::middleware::Next;
 use axum::response::Response;
 use http_body_util::BodyExt;
 use serde_json::json;
@@ -169,9 +167,12 @@ impl AsyncJobs {
     }
 }
 
+/// Handles an authenticated request.
+pub(crate) type Next = Box<dyn FnOnce(Request<Body>) -> BoxFuture<'static, Response> + Send>;
+
 /// Middleware that authenticates a request and runs it, at once or as an async job.
 pub(crate) async fn authenticate_and_run(
-    State(jobs): State<Arc<AsyncJobs>>,
+    jobs: Arc<AsyncJobs>,
     request: Request<Body>,
     next: Next,
 ) -> Response {
@@ -208,7 +209,7 @@ pub(crate) async fn authenticate_and_run(
 }
 
 async fn respond_now(next: Next, request: Request<Body>) -> Response {
-    let mut response = next.run(request).await;
+    let mut response = next(request).await;
     response.extensions_mut().remove::<ResponseGuard>();
     response
 }
@@ -238,7 +239,7 @@ async fn start_job(
     let owner = jobs.clone();
     let job: BoxFuture<'static, ()> = Box::pin(async move {
         let format = ResponseFormat::requested(&request);
-        let response = tokio::time::timeout(owner.limits.job_timeout, next.run(request)).await;
+        let response = tokio::time::timeout(owner.limits.job_timeout, next(request)).await;
         let mut response = response.unwrap_or_else(|_| format.encode(Err(ApiError::JobTimeout)));
         if let Some(id) = id {
             let guard = response.extensions_mut().remove::<ResponseGuard>();

@@ -2,7 +2,6 @@
 
 use axum::extract::Request;
 use axum::http::{HeaderValue, Method, header};
-use axum::middleware::Next;
 use axum::response::Response;
 
 /// Response headers that web pages may read.
@@ -12,11 +11,14 @@ const EXPOSED_HEADERS: &str = "content-length, location, x-arango-async-id";
 const MAX_AGE_SECONDS: &str = "1800";
 
 /// Middleware that allows requests of all origins, but without cookies, as arangod does.
-pub(crate) async fn allow_origin(request: Request, next: Next) -> Response {
+pub(crate) async fn allow_origin<F: Future<Output = Response>>(
+    request: Request,
+    next: impl FnOnce(Request) -> F,
+) -> Response {
     let [origin, requested] = [header::ORIGIN, header::ACCESS_CONTROL_REQUEST_HEADERS]
         .map(|name| request.headers().get(name).cloned());
     let is_preflight = request.method() == Method::OPTIONS;
-    let mut response = next.run(request).await;
+    let mut response = next(request).await;
     let Some(origin) = origin else { return response };
     let headers = response.headers_mut();
     let mut add = |name, value| drop(headers.insert(name, HeaderValue::from_static(value)));

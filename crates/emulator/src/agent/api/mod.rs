@@ -12,10 +12,8 @@ mod write;
 use std::sync::{Arc, LazyLock};
 
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::Request;
 use axum::response::Response;
-use axum::{Router, middleware};
 use serde_json::json;
 
 use super::raft::network::{
@@ -23,6 +21,7 @@ use super::raft::network::{
 };
 use super::{Agent, RaftRole};
 use crate::ARANGODB_VERSION;
+use crate::web::async_jobs::Next;
 use crate::web::routes::Segments;
 use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::Metric;
@@ -40,15 +39,14 @@ static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
     })
 });
 
-/// The router for all requests to `agent`.
-pub(in super::super) fn router(agent: Arc<Agent>) -> Router {
-    let jobs =
-        middleware::from_fn_with_state(agent.async_jobs.clone(), async_jobs::authenticate_and_run);
-    Router::new().fallback(dispatch).with_state(agent).layer(jobs)
+/// Handles a request to `agent`.
+pub(super) async fn respond(agent: Arc<Agent>, request: Request<Body>) -> Response {
+    let jobs = Arc::clone(&agent.async_jobs);
+    let next: Next = Box::new(|request| Box::pin(respond_authenticated(agent, request)));
+    async_jobs::authenticate_and_run(jobs, request, next).await
 }
 
-/// Handles an authorized request.
-async fn dispatch(State(agent): State<Arc<Agent>>, request: Request<Body>) -> Response {
+async fn respond_authenticated(agent: Arc<Agent>, request: Request<Body>) -> Response {
     let known_methods = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
     if !known_methods.contains(&request.method().as_str()) {
         return response::reject(request, ApiError::UnknownMethod);

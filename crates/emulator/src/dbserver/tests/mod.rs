@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use axum::Router;
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::{Method, StatusCode};
 use axum::response::Response;
 use serde_json::{Value as Json, json};
@@ -111,7 +110,7 @@ impl DbServerCluster {
         let server = DbServer::new(member.clone(), store, self.timing);
         let tasks = BackgroundTasks::default();
         let site = ListenerConfig {
-            router: Router::new().fallback(serve).with_state(server.clone()),
+            handler: listener::handler(&server, serve),
             is_peer: Arc::new(|_| true),
             limits: ServerLimits::default(),
             statistics: Arc::default(),
@@ -235,6 +234,6 @@ fn is_operational(tree: &Tree, id: u64, term: u64, generation: u64, servers: &[&
 }
 
 /// Handles requests without authentication and async jobs.
-async fn serve(State(server): State<Arc<DbServer>>, request: Request) -> Response {
+async fn serve(server: Arc<DbServer>, request: Request) -> Response {
     service::respond(request, 64 << 20, |request| server.respond(request)).await
 }

@@ -8,23 +8,20 @@ use std::os::fd::AsRawFd;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use axum::Router;
 use axum::body::Body;
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, Request, Version, header};
+use axum::http::{HeaderValue, Method, Request, Version, header};
 use axum::response::Response;
-use hyper::body::Incoming;
-use hyper::service::Service;
+use hyper::body::{Body as _, Incoming};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
-use hyper_util::service::TowerToHyperService;
 use nix::sys::socket::{Shutdown, shutdown};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use super::async_jobs::ASYNC_HEADER;
 use super::statistics::ServerStatistics;
-use super::{ApiError, ServerCertificate, ServerLimits, TlsHandshakes, response};
+use super::{ApiError, BoxFuture, ServerCertificate, ServerLimits, TlsHandshakes, response};
 use crate::tasks::BackgroundTasks;
 use connection_limits::ConnectionLimiter;
 use timeouts::{ClientStream, LimitedBody, TimeoutStream};
@@ -51,9 +48,22 @@ const UNAUTHENTICATED_TIMEOUT: Duration = Duration::from_secs(1);
 /// Longer HTTP/1 request headers get a 431.
 const MAX_HEAD_BYTES: usize = 64 << 10;
 
+/// Handles all requests of a listener.
+pub(crate) type RequestHandler =
+    Box<dyn Fn(Request<Body>) -> BoxFuture<'static, Response> + Send + Sync>;
+
+/// Creates a [`RequestHandler`] that calls `respond` with `server`.
+pub(crate) fn handler<S: Send + Sync + 'static, F: Future<Output = Response> + Send + 'static>(
+    server: &Arc<S>,
+    respond: fn(Arc<S>, Request<Body>) -> F,
+) -> RequestHandler {
+    let server = Arc::clone(server);
+    Box::new(move |request| Box::pin(respond(Arc::clone(&server), request)))
+}
+
 /// Configuration of a listener.
 pub(crate) struct ListenerConfig {
-    pub(crate) router: Router,
+    pub(crate) handler: RequestHandler,
     /// Returns whether a request comes from another agent.
     pub(crate) is_peer: Arc<dyn Fn(&Parts) -> bool + Send + Sync>,
     pub(crate) limits: ServerLimits,
@@ -209,9 +219,17 @@ async fn respond(
     let mut response = if active.is_rejected {
         response::reject(request, ApiError::TooManyClients)
     } else {
-        let response = TowerToHyperService::new(config.router.clone()).call(request).await;
-        response.unwrap_or_else(|never| match never {})
+        (config.handler)(request).await
     };
+    if method == Method::CONNECT && response.status().is_success() {
+        *response.body_mut() = Body::empty();
+    } else if let Some(length) = response.body().size_hint().exact() {
+        // hyper omits this for HEAD, and for empty bodies in HTTP/2
+        response.headers_mut().insert(header::CONTENT_LENGTH, length.into());
+    }
+    if method == Method::HEAD {
+        *response.body_mut() = Body::empty();
+    }
     config.statistics.record_request(&method, is_async, begin.elapsed());
     if version < Version::HTTP_2 && connection.has_unread_body() {
         response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
