@@ -29,7 +29,7 @@ use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use argv::ScriptAction;
 use exit::ExitCode;
@@ -55,8 +55,6 @@ struct Cli {
     options: GlobalOptions,
     #[command(flatten)]
     repl: repl::ReplArgs,
-    #[command(subcommand)]
-    command: Option<Command>,
 }
 
 #[derive(Debug, Subcommand)]
@@ -164,15 +162,16 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
     let command = script_commands::add_mentioned_commands(base_command(), &argv);
     let mut command = without_empty_variables(options::add_format_shortcuts(command));
     let argv::RewrittenArgs { args, steps, script_args } = argv::rewrite(argv, &command);
-    let result = command.try_get_matches_from_mut(args).and_then(|matches| {
+    let result = parse(&mut command, &args).and_then(|matches| {
         if let Some((name, arguments)) = script_commands::selected_command(&matches) {
             let options = GlobalOptions::from_arg_matches(&matches)?.with_shortcuts(&matches);
             return Ok(usage_error(&options, script_commands::run(&options, name, arguments)));
         }
         let mut cli = Cli::from_arg_matches(&matches)?;
         cli.options = cli.options.with_shortcuts(&matches);
+        let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
         Ok(match steps.is_empty() {
-            true => dispatch(cli),
+            true => dispatch(cli, selected.transpose()?),
             false => run_steps(&cli.options, &steps, &script_args),
         })
     });
@@ -190,8 +189,26 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
     code.0
 }
 
+/// Parses with only the commands that `args` mention, as clap copies the shared options into each command: a tenth of the start-up time.
+/// Help and errors come from the whole of `command`.
+fn parse(command: &mut clap::Command, args: &[OsString]) -> clap::error::Result<ArgMatches> {
+    let is_mentioned = |one: &&clap::Command| {
+        let mut names = one.get_all_aliases().chain([one.get_name()]);
+        names.any(|name| args.iter().any(|arg| arg == name))
+    };
+    let mentioned = command.get_subcommands().filter(is_mentioned).cloned();
+    let root = without_empty_variables(options::add_format_shortcuts(root_command()));
+    let matches = root.subcommands(mentioned).try_get_matches_from(args);
+    matches.or_else(|_| command.try_get_matches_from_mut(args))
+}
+
 /// The command line without the commands of the standard library.
 fn base_command() -> clap::Command {
+    Command::augment_subcommands(root_command())
+}
+
+/// The command line without commands.
+fn root_command() -> clap::Command {
     Cli::command().mut_args(|argument| {
         let is_global = argument.get_help_heading() != Some(repl::HELP_HEADING);
         argument.global(is_global)
@@ -231,8 +248,8 @@ fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[Strin
     ExitCode::OK
 }
 
-fn dispatch(cli: Cli) -> ExitCode {
-    let Cli { options, repl, command } = cli;
+fn dispatch(cli: Cli, command: Option<Command>) -> ExitCode {
+    let Cli { options, repl } = cli;
     let result = match command {
         Some(Command::Run { watch: true, file, arguments }) => {
             run::watch_file(&options, &file, &arguments)
