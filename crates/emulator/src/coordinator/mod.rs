@@ -57,7 +57,7 @@ static ROUTES: LazyLock<Routes<Coordinator>> = LazyLock::new(|| {
         .get("/_api/replication/clusterInventory", async |this, request| this.inventory(&request))
         .any("/_admin/deployment/id", async |this, _| this.deployment_id())
         .any("/_admin/support-info", async |this, _| this.support_info())
-        .fallback(async |_, request| Err(no_route(&request)))
+        .fallback(async |_, request| Err(fallback_error(&request)))
 });
 
 /// The coordinator-specific part of a cluster member.
@@ -262,7 +262,7 @@ impl Coordinator {
 }
 
 /// The error for a path without a route.
-fn no_route(request: &ApiRequest) -> ApiError {
+fn fallback_error(request: &ApiRequest) -> ApiError {
     let path = &request.path.text;
     let segments = request.path.decoded_segments();
     let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();

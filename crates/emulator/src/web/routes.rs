@@ -208,10 +208,9 @@ async fn method_not_supported<S>(_: Arc<S>, _: ApiRequest) -> ApiResult {
 #[cfg(test)]
 mod tests {
     use axum::body::Bytes;
-    use axum::http::HeaderMap;
 
     use super::*;
-    use crate::web::{RequestPath, response};
+    use crate::web::response;
 
     /// The status of the response, whose headers must be those of the handler, and its body.
     async fn send(method: &str, path: &str, segments: Segments) -> (u16, Bytes) {
@@ -222,16 +221,7 @@ mod tests {
             })
             .get_only("/b", async |_, _| Ok(response::raw_json(Vec::new())))
             .fallback(async |_, _| Err(ApiError::NotFound));
-        let request = ApiRequest {
-            method: method.parse().unwrap(),
-            database: "_system".to_owned(),
-            path: RequestPath::new(path),
-            path_parameters: Vec::new(),
-            query: None,
-            headers: HeaderMap::new(),
-            user: None,
-            body: Ok(Bytes::new()),
-        };
+        let request = ApiRequest::for_test(method, path, Bytes::new());
         let response = routes.respond(Arc::new("server"), segments, request).await.unwrap();
         assert!(response.headers().keys().all(|name| name == header::CONTENT_TYPE));
         let status = response.status().as_u16();

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes};
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, Request, StatusCode, header};
 use axum::response::Response;
 
@@ -31,6 +32,29 @@ pub(crate) struct ApiRequest {
 }
 
 impl ApiRequest {
+    fn new(mut head: Parts, body: ApiResult<Bytes>) -> Self {
+        let path = RequestPath::new(head.uri.path());
+        let database = path.database.as_deref().unwrap_or("_system");
+        let database = percent_encoding::percent_decode_str(database).decode_utf8_lossy();
+        Self {
+            method: head.method,
+            database: database.into_owned(),
+            path,
+            path_parameters: Vec::new(),
+            query: head.uri.query().map(str::to_owned),
+            headers: head.headers,
+            user: head.extensions.remove::<AuthenticatedUser>().map(|user| user.0),
+            body,
+        }
+    }
+
+    /// A request of a superuser; `target` is the path with the query.
+    #[cfg(test)]
+    pub(crate) fn for_test(method: &str, target: &str, body: Bytes) -> Self {
+        let request = Request::builder().method(method).uri(target).body(()).unwrap();
+        Self::new(request.into_parts().0, Ok(body))
+    }
+
     /// Returns whether the method is GET or HEAD.
     pub(crate) fn is_read(&self) -> bool {
         matches!(self.method, Method::GET | Method::HEAD)
@@ -92,27 +116,13 @@ pub(crate) async fn respond<F: Future<Output = ApiResult>>(
     handler: impl FnOnce(ApiRequest) -> F,
 ) -> Response {
     let format = ResponseFormat::requested(&request);
-    let (mut head, body) = request.into_parts();
-    let user = head.extensions.remove::<AuthenticatedUser>().map(|user| user.0);
+    let (head, body) = request.into_parts();
     // read in any case: the connection cannot be used again with an unread body
     let body = body::read(&head.headers, body, max_body_bytes).await;
     if head.method == Method::OPTIONS {
         return format.encode(Ok(allowed_methods()));
     }
-    let path = RequestPath::new(head.uri.path());
-    let database = path.database.as_deref().unwrap_or("_system");
-    let database = percent_encoding::percent_decode_str(database).decode_utf8_lossy();
-    let request = ApiRequest {
-        method: head.method,
-        database: database.into_owned(),
-        path,
-        path_parameters: Vec::new(),
-        query: head.uri.query().map(str::to_owned),
-        headers: head.headers,
-        user,
-        body,
-    };
-    format.encode(handler(request).await)
+    format.encode(handler(ApiRequest::new(head, body)).await)
 }
 
 /// The response to `OPTIONS`.

@@ -26,30 +26,32 @@ const LEADER_CALLS: [&str; 9] =
 pub(super) fn routes() -> Routes<Coordinator> {
     Routes::<Coordinator>::new()
         .get("/_api/log/{log}", async |this, request| {
-            http_json::result(this.global_status(&log(&request)?, false).await?)
+            http_json::result(this.global_status(&log_name(&request)?, false).await?)
         })
-        .delete("/_api/log/{log}", async |this, request| this.delete_log(&log(&request)?).await)
+        .delete("/_api/log/{log}", async |this, request| {
+            this.delete_log(&log_name(&request)?).await
+        })
         .get("/_api/log/{log}/global-status", async |this, request| {
             let is_cached = request.flag("useLocalCache", false);
-            http_json::result(this.global_status(&log(&request)?, is_cached).await?)
+            http_json::result(this.global_status(&log_name(&request)?, is_cached).await?)
         })
         .post("/_api/log/{log}/leader/{server}", async |this, request| {
-            this.set_leader(&log(&request)?, request.path_parameter("server")).await
+            this.set_leader(&log_name(&request)?, request.path_parameter("server")).await
         })
         .delete("/_api/log/{log}/leader", async |this, request| {
-            this.unset_leader(&log(&request)?).await
+            this.unset_leader(&log_name(&request)?).await
         })
         .post("/_api/log/{log}/participant/{old}/replace-with/{new}", async |this, request| {
             let (old, new) = (request.path_parameter("old"), request.path_parameter("new"));
-            this.replace_participant(&log(&request)?, old, new).await
+            this.replace_participant(&log_name(&request)?, old, new).await
         })
         // an invalid id is reported first
-        .other_methods(async |_, request| log(&request).and(Err(ApiError::MethodNotSupported)))
+        .other_methods(async |_, request| log_name(&request).and(Err(ApiError::MethodNotSupported)))
         .any("/_api/log/{log}/entry/{index}", async |this, request| {
-            this.forward(&request, &log(&request)?, "entry").await
+            this.forward(&request, &log_name(&request)?, "entry").await
         })
         .any("/_api/log/{log}/{*call}", async |this, request| {
-            let log = log(&request)?;
+            let log = log_name(&request)?;
             match request.path_parameter("call") {
                 call if LEADER_CALLS.contains(&call) => this.forward(&request, &log, call).await,
                 "local-status" => {
@@ -67,7 +69,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
 }
 
 /// The log that the path names.
-fn log(request: &ApiRequest) -> ApiResult<LogName> {
+fn log_name(request: &ApiRequest) -> ApiResult<LogName> {
     let id = request.path_parameter("log");
     let log = id.parse().map_err(|_| bad_request(format!("invalid log id '{id}'")))?;
     Ok(LogName { database: request.database.as_str().into(), log })

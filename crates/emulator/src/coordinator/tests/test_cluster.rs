@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::body::Bytes;
-use axum::http::{HeaderMap, Method, StatusCode};
+use axum::http::{Method, StatusCode};
 use http_body_util::BodyExt;
 use serde_json::{Value as Json, json};
 
@@ -16,7 +16,6 @@ use crate::coordinator::backend::{CoordinatorBackend, PeerResponse};
 use crate::member::{AgencyView, MemberTiming, PeerError};
 use crate::model::{Transaction, Tree};
 use crate::web::response::BodyFormat;
-use crate::web::service::RequestPath;
 use crate::web::{ApiError, ApiRequest, ApiResult, BoxFuture, response};
 use crate::{initial_tree, lock};
 use agencysh_agency::store::transaction;
@@ -294,23 +293,11 @@ impl CoordinatorBackend for TestCluster {
 /// Parses `METHOD target`, such as `PUT /_db/d/_api/log?x=y`.
 pub(crate) fn parse_request(request: &str, body: Option<Json>) -> ApiRequest {
     let (method, target) = request.split_once(' ').unwrap();
-    let (path, query) = match target.split_once('?') {
-        Some((path, query)) => (path, Some(query.to_owned())),
-        None => (target, None),
-    };
-    let path = RequestPath::new(path);
-    let database = path.database.as_deref().unwrap_or("_system");
-    let database = percent_encoding::percent_decode_str(database).decode_utf8_lossy();
-    ApiRequest {
-        method: method.parse::<Method>().unwrap(),
-        database: database.into_owned(),
-        path,
-        path_parameters: Vec::new(),
-        query,
-        headers: HeaderMap::new(),
-        user: None,
-        body: Ok(body.map_or_else(Bytes::new, |body| body.to_string().into())),
-    }
+    ApiRequest::for_test(
+        method,
+        target,
+        body.map_or_else(Bytes::new, |body| body.to_string().into()),
+    )
 }
 
 impl Coordinator {

@@ -22,44 +22,46 @@ use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
 /// The endpoints below `/_api/log`.
 pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
     Routes::<DbServer>::new()
-        .get("/_api/log/{log}", async |server, request| read::status(&server, log(&request)?).await)
+        .get("/_api/log/{log}", async |server, request| {
+            read::status(&server, log_name(&request)?).await
+        })
         .get("/_api/log/{log}/local-status", async |server, request| {
-            read::status(&server, log(&request)?).await
+            read::status(&server, log_name(&request)?).await
         })
         .get("/_api/log/{log}/head", async |server, request| {
-            read::head(&server, &request, log(&request)?).await
+            read::head(&server, &request, log_name(&request)?).await
         })
         .get("/_api/log/{log}/tail", async |server, request| {
-            read::tail(&server, &request, log(&request)?).await
+            read::tail(&server, &request, log_name(&request)?).await
         })
         .get("/_api/log/{log}/slice", async |server, request| {
-            read::slice(&server, &request, log(&request)?).await
+            read::slice(&server, &request, log_name(&request)?).await
         })
         .get("/_api/log/{log}/poll", async |server, request| {
-            read::poll(&server, &request, log(&request)?).await
+            read::poll(&server, &request, log_name(&request)?).await
         })
         .get("/_api/log/{log}/entry/{index}", async |server, request| {
-            read::entry(&server, log(&request)?, request.path_parameter("index")).await
+            read::entry(&server, log_name(&request)?, request.path_parameter("index")).await
         })
         .post("/_api/log/{log}/insert", async |server, request| {
-            write::insert(&server, &request, log(&request)?).await
+            write::insert(&server, &request, log_name(&request)?).await
         })
         .post("/_api/log/{log}/multi-insert", async |server, request| {
-            write::multi_insert(&server, &request, log(&request)?).await
+            write::multi_insert(&server, &request, log_name(&request)?).await
         })
         .post("/_api/log/{log}/ping", async |server, request| {
-            write::ping(&server, &request, log(&request)?).await
+            write::ping(&server, &request, log_name(&request)?).await
         })
         .post("/_api/log/{log}/release", async |server, request| {
-            write::release(&server, &request, log(&request)?).await
+            write::release(&server, &request, log_name(&request)?).await
         })
         .post("/_api/log/{log}/compact", async |server, request| {
-            write::compact(&server, log(&request)?).await
+            write::compact(&server, log_name(&request)?).await
         })
         // an invalid id is reported first
-        .other_methods(async |_, request| log(&request).and(Err(ApiError::MethodNotSupported)))
+        .other_methods(async |_, request| log_name(&request).and(Err(ApiError::MethodNotSupported)))
         .any("/_api/log/{log}/{*rest}", async |_, request| {
-            log(&request).and(Err(ApiError::NotImplemented { path: request.path.text }))
+            log_name(&request).and(Err(ApiError::NotImplemented { path: request.path.text }))
         })
         .get("/_api/log", async |server, request| read::all_statuses(&server, &request).await)
         .post("/_api/log/internal/{call}", async |server, request| {
@@ -69,7 +71,7 @@ pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
 });
 
 /// The log that the path names.
-fn log(request: &ApiRequest) -> ApiResult<LogName> {
+fn log_name(request: &ApiRequest) -> ApiResult<LogName> {
     let id = request.path_parameter("log");
     let log =
         id.parse().map_err(|_| ApiError::invalid_request(format!("invalid log id '{id}'")))?;
