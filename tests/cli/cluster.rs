@@ -8,6 +8,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
 
+use crate::server::reserve_ports;
 use crate::support::{
     Folder, ProgramOutput, agencysh, is_running, output_of, program, with_enough_time,
 };
@@ -427,7 +428,7 @@ fn arangod_rejects_unsupported_roles_and_unknown_options() {
 
 #[test]
 fn a_restarted_cluster_reuses_its_folder_and_ports() {
-    let cluster = RunningCluster::start(&[]);
+    let cluster = RunningCluster::start(&["--port-base", &reserve_ports(3).to_string()]);
     cluster.eval("agency::current().set(\"/kept\", \"here\"); 0");
     let urls = |cluster: &RunningCluster| {
         cluster.agents().iter().map(|agent| agent["url"].clone()).collect::<Vec<_>>()
@@ -627,9 +628,8 @@ fn an_agent_that_has_moved_saves_the_new_endpoints() {
 
 #[test]
 fn an_occupied_port_is_reported_with_a_hint() {
-    let cluster = RunningCluster::start(&["--agents", "1"]);
-    let port = cluster.agents()[0]["url"].as_str().unwrap().rsplit(':').next().unwrap().to_owned();
-    let folder = cluster.down();
+    let port = reserve_ports(1).to_string();
+    let folder = RunningCluster::start(&["--agents", "1", "--port-base", &port]).down();
     let data = folder.path().join("data").to_string_lossy().into_owned();
     let _taken = std::net::TcpListener::bind(format!("127.0.0.1:{port}")).unwrap();
     let result = agencysh(&["cluster", "up", "--agents", "1", "--data", &data]);
@@ -637,6 +637,21 @@ fn an_occupied_port_is_reported_with_a_hint() {
     let message = format!("agent1 cannot listen on 127.0.0.1:{port}");
     assert!(result.stderr.contains(&message), "{}", result.stderr);
     assert!(result.stderr.contains("stop the process that uses the port"), "{}", result.stderr);
+}
+
+#[test]
+fn no_agent_starts_if_another_agency_has_the_port_of_a_peer() {
+    let (folder, base) = (Folder::new(), reserve_ports(3));
+    let taken = (base + 2).to_string();
+    let _other = RunningCluster::start(&["--agents", "1", "--port-base", &taken]);
+    let (data, topology) = (folder.path().join("data"), folder.path().join("topology.json"));
+    let files = ["--data", data.to_str().unwrap(), "--topology", topology.to_str().unwrap()];
+    let up = ["cluster", "up", "--port-base", &base.to_string()];
+    let result = agencysh(&[&up[..], &files].concat());
+    assert_eq!(result.code, Some(1), "{}", result.stderr);
+    let message = format!("agent3 cannot listen on 127.0.0.1:{taken}");
+    assert!(result.stderr.contains(&message), "{}", result.stderr);
+    assert!(!data.join("agent1").exists());
 }
 
 /// As by logrotate and ArangoDB's starter.
@@ -656,7 +671,9 @@ fn log_files_can_be_rotated_with_sighup() {
 #[test]
 fn a_data_folder_with_tls_endpoints_requires_tls() {
     for (first, then) in [(&["--tls"][..], &[][..]), (&[], &["--tls"])] {
-        let folder = RunningCluster::start(&[&["--agents", "1"], first].concat()).down();
+        let port = reserve_ports(1).to_string();
+        let size = ["--agents", "1", "--port-base", &port];
+        let folder = RunningCluster::start(&[&size, first].concat()).down();
         let data = folder.path().join("data").to_string_lossy().into_owned();
         let args = ["cluster", "up", "--agents", "1", "--data", &data];
         let result = agencysh(&[&args[..], then].concat());

@@ -9,6 +9,7 @@ use nix::unistd::Pid;
 use serde_json::{Value, json};
 
 use crate::cluster::RunningCluster;
+use crate::server::reserve_ports;
 use crate::support::{Folder, agencysh};
 use crate::wait::{wait_for, wait_until};
 
@@ -447,7 +448,7 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     for other in &others {
         assert_eq!(cluster.control(&["kill", other["id"].as_str().unwrap()]).code, Some(0));
     }
-    let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let free = format!("127.0.0.1:{}", reserve_ports(1));
     let second = format!("tcp://{free}");
     let mut agent = Member::start_at(&second, &args);
     agent.logs("serves at");

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::RunningCluster;
 use crate::files::file_names;
+use crate::server::reserve_ports;
 use crate::support::{Folder, ProgramOutput, agencysh, with_enough_time};
 use crate::wait::wait_for;
 
@@ -130,9 +131,7 @@ fn m71_suspended_and_crashed_agents_are_skipped_with_the_reason() {
 #[test]
 fn unreachable_agents_are_recorded_in_the_dump() {
     let folder = Folder::new();
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let endpoint = format!("http://{}", listener.local_addr().unwrap());
-    drop(listener);
+    let endpoint = format!("http://127.0.0.1:{}", reserve_ports(1));
     let output = folder.path().join("mine.zip");
     let output = output.to_str().unwrap();
     let args = ["dump", "--endpoint", &endpoint, "--output", output];

@@ -40,6 +40,8 @@ mod restrictions;
 mod run;
 #[cfg(feature = "emulator")]
 mod script_commands;
+#[path = "../support/server.rs"]
+mod server;
 mod support;
 mod terminal;
 #[cfg(feature = "emulator")]

@@ -267,6 +267,36 @@ fn e15_servers_use_ports_of_the_given_range() {
 }
 
 #[test]
+fn e15_a_server_that_cannot_listen_is_reported_with_its_port() {
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = taken.local_addr().unwrap();
+    run(&format!(
+        r#"
+        let arguments = #{{ agent: ["--server.endpoint", "tcp://{address}"] }};
+        let options = #{{ agents: 1, program: program, arguments: arguments, root: folder + "/root" }};
+        let error = assert::throws(|| cluster::launch(options), "cluster.port_taken");
+        assert::is_true(error.message.contains("agent1 cannot listen on {address}"), error.message);
+    "#
+    ));
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn e15_a_server_keeps_its_port_while_it_is_down() {
+    run(r#"
+        for backend in ["embedded", "processes"] {
+            let c = cluster::launch(#{ backend: backend, agents: 1, dbservers: 1, program: program, output_directory: folder });
+            let server = c.find("dbserver1");
+            server.kill();
+            assert::is_false(net::port_free(server.port) || net::can_connect(server.port));
+            server.restart();
+            assert::is_true(net::can_connect(server.port));
+            c.shutdown();
+        }
+    "#);
+}
+
+#[test]
 fn settings_are_applied_to_all_agents_and_can_be_restored() {
     run(r#"
         let c = cluster::launch(#{ backend: "embedded", agents: 3 });

@@ -9,6 +9,7 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
+use std::os::fd::{AsRawFd, IntoRawFd};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -121,12 +122,31 @@ impl MockServer {
 
 /// URL of a port that refuses connections.
 pub fn closed_port() -> String {
-    use nix::sys::socket::{self, AddressFamily, SockFlag, SockType, SockaddrIn};
-    let socket = socket::socket(AddressFamily::Inet, SockType::Stream, SockFlag::empty(), None);
-    // stays bound without listening, so that no other test gets the port
-    let socket = std::os::fd::IntoRawFd::into_raw_fd(socket.unwrap());
-    socket::bind(socket, &SockaddrIn::new(127, 0, 0, 1, 0)).unwrap();
-    format!("http://{}", socket::getsockname::<SockaddrIn>(socket).unwrap())
+    format!("http://127.0.0.1:{}", reserve_ports(1))
+}
+
+/// Returns the first of `count` consecutive loopback ports that no other test gets, for servers that start later or more
+/// than once. The ports refuse connections until a server listens on them.
+pub fn reserve_ports(count: u16) -> u16 {
+    for _ in 0..1000 {
+        let first = reserve_port(0).unwrap();
+        let reserve = |offset| reserve_port(first.checked_add(offset)?).ok();
+        if (1..count).all(|offset| reserve(offset).is_some()) {
+            return first;
+        }
+    }
+    panic!("no {count} consecutive free ports");
+}
+
+/// Keeps a socket bound, without listening, until the test program ends.
+fn reserve_port(port: u16) -> nix::Result<u16> {
+    use nix::fcntl::{FcntlArg, FdFlag, fcntl};
+    use nix::sys::socket::{self, AddressFamily, SockFlag, SockType, SockaddrIn, sockopt};
+    let socket = socket::socket(AddressFamily::Inet, SockType::Stream, SockFlag::empty(), None)?;
+    fcntl(&socket, FcntlArg::F_SETFD(FdFlag::FD_CLOEXEC))?;
+    socket::bind(socket.as_raw_fd(), &SockaddrIn::new(127, 0, 0, 1, port))?;
+    socket::setsockopt(&socket, sockopt::ReuseAddr, &true)?;
+    Ok(socket::getsockname::<SockaddrIn>(socket.into_raw_fd())?.port())
 }
 
 /// A listener whose backlog is full, so that connection attempts time out.

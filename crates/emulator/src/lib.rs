@@ -16,6 +16,7 @@ mod initial_tree;
 mod member;
 mod model;
 mod partition;
+mod port_reservation;
 pub mod process;
 mod supervision;
 mod tasks;

@@ -15,7 +15,8 @@ use serde_json::json;
 
 use crate::engine::TestEngine;
 use crate::server::{
-    MockResponse, MockServer, ReceivedRequest, closed_port, json as respond_json, respond,
+    MockResponse, MockServer, ReceivedRequest, closed_port, json as respond_json, reserve_ports,
+    respond,
 };
 use crate::wait::{assert_eq_with_doubled_timeout, wait_until};
 
@@ -171,9 +172,8 @@ fn respond_once(listener: TcpListener) -> JoinHandle<()> {
 
 #[test]
 fn a5_an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap();
-    let first = respond_once(listener);
+    let address = format!("127.0.0.1:{}", reserve_ports(1));
+    let first = respond_once(TcpListener::bind(&address).unwrap());
     let engine = TestEngine::new();
     engine.exec(&format!("arango::reconnect(`tcp://{address}`, #{{ jwt: `T` }})"));
     first.join().unwrap();

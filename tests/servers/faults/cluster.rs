@@ -1,7 +1,5 @@
 //! The agents of a scenario and the links between them.
 
-use std::net::{Ipv4Addr, TcpListener};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use agencysh::cluster::{ServerRole, ServerSettings};
@@ -12,6 +10,7 @@ use tempfile::TempDir;
 
 use crate::faults::agent::{Agent, home_folder, is_leader};
 use crate::faults::links::Link;
+use crate::server::reserve_ports;
 use crate::wait::wait_for;
 
 #[derive(Clone, Copy)]
@@ -48,7 +47,8 @@ impl Cluster {
     /// Starts the agents and waits until all know the same leader.
     pub fn start(options: &ClusterOptions<'_>) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let addresses = free_addresses(options.agents);
+        let address = |_| format!("127.0.0.1:{}", reserve_ports(1));
+        let addresses: Vec<String> = (0..options.agents).map(address).collect();
         let endpoints: Vec<String> = addresses.iter().map(|at| format!("tcp://{at}")).collect();
         let indexes = 0..options.agents;
         let mut links = Vec::new();
@@ -150,15 +150,4 @@ impl Cluster {
             link.heal();
         }
     }
-}
-
-/// Returns free ports on a loopback address of their own, so that no outgoing connection takes the port of an agent
-/// that is down.
-fn free_addresses(count: usize) -> Vec<String> {
-    static CLUSTERS: AtomicU32 = AtomicU32::new(0);
-    let [_, _, high, low] = std::process::id().to_be_bytes();
-    let cluster = u8::try_from(2 + CLUSTERS.fetch_add(1, Ordering::Relaxed) % 200).unwrap();
-    let ip = Ipv4Addr::new(127, cluster, high, low.clamp(1, 254));
-    let listeners: Vec<_> = (0..count).map(|_| TcpListener::bind((ip, 0)).unwrap()).collect();
-    listeners.iter().map(|listener| listener.local_addr().unwrap().to_string()).collect()
 }

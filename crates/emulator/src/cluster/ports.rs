@@ -1,13 +1,11 @@
 //! Ports of a cluster. Agents with persisted data keep their ports, because they have persisted each other's endpoints.
 
-use std::collections::BTreeSet;
 use std::io::{self, ErrorKind};
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 
-use super::{ClusterOptions, ProcessClusterError, Result, file_error};
-use crate::lock;
+use super::options::server_name;
+use super::{ClusterOptions, ProcessClusterError, Result, ServerRole, file_error};
+use crate::port_reservation::{PortReservation, loopback};
 
 fn ports_file(data: &Path) -> PathBuf {
     data.join("ports.json")
@@ -18,14 +16,13 @@ pub(super) fn are_saved(data: &Path) -> bool {
     ports_file(data).exists()
 }
 
-/// Ports of the agents: the saved ones, else those from `port_base` on, else free ones.
-pub(super) fn agent_ports(options: &ClusterOptions) -> Result<Vec<u16>> {
+/// Ports that the agents have to use: the saved ones, else those from `port_base` on, else `None`.
+pub(super) fn fixed_agent_ports(options: &ClusterOptions) -> Result<Option<Vec<u16>>> {
     let count = options.launch.agents;
     let requested = options.port_base.map(|base| consecutive_ports(base, 0, count));
     let data = &options.data;
     if !are_saved(data) {
-        let free = || free_ports(options.launch.ports, count).map_err(ProcessClusterError::Port);
-        return requested.map_or_else(free, Ok);
+        return Ok(requested);
     }
     let path = ports_file(data);
     let text = std::fs::read(&path).map_err(file_error(&path))?;
@@ -34,7 +31,7 @@ pub(super) fn agent_ports(options: &ClusterOptions) -> Result<Vec<u16>> {
     if saved.len() != count || requested.is_some_and(|ports| ports != saved) {
         return Err(ProcessClusterError::AgentsMismatch { data: data.clone(), ports: saved });
     }
-    Ok(saved)
+    Ok(Some(saved))
 }
 
 /// Saves the ports of the agents for the next start.
@@ -50,54 +47,60 @@ pub(super) fn consecutive_ports(base: u16, offset: usize, count: usize) -> Vec<u
     (offset..offset + count).map(port).collect()
 }
 
-/// Ports from port ranges that servers of this process use.
-static RESERVED: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
-
-/// Makes the ports of stopped servers available again.
-pub(super) fn release(ports: &[u16]) {
-    lock(&RESERVED).retain(|port| !ports.contains(port));
+/// Reserves a port for each of the servers, which are given by role and number: the `fixed` ones, else free ones.
+/// No server starts before all ports are reserved, so that none takes another cluster's server for its peer.
+pub(super) fn reserve(
+    options: &ClusterOptions,
+    servers: &[(ServerRole, usize)],
+    fixed: Option<&[u16]>,
+) -> Result<Vec<PortReservation>> {
+    let Some(fixed) = fixed else {
+        return reserve_free(options.launch.ports, servers.len())
+            .map_err(ProcessClusterError::Port);
+    };
+    let reservations = servers.iter().zip(fixed).map(|(&(role, number), &port)| {
+        PortReservation::fixed(port).map_err(|error| ProcessClusterError::PortTaken {
+            name: server_name(role, number),
+            problem: format!("cannot listen on {}: {error}", loopback(port)),
+        })
+    });
+    reservations.collect()
 }
 
-/// Selects free ports, from the half-open `range` if there is one. Ports of a range stay reserved until they are released.
-pub(super) fn free_ports(range: Option<(u16, u16)>, count: usize) -> io::Result<Vec<u16>> {
+/// Reserves free ports, from the half-open `range` if there is one.
+fn reserve_free(range: Option<(u16, u16)>, count: usize) -> io::Result<Vec<PortReservation>> {
     let Some((from, to)) = range else {
-        let listeners: io::Result<Vec<TcpListener>> =
-            (0..count).map(|_| TcpListener::bind(("127.0.0.1", 0))).collect();
-        return listeners?.iter().map(|listener| Ok(listener.local_addr()?.port())).collect();
+        return (0..count).map(|_| PortReservation::any()).collect();
     };
-    let mut reserved = lock(&RESERVED);
     let width = to.saturating_sub(from).max(1);
-    // a random start makes conflicts with other processes unlikely
+    // a random start makes conflicts with programs that do not reserve their ports unlikely
     let start = rand::random_range(0..width);
     let candidates = (start..width).chain(0..start).map(|offset| from.saturating_add(offset));
-    let is_free =
-        |port: &u16| !reserved.contains(port) && TcpListener::bind(("0.0.0.0", *port)).is_ok();
-    let ports: Vec<u16> = candidates.filter(is_free).take(count).collect();
-    if ports.len() < count {
+    let reserved = candidates.filter_map(|port| PortReservation::unused(port).ok());
+    let reserved: Vec<_> = reserved.take(count).collect();
+    if reserved.len() < count {
         let message = format!("no {count} free ports from {from} to {}", to.saturating_sub(1));
         return Err(io::Error::new(ErrorKind::AddrNotAvailable, message));
     }
-    reserved.extend(&ports);
-    Ok(ports)
+    Ok(reserved)
 }
 
-#[cfg(test)]
+#[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
 
     #[test]
     fn e15_ports_of_a_range_are_reserved_until_they_are_released() {
         // below the ephemeral ports, which others use
-        let range = (21_000, 21_400);
-        let first = free_ports(Some(range), 3).unwrap();
-        let second = free_ports(Some(range), 3).unwrap();
-        assert!(first.iter().chain(&second).all(|port| (range.0..range.1).contains(port)));
-        assert!(first.iter().all(|port| !second.contains(port)), "{first:?} {second:?}");
-        let narrow = (first[0], first[0] + 1);
-        assert!(free_ports(Some(narrow), 1).is_err(), "it is given already");
-        release(&first);
-        assert_eq!(free_ports(Some(narrow), 1).unwrap(), [first[0]]);
-        release(&first);
-        release(&second);
+        let range = 21_000..21_400;
+        let reserved = reserve_free(Some((range.start, range.end)), 3).unwrap();
+        let ports: Vec<u16> = reserved.iter().map(PortReservation::port).collect();
+        assert!(ports.len() == 3 && ports.iter().all(|port| range.contains(port)), "{ports:?}");
+        let narrow = Some((ports[0], ports[0] + 1));
+        assert!(reserve_free(narrow, 1).is_err(), "it is reserved already");
+        drop(reserved);
+        let again = reserve_free(narrow, 1).unwrap();
+        assert_eq!(again[0].port(), ports[0]);
+        assert_eq!(again[0].listen().unwrap().local_addr().unwrap().port(), ports[0]);
     }
 }

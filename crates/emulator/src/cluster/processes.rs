@@ -8,11 +8,10 @@ use nix::sys::signal::Signal;
 use super::certificates::Certificates;
 use super::control::{ControlCommand, PendingRequest, ServerStatus};
 use super::options::{ClusterOptions, replace_options, server_name};
-use super::ports::{self, free_ports};
 use super::server::{Process, ProcessState, UnexpectedExit};
 use super::startup::START_TIMEOUT;
 use super::topology::{ServerRole, Topology};
-use super::{ProcessClusterError, Result};
+use super::{ProcessClusterError, Result, ports};
 use crate::directory_lock::DirectoryLock;
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -103,9 +102,7 @@ impl ProcessCluster {
     /// Stops the processes from this index on and removes them.
     pub(super) fn remove_processes_from(&mut self, first: usize) {
         stop(self.processes[first..].iter_mut().collect(), STOP_TIMEOUT);
-        let port = |process: Process| process.status.server.url.rsplit(':').next()?.parse().ok();
-        let ports: Vec<u16> = self.processes.drain(first..).filter_map(port).collect();
-        ports::release(&ports);
+        self.processes.truncate(first);
     }
 
     /// Returns the servers that have ended unexpectedly since the last call.
@@ -194,7 +191,6 @@ impl ProcessCluster {
 impl Drop for ProcessCluster {
     fn drop(&mut self) {
         self.stop_all(STOP_TIMEOUT);
-        self.remove_processes_from(0);
     }
 }
 
@@ -269,11 +265,9 @@ impl ProcessCluster {
         let mut names = (1..).map(|number| (number, server_name(role, number)));
         let unused = names.find(|(_, name)| self.index_of(name).is_err());
         let (number, name) = unused.unwrap_or_default();
-        let ports = free_ports(self.options.launch.ports, 1).map_err(ProcessClusterError::Port)?;
-        let first = self.processes.len();
-        for port in ports {
-            self.start_server((role, number), &self.options.endpoint(port), &self.agents())?;
-        }
+        let (servers, first) = ([(role, number)], self.processes.len());
+        let reserved = ports::reserve(&self.options, &servers, None)?;
+        self.start_servers(&servers, reserved, &self.agents())?;
         let ready = self.wait_members(first, START_TIMEOUT, interrupted);
         if let Err(error) = ready.and_then(|()| self.write_topology()) {
             self.remove_processes_from(first);

@@ -14,6 +14,7 @@ use nix::unistd::Pid;
 use serde::{Deserialize, Serialize};
 
 use super::{ProcessClusterError, Result, ServerRole, ServerStatus, TopologyServer, file_error};
+use crate::port_reservation::PortReservation;
 
 #[cfg(target_os = "linux")]
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
@@ -127,17 +128,19 @@ pub(super) struct Process {
     pub(super) status: ServerStatus,
     pub(super) command: ServerCommand,
     child: Child,
+    /// Keeps the port while the process starts, and for a restart.
+    _port: PortReservation,
 }
 
 impl Process {
-    pub(super) fn start(command: ServerCommand) -> Result<Self> {
+    pub(super) fn start(command: ServerCommand, port: PortReservation) -> Result<Self> {
         let home = &command.home;
         for folder in [command.server.data.clone(), home.join("tmp"), home.join("apps")] {
             std::fs::create_dir_all(&folder).map_err(file_error(&folder))?;
         }
         let child = command.spawn()?;
         let server = TopologyServer { pid: child.id(), ..command.server.clone() };
-        Ok(Self { status: ServerStatus::running(server), command, child })
+        Ok(Self { status: ServerStatus::running(server), command, child, _port: port })
     }
 
     pub(super) fn name(&self) -> &str {

@@ -9,13 +9,13 @@ use std::time::{Duration, Instant};
 use super::certificates::Certificates;
 use super::control::PendingRequest;
 use super::options::ClusterOptions;
-use super::ports::{self, free_ports};
 use super::processes::{POLL_INTERVAL, ProcessCluster};
 use super::readiness::{PROBE_TIMEOUT, ReadinessProbe};
 use super::server::{Process, UnexpectedExit};
 use super::topology::{ServerRole, TopologyServer};
-use super::{ProcessClusterError, Result, control, file_error, import, topology};
+use super::{ProcessClusterError, Result, control, file_error, import, ports, topology};
 use crate::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
+use crate::port_reservation::PortReservation;
 use crate::temporary_folder;
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret};
@@ -27,7 +27,7 @@ pub(super) const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_TIMEOUT_WITH_MISSING_MEMBERS: Duration = Duration::from_secs(120);
 /// Timeout of one write of the initial content.
 const IMPORT_TIMEOUT: Duration = Duration::from_secs(60);
-/// Number of attempts if another process takes a port between its selection and the start.
+/// Number of attempts if another process listens on a port between its reservation and the start.
 const MAX_START_ATTEMPTS: usize = 3;
 
 impl ProcessCluster {
@@ -107,15 +107,15 @@ impl ProcessCluster {
     }
 
     fn start_agents(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
-        let has_fixed_ports =
-            self.options.port_base.is_some() || ports::are_saved(&self.options.data);
-        self.retry_if_port_taken(has_fixed_ports, |cluster| {
-            let ports = ports::agent_ports(&cluster.options)?;
+        let fixed = ports::fixed_agent_ports(&self.options)?;
+        let numbers = 1..=self.options.launch.agents;
+        let servers: Vec<_> = numbers.map(|number| (ServerRole::Agent, number)).collect();
+        self.retry_if_port_taken(fixed.is_some(), |cluster| {
+            let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
+            let ports: Vec<u16> = reserved.iter().map(PortReservation::port).collect();
             let agents: Vec<String> =
                 ports.iter().map(|port| cluster.options.endpoint(*port)).collect();
-            for (endpoint, number) in agents.iter().zip(1..) {
-                cluster.start_server((ServerRole::Agent, number), endpoint, &agents)?;
-            }
+            cluster.start_servers(&servers, reserved, &agents)?;
             cluster.wait_leader(interrupted)?;
             ports::save(&cluster.options.data, &ports)
         })
@@ -123,18 +123,13 @@ impl ProcessCluster {
 
     /// Members may get new ports each time, because they register their endpoints in the agency.
     fn start_members(&mut self, timeout: Duration, interrupted: &dyn Fn() -> bool) -> Result<()> {
-        self.retry_if_port_taken(self.options.port_base.is_some(), |cluster| {
-            let (agents, options) = (cluster.agents(), &cluster.options);
-            let ports = match options.port_base {
-                Some(base) => {
-                    ports::consecutive_ports(base, options.launch.agents, options.member_count())
-                }
-                None => free_ports(options.launch.ports, options.member_count())
-                    .map_err(ProcessClusterError::Port)?,
-            };
-            for (server, port) in options.members().zip(ports) {
-                cluster.start_server(server, &cluster.options.endpoint(port), &agents)?;
-            }
+        let servers: Vec<_> = self.options.members().collect();
+        let offset = self.options.launch.agents;
+        let fixed = self.options.port_base;
+        let fixed = fixed.map(|base| ports::consecutive_ports(base, offset, servers.len()));
+        self.retry_if_port_taken(fixed.is_some(), |cluster| {
+            let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
+            cluster.start_servers(&servers, reserved, &cluster.agents())?;
             cluster.wait_members(0, timeout, interrupted)
         })
     }
@@ -157,15 +152,26 @@ impl ProcessCluster {
         start(self)
     }
 
-    /// Starts the process of a server, given by role and number.
-    pub(super) fn start_server(
+    /// Starts the processes of servers, given by role and number, each on its port.
+    pub(super) fn start_servers(
         &mut self,
-        server: (ServerRole, usize),
-        endpoint: &str,
+        servers: &[(ServerRole, usize)],
+        ports: Vec<PortReservation>,
         agents: &[String],
     ) -> Result<()> {
+        let mut servers = servers.iter().zip(ports);
+        servers.try_for_each(|(server, port)| self.start_server(*server, port, agents))
+    }
+
+    fn start_server(
+        &mut self,
+        server: (ServerRole, usize),
+        port: PortReservation,
+        agents: &[String],
+    ) -> Result<()> {
+        let endpoint = self.options.endpoint(port.port());
         let key_file = self.certificates.as_ref().map(|certificates| certificates.key_file.clone());
-        let mut command = self.options.server_command(server, endpoint, agents, key_file);
+        let mut command = self.options.server_command(server, &endpoint, agents, key_file);
         let agents = agents.iter().zip(1..).map(|(endpoint, number)| {
             self.options.topology_server((ServerRole::Agent, number), endpoint)
         });
@@ -176,7 +182,7 @@ impl ProcessCluster {
         let supervision = self.options.launch.supervision;
         let info = topology::instance_info(&self.options.data, &servers, supervision);
         command.environment.push((topology::INSTANCE_INFO_VARIABLE, info.into()));
-        self.processes.push(Process::start(command)?);
+        self.processes.push(Process::start(command, port)?);
         Ok(())
     }
 

@@ -8,7 +8,7 @@ use tokio::task::JoinSet;
 
 use super::running_agent::RunningAgent;
 use super::servers::{RunningServer, ServerConfig, Servers};
-use super::{Result, bind_free_port};
+use super::{Result, reserve_free_port};
 use crate::agent::{self, AgentConfig, RaftRole, Storage, SupervisionHandle};
 use crate::member::ShutdownMode;
 use crate::{EmulatorError, Network, initial_tree};
@@ -111,12 +111,12 @@ impl EmbeddedAgency {
         let agency = Self { servers: Servers::new()?, network: Network::default() };
         let (mut listeners, mut pool) = (Vec::new(), Vec::new());
         for id in ids {
-            let (listener, endpoint) = bind_free_port()?;
-            listeners.push(listener);
+            let (port, endpoint) = reserve_free_port()?;
+            listeners.push((port.listen().map_err(EmulatorError::Port)?, port));
             pool.push((id, endpoint));
         }
         // the first agent calls the election, so it starts last
-        for (index, listener) in listeners.into_iter().enumerate().rev() {
+        for (index, (listener, port)) in listeners.into_iter().enumerate().rev() {
             let (id, endpoint) = &pool[index];
             let mut config = AgentConfig::new(id, endpoint, pool.clone());
             config.min_ping = MIN_PING;
@@ -126,7 +126,7 @@ impl EmbeddedAgency {
             configure(&mut config);
             let agent = agency.servers.run(RunningAgent::start(listener, config.clone()))??;
             let (name, config) = (format!("agent{}", index + 1), ServerConfig::Agent(config));
-            agency.servers.add(name, config, RunningServer::Agent(agent))?;
+            agency.servers.add(name, config, port, RunningServer::Agent(agent))?;
         }
         let agents = agency.servers.agents(|agent| agent.handle.supervision_handle());
         let initialized = initialize(agents, contents.tree());

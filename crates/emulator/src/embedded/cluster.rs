@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use super::agency::{AgencyContents, EmbeddedAgency};
 use super::servers::{RunningServer, ServerConfig};
-use super::{EmbeddedServerStatus, Result, bind_free_port};
+use super::{EmbeddedServerStatus, Result, reserve_free_port};
 use crate::agent::{Storage, SupervisionConfig};
 use crate::member::{MemberConfig, MemberRole, MemberTiming, ShutdownMode};
 use crate::partition::port_of;
@@ -118,18 +118,19 @@ impl EmbeddedCluster {
         let servers = &self.agency.servers;
         let mut starting = Vec::new();
         for (name, role) in members {
-            let (listener, endpoint) = bind_free_port()?;
+            let (port, endpoint) = reserve_free_port()?;
+            let listener = port.listen().map_err(EmulatorError::Port)?;
             let mut config = MemberConfig::new(role, endpoint, self.agency.endpoints());
             config.directory = Some(self.data.path().join(&name));
             config.timing = self.timing;
             config.link = self.agency.network.link_from(&config.endpoint);
             let config = ServerConfig::Member(config);
             let start = servers.spawn(RunningServer::start(listener, config.clone()))?;
-            starting.push((name, config, start));
+            starting.push((name, config, port, start));
         }
-        let started = starting.into_iter().map(|(name, config, start)| {
+        let started = starting.into_iter().map(|(name, config, port, start)| {
             let member = servers.run(start)?.map_err(|_| EmulatorError::Stopped)??;
-            servers.add(name, config, member)
+            servers.add(name, config, port, member)
         });
         // waits for all, even if one fails
         let started: Vec<_> = started.collect();

@@ -11,9 +11,10 @@ mod servers;
 #[cfg(test)]
 mod tests;
 
-use std::net::TcpListener as StdListener;
+use std::sync::Arc;
 
 use crate::EmulatorError;
+use crate::port_reservation::{PortReservation, loopback};
 
 pub use agency::{AgencyContents, EmbeddedAgency};
 pub use cluster::{ClusterConfig, ClusterSize, EmbeddedCluster};
@@ -57,13 +58,9 @@ pub struct EmbeddedServerStatus {
     pub state: ServerState,
 }
 
-/// Binds a free loopback port and returns the listener with its endpoint.
-fn bind_free_port() -> Result<(StdListener, String)> {
-    let bind = || {
-        let listener = StdListener::bind(("127.0.0.1", 0))?;
-        listener.set_nonblocking(true)?;
-        let endpoint = format!("tcp://{}", listener.local_addr()?);
-        Ok((listener, endpoint))
-    };
-    bind().map_err(EmulatorError::Port)
+/// Reserves a free loopback port and returns it with its endpoint.
+fn reserve_free_port() -> Result<(Arc<PortReservation>, String)> {
+    let port = PortReservation::any().map_err(EmulatorError::Port)?;
+    let endpoint = format!("tcp://{}", loopback(port.port()));
+    Ok((Arc::new(port), endpoint))
 }

@@ -13,6 +13,7 @@ use super::running_agent::RunningAgent;
 use super::{EmbeddedServerStatus, Result, ServerState};
 use crate::agent::{AgentConfig, Storage};
 use crate::member::{self, MemberConfig, MemberHandle, MemberRole, ShutdownMode};
+use crate::port_reservation::PortReservation;
 use crate::tasks::boxed;
 use crate::web::{BoxFuture, to_url};
 use crate::{EmulatorError, WORKER_THREADS, lock, runtime};
@@ -128,6 +129,8 @@ struct Server {
     id: String,
     name: String,
     config: ServerConfig,
+    /// Keeps the port for a restart.
+    port: Arc<PortReservation>,
     running: Option<RunningServer>,
 }
 
@@ -170,10 +173,11 @@ impl Servers {
         &self,
         name: String,
         config: ServerConfig,
+        port: Arc<PortReservation>,
         running: RunningServer,
     ) -> Result<String> {
         let (id, shutdown_requested) = (running.id().to_owned(), running.shutdown_requested());
-        let server = Server { id: id.clone(), name, config, running: Some(running) };
+        let server = Server { id: id.clone(), name, config, port, running: Some(running) };
         let mut servers = self.lock();
         match servers.iter_mut().find(|known| known.id == id) {
             Some(known) => *known = server,
@@ -248,10 +252,10 @@ impl Servers {
 
     /// Restarts a server with the same id and port; a running one is stopped before.
     pub(super) fn restart(&self, server: &str) -> Result<()> {
-        let (name, config) = {
+        let (name, config, port) = {
             let mut servers = self.lock();
             let server = find(&mut servers, server)?;
-            (server.name.clone(), server.config.clone())
+            (server.name.clone(), server.config.clone(), Arc::clone(&server.port))
         };
         if let ServerConfig::Agent(AgentConfig { id, storage: Storage::Memory, .. }) = &config {
             return Err(EmulatorError::NotPersistent { id: id.clone() });
@@ -260,14 +264,12 @@ impl Servers {
             Ok(()) | Err(EmulatorError::WrongState { .. }) => {}
             Err(error) => return Err(error),
         }
-        let new = config.clone();
-        let running = self.run(async move {
-            RunningServer::start(bind_again(new.endpoint()).await?, new).await
-        })??;
+        let listener = port.listen().map_err(EmulatorError::Port)?;
+        let running = self.run(RunningServer::start(listener, config.clone()))??;
         if let RunningServer::Agent(agent) = &running {
             agent.supervise()?;
         }
-        self.add(name, config, running)?;
+        self.add(name, config, port, running)?;
         Ok(())
     }
 
@@ -312,10 +314,4 @@ impl Drop for Servers {
             runtime.shutdown_background();
         }
     }
-}
-
-/// Binds the port of an earlier server again. Unlike std, tokio can do so right after it was closed.
-async fn bind_again(endpoint: &str) -> Result<StdListener> {
-    let address = endpoint.rsplit("//").next().unwrap_or_default();
-    TcpListener::bind(address).await.and_then(TcpListener::into_std).map_err(EmulatorError::Port)
 }

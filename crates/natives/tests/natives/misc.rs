@@ -6,6 +6,7 @@ use std::os::unix::net::UnixListener;
 use agencysh_natives::{Invocation, NativeContextBuilder, Permission, Permissions};
 
 use crate::engine::TestEngine;
+use crate::wait::wait_until;
 
 #[test]
 fn n1_a_port_is_free_once_its_listener_closes() {
@@ -14,7 +15,9 @@ fn n1_a_port_is_free_once_its_listener_closes() {
     let port = listener.local_addr().unwrap().port();
     engine.assert_true(&format!("!net::port_free({port}) && !net::port_free(\"tcp://127.0.0.1:{port}\") && net::can_connect({port})"));
     drop(listener);
-    engine.assert_true(&format!("net::port_free({port}) && !net::can_connect({port}, 1)"));
+    // another test may have the port for a while, or be starting a program with a copy of the socket
+    let is_free = format!("net::port_free({port}) && !net::can_connect({port}, 1)");
+    wait_until("the free port", || engine.eval(&is_free).as_bool() == Ok(true));
     for bad in ["\"x\"", "\"tcp://:1\"", "\"a:99999\"", "0", "70000", "()"] {
         assert_eq!(engine.error_num(&format!("net::port_free({bad})")), 10, "{bad}");
     }
@@ -40,7 +43,8 @@ fn n1_a_unix_socket_is_checked_without_creating_it() {
 #[test]
 fn n2_a_free_port_is_not_in_the_excluded_ones() {
     let engine = TestEngine::new();
-    engine.assert_true("let p = net::find_free_port(30000, 40000, [30001]); p >= 30000 && p <= 40000 && net::port_free(p)");
+    // below the ephemeral ports, which other tests get
+    engine.assert_true("let p = net::find_free_port(30000, 32000, [30001]); p >= 30000 && p <= 32000 && net::port_free(p)");
     assert_eq!(engine.error_num("net::find_free_port(30000, 30000, [30000])"), 4);
     assert_eq!(engine.error_num("net::find_free_port(5, 1)"), 10);
 }

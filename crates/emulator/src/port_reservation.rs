@@ -1,0 +1,80 @@
+//! Keeps the port of a server from other sockets before the server starts and while it is stopped.
+//!
+//! A reservation is a socket that is bound with `SO_REUSEADDR` and does not listen. Linux then assigns the port
+//! neither to `bind` with port 0 nor to an outgoing connection, and refuses connections to it. A server that sets
+//! `SO_REUSEADDR`, as arangod and the emulator do, can listen on it. Other systems would reject that server, so there
+//! the port is only tested.
+
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+
+use tokio::net::TcpSocket;
+
+/// A loopback port that is reserved until this is dropped.
+#[derive(Debug)]
+pub(crate) struct PortReservation {
+    port: u16,
+    _socket: Option<TcpSocket>,
+}
+
+impl PortReservation {
+    /// Reserves a port that the system selects.
+    pub(crate) fn any() -> io::Result<Self> {
+        Self::fixed(0)
+    }
+
+    /// Reserves `port` if a server could listen on it: closed connections and other reservations are ignored.
+    pub(crate) fn fixed(port: u16) -> io::Result<Self> {
+        Self::bind(port, true)
+    }
+
+    /// Reserves `port` if no other socket uses it, not even a reservation.
+    pub(crate) fn unused(port: u16) -> io::Result<Self> {
+        Self::bind(port, false)
+    }
+
+    fn bind(port: u16, reuse_address: bool) -> io::Result<Self> {
+        let socket = TcpSocket::new_v4()?;
+        socket.set_reuseaddr(reuse_address)?;
+        socket.bind(loopback(port))?;
+        socket.set_reuseaddr(true)?;
+        let port = socket.local_addr()?.port();
+        Ok(Self { port, _socket: cfg!(target_os = "linux").then_some(socket) })
+    }
+
+    pub(crate) fn port(&self) -> u16 {
+        self.port
+    }
+
+    /// Listens on the port, without blocking.
+    pub(crate) fn listen(&self) -> io::Result<TcpListener> {
+        let listener = TcpListener::bind(loopback(self.port))?;
+        listener.set_nonblocking(true)?;
+        Ok(listener)
+    }
+}
+
+/// The address of a port on the loopback interface.
+pub(crate) fn loopback(port: u16) -> SocketAddr {
+    (Ipv4Addr::LOCALHOST, port).into()
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::io::ErrorKind;
+    use std::net::TcpStream;
+
+    use super::*;
+
+    #[test]
+    fn a_reserved_port_refuses_connections_until_a_server_listens() {
+        let reservation = PortReservation::any().unwrap();
+        let port = reservation.port();
+        let connect = || TcpStream::connect(loopback(port)).map(drop).map_err(|error| error.kind());
+        assert_eq!(PortReservation::unused(port).unwrap_err().kind(), ErrorKind::AddrInUse);
+        assert_eq!(connect(), Err(ErrorKind::ConnectionRefused));
+        let _listener = reservation.listen().unwrap();
+        assert_eq!(connect(), Ok(()));
+        assert_eq!(PortReservation::fixed(port).unwrap_err().kind(), ErrorKind::AddrInUse);
+    }
+}
