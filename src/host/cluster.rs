@@ -306,6 +306,6 @@ impl Cluster {
     /// The cluster belongs to another process.
     pub fn shutdown(&self) -> Result<(), HostError> {
         self.provider()?.check_shutdown_allowed()?;
-        Ok(self.handle.provider().shutdown(SHUTDOWN_TIMEOUT, &self.deadline)?)
+        Ok(self.handle.shutdown(SHUTDOWN_TIMEOUT, &self.deadline)?)
     }
 }

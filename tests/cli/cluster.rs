@@ -654,6 +654,27 @@ fn no_agent_starts_if_another_agency_has_the_port_of_a_peer() {
     assert!(!data.join("agent1").exists());
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn clusters_that_are_shut_down_leave_no_files_open() {
+    let script = r#"
+        import "wait" as wait;
+        let open_files = || fs::list("/proc/self/fd").len();
+        let inherited = open_files.call();
+        let launch_and_stop = |backend| {
+            let c = cluster::launch(#{ backend: backend, agents: 1 });
+            c.agency().set("x", 1);
+            c.shutdown(#{ dump: false });
+        };
+        launch_and_stop.call("embedded");
+        launch_and_stop.call("processes");
+        // tokio keeps two sockets for signals
+        wait::wait_for(|| open_files.call() <= inherited + 2, #{ timeout: 60 });
+    "#;
+    let result = agencysh(&["eval", script]);
+    assert_eq!(result.code, Some(0), "{}", result.stderr);
+}
+
 /// As by logrotate and ArangoDB's starter.
 #[test]
 fn log_files_can_be_rotated_with_sighup() {

@@ -4,6 +4,7 @@
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::JoinHandle;
@@ -13,8 +14,10 @@ use serde::{Deserialize, Serialize};
 use super::options::ClusterOptions;
 use super::processes::{POLL_INTERVAL, ProcessCluster};
 use super::server::UnexpectedExit;
-use super::{ProcessClusterError, ProcessExit, ProcessState, Result, Topology, TopologyServer};
-use crate::lock;
+use super::{
+    ProcessClusterError, ProcessExit, ProcessState, Result, Topology, TopologyServer, file_error,
+};
+use crate::{lock, temporary_folder};
 
 const MAX_REQUEST_BYTES: u64 = 1 << 16;
 
@@ -90,21 +93,44 @@ pub(super) struct PendingRequest {
     pub(super) written: Receiver<()>,
 }
 
-/// Forwards the requests of all connections to `requests`.
-pub(super) fn listen(
-    listener: UnixListener,
-    requests: Sender<PendingRequest>,
-) -> std::io::Result<()> {
-    std::thread::Builder::new().name("cluster-control".to_owned()).spawn(move || {
-        for stream in listener.incoming().flatten() {
-            let requests = requests.clone();
-            // one thread per connection, so that a slow client blocks no other
-            let _ = std::thread::Builder::new()
-                .name("cluster-request".to_owned())
-                .spawn(move || serve(&stream, &requests));
-        }
-    })?;
-    Ok(())
+/// The socket for control requests, in a temporary folder. Its thread ends when it is dropped.
+#[derive(Debug)]
+pub(super) struct ControlSocket {
+    pub(super) path: PathBuf,
+    is_closed: Arc<AtomicBool>,
+    _folder: tempfile::TempDir,
+}
+
+impl ControlSocket {
+    /// Forwards the requests of all connections to `requests`.
+    pub(super) fn listen(requests: Sender<PendingRequest>) -> Result<Self> {
+        let folder = temporary_folder::create("").map_err(file_error(&std::env::temp_dir()))?;
+        let path = folder.path().join("control");
+        let listener = UnixListener::bind(&path).map_err(file_error(&path))?;
+        let is_closed = Arc::new(AtomicBool::new(false));
+        let closed = Arc::clone(&is_closed);
+        let accept = move || {
+            let streams = listener.incoming().take_while(|_| !closed.load(Ordering::SeqCst));
+            for stream in streams.flatten() {
+                let requests = requests.clone();
+                // one thread per connection, so that a slow client blocks no other
+                let _ = std::thread::Builder::new()
+                    .name("cluster-request".to_owned())
+                    .spawn(move || serve(&stream, &requests));
+            }
+        };
+        let thread = std::thread::Builder::new().name("cluster-control".to_owned());
+        thread.spawn(accept).map_err(ProcessClusterError::Thread)?;
+        Ok(Self { path, is_closed, _folder: folder })
+    }
+}
+
+impl Drop for ControlSocket {
+    fn drop(&mut self) {
+        self.is_closed.store(true, Ordering::SeqCst);
+        // wakes the thread
+        let _ = UnixStream::connect(&self.path);
+    }
 }
 
 fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::Signal;
 
 use super::certificates::Certificates;
-use super::control::{ControlCommand, PendingRequest, ServerStatus};
+use super::control::{ControlCommand, ControlSocket, PendingRequest, ServerStatus};
 use super::options::{ClusterOptions, replace_options, server_name};
 use super::server::{Process, ProcessState, UnexpectedExit};
 use super::startup::START_TIMEOUT;
@@ -28,8 +28,7 @@ pub struct ProcessCluster {
     pub(super) processes: Vec<Process>,
     /// Unexpected exits so far.
     pub(super) exits: Vec<UnexpectedExit>,
-    /// Folder of the control socket.
-    pub(super) control: tempfile::TempDir,
+    pub(super) control: ControlSocket,
     pub(super) _lock: DirectoryLock,
 }
 
@@ -48,7 +47,7 @@ impl ProcessCluster {
             coordinators: servers(ServerRole::Coordinator),
             jwt_secret_file: self.options.launch.jwt_secret_file.clone(),
             ca_file: self.ca_file(),
-            control: Some(self.control.path().join("control")),
+            control: Some(self.control.path.clone()),
         }
     }
 

@@ -1,13 +1,12 @@
 //! Startup of a cluster: first the agents, then the initial content of the agency, then the members.
 
 use std::ops::Range;
-use std::os::unix::net::UnixListener;
 use std::path::PathBuf;
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
 use super::certificates::Certificates;
-use super::control::PendingRequest;
+use super::control::{ControlSocket, PendingRequest};
 use super::options::ClusterOptions;
 use super::processes::{POLL_INTERVAL, ProcessCluster};
 use super::readiness::{PROBE_TIMEOUT, ReadinessProbe};
@@ -16,7 +15,6 @@ use super::topology::{ServerRole, TopologyServer};
 use super::{ProcessClusterError, Result, control, file_error, import, ports, topology};
 use crate::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
 use crate::port_reservation::PortReservation;
-use crate::temporary_folder;
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret};
 
@@ -71,10 +69,7 @@ impl ProcessCluster {
         if ports::are_saved(data) && tls != options.launch.tls {
             return Err(ProcessClusterError::TlsMismatch { data: options.data, tls });
         }
-        let control = temporary_folder::create("").map_err(file_error(&std::env::temp_dir()))?;
-        let socket = control.path().join("control");
-        let listener = UnixListener::bind(&socket).map_err(file_error(&socket))?;
-        control::listen(listener, requests).map_err(file_error(&socket))?;
+        let control = ControlSocket::listen(requests)?;
         let certificates = options.launch.tls.then(|| Certificates::create(data)).transpose()?;
         let (processes, exits) = (Vec::new(), Vec::new());
         Ok(Self { options, certificates, processes, exits, control, _lock: lock })

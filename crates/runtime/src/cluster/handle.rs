@@ -74,6 +74,16 @@ impl Cluster {
         Ok(agency.insert(client).clone())
     }
 
+    /// Stops all servers and closes the connections to them, which the run would keep until its end otherwise.
+    ///
+    /// # Errors
+    /// Those of [`ClusterProvider::shutdown`].
+    pub fn shutdown(&self, timeout: Duration, deadline: &Deadline) -> Result<()> {
+        self.provider().shutdown(timeout, deadline)?;
+        *lock(&self.0.agency) = None;
+        Ok(())
+    }
+
     /// All instances, or those with one role.
     ///
     /// # Errors

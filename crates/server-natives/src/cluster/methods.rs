@@ -310,7 +310,7 @@ pub mod natives {
             false => Dynamic::UNIT,
         };
         run.deadline.check_run()?;
-        provider.shutdown(run.deadline.clamp(timeout), &run.deadline)?;
+        cluster.shutdown(run.deadline.clamp(timeout), &run.deadline)?;
         let instances = match provider.is_started() || provider.is_shut_down() {
             true => provider.instances(&run.deadline)?,
             false => Vec::new(),
