@@ -9,6 +9,7 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 use std::thread::{self, ThreadId};
 
+use agencysh_client::detached::spawn_detached;
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::{Host, HostError};
@@ -58,7 +59,6 @@ impl Host {
         let (sender, result) = oneshot::channel();
         let dropped = Arc::new(AtomicBool::new(false));
         let (host, its_dropped) = (Arc::clone(self), Arc::clone(&dropped));
-        let thread = thread::Builder::new().name("agencysh-async".to_owned());
         let run = move || {
             FUTURE_DROPPED.set(Some(its_dropped));
             let result = catch_unwind(AssertUnwindSafe(|| work(&host)));
@@ -67,7 +67,7 @@ impl Host {
             // fails if the future has been dropped
             let _ = sender.send(result);
         };
-        let thread = thread.spawn(run).map_err(HostError::Thread)?.thread().id();
+        let thread = spawn_detached("agencysh-async", run).map_err(HostError::Thread)?;
         Ok(HostFuture { result, host: Arc::downgrade(self), thread, dropped })
     }
 }

@@ -11,6 +11,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::os::fd::{AsRawFd, IntoRawFd};
 use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
 use std::time::Duration;
 
 /// A request that the server has received.
@@ -95,14 +96,19 @@ impl MockServer {
         let closed = Arc::new(Mutex::new(Vec::new()));
         let (log, ended) = (Arc::clone(&requests), Arc::clone(&closed));
         std::thread::spawn(move || {
+            // joined, because detaching a thread while it ends can crash: see `spawn_detached`
+            let mut threads: Vec<JoinHandle<()>> = Vec::new();
             for (number, stream) in listener.incoming().enumerate() {
                 let Ok(stream) = stream else { return };
                 let (log, ended) = (Arc::clone(&log), Arc::clone(&ended));
                 let handler = Arc::clone(&handler);
-                std::thread::spawn(move || {
+                threads.push(std::thread::spawn(move || {
                     serve(stream, number, &log, &*handler);
                     ended.lock().unwrap().push(number);
-                });
+                }));
+                for finished in threads.extract_if(.., |thread| thread.is_finished()) {
+                    let _ = finished.join();
+                }
             }
         });
         Self { url, requests, closed }

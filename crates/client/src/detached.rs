@@ -1,10 +1,29 @@
-//! Blocking calls that cannot be interrupted, such as name resolution.
+//! Threads that are not joined, and blocking calls that cannot be interrupted, such as name resolution.
 
 use std::io;
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
+use std::thread::{Builder, ThreadId};
 use std::time::Duration;
 
 use crate::POLL_INTERVAL;
+
+/// Starts a thread that nobody joins. Use this instead of dropping the `JoinHandle` of a thread that may end soon:
+/// glibc's `pthread_detach` reads freed memory if the thread ends during the call (glibc bug 19951).
+///
+/// # Errors
+/// The thread cannot be started.
+pub fn spawn_detached(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<ThreadId> {
+    let (detaching, detached) = sync_channel::<()>(0);
+    let handle = Builder::new().name(name.to_owned()).spawn(move || {
+        // returns when `detaching` is dropped
+        let _ = detached.recv();
+        work();
+    })?;
+    let id = handle.thread().id();
+    drop(handle);
+    drop(detaching);
+    Ok(id)
+}
 
 /// Runs a blocking call on its own thread. When `remaining` fails the thread is detached and its result dropped.
 ///
@@ -19,12 +38,13 @@ pub fn run_detached<T: Send + 'static, E>(
     let work = std::sync::Arc::new(std::sync::Mutex::new(Some(work)));
     let shared = std::sync::Arc::clone(&work);
     let (sender, receiver) = sync_channel(1);
-    let thread = std::thread::Builder::new().name(name.to_owned());
     let run = move || {
         let work = crate::lock(&shared).take();
-        work.map(|work| sender.send(work()).ok())
+        if let Some(work) = work {
+            let _ = sender.send(work());
+        }
     };
-    if thread.spawn(run).is_err() {
+    if spawn_detached(name, run).is_err() {
         // without a new thread the work runs on this one
         let unsent = crate::lock(&work).take();
         if let Some(work) = unsent {

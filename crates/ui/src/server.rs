@@ -26,7 +26,7 @@ use super::page::Page;
 /// A running server; ends when it is dropped.
 #[derive(Debug)]
 pub struct Server {
-    runtime: Option<Runtime>,
+    _runtime: Runtime,
     access: Access,
 }
 
@@ -70,22 +70,13 @@ impl Server {
             tokio::net::TcpListener::from_std(listener)?
         };
         runtime.spawn(async move { axum::serve(listener, router).await });
-        Ok(Self { runtime: Some(runtime), access })
+        Ok(Self { _runtime: runtime, access })
     }
 
     /// Address of the page.
     pub fn url(&self) -> String {
         let token = self.access.token.iter().map(|token| format!("?token={token}"));
         format!("http://{}/{}", self.access.address, token.collect::<String>())
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        // open event streams never end by themselves
-        if let Some(runtime) = self.runtime.take() {
-            runtime.shutdown_background();
-        }
     }
 }
 

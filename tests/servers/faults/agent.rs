@@ -137,8 +137,10 @@ pub fn is_leader(config: &Value) -> bool {
 
 fn get(address: &str, path: &str) -> Option<Value> {
     static CLIENT: LazyLock<ureq::Agent> = LazyLock::new(|| {
-        let config = ureq::Agent::config_builder();
-        config.timeout_global(Some(Duration::from_secs(10))).build().new_agent()
+        let timeout = Some(Duration::from_secs(10));
+        // not `timeout_global`, with which ureq detaches a thread for each request: see `spawn_detached`
+        let config = ureq::Agent::config_builder().timeout_connect(timeout);
+        config.timeout_recv_response(timeout).timeout_recv_body(timeout).build().new_agent()
     });
     let mut response = CLIENT.get(format!("http://{address}{path}")).call().ok()?;
     let text = response.body_mut().with_config().limit(1 << 26).read_to_vec().ok()?;

@@ -69,11 +69,15 @@ impl Response {
 }
 
 fn client() -> ureq::Agent {
+    let timeout = Some(Duration::from_secs(90));
     ureq::Agent::config_builder()
         .http_status_as_error(false)
         .max_redirects(0)
         .max_redirects_will_error(false)
-        .timeout_global(Some(Duration::from_secs(90)))
+        // not `timeout_global`, with which ureq detaches a thread for each request: see `spawn_detached`
+        .timeout_send_body(timeout)
+        .timeout_recv_response(timeout)
+        .timeout_recv_body(timeout)
         .allow_non_standard_methods(true)
         // the tests use self-signed certificates
         .tls_config(TlsConfig::builder().disable_verification(true).build())

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use super::{
     AgencyClient, ClientError, IMMEDIATE_RESPONSE_TIME, MAX_POLL_TIMEOUT, Result, may_have_changed,
 };
+use crate::detached::spawn_detached;
 use crate::{Deadline, POLL_INTERVAL, Stop};
 use agencysh_agency::absolute_path;
 
@@ -39,8 +40,7 @@ impl AgencyClient {
             {}
         };
         // without the thread there are no notifications, and callers check the tree after their timeout
-        let thread = std::thread::Builder::new().name("agencysh-changes".to_owned());
-        drop(thread.spawn(follow));
+        let _ = spawn_detached("agencysh-changes", follow);
         ChangeSubscription { thread_deadline, changed }
     }
 

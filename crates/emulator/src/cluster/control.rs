@@ -18,6 +18,7 @@ use super::{
     ProcessClusterError, ProcessExit, ProcessState, Result, Topology, TopologyServer, file_error,
 };
 use crate::{lock, temporary_folder};
+use agencysh_client::detached::spawn_detached;
 
 const MAX_REQUEST_BYTES: u64 = 1 << 16;
 
@@ -114,13 +115,10 @@ impl ControlSocket {
             for stream in streams.flatten() {
                 let requests = requests.clone();
                 // one thread per connection, so that a slow client blocks no other
-                let _ = std::thread::Builder::new()
-                    .name("cluster-request".to_owned())
-                    .spawn(move || serve(&stream, &requests));
+                let _ = spawn_detached("cluster-request", move || serve(&stream, &requests));
             }
         };
-        let thread = std::thread::Builder::new().name("cluster-control".to_owned());
-        thread.spawn(accept).map_err(ProcessClusterError::Thread)?;
+        spawn_detached("cluster-control", accept).map_err(ProcessClusterError::Thread)?;
         Ok(Self { path, is_closed, _folder: folder })
     }
 }

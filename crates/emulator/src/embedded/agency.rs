@@ -126,7 +126,7 @@ impl EmbeddedAgency {
             configure(&mut config);
             let agent = agency.servers.run(RunningAgent::start(listener, config.clone()))??;
             let (name, config) = (format!("agent{}", index + 1), ServerConfig::Agent(config));
-            agency.servers.add(name, config, port, RunningServer::Agent(agent))?;
+            agency.servers.add(name, config, port, RunningServer::Agent(agent));
         }
         let agents = agency.servers.agents(|agent| agent.handle.supervision_handle());
         let initialized = initialize(agents, contents.tree());
@@ -134,7 +134,7 @@ impl EmbeddedAgency {
             .servers
             .run(async move { tokio::time::timeout(ELECTION_TIMEOUT, initialized).await })?
             .map_err(|_| EmulatorError::NoLeader { after: ELECTION_TIMEOUT })?;
-        agency.servers.agents(RunningAgent::supervise).into_iter().collect::<Result<()>>()?;
+        agency.servers.agents(RunningAgent::supervise);
         Ok(agency)
     }
 

@@ -125,12 +125,12 @@ impl EmbeddedCluster {
             config.timing = self.timing;
             config.link = self.agency.network.link_from(&config.endpoint);
             let config = ServerConfig::Member(config);
-            let start = servers.spawn(RunningServer::start(listener, config.clone()))?;
+            let start = servers.runtime.spawn(RunningServer::start(listener, config.clone()));
             starting.push((name, config, port, start));
         }
         let started = starting.into_iter().map(|(name, config, port, start)| {
             let member = servers.run(start)?.map_err(|_| EmulatorError::Stopped)??;
-            servers.add(name, config, port, member)
+            Ok(servers.add(name, config, port, member))
         });
         // waits for all, even if one fails
         let started: Vec<_> = started.collect();

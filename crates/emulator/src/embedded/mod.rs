@@ -2,11 +2,12 @@
 //!
 //! * `agency`: agents only; `running_agent` is one of them with its own threads
 //! * `cluster`: agents, DB-servers and coordinators
-//! * `servers`: start, suspension and end of all of these
+//! * `servers`: start, suspension and end of all of these; `runtime`: their threads
 
 mod agency;
 mod cluster;
 mod running_agent;
+mod runtime;
 mod servers;
 #[cfg(test)]
 mod tests;

@@ -5,13 +5,11 @@ use std::sync::{Mutex, mpsc};
 use std::time::{Duration, Instant};
 
 use tokio::net::TcpListener;
-use tokio::runtime::Runtime;
-use tokio::task::JoinHandle;
 
 use super::Result;
+use super::runtime::BackgroundRuntime;
 use crate::agent::{self, AgentConfig, AgentGuard};
-use crate::tasks::boxed;
-use crate::{EmulatorError, lock, runtime, supervision};
+use crate::{EmulatorError, lock, supervision};
 
 /// An agent and its runtime.
 #[derive(Debug)]
@@ -23,10 +21,10 @@ pub(super) struct RunningAgent {
 impl RunningAgent {
     pub(super) async fn start(listener: StdListener, config: AgentConfig) -> Result<Self> {
         let threads = AgentThreads::start()?;
-        let starting = threads.spawn(async move {
+        let starting = threads.runtime.spawn(async move {
             let listener = TcpListener::from_std(listener).map_err(EmulatorError::Port)?;
             Ok::<_, EmulatorError>(agent::start(listener, config).await?)
-        })?;
+        });
         let handle = starting.await.map_err(|_| EmulatorError::Stopped)??;
         Ok(Self { handle, threads })
     }
@@ -41,9 +39,8 @@ impl RunningAgent {
     }
 
     /// Starts the supervision, which works while the agent is the leader.
-    pub(super) fn supervise(&self) -> Result<()> {
-        self.threads.spawn(supervision::run(self.handle.supervision_handle()))?;
-        Ok(())
+    pub(super) fn supervise(&self) {
+        self.threads.runtime.spawn(supervision::run(self.handle.supervision_handle()));
     }
 }
 
@@ -57,23 +54,15 @@ const WORKER_THREADS: usize = 3;
 /// no response.
 #[derive(Debug)]
 pub(super) struct AgentThreads {
-    runtime: Option<Runtime>,
+    runtime: BackgroundRuntime,
     /// While the agent is suspended, each thread waits until one of these is dropped.
     suspension: Mutex<Vec<mpsc::Sender<()>>>,
 }
 
 impl AgentThreads {
     pub(super) fn start() -> Result<Self> {
-        let runtime = runtime("embedded-agent", WORKER_THREADS).map_err(EmulatorError::Runtime)?;
-        Ok(Self { runtime: Some(runtime), suspension: Mutex::default() })
-    }
-
-    /// Spawns a task that ends with the agent.
-    pub(super) fn spawn<T: Send + 'static>(
-        &self,
-        task: impl Future<Output = T> + Send + 'static,
-    ) -> Result<JoinHandle<T>> {
-        Ok(self.runtime.as_ref().ok_or(EmulatorError::Stopped)?.spawn(boxed(task)))
+        let runtime = BackgroundRuntime::start("embedded-agent", WORKER_THREADS)?;
+        Ok(Self { runtime, suspension: Mutex::default() })
     }
 
     pub(super) fn is_suspended(&self) -> bool {
@@ -87,11 +76,11 @@ impl AgentThreads {
             let (resume, resumed) = mpsc::channel();
             lock(&self.suspension).push(resume);
             let blocked = blocked.clone();
-            self.spawn(async move {
+            self.runtime.spawn(async move {
                 let _ = blocked.send(());
                 // blocks the thread
                 let _ = resumed.recv();
-            })?;
+            });
         }
         let deadline = Instant::now() + SUSPEND_TIMEOUT;
         for _ in 0..WORKER_THREADS {
@@ -107,16 +96,6 @@ impl AgentThreads {
     /// Ends the suspension.
     pub(super) fn resume(&self) {
         lock(&self.suspension).clear();
-    }
-}
-
-impl Drop for AgentThreads {
-    fn drop(&mut self) {
-        self.resume();
-        if let Some(runtime) = self.runtime.take() {
-            // the remaining tasks need no wait
-            runtime.shutdown_background();
-        }
     }
 }
 
@@ -139,7 +118,7 @@ mod tests {
                     tokio::time::sleep(Duration::from_millis(1)).await;
                 }
             };
-            threads.spawn(counting).unwrap();
+            threads.runtime.spawn(counting);
         }
         for _ in 0..3 {
             threads.suspend().unwrap();

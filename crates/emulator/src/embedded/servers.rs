@@ -6,17 +6,16 @@ use std::sync::{Arc, Mutex, MutexGuard, mpsc};
 use std::time::Duration;
 
 use tokio::net::TcpListener;
-use tokio::runtime::Runtime;
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinSet;
 
 use super::running_agent::RunningAgent;
+use super::runtime::BackgroundRuntime;
 use super::{EmbeddedServerStatus, Result, ServerState};
 use crate::agent::{AgentConfig, Storage};
 use crate::member::{self, MemberConfig, MemberHandle, MemberRole, ShutdownMode};
 use crate::port_reservation::PortReservation;
-use crate::tasks::boxed;
 use crate::web::{BoxFuture, to_url};
-use crate::{EmulatorError, WORKER_THREADS, lock, runtime};
+use crate::{EmulatorError, WORKER_THREADS, lock};
 
 /// Timeout until a member is registered in the agency.
 const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(10);
@@ -152,15 +151,14 @@ fn wrong_state(id: &str, action: &'static str, state: ServerState) -> EmulatorEr
 
 /// Servers with a common runtime, running or not. They end when it is dropped.
 pub(super) struct Servers {
-    runtime: Option<Runtime>,
+    pub(super) runtime: BackgroundRuntime,
     servers: Arc<Mutex<Vec<Server>>>,
 }
 
 impl Servers {
     pub(super) fn new() -> Result<Self> {
-        let runtime =
-            runtime("embedded-servers", WORKER_THREADS).map_err(EmulatorError::Runtime)?;
-        Ok(Self { runtime: Some(runtime), servers: Arc::default() })
+        let runtime = BackgroundRuntime::start("embedded-servers", WORKER_THREADS)?;
+        Ok(Self { runtime, servers: Arc::default() })
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Server>> {
@@ -175,7 +173,7 @@ impl Servers {
         config: ServerConfig,
         port: Arc<PortReservation>,
         running: RunningServer,
-    ) -> Result<String> {
+    ) -> String {
         let (id, shutdown_requested) = (running.id().to_owned(), running.shutdown_requested());
         let server = Server { id: id.clone(), name, config, port, running: Some(running) };
         let mut servers = self.lock();
@@ -187,14 +185,14 @@ impl Servers {
         }
         drop(servers);
         let (servers, stopped) = (Arc::clone(&self.servers), id.clone());
-        self.spawn(async move {
+        self.runtime.spawn(async move {
             let Some(mode) = shutdown_requested.await else { return };
             let running = find(&mut lock(&servers), &stopped).map(|server| server.running.take());
             if let Ok(Some(running)) = running {
                 running.shutdown(Some(mode)).await;
             }
-        })?;
-        Ok(id)
+        });
+        id
     }
 
     /// A property of each running agent.
@@ -267,18 +265,10 @@ impl Servers {
         let listener = port.listen().map_err(EmulatorError::Port)?;
         let running = self.run(RunningServer::start(listener, config.clone()))??;
         if let RunningServer::Agent(agent) = &running {
-            agent.supervise()?;
+            agent.supervise();
         }
-        self.add(name, config, port, running)?;
+        self.add(name, config, port, running);
         Ok(())
-    }
-
-    /// Spawns a task that ends with the servers.
-    pub(super) fn spawn<T: Send + 'static>(
-        &self,
-        task: impl Future<Output = T> + Send + 'static,
-    ) -> Result<JoinHandle<T>> {
-        Ok(self.runtime.as_ref().ok_or(EmulatorError::Stopped)?.spawn(boxed(task)))
     }
 
     /// Runs a future to completion; can be called from within another runtime.
@@ -287,9 +277,9 @@ impl Servers {
         future: impl Future<Output = T> + Send + 'static,
     ) -> Result<T> {
         let (sender, result) = mpsc::channel();
-        self.spawn(async move {
+        self.runtime.spawn(async move {
             let _ = sender.send(future.await);
-        })?;
+        });
         result.recv().map_err(|_| EmulatorError::Stopped)
     }
 }
@@ -309,9 +299,5 @@ impl Drop for Servers {
             let mut tasks: JoinSet<()> = running.map(|server| server.shutdown(None)).collect();
             while tasks.join_next().await.is_some() {}
         });
-        if let Some(runtime) = self.runtime.take() {
-            // the remaining tasks need no wait
-            runtime.shutdown_background();
-        }
     }
 }

@@ -1,7 +1,6 @@
 //! Access of a member to the agency: batched writes, and a connection that retries until the agency responds.
 
 use std::sync::Arc;
-use std::thread;
 use std::time::{Duration, Instant};
 
 use tokio::sync::oneshot::error::RecvError;
@@ -11,6 +10,7 @@ use super::suspend::Suspension;
 use super::{MemberConfig, MemberError, Result};
 use crate::model::{Transaction, Tree};
 use crate::tasks::boxed;
+use agencysh_client::detached::spawn_detached;
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_client::{
     AgencyClient, ClientAuth, ClientError, ClientOptions, Deadline, Outcome,
@@ -120,9 +120,8 @@ pub(super) async fn run_on_own_thread<T: Send + 'static>(
     call: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, RecvError> {
     let (sender, outcome) = oneshot::channel();
-    let thread = thread::Builder::new().name("agency-request".to_owned());
     // without a thread, the sender is dropped
-    let _ = thread.spawn(move || sender.send(call()).ok());
+    let _ = spawn_detached("agency-request", move || drop(sender.send(call())));
     outcome.await
 }
 
