@@ -254,9 +254,9 @@ fn the_embedded_agency_ends_with_its_host() {
     let values = outcome.unwrap().to_json().unwrap();
     assert_eq!(values[0], 1);
     let address = values[1].as_str().unwrap().trim_start_matches("tcp://").to_owned();
-    assert!(std::net::TcpStream::connect(&address).is_ok());
+    let connection = std::net::TcpStream::connect(address).unwrap();
     drop(host);
-    assert!(std::net::TcpStream::connect(&address).is_err(), "the port is still in use");
+    crate::wait::wait_closed(connection);
 }
 
 #[cfg(feature = "emulator")]

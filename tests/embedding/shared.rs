@@ -7,7 +7,7 @@ use agencysh::{Cluster, Host, Permissions, Target};
 use serde_json::json;
 
 use crate::eval_json;
-use crate::wait::wait_for;
+use crate::wait::{wait_closed, wait_for};
 
 fn host(cluster: &Cluster) -> Host {
     Host::builder().target(Target::Shared(cluster.clone())).build().unwrap()
@@ -54,11 +54,11 @@ fn a_shared_cluster_ends_with_its_last_user() {
     let cluster = Cluster::embedded(1).unwrap();
     let host = host(&cluster);
     let url = cluster.instances().unwrap()[0].url.clone();
-    let address = url.trim_start_matches("http://").to_owned();
+    let connection = std::net::TcpStream::connect(url.trim_start_matches("http://")).unwrap();
     drop(cluster);
     assert_eq!(eval_json(&host, "agency::current().agents().len()"), 1);
     drop(host);
-    assert!(std::net::TcpStream::connect(address).is_err(), "the port is still in use");
+    wait_closed(connection);
 }
 
 #[test]

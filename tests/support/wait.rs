@@ -2,6 +2,8 @@
 
 #![allow(dead_code, reason = "each test program uses a part of it")]
 
+use std::io::{ErrorKind, Read};
+use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 /// Timeout for every wait of a test; longer than anything takes on a busy machine.
@@ -26,6 +28,16 @@ pub(crate) fn wait_for<T>(condition: &str, mut poll: impl FnMut() -> Option<T>) 
 #[track_caller]
 pub(crate) fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
     wait_for(condition, || is_met().then_some(()));
+}
+
+/// Waits until the server closes an idle connection. Unlike a refused connection, this shows the end of a server even if
+/// another test gets its port.
+#[track_caller]
+pub(crate) fn wait_closed(mut connection: TcpStream) {
+    // a running server closes it after 15 s
+    let timeout = connection.set_read_timeout(Some(Duration::from_secs(10)));
+    let read = timeout.and_then(|()| connection.read(&mut [0])).map_err(|error| error.kind());
+    assert!(matches!(read, Ok(0) | Err(ErrorKind::ConnectionReset)), "the server runs: {read:?}");
 }
 
 /// Runs an attempt that needs something to happen before a short timeout, which a busy machine may prevent. Repeats it

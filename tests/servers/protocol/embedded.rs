@@ -8,6 +8,7 @@ use agencysh::emulator::{AgencyContents, EmbeddedAgency, EmulatorError};
 use serde_json::{Value, json};
 
 use crate::protocol::support::{Agency, stable_leader};
+use crate::wait::wait_closed;
 
 #[test]
 fn starts_with_the_initial_tree() {
@@ -55,9 +56,9 @@ fn it_can_be_used_within_another_runtime() {
 #[test]
 fn dropping_it_aborts_pending_requests() {
     let agency = Agency::start(3);
-    let urls = agency.agents.endpoints();
-    let leader = agency.leader();
-    let mut poll = TcpStream::connect(leader.trim_start_matches("http://")).unwrap();
+    let connect = |url: &String| TcpStream::connect(url.trim_start_matches("http://")).unwrap();
+    let mut poll = connect(&agency.leader());
+    let idle: Vec<TcpStream> = agency.agents.endpoints().iter().map(connect).collect();
     poll.write_all(b"GET /_api/agency/poll?index=99999 HTTP/1.1\r\nHost: x\r\n\r\n").unwrap();
     // another round trip, so that the poll has most likely arrived
     agency.commit_index();
@@ -67,8 +68,5 @@ fn dropping_it_aborts_pending_requests() {
     let mut response = String::new();
     let _ = poll.read_to_string(&mut response);
     assert!(response.is_empty() || response.starts_with("HTTP/1.1 503"), "{response}");
-    for url in urls {
-        let address = url.trim_start_matches("http://").to_owned();
-        assert!(TcpStream::connect(&address).is_err(), "{address} is still in use");
-    }
+    idle.into_iter().for_each(wait_closed);
 }
