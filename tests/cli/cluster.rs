@@ -174,11 +174,22 @@ fn a_leader_can_be_paused_and_resumed() {
     let leader = cluster.eval("agency::current().leader()");
     let leader = leader.trim();
     assert_eq!(cluster.control(&["pause", leader]).code, Some(0));
+    // during a long election, repeated attempts at the suspended agent could use up the timeout below
+    let mut others = cluster.agents();
+    others.retain(|agent| agent["id"] != leader);
+    wait_until("a new leader", || {
+        others.iter().all(|agent| {
+            let url = format!("{}/_api/agency/config", agent["url"].as_str().unwrap());
+            let config = ureq::get(url).call().unwrap().body_mut().read_to_vec().unwrap();
+            let config: Value = serde_json::from_slice(&config).unwrap();
+            others.iter().any(|other| other["id"] == config["leaderId"])
+        })
+    });
     // a request to a suspended agent takes a third of the timeout
     let timeout = ["--timeout", "12"];
     cluster.eval_with(&timeout, "agency::current().increment(\"x\"); ()");
-    let others = format!("print(agency::current().leader() != \"{leader}\")");
-    assert_eq!(cluster.eval_with(&timeout, &others), "true\n");
+    let has_changed = format!("print(agency::current().leader() != \"{leader}\")");
+    assert_eq!(cluster.eval_with(&timeout, &has_changed), "true\n");
     let rejected = cluster.control(&["pause", leader]);
     assert_eq!(rejected.code, Some(1));
     assert!(rejected.stderr.contains("it is paused"), "{}", rejected.stderr);
