@@ -179,9 +179,7 @@ fn a_leader_can_be_paused_and_resumed() {
     others.retain(|agent| agent["id"] != leader);
     wait_until("a new leader", || {
         others.iter().all(|agent| {
-            let url = format!("{}/_api/agency/config", agent["url"].as_str().unwrap());
-            let config = ureq::get(url).call().unwrap().body_mut().read_to_vec().unwrap();
-            let config: Value = serde_json::from_slice(&config).unwrap();
+            let config = get(agent, "/_api/agency/config").unwrap();
             others.iter().any(|other| other["id"] == config["leaderId"])
         })
     });
@@ -214,6 +212,13 @@ fn a_crashed_server_is_reported() {
     cluster.control(&["down"]);
     let (_, report) = cluster.ended();
     assert!(report.contains("agent2") && report.contains("signal 9"), "{report}");
+}
+
+/// Requests JSON from a server of the topology file.
+pub(crate) fn get(server: &Value, path: &str) -> Result<Value, ureq::Error> {
+    let url = format!("{}{path}", server["url"].as_str().unwrap());
+    let text = ureq::get(url).call()?.body_mut().read_to_string()?;
+    Ok(serde_json::from_str(&text).unwrap())
 }
 
 /// Sends a request to the first agent; returns status and body.

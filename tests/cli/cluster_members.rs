@@ -8,7 +8,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
 
-use crate::cluster::RunningCluster;
+use crate::cluster::{RunningCluster, get};
 use crate::server::reserve_ports;
 use crate::support::{Folder, agencysh};
 use crate::wait::{wait_for, wait_until};
@@ -37,12 +37,6 @@ fn pid(server: &Value) -> Pid {
 fn value(cluster: &RunningCluster, path: &str) -> Value {
     let code = format!("json::stringify(agency::current().get(\"{path}\"))");
     serde_json::from_str(&cluster.eval(&code)).unwrap()
-}
-
-fn get(server: &Value, path: &str) -> Result<Value, ureq::Error> {
-    let url = format!("{}{path}", server["url"].as_str().unwrap());
-    let text = ureq::get(url).call()?.body_mut().read_to_string()?;
-    Ok(serde_json::from_str(&text).unwrap())
 }
 
 #[test]

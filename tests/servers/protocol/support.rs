@@ -75,6 +75,7 @@ fn client() -> ureq::Agent {
         .max_redirects(0)
         .max_redirects_will_error(false)
         // not `timeout_global`, with which ureq detaches a thread for each request: see `spawn_detached`
+        .timeout_connect(timeout)
         .timeout_send_body(timeout)
         .timeout_recv_response(timeout)
         .timeout_recv_body(timeout)
