@@ -3,8 +3,8 @@
 use serde_json::{Value as Json, json};
 
 use super::agent::Leadership;
-use super::model::Transaction;
 use super::supervision::AgencyAccess;
+use agencysh_model::Transaction;
 
 /// Writes the initial tree, unless the agency has one. `None` if the leadership has ended.
 pub(super) async fn write(leadership: &Leadership, tree: &Json) -> Option<()> {

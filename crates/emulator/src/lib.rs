@@ -14,7 +14,6 @@ pub(crate) mod directory_lock;
 mod embedded;
 mod initial_tree;
 mod member;
-mod model;
 mod partition;
 mod port_reservation;
 pub mod process;

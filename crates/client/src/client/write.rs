@@ -266,6 +266,16 @@ impl Transaction {
     }
 }
 
+impl From<agencysh_model::Transaction> for Transaction {
+    fn from(transaction: agencysh_model::Transaction) -> Self {
+        Self {
+            operations: Value::Object(transaction.operations().clone()),
+            preconditions: Value::Object(transaction.preconditions().clone()),
+            client_id: None,
+        }
+    }
+}
+
 /// Outcome of one transaction; all but `Applied` changed nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the variants describe their fields")]

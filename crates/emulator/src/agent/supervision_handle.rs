@@ -8,10 +8,10 @@ use tokio::sync::watch;
 use super::raft::AgencyLogPosition;
 use super::{Agent, AgentGuard, RaftRole, SupervisionConfig, TransactionResult};
 use crate::lock;
-use crate::model::{Transaction, Tree};
 use crate::supervision::{AgencyAccess, RoundResult};
 use crate::web::ApiError;
 use agencysh_agency::store::transaction::{self, TransactionOutcome};
+use agencysh_model::{Transaction, Tree};
 
 /// An agent that may become the leader.
 #[derive(Clone)]

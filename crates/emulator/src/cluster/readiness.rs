@@ -6,9 +6,9 @@ use serde_json::Value;
 
 use super::Result;
 use super::server::Process;
-use crate::model::MAINTENANCE;
 use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response, TlsOptions};
 use agencysh_client::{AgencyClient, ClientAuth, Deadline};
+use agencysh_model::MAINTENANCE;
 
 /// Timeout of one request.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);

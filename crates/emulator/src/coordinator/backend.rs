@@ -10,10 +10,10 @@ use tokio::sync::Mutex;
 
 use super::http_json::unavailable;
 use crate::member::{AgencyView, Member, PeerError};
-use crate::model::Transaction;
 use crate::web::{ApiResult, BoxFuture};
 use agencysh_agency::Value;
 use agencysh_client::Outcome;
+use agencysh_model::Transaction;
 
 const COMMIT_INDEX_TIMEOUT: Duration = Duration::from_secs(1);
 

@@ -3,10 +3,10 @@
 //! Such a name may contain a `/`: it is looked up as a key before it becomes part of a path.
 
 use super::http_json::not_found;
-use crate::model::collection::is_true;
-use crate::model::{ServerId, Tree, child_str, paths};
 use crate::web::ApiResult;
 use agencysh_agency::{Object, Value};
+use agencysh_model::collection::is_true;
+use agencysh_model::{ServerId, Tree, child_str, paths};
 
 /// The value of `key` in the object at `path`.
 pub(super) fn child_at<'a>(tree: &'a Tree, path: &str, key: &str) -> Option<&'a Value> {

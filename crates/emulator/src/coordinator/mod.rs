@@ -36,10 +36,10 @@ use serde_json::{Map, Value as Json, json};
 use tokio::task::JoinSet;
 
 use super::member::{AgencyView, MemberTiming};
-use super::model::{ServerId, Transaction, Tree};
 use super::web::routes::Segments;
 use super::web::{ApiError, ApiRequest, ApiResult, Routes};
 use agencysh_client::{JwtSecret, Outcome};
+use agencysh_model::{ServerId, Transaction, Tree};
 use backend::{CommitIndexReader, CoordinatorBackend, PeerResponse};
 use http_json::{not_found, request_timeout};
 use ids::ReservedIds;

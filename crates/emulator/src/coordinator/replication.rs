@@ -6,9 +6,9 @@ use super::Coordinator;
 use super::collections::{PlannedCollection, PlannedShard, all_collections, properties};
 use super::http_json::object;
 use super::lookup::child_at;
-use crate::model::{Tree, paths};
 use crate::web::{ApiRequest, ApiResult, response};
 use agencysh_agency::{Object, Value};
+use agencysh_model::{Tree, paths};
 
 impl Coordinator {
     pub(super) fn inventory(&self, request: &ApiRequest) -> ApiResult {

@@ -13,9 +13,9 @@ use sha2::{Digest, Sha256};
 use super::http_json::{self, JsonBody, bad_request, object, success};
 use super::{Coordinator, unknown_path};
 use crate::member::AgencyView;
-use crate::model::{Transaction, Tree};
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, UserDirectory, response};
 use agencysh_client::auth::sign_session;
+use agencysh_model::{Transaction, Tree};
 
 const USERS: &str = "/agencysh/Users";
 const ROOT_USER: &str = "root";

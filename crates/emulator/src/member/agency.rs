@@ -8,7 +8,6 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use super::suspend::Suspension;
 use super::{MemberConfig, MemberError, Result};
-use crate::model::{Transaction, Tree};
 use crate::tasks::boxed;
 use agencysh_client::detached::spawn_detached;
 use agencysh_client::http::{Endpoint, TlsOptions};
@@ -16,6 +15,7 @@ use agencysh_client::{
     AgencyClient, ClientAuth, ClientError, ClientOptions, Deadline, Outcome,
     Transaction as ClientTransaction,
 };
+use agencysh_model::{Transaction, Tree};
 
 const MAX_TRANSACTIONS_PER_REQUEST: usize = 200;
 

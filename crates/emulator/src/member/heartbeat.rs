@@ -9,10 +9,10 @@ use tokio::time::MissedTickBehavior;
 
 use super::agency::run_on_own_thread;
 use super::{Member, MemberRole};
-use crate::model::paths::{CURRENT_VERSION, FOXXMASTER, reboot_id};
-use crate::model::timestamp::timestamp;
-use crate::model::{Transaction, Tree};
 use agencysh_client::AgencyClient;
+use agencysh_model::paths::{CURRENT_VERSION, FOXXMASTER, reboot_id};
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Transaction, Tree};
 
 /// Timeout of a heartbeat; short, because the next one supersedes it.
 const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -13,7 +13,6 @@ use url::form_urlencoded;
 use super::heartbeat::Heartbeats;
 use super::service::MemberService;
 use super::{Member, MemberConfig, MemberError, MemberRole, Suspension};
-use crate::model::{ServerId, Transaction};
 use crate::tasks::BackgroundTasks;
 use crate::web::async_jobs::{self, AsyncJobs, Next};
 use crate::web::peer_client::PeerRequest;
@@ -22,6 +21,7 @@ use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::ServerStatistics;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, cors, response, service};
 use agencysh_client::{Deadline, Outcome};
+use agencysh_model::{ServerId, Transaction};
 
 /// Timeout of requests that are forwarded to another server.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(30);

@@ -8,10 +8,10 @@ use super::agency::RetryingAgency;
 use super::registration::{self, HostInfo, Identity, Registration};
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
 use crate::initial_tree::{initial_tree, write_initial_tree};
-use crate::model::paths::{self, reboot_id};
-use crate::model::{Transaction, Tree};
 use crate::web::server_info::version_number;
 use agencysh_client::Outcome;
+use agencysh_model::paths::{self, reboot_id};
+use agencysh_model::{Transaction, Tree};
 
 /// Default interval of heartbeats, if the agency has none.
 const DEFAULT_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);

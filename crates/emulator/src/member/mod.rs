@@ -34,7 +34,7 @@ pub(crate) use start::{MemberHandle, start};
 pub(crate) use suspend::Suspension;
 pub(crate) use view::AgencyView;
 
-use super::model::ServerId;
+use agencysh_model::ServerId;
 
 /// Result of this module's functions, by default with [`MemberError`].
 type Result<T, E = MemberError> = std::result::Result<T, E>;

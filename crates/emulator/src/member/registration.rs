@@ -13,11 +13,11 @@ use serde_json::{Value as Json, json};
 use super::{MemberConfig, MemberError, MemberRole, Result};
 use crate::atomic_file;
 use crate::directory_lock::{DirectoryLock, LOCK_FILE};
-use crate::model::paths::{self, CURRENT_VERSION, PLAN_VERSION, reboot_id};
-use crate::model::timestamp::timestamp;
-use crate::model::{ServerId, Transaction, Tree};
 use crate::web::server_info::version_number;
 use agencysh_agency::Value;
+use agencysh_model::paths::{self, CURRENT_VERSION, PLAN_VERSION, reboot_id};
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{ServerId, Transaction, Tree};
 
 /// Entry of a member in `Current/ServersRegistered`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -15,10 +15,10 @@ use super::{
     Suspension, join, registration,
 };
 use crate::coordinator::AgencyUsers;
-use crate::model::Transaction;
-use crate::model::paths::CURRENT_VERSION;
 use crate::tasks::run_blocking;
 use crate::web::{ListenerConfig, listener};
+use agencysh_model::Transaction;
+use agencysh_model::paths::CURRENT_VERSION;
 
 /// Time limit for writing the shutdown to the agency.
 const UNREGISTER_TIMEOUT: Duration = Duration::from_secs(5);

@@ -5,11 +5,11 @@ use std::sync::atomic::AtomicU64;
 use serde_json::Value as Json;
 
 use super::{AgencyView, Member, MemberAgency, MemberConfig, MemberRole, PeerClient, Suspension};
-use crate::model::{Transaction, Tree};
 use crate::partition::Link;
 use agencysh_agency::Store;
 use agencysh_agency::store::transaction::{self, TransactionOutcome as Outcome};
 use agencysh_client::AgencyClient;
+use agencysh_model::{Transaction, Tree};
 
 #[derive(Debug, Default)]
 pub(super) struct Agency(Store);

@@ -8,9 +8,9 @@ use tokio::sync::watch;
 use super::agency::run_on_own_thread;
 use super::suspend::Suspension;
 use crate::lock;
-use crate::model::Tree;
 use agencysh_agency::{Store, Value};
 use agencysh_client::{AgencyClient, ClientError, PollResult};
+use agencysh_model::Tree;
 
 /// Long-poll timeout.
 const POLL_TIMEOUT: Duration = Duration::from_secs(10);

@@ -7,9 +7,9 @@ use rand::rngs::StdRng;
 
 use super::{AgencyAccess, LogSupervisor, Round, RoundResult};
 use crate::agent::SupervisionConfig;
-use crate::model::{Transaction, Tree};
 use agencysh_agency::Store;
 use agencysh_agency::store::transaction::{TransactionOutcome, apply};
+use agencysh_model::{Transaction, Tree};
 
 /// The persisted and the transient tree, without Raft.
 #[derive(Debug, Default)]

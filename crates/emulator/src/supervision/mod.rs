@@ -10,7 +10,6 @@
 //! * `groups`: collection groups
 //! * `logs`: replicated logs
 //! * `orphaned_builds`: databases, collections and indexes whose coordinator is gone before they were complete
-//! * `replication1`: collections of databases with replication version 1
 //! * `in_memory`: an agency in memory, for tests and benchmarks
 
 mod groups;
@@ -18,7 +17,6 @@ mod in_memory;
 mod jobs;
 mod logs;
 mod orphaned_builds;
-mod replication1;
 mod round;
 mod servers;
 mod supervisor;

@@ -6,11 +6,11 @@
 use serde::Deserialize;
 use serde_json::json;
 
-use super::replication1::has_group;
 use super::{Round, RoundResult};
-use crate::model::collection::{has_index, index_id, indexes, is_true};
-use crate::model::{HealthStatus, ServerId, Transaction, Tree, paths};
 use agencysh_agency::{Value, from_value};
+use agencysh_model::collection::{has_index, index_id, indexes, is_true};
+use agencysh_model::replication1::has_group;
+use agencysh_model::{HealthStatus, ServerId, Transaction, Tree, paths};
 
 /// Attributes that an entry has only while it is under construction.
 const BUILDING_ATTRIBUTES: [&str; 3] = ["isBuilding", "coordinator", "coordinatorRebootId"];

@@ -8,8 +8,8 @@ use rand::rngs::StdRng;
 use serde_json::json;
 
 use crate::agent::{LeadershipLost, SupervisionConfig};
-use crate::model::timestamp::timestamp;
-use crate::model::{HealthStatus, LATEST_ID, ServerId, Transaction, Tree, paths};
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{HealthStatus, LATEST_ID, ServerId, Transaction, Tree, paths};
 
 /// One pass of the supervision.
 pub(super) struct Round<'a> {

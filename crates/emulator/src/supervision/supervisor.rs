@@ -11,8 +11,8 @@ use super::orphaned_builds::clean_up_orphaned_builds;
 use super::servers::{self, ClusterMaintenance, HealthMonitor};
 use super::{AgencyAccess, GroupSupervisor, IdPool, LogSupervisor, Round, RoundResult};
 use crate::agent::{Leadership, LeadershipLost, SupervisionConfig, SupervisionHandle};
-use crate::model::{Transaction, Tree};
 use crate::tasks::run_blocking;
+use agencysh_model::{Transaction, Tree};
 
 /// Changes below these paths start the next round without delay.
 const URGENT_PATHS: [&str; 7] = [

@@ -13,8 +13,8 @@ use serde_json::{Map, Value as Json, json};
 
 use super::{ApiError, ApiRequest, ApiResult, body, response};
 use crate::lock;
-use crate::model::timestamp::timestamp;
 use agencysh_agency::Value;
+use agencysh_model::timestamp::timestamp;
 
 pub use agencysh_client::log_levels::{LogLevel, LogLevelError, TopicLevels};
 

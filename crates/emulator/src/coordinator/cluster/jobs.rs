@@ -11,10 +11,10 @@ use crate::coordinator::http_json::{
     self, JsonBody, bad_request, not_found, object, precondition_failed,
 };
 use crate::coordinator::lookup::{child_at, db_server_id, server_id};
-use crate::model::timestamp::timestamp;
-use crate::model::{Transaction, Tree, child_str, paths};
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
 use agencysh_agency::Value;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Transaction, Tree, child_str, paths};
 
 /// The keys below Target that hold jobs, in the order of the search.
 const JOB_STATES: [&str; 4] = ["Pending", "Failed", "Finished", "ToDo"];
@@ -156,7 +156,9 @@ mod tests {
             assert_eq!((status, &response), (202, &json!({"error": false, "code": 202, "id": id})));
             let mut job = cluster.json(&format!("/arango/Target/ToDo/{id}"));
             let created = job["timeCreated"].take();
-            assert!(crate::model::timestamp::parse_timestamp(created.as_str().unwrap()).is_some());
+            assert!(
+                agencysh_model::timestamp::parse_timestamp(created.as_str().unwrap()).is_some()
+            );
             assert_eq!(
                 job,
                 json!({

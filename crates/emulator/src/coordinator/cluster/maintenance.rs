@@ -9,10 +9,10 @@ use crate::coordinator::http_json::{
     self, JsonBody, as_unsigned, bad_request, ok, precondition_failed,
 };
 use crate::coordinator::lookup::{child_at, db_server_id};
-use crate::model::timestamp::timestamp;
-use crate::model::{MAINTENANCE, Transaction, Tree, paths};
 use crate::web::{ApiRequest, ApiResult};
 use agencysh_agency::Value;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{MAINTENANCE, Transaction, Tree, paths};
 
 const DEFAULT_MAINTENANCE_SECONDS: u64 = 3600;
 /// Ten years.
@@ -116,7 +116,7 @@ fn current_maintenance<'a>(tree: &'a Tree, server: &str) -> Option<&'a Value> {
 mod tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
-    use crate::model::timestamp;
+    use agencysh_model::timestamp;
 
     const CLUSTER: &str = "PUT /_admin/cluster/maintenance";
 

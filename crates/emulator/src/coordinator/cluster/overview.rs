@@ -11,10 +11,10 @@ use crate::coordinator::http_json::{JsonBody, bad_request, ok};
 use crate::coordinator::ids::ID_BLOCK_SIZE;
 use crate::coordinator::lookup::{child_at, server_id};
 use crate::member::MemberRole;
-use crate::model::timestamp::timestamp;
-use crate::model::{Transaction, Tree, child_str};
 use crate::web::{ApiRequest, ApiResult, response};
 use agencysh_agency::Value;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Transaction, Tree, child_str};
 
 const NUMBER_OF_DB_SERVERS: &str = "/arango/Target/NumberOfDBServers";
 const NUMBER_OF_COORDINATORS: &str = "/arango/Target/NumberOfCoordinators";

@@ -9,8 +9,8 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::collections::all_collections;
 use crate::coordinator::http_json::{self, JsonBody, bad_request, success};
 use crate::coordinator::lookup::available_db_servers;
-use crate::model::{ServerId, Tree, child_str};
 use crate::web::{ApiRequest, ApiResult};
+use agencysh_model::{ServerId, Tree, child_str};
 
 const DEFAULT_MAX_MOVES: u64 = 1000;
 

@@ -9,10 +9,10 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::collections::server_ids;
 use crate::coordinator::http_json::{bad_request, not_found, precondition_failed, read_json};
 use crate::coordinator::lookup::{child_at, server_id};
-use crate::model::timestamp::timestamp;
-use crate::model::{Transaction, Tree, child_str, paths};
 use crate::web::{ApiRequest, ApiResult};
 use agencysh_agency::{Object, Value};
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Transaction, Tree, child_str, paths};
 
 impl Coordinator {
     /// `POST removeServer`: retries while the server has shards, is the leader of a log or has not failed.
@@ -156,7 +156,9 @@ mod tests {
                 );
             }
             let removed = cluster.json("/arango/Target/RemovedServers/PRMR-a");
-            assert!(crate::model::timestamp::parse_timestamp(removed.as_str().unwrap()).is_some());
+            assert!(
+                agencysh_model::timestamp::parse_timestamp(removed.as_str().unwrap()).is_some()
+            );
             assert_eq!(cluster.versions(), versions);
             assert_eq!(cluster.json("/arango/Plan/ReplicatedLogs/two/4"), led_by("PRMR-b"));
             assert_eq!(coordinator.status(REMOVE, Some(json!("PRMR-a"))).await, 404);

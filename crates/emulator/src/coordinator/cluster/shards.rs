@@ -8,8 +8,8 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::collections::{PlannedCollection, all_collections, find_collection};
 use crate::coordinator::http_json::{self, JsonBody};
 use crate::coordinator::lookup::db_server_id;
-use crate::model::{ServerId, Tree, child_str};
 use crate::web::{ApiRequest, ApiResult};
+use agencysh_model::{ServerId, Tree, child_str};
 
 fn short_name(tree: &Tree, id: &str) -> String {
     let entry = tree.get(&format!("/arango/Target/MapUniqueToShortID/{id}"));

@@ -6,9 +6,9 @@ use super::replication2::Group;
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, not_found, object, ok};
 use crate::coordinator::lookup::child_at;
-use crate::model::{ServerId, Tree, child_str, paths};
 use crate::web::{ApiRequest, ApiResult};
 use agencysh_agency::{Object, Value, from_value};
+use agencysh_model::{ServerId, Tree, child_str, paths};
 
 /// A collection of the Plan.
 #[derive(Clone, Debug)]

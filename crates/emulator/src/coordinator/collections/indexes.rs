@@ -6,10 +6,10 @@ use serde_json::{Map, Value as Json, json};
 use super::find::{PlannedCollection, find_collection};
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{JsonBody, bad_request, object, ok, success};
-use crate::model::{Transaction, Tree, paths};
 use crate::web::server_info::INDEX_TYPES;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
 use agencysh_agency::Value;
+use agencysh_model::{Transaction, Tree, paths};
 
 fn indexes(collection: &PlannedCollection) -> Vec<Json> {
     let indexes = collection.entry.get("indexes").and_then(Value::as_array).unwrap_or_default();

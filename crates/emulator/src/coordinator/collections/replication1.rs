@@ -6,9 +6,9 @@ use serde_json::{Map, Value as Json, json};
 use super::create_request::{CreateCollection, NewCollection, ReplicationFactor};
 use crate::coordinator::http_json::object;
 use crate::coordinator::lookup::{child_at, combined_result};
-use crate::model::collection::distribute;
-use crate::model::{ServerId, Transaction, Tree, paths};
 use agencysh_agency::Value;
+use agencysh_model::collection::distribute;
+use agencysh_model::{ServerId, Transaction, Tree, paths};
 
 /// The entry of a collection in the Plan, with its id.
 pub(super) type PlanEntry = (String, Map<String, Json>);

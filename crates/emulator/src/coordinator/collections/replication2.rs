@@ -4,8 +4,8 @@ use serde_json::{Map, Value as Json, json};
 
 use super::create_request::{CreateCollection, NewCollection};
 use super::find::PlannedCollection;
-use crate::model::{Transaction, Tree, paths};
 use agencysh_agency::{Value, from_value};
+use agencysh_model::{Transaction, Tree, paths};
 
 /// Returns whether the supervision has reached a version of a group's Target.
 pub(super) fn has_reached_version(tree: &Tree, database: &str, group: u64, version: u64) -> bool {

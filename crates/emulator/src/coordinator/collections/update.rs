@@ -9,8 +9,8 @@ use super::{replication1, replication2};
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{JsonBody, bad_request, ok};
 use crate::coordinator::lookup::available_db_servers;
-use crate::model::{Transaction, Tree, paths};
 use crate::web::{ApiError, ApiRequest, ApiResult};
+use agencysh_model::{Transaction, Tree, paths};
 
 /// Properties that a collection has itself and not its group.
 const OWN_PROPERTIES: [&str; 3] = ["cacheEnabled", "schema", "computedValues"];

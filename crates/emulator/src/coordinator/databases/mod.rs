@@ -8,9 +8,9 @@ use super::lookup::{complete_database, database};
 use crate::coordinator::collections::ReplicationFactor;
 use crate::coordinator::http_json::{JsonBody, bad_request, object, result, success};
 use crate::coordinator::lookup::{child_at, combined_result, is_valid_name, running_db_servers};
-use crate::model::{Transaction, Tree, paths};
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
 use agencysh_agency::Object;
+use agencysh_model::{Transaction, Tree, paths};
 
 const SYSTEM_DATABASE: &str = "_system";
 
@@ -488,7 +488,7 @@ mod drop_tests {
 
     use super::*;
     use crate::coordinator::tests::TestCluster;
-    use crate::model::Transaction;
+    use agencysh_model::Transaction;
 
     /// Everything about a database in the agency, apart from its own entry.
     const DATABASE_KEYS: [&str; 13] = [

@@ -6,12 +6,12 @@ use serde_json::json;
 use super::server_key;
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, JsonBody, bad_request, ok, precondition_failed};
-use crate::model::{
+use crate::web::{ApiRequest, ApiResult};
+use agencysh_agency::{Value, from_value};
+use agencysh_model::{
     LogImplementation, LogName, LogProperties, LogTarget, LogTargetConfig, ParticipantFlags,
     ServerId, Transaction, Tree, paths,
 };
-use crate::web::{ApiRequest, ApiResult};
-use agencysh_agency::{Value, from_value};
 
 impl Coordinator {
     /// `POST /_api/log`.
@@ -323,7 +323,7 @@ mod create_tests {
     use super::super::testing::cluster;
     use super::*;
     use crate::coordinator::tests::TestCluster;
-    use crate::model::Participants;
+    use agencysh_model::Participants;
 
     const CREATE: &str = "POST /_db/d/_api/log";
 

@@ -6,9 +6,9 @@ use super::{database_path, planned_log};
 use crate::coordinator::collections::{all_collections, find_collection};
 use crate::coordinator::{Coordinator, PeerResponse, http_json, not_found};
 use crate::member::PeerError;
-use crate::model::{LogName, LogPlan, Tree};
 use crate::web::{ApiRequest, ApiResult};
 use agencysh_agency::from_value;
+use agencysh_model::{LogName, LogPlan, Tree};
 
 /// Error number for a server that does not respond in time.
 const TIMEOUT_ERROR_NUM: u64 = 1457;

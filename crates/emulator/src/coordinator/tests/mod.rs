@@ -89,8 +89,9 @@ async fn s60_s61_and_s12_in_a_real_agency() {
     let index = write("Plan/Databases/d", entry).await;
     coordinator.view().wait_for_index(index).await;
     let ready = async {
-        let there =
-            |tree: &crate::model::Tree| tree.has("/arango/Target/ReplicatedLogs/d/4").then_some(());
+        let there = |tree: &agencysh_model::Tree| {
+            tree.has("/arango/Target/ReplicatedLogs/d/4").then_some(())
+        };
         coordinator.wait_for(Duration::from_secs(10), there).await.unwrap();
         write("Current/ReplicatedLogs/d/4/supervision", json!({"targetVersion": 1})).await;
     };
@@ -114,7 +115,7 @@ async fn s60_s61_and_s12_in_a_real_agency() {
 #[tokio::test(flavor = "multi_thread")]
 async fn c8_2_a_real_agency_reports_its_agents_and_its_state() {
     let (agency, _client, coordinator) = cluster();
-    let there = |tree: &crate::model::Tree| tree.has("/.agency/pool").then_some(());
+    let there = |tree: &agencysh_model::Tree| tree.has("/.agency/pool").then_some(());
     coordinator.wait_for(Duration::from_secs(10), there).await.unwrap();
     let (status, body) = coordinator.send("GET /_admin/cluster/health", None).await;
     let agent = &body["Health"][&agency.agent_ids()[0]];

@@ -3,7 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::TestCluster;
-use crate::model::{Transaction, Tree};
+use agencysh_model::{Transaction, Tree};
 
 /// A cluster with the database `d`.
 pub(crate) fn cluster(replication_version: &str) -> TestCluster {

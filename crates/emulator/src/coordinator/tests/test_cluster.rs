@@ -14,13 +14,13 @@ use serde_json::{Value as Json, json};
 use crate::coordinator::Coordinator;
 use crate::coordinator::backend::{CoordinatorBackend, PeerResponse};
 use crate::member::{AgencyView, MemberTiming, PeerError};
-use crate::model::{Transaction, Tree};
 use crate::web::response::BodyFormat;
 use crate::web::{ApiError, ApiRequest, ApiResult, BoxFuture, response};
 use crate::{initial_tree, lock};
 use agencysh_agency::store::transaction;
 use agencysh_agency::{Store, Value};
 use agencysh_client::{JwtSecret, Outcome};
+use agencysh_model::{Transaction, Tree};
 
 /// Handles `METHOD target` and a body; returns status and body.
 type Server = Box<dyn Fn(&str, &Json) -> (u16, Json) + Send + Sync>;

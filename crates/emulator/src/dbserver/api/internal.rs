@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::dbserver::DbServer;
 use crate::dbserver::engine::{AppendBatch, BatchResponse};
-use crate::model::{LogName, ServerId};
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
 use agencysh_agency::{DeserializeError, from_value};
+use agencysh_model::{LogName, ServerId};
 
 pub(super) const COMPACT_PATH: &str = "/_api/log/internal/compact";
 

@@ -16,8 +16,8 @@ use serde_json::{Value as Json, json};
 use super::DbServer;
 use super::engine::{CommitReceiver, ReplicatedLogError};
 use super::log::message::CommitState;
-use crate::model::LogName;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
+use agencysh_model::LogName;
 
 /// The endpoints below `/_api/log`.
 pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {

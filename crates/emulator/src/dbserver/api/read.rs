@@ -9,8 +9,8 @@ use super::{committed, result};
 use crate::dbserver::DbServer;
 use crate::dbserver::log::message::ReplicatedLogEntry;
 use crate::dbserver::log::persistent_state::PersistentState;
-use crate::model::LogName;
 use crate::web::{ApiError, ApiRequest, ApiResult};
+use agencysh_model::LogName;
 
 /// Default number of entries in a response.
 const DEFAULT_LIMIT: u64 = 10;

@@ -9,11 +9,11 @@ use super::{committed, internal, result};
 use crate::dbserver::DbServer;
 use crate::dbserver::engine::ReplicatedLogError;
 use crate::dbserver::log::message::{EntryContent, MetaPayload};
-use crate::model::log::MAX_INSERT_BYTES;
-use crate::model::timestamp::timestamp;
-use crate::model::{LogName, ServerId};
 use crate::web::{ApiError, ApiRequest, ApiResult};
 use agencysh_agency::Value;
+use agencysh_model::log::MAX_INSERT_BYTES;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{LogName, ServerId};
 
 /// Maximum nesting of an entry. Messages between servers add some levels.
 const MAX_DEPTH: usize = 180;

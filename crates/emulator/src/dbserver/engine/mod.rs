@@ -24,7 +24,7 @@ use super::log::message::{AppendEntries, AppendResponse, AppendResult};
 use super::reports::ReportTracker;
 use super::store::{JournalRecord, LogStore, StoreError};
 use crate::member::{Member, MemberTiming};
-use crate::model::{LogName, ServerId, Tree};
+use agencysh_model::{LogName, ServerId, Tree};
 use peers::PeerQueue;
 use running_log::{LogResult, RunningLog};
 

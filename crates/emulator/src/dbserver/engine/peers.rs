@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::{EngineCommand, LogEngine};
 use crate::dbserver::log::message::{AppendEntries, AppendResponse};
 use crate::member::PeerError;
-use crate::model::{LogName, ServerId};
+use agencysh_model::{LogName, ServerId};
 
 pub(crate) const APPEND_PATH: &str = "/_api/log/internal/append";
 

@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use super::{EngineCommand, LogEngine};
-use crate::model::{LogName, Transaction};
 use agencysh_client::Outcome;
+use agencysh_model::{LogName, Transaction};
 
 /// Delay after a report that failed.
 const RETRY_DELAY: Duration = Duration::from_millis(200);

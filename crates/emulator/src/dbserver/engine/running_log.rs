@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 
 use crate::dbserver::log::message::{CommitState, EntryContent};
 use crate::dbserver::log::participant::Participant;
-use crate::model::ServerId;
+use agencysh_model::ServerId;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ReplicatedLogError {
@@ -131,7 +131,7 @@ pub(super) mod tests {
     use super::*;
     use crate::dbserver::log::participant::PlannedConfig;
     use crate::dbserver::log::persistent_state::PersistentState;
-    use crate::model::{LogPlanConfig, LogTerm, ParticipantsConfig, ServerInstance};
+    use agencysh_model::{LogPlanConfig, LogTerm, ParticipantsConfig, ServerInstance};
 
     /// A log with PRMR-a as its only participant.
     pub(crate) fn led() -> RunningLog {

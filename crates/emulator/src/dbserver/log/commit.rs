@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::model::{ParticipantFlags, ServerId, TermIndex};
+use agencysh_model::{ParticipantFlags, ServerId, TermIndex};
 
 /// A participant with the properties that matter for the commit rule.
 #[derive(Clone, Copy, Debug)]

@@ -11,7 +11,7 @@ use super::message::{
 use super::participant::{Participant, ParticipantRole, PlannedConfig};
 use super::persistent_state::LogChange;
 use super::progress::{FollowerProgress, InFlight};
-use crate::model::{ParticipantState, ParticipantsConfig, ServerId, ServerInstance, TermIndex};
+use agencysh_model::{ParticipantState, ParticipantsConfig, ServerId, ServerInstance, TermIndex};
 
 const MAX_MESSAGE_ENTRIES: usize = 1000;
 /// Approximate; a larger entry is sent alone.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{ParticipantsConfig, ServerId, TermIndex};
 use agencysh_agency::Value;
+use agencysh_model::{ParticipantsConfig, ServerId, TermIndex};
 
 /// Request of a leader to a follower.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]

@@ -7,7 +7,7 @@ use super::follower::FollowerState;
 use super::leader::LeaderState;
 use super::message::{CommitState, EntryContent, ReplicatedLogEntry};
 use super::persistent_state::{LogChange, PersistentState};
-use crate::model::{
+use agencysh_model::{
     LocalStatus, LogTerm, ParticipantState, ParticipantsConfig, ServerId, ServerInstance,
 };
 

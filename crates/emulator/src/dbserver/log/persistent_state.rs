@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::message::ReplicatedLogEntry;
-use crate::model::TermIndex;
+use agencysh_model::TermIndex;
 
 /// The entries of a log that are not compacted. Clones share the entries.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::model::TermIndex;
+use agencysh_model::TermIndex;
 
 /// Delay of the first retry; doubled after each failure.
 const INITIAL_RETRY_DELAY: Duration = Duration::from_millis(10);

@@ -7,8 +7,10 @@ use serde_json::{Map, Value as Json, json};
 
 use super::leader::LeaderState;
 use super::participant::{Participant, ParticipantRole};
-use crate::model::{CurrentLeader, LocalStatus, LogName, ServerId, TermIndex, Transaction, paths};
 use agencysh_agency::{Value, from_value};
+use agencysh_model::{
+    CurrentLeader, LocalStatus, LogName, ServerId, TermIndex, Transaction, paths,
+};
 
 impl Participant {
     pub(crate) fn status(&self) -> Json {

@@ -3,9 +3,9 @@
 use serde_json::{Value as Json, json};
 
 use super::InSyncServers;
-use crate::model::paths::{self, CURRENT_VERSION};
-use crate::model::{LogName, Transaction, Tree};
 use agencysh_agency::Value;
+use agencysh_model::paths::{self, CURRENT_VERSION};
+use agencysh_model::{LogName, Transaction, Tree};
 
 /// Replication of a shard.
 enum Replication<'a> {

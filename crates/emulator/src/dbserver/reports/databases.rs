@@ -2,9 +2,9 @@
 
 use serde_json::{Value as Json, json};
 
-use crate::model::paths::{self, CURRENT_VERSION};
-use crate::model::{Transaction, Tree};
 use agencysh_agency::Object;
+use agencysh_model::paths::{self, CURRENT_VERSION};
+use agencysh_model::{Transaction, Tree};
 
 /// A change below these paths may require a report.
 pub(super) const WATCHED_PATHS: [&str; 5] = [

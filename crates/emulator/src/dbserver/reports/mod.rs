@@ -12,8 +12,8 @@ mod tests;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use crate::model::tree::{changed_database_entries, changed_keys};
-use crate::model::{LogName, ServerId, Transaction, Tree};
+use agencysh_model::tree::{changed_database_entries, changed_keys};
+use agencysh_model::{LogName, ServerId, Transaction, Tree};
 
 /// Database and id of a collection.
 type CollectionKey = (Arc<str>, Arc<str>);

@@ -3,9 +3,9 @@
 use serde_json::{Value as Json, json};
 
 use super::{InSyncServers, ReportTracker};
-use crate::model::{LogName, Transaction, Tree};
 use agencysh_agency::Store;
 use agencysh_agency::store::transaction;
+use agencysh_model::{LogName, Transaction, Tree};
 
 /// An agency that receives reports.
 struct Agency(Store);

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use crate::model::LogName;
 use crate::tasks::run_blocking;
+use agencysh_model::LogName;
 use journal::Journal;
 pub(crate) use journal::{JournalRecord, StoreError};
 

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::{DATABASE, DbServerCluster, TEST_TIMEOUT, current, is_operational, plan};
 use crate::dbserver::LogStore;
 use crate::member::MemberTiming;
-use crate::model::{Transaction, paths};
+use agencysh_model::{Transaction, paths};
 
 const ABC: [&str; 3] = ["PRMR-a", "PRMR-b", "PRMR-c"];
 
@@ -59,7 +59,7 @@ async fn s22_a_follower_that_restarts_becomes_safe_again() {
     cluster.wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC)).await;
     cluster.kill("PRMR-c").await;
     cluster.launch("PRMR-c").await;
-    let is_safe = |tree: &crate::model::Tree| {
+    let is_safe = |tree: &agencysh_model::Tree| {
         let current = current(tree, 1);
         current["safeRebootIds"]["PRMR-c"] == 2
             && current["localStatus"]["PRMR-c"]["rebootId"] == 2
@@ -205,7 +205,7 @@ async fn c5_1_absurd_numbers_are_numbers_like_others() {
     cluster.wait_until("the smallest", |t| is_operational(t, 1, 0, 0, &ABC)).await;
     let reason = json!({"reason": "FewerParticipantsThanWriteConcern",
         "effectiveWriteConcern": MAX, "numParticipants": 3});
-    let is_reported = |t: &crate::model::Tree| current(t, 2)["leader"]["commitStatus"] == reason;
+    let is_reported = |t: &agencysh_model::Tree| current(t, 2)["leader"]["commitStatus"] == reason;
     cluster.wait_until("the reason", is_reported).await;
     cluster.plan(3, plan(3, 1, Some(("PRMR-b", 1)), 1, &[])).await;
     cluster.plan(3, plan(3, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;

@@ -16,12 +16,12 @@ use tokio::net::TcpListener;
 use super::{DbServer, LogStore};
 use crate::EmbeddedAgency;
 use crate::member::{Member, MemberAgency, MemberTiming, PeerClient, Suspension};
-use crate::model::{Transaction, Tree, paths};
 use crate::tasks::BackgroundTasks;
 use crate::web::listener::{self, ListenerConfig};
 use crate::web::{ServerLimits, service};
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientOptions, Deadline, Outcome};
+use agencysh_model::{Transaction, Tree, paths};
 
 /// Long enough for a busy machine.
 const TEST_TIMEOUT: Duration = Duration::from_secs(60);

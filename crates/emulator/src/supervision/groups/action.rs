@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 
-use crate::model::collection::{Collection, CollectionId};
-use crate::model::{GroupPlan, GroupTarget, LogTarget, MutableAttributes, Transaction, paths};
+use agencysh_model::collection::{Collection, CollectionId};
+use agencysh_model::{GroupPlan, GroupTarget, LogTarget, MutableAttributes, Transaction, paths};
 
 /// A change of a group.
 #[derive(Clone, Debug, PartialEq)]

@@ -9,15 +9,15 @@ use rand::seq::SliceRandom;
 use serde_json::json;
 
 use super::{ClusterServers, Group, GroupAction, GroupCollection, log_config, replica_count};
-use crate::model::collection::{
+use crate::supervision::IdPool;
+use agencysh_agency::Value;
+use agencysh_model::collection::{
     Collection, ShardId, Shards, distribute, has_index, index_id, is_true,
 };
-use crate::model::{
+use agencysh_model::{
     GroupPlan, LogImplementation, LogPlan, LogProperties, LogTarget, ParticipantFlags, ServerId,
     ShardSheaf,
 };
-use crate::supervision::IdPool;
-use agencysh_agency::Value;
 
 /// Properties that can be changed, besides the indexes.
 const MUTABLE_PROPERTIES: [&str; 3] = ["cacheEnabled", "computedValues", "schema"];

@@ -6,8 +6,8 @@ use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
 
 use super::{Group, GroupAction, collections};
-use crate::model::{GroupPlan, LogTarget, LogTargetConfig, MutableAttributes, ServerId};
 use crate::supervision::{HealthMap, IdPool};
+use agencysh_model::{GroupPlan, LogTarget, LogTargetConfig, MutableAttributes, ServerId};
 
 /// The DB-servers of the cluster.
 #[derive(Debug, Default)]

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::collection::{Collection, CollectionId, ShardId};
-use crate::model::{GroupPlan, GroupTarget, LogPlan, LogTarget, Tree, paths};
 use agencysh_agency::{Value, from_value};
+use agencysh_model::collection::{Collection, CollectionId, ShardId};
+use agencysh_model::{GroupPlan, GroupTarget, LogPlan, LogTarget, Tree, paths};
 
 /// Maximum number of ids for one action; a group that needs more is skipped.
 const MAX_NEW_IDS: u64 = 200_000;

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{ClusterServers, Group, decide};
-use crate::model::tree::changed_database_entries;
-use crate::model::{ServerId, Tree, paths};
 use crate::supervision::{HealthMap, IdPool, Round, RoundResult};
+use agencysh_model::tree::changed_database_entries;
+use agencysh_model::{ServerId, Tree, paths};
 
 /// Database and id of a group.
 type GroupName = (Arc<str>, Arc<str>);

@@ -11,9 +11,9 @@ use super::eligibility::{
 };
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, StepResult, read_target};
-use crate::model::{HealthStatus, JobState, LogTarget, Transaction, Tree, paths};
-use crate::supervision::replication1::{self, Replication1Shard, server_id};
 use crate::supervision::{IdPool, Round, RoundResult};
+use agencysh_model::replication1::{self, Replication1Shard, server_id};
+use agencysh_model::{HealthStatus, JobState, LogTarget, Transaction, Tree, paths};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]

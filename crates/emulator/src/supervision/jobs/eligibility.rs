@@ -2,11 +2,9 @@
 
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use serde_json::json;
 
-use crate::model::{HealthStatus, Transaction, Tree, in_maintenance, paths};
-use crate::supervision::replication1::Replication1Shard;
-use agencysh_agency::Value;
+use agencysh_model::replication1::Replication1Shard;
+use agencysh_model::{HealthStatus, Lock, Tree, in_maintenance, paths};
 
 /// Servers without data.
 pub(super) const CLEANED_SERVERS: &str = "/arango/Target/CleanedServers";
@@ -73,87 +71,6 @@ pub(super) fn choose_random<'a>(
     servers.collect::<Vec<_>>().choose(random).copied()
 }
 
-const SERVER_LOCKS: &str = "/arango/Supervision/DBServers";
-const SHARD_LOCKS: &str = "/arango/Supervision/Shards";
-
-/// The jobs that hold a lock.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Lock<'a> {
-    Free,
-    Shared(Vec<&'a str>),
-    Exclusive(&'a str),
-}
-
-impl<'a> Lock<'a> {
-    /// The lock of a server.
-    pub(super) fn of_server(tree: &'a Tree, server: &str) -> Self {
-        Self::read(tree, &format!("{SERVER_LOCKS}/{server}"))
-    }
-
-    /// The lock of a shard.
-    pub(super) fn of_shard(tree: &'a Tree, shard: &str) -> Self {
-        Self::read(tree, &format!("{SHARD_LOCKS}/{shard}"))
-    }
-
-    fn read(tree: &'a Tree, path: &str) -> Self {
-        match tree.get(path) {
-            None => Self::Free,
-            Some(Value::String(job)) => Self::Exclusive(job),
-            Some(Value::Array(jobs)) => {
-                Self::Shared(jobs.iter().filter_map(Value::as_str).collect())
-            }
-            Some(Value::Object(object)) if object.is_empty() => Self::Free,
-            // An invalid entry blocks all jobs.
-            Some(_) => Self::Exclusive(""),
-        }
-    }
-
-    /// The ids of the jobs that hold the lock.
-    pub(super) fn holders(&self) -> &[&'a str] {
-        match self {
-            Self::Free => &[],
-            Self::Shared(jobs) => jobs,
-            Self::Exclusive(job) => std::slice::from_ref(job),
-        }
-    }
-}
-
-impl Transaction {
-    /// Releases all locks of a job.
-    pub(super) fn release_locks(self, tree: &Tree, job: &str) -> Self {
-        let locks = [SERVER_LOCKS, SHARD_LOCKS].into_iter().flat_map(|table| {
-            tree.children(table).map(move |(name, holders)| (format!("{table}/{name}"), holders))
-        });
-        locks.fold(self, |transaction, (path, holders)| match holders {
-            Value::String(holder) if **holder == *job => transaction.delete(path),
-            Value::Array(holders) if holders.iter().any(|holder| holder.as_str() == Some(job)) => {
-                transaction.operation(path, json!({ "op": "read-unlock", "by": job }))
-            }
-            _ => transaction,
-        })
-    }
-
-    /// Locks a server exclusively.
-    pub(super) fn lock_server(self, server: &str, job: &str) -> Self {
-        self.lock(format!("{SERVER_LOCKS}/{server}"), job, "write")
-    }
-
-    /// Locks a server together with other jobs.
-    pub(super) fn lock_server_shared(self, server: &str, job: &str) -> Self {
-        self.lock(format!("{SERVER_LOCKS}/{server}"), job, "read")
-    }
-
-    /// Locks a shard exclusively.
-    pub(super) fn lock_shard(self, shard: &str, job: &str) -> Self {
-        self.lock(format!("{SHARD_LOCKS}/{shard}"), job, "write")
-    }
-
-    fn lock(self, path: String, job: &str, mode: &str) -> Self {
-        self.when(path.as_str(), json!({ format!("can-{mode}-lock"): job }))
-            .operation(path, json!({ "op": format!("{mode}-lock"), "by": job }))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::{Value as Json, json};
@@ -177,27 +94,5 @@ mod tests {
         assert!(!is_healthy(&tree("GOOD", json!(7), false), "A"));
         assert!(!is_healthy(&tree("GOOD", json!({}), true), "A"));
         assert!(!is_healthy(&tree("GOOD", json!({}), false), "B"));
-    }
-}
-
-#[cfg(test)]
-mod locks_tests {
-    use super::*;
-
-    #[test]
-    fn a_job_releases_its_own_locks_only() {
-        let tree = Tree::from(json!({"arango": {"Supervision": {
-            "DBServers": {"A": "7", "B": ["7", "8"], "C": "8", "D": ["8"], "E": 7},
-            "Shards": {"s1": "7", "s2": "70"},
-        }}}));
-        let released = Transaction::new().release_locks(&tree, "7");
-        assert_eq!(
-            json!(released.operations()),
-            json!({
-                "/arango/Supervision/DBServers/A": {"op": "delete"},
-                "/arango/Supervision/DBServers/B": {"op": "read-unlock", "by": "7"},
-                "/arango/Supervision/Shards/s1": {"op": "delete"},
-            })
-        );
     }
 }

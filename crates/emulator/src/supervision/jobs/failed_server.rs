@@ -7,8 +7,8 @@ use serde_json::json;
 use super::eligibility::{choose_random, eligible_servers, in_sync_followers};
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
-use crate::model::{HealthStatus, Job, JobState, paths};
-use crate::supervision::replication1::{self, Replication1Shard, server_id};
+use agencysh_model::replication1::{self, Replication1Shard, server_id};
+use agencysh_model::{HealthStatus, Job, JobState, paths};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]

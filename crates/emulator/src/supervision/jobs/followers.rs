@@ -9,9 +9,9 @@ use serde_json::json;
 
 use super::eligibility::{choose_random, eligible_servers};
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
-use crate::model::{HealthStatus, JobState, Transaction, Tree, child_str, in_maintenance};
-use crate::supervision::replication1::{self, Replication1Shard, server_id};
 use crate::supervision::{IdPool, Round, RoundResult};
+use agencysh_model::replication1::{self, Replication1Shard, server_id};
+use agencysh_model::{HealthStatus, JobState, Transaction, Tree, child_str, in_maintenance};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]

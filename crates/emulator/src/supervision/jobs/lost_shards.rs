@@ -3,9 +3,9 @@
 use serde_json::json;
 
 use super::eligibility::is_planned;
-use crate::model::{HealthStatus, JobState, Transaction, Tree, paths};
-use crate::supervision::replication1::server_id;
 use crate::supervision::{IdPool, Round, RoundResult};
+use agencysh_model::replication1::server_id;
+use agencysh_model::{HealthStatus, JobState, Transaction, Tree, paths};
 
 /// Reports of the shards' leaders.
 const CURRENT: &str = "/arango/Current/Collections";

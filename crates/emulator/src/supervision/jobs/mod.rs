@@ -1,7 +1,7 @@
 //! Jobs: work that takes several rounds, from `ToDo` through `Pending` to `Finished` or `Failed`.
 //!
 //! * `runner`: executes all jobs of a round, and removes old ones
-//! * `eligibility`: servers that may get shards or the leadership; locks
+//! * `eligibility`: servers that may get shards or the leadership
 //! * `return_leadership`: undoes leader changes after a restart
 //! * `lost_shards`: removes reports about dropped collections
 //!
@@ -23,7 +23,7 @@ mod runner;
 #[cfg(test)]
 mod tests;
 
-use eligibility::Lock;
+use agencysh_model::Lock;
 use move_shard::{MoveShard, finish_move};
 use reconfigure_log::{read_target, wait_for_convergence};
 use return_leadership::finish_and_return_leadership;

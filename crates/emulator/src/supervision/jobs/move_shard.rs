@@ -8,7 +8,7 @@ use super::{
     EarlyExit, JobContext, Lock, ShardParameters, StepResult, finish_and_return_leadership,
     move_shard_replication1, read_target, wait_for_convergence,
 };
-use crate::model::{HealthStatus, JobState, LogTarget, ParticipantFlags, Transaction, Tree};
+use agencysh_model::{HealthStatus, JobState, LogTarget, ParticipantFlags, Transaction, Tree};
 
 /// Parameters of the job.
 #[derive(Debug, Deserialize)]

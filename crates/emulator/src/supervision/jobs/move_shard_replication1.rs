@@ -6,8 +6,8 @@ use std::iter::once;
 use serde_json::json;
 
 use super::{EarlyExit, JobContext, MoveShard, StepResult, finish_move};
-use crate::model::Transaction;
-use crate::supervision::replication1::server_id;
+use agencysh_model::Transaction;
+use agencysh_model::replication1::server_id;
 
 /// Starts the job.
 pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepResult {

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{EarlyExit, JobContext, StepResult, finish_and_return_leadership};
-use crate::model::{JobState, LogTarget, ServerId, Tree, is_valid_key, paths};
+use agencysh_model::{JobState, LogTarget, ServerId, Tree, is_valid_key, paths};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]

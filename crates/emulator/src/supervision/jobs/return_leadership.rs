@@ -8,11 +8,13 @@ use serde_json::{Value as Json, json};
 use super::clean_out_server::log_operation;
 use super::eligibility::is_planned;
 use super::{EarlyExit, JobContext, ShardParameters};
-use crate::model::timestamp::{parse_timestamp, timestamp};
-use crate::model::{HealthStatus, Job, JobState, LogName, Transaction, Tree, is_valid_key, paths};
-use crate::supervision::replication1::{Replication1Collection, server_id};
 use crate::supervision::{IdPool, Round, RoundResult};
 use agencysh_agency::{Value, from_value};
+use agencysh_model::replication1::{Replication1Collection, server_id};
+use agencysh_model::timestamp::{parse_timestamp, timestamp};
+use agencysh_model::{
+    HealthStatus, Job, JobState, LogName, Transaction, Tree, is_valid_key, paths,
+};
 
 /// Entries by log id or shard name.
 const RETURN_LEADERSHIP: &str = "/arango/Target/ReturnLeadership";

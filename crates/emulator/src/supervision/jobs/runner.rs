@@ -11,11 +11,11 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use super::{Lock, clean_out_server, failed_server, followers, move_shard, reconfigure_log};
-use crate::model::timestamp::{parse_timestamp, timestamp, timestamp_age};
-use crate::model::{Job, JobState, Transaction, Tree, child_str, is_valid_key, paths};
-use crate::supervision::replication1::{Replication1Shard, find_shard};
 use crate::supervision::{Round, RoundResult};
 use agencysh_agency::Value;
+use agencysh_model::replication1::{Replication1Shard, find_shard};
+use agencysh_model::timestamp::{parse_timestamp, timestamp, timestamp_age};
+use agencysh_model::{Job, JobState, Transaction, Tree, child_str, is_valid_key, paths};
 
 /// Maximum number of jobs of a state that are executed in a round.
 const MAX_JOBS: usize = 1000;
@@ -338,7 +338,7 @@ mod tests {
     use serde_json::{Map, Value as Json, json};
 
     use super::*;
-    use crate::model::timestamp::{parse_timestamp, timestamp};
+    use agencysh_model::timestamp::{parse_timestamp, timestamp};
 
     fn at(now: SystemTime, seconds_ago: u64) -> String {
         timestamp(now - Duration::from_secs(seconds_ago))

@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 
 use super::election::Election;
 use super::{Decision, ReplicatedLog};
-use crate::model::{
+use agencysh_model::{
     CurrentSupervision, LogName, LogPlan, LogPlanConfig, LogProperties, LogTerm, ParticipantFlags,
     Participants, ParticipantsConfig, ServerId, ServerInstance, StatusReportEntry, Transaction,
     paths,

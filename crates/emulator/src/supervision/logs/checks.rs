@@ -3,11 +3,11 @@
 use rand::rngs::StdRng;
 
 use super::{LogAction, ReplicatedLog, StatusReport, election};
-use crate::model::{
+use crate::supervision::HealthMap;
+use agencysh_model::{
     CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogPlan, LogPlanConfig, LogTarget,
     LogTargetConfig, ParticipantFlags, ParticipantState, ServerId, ServerInstance,
 };
-use crate::supervision::HealthMap;
 
 /// Inputs of the checks of a log that has Target and Plan, and their reports.
 pub(super) struct LogContext<'a> {

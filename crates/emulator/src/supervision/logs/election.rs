@@ -7,7 +7,7 @@ use rand::seq::IndexedRandom;
 use serde::Serialize;
 
 use super::{LogAction, LogContext, StatusReport};
-use crate::model::{LocalStatus, ParticipantFlags, ServerId, ServerInstance, TermIndex};
+use agencysh_model::{LocalStatus, ParticipantFlags, ServerId, ServerInstance, TermIndex};
 
 /// Details of an election, as part of the report and the action.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

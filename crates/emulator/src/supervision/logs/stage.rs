@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::action::{removal_transaction, transactions};
 use super::{TARGET_OWNER, decide};
-use crate::model::tree::changed_database_entries;
-use crate::model::{LogCurrent, LogName, LogPlan, LogTarget, Transaction, Tree};
 use crate::supervision::{HealthMap, Round, RoundResult};
 use agencysh_agency::Value;
+use agencysh_model::tree::changed_database_entries;
+use agencysh_model::{LogCurrent, LogName, LogPlan, LogTarget, Transaction, Tree};
 
 /// Supervises all logs. Between rounds it keeps what is needed to check only those for which something has changed.
 #[derive(Debug, Default)]

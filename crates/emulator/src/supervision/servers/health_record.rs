@@ -6,9 +6,9 @@ use serde_json::{Value as Json, json};
 
 use crate::agent::SupervisionConfig;
 use crate::member::MemberRole;
-use crate::model::timestamp::{EPOCH, timestamp};
-use crate::model::{HealthStatus, Tree, in_maintenance, paths};
 use agencysh_agency::Value;
+use agencysh_model::timestamp::{EPOCH, timestamp};
+use agencysh_model::{HealthStatus, Tree, in_maintenance, paths};
 
 /// Attributes of a record, and those of `Current/ServersRegistered/<id>` from which they are copied.
 const COPIED_ATTRIBUTES: [(&str, &str); 5] = [

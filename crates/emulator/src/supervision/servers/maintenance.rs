@@ -4,10 +4,10 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::json;
 
-use crate::model::timestamp::{parse_timestamp, timestamp};
-use crate::model::{MAINTENANCE, Transaction, Tree};
 use crate::supervision::{Round, RoundResult};
 use agencysh_agency::Value;
+use agencysh_model::timestamp::{parse_timestamp, timestamp};
+use agencysh_model::{MAINTENANCE, Transaction, Tree};
 
 /// Shorter strings, such as `on`, have no end.
 const MIN_TIMESTAMP_LENGTH: usize = 18;

@@ -9,10 +9,11 @@ use super::health_record::{
     StatusEffect, clamped_status, health_record, is_persisted, status_by_age, status_effect,
 };
 use crate::member::MemberRole;
-use crate::model::timestamp::timestamp_age;
-use crate::model::{HealthStatus, JobState, ServerId, Transaction, Tree, paths};
-use crate::supervision::{IdPool, Round, RoundResult, replication1};
+use crate::supervision::{IdPool, Round, RoundResult};
 use agencysh_agency::Value;
+use agencysh_model::replication1;
+use agencysh_model::timestamp::timestamp_age;
+use agencysh_model::{HealthStatus, JobState, ServerId, Transaction, Tree, paths};
 
 /// Health checks during one leadership.
 #[derive(Debug, Default)]

@@ -8,11 +8,11 @@ use serde_json::Value as Json;
 
 use crate::agent::SupervisionConfig;
 use crate::initial_tree;
-use crate::model::{Transaction, Tree};
 use crate::supervision::in_memory::{InMemoryAgency, apply_transaction};
 use crate::supervision::round::{AgencyAccess, Round};
 use crate::supervision::supervisor::Supervisor;
 use agencysh_agency::Store;
+use agencysh_model::{Transaction, Tree};
 
 /// An agency whose rounds run on request.
 pub(in crate::supervision) struct TestAgency {

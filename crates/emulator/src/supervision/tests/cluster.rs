@@ -6,8 +6,8 @@ use std::time::SystemTime;
 use serde_json::{Value as Json, json};
 
 use super::agency::TestAgency;
-use crate::model::timestamp::timestamp;
-use crate::model::{Transaction, paths};
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Transaction, paths};
 
 /// An agency with registered servers.
 pub(in crate::supervision) struct SimulatedCluster {

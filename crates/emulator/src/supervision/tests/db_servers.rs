@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::json;
 
 use super::agency::TestAgency;
-use crate::model::{
+use agencysh_agency::from_value;
+use agencysh_model::{
     CurrentLeader, LocalStatus, LogCurrent, LogPlan, ParticipantState, ParticipantsConfig,
     ServerId, ServerInstance, TermIndex, Transaction, Tree, paths,
 };
-use agencysh_agency::from_value;
 
 type DatabaseAndId = (String, String);
 

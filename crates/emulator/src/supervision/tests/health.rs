@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde_json::{Value as Json, json};
 
 use super::{SimulatedCluster, TestAgency};
-use crate::model::paths;
-use crate::model::timestamp::{EPOCH, parse_timestamp, timestamp};
+use agencysh_model::paths;
+use agencysh_model::timestamp::{EPOCH, parse_timestamp, timestamp};
 
 #[test]
 fn s1_registered_servers_with_heartbeats_become_good_within_a_few_rounds() {

@@ -8,7 +8,7 @@ use rand::{RngExt, SeedableRng};
 use serde_json::{Value as Json, json};
 
 use super::{DbServers, SimulatedCluster};
-use crate::model::{Transaction, Tree};
+use agencysh_model::{Transaction, Tree};
 
 const SERVERS: [&str; 4] = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"];
 

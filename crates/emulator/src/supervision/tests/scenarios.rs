@@ -3,7 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::{DbServers, SimulatedCluster};
-use crate::model::paths;
+use agencysh_model::paths;
 
 const SERVERS: [&str; 4] = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"];
 
@@ -202,7 +202,7 @@ fn s45_a_server_resigns_and_is_leader_again_after_a_restart() {
     cluster
         .base
         .agency
-        .apply(crate::model::Transaction::new().increment(paths::reboot_id("PRMR-a")));
+        .apply(agencysh_model::Transaction::new().increment(paths::reboot_id("PRMR-a")));
     cluster.until("back", |cluster| {
         cluster.has_leader(7, "PRMR-a") && cluster.has_leader(8, "PRMR-a")
     });

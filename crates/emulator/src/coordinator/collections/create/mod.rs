@@ -12,8 +12,8 @@ use super::{replication1, replication2};
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{JsonBody, bad_request, object, ok};
 use crate::coordinator::lookup::{available_db_servers, database};
-use crate::model::{ServerId, Tree, paths};
 use crate::web::{ApiError, ApiRequest, ApiResult};
+use agencysh_model::{ServerId, Tree, paths};
 
 /// All others are distributed like this one; in databases with `sharding: "single"`, so are the
 /// collections of users.

@@ -158,7 +158,7 @@ async fn c6_2_a_collection_is_removed_if_a_server_cannot_create_its_shards() {
         let transaction = db_servers(tree)?;
         let path = transaction.operations().keys().next()?.clone();
         let report = json!({"error": true, "errorNum": 28, "errorMessage": "disk full"});
-        Some(crate::model::Transaction::new().set(path, report))
+        Some(agencysh_model::Transaction::new().set(path, report))
     };
     let creating = coordinator.send(CREATE, Some(json!({"name": "c"})));
     let (status, response) = cluster.simulating(fails, creating).await;

@@ -3,7 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::super::commit::{CommitRule, Voter};
-use crate::model::{ParticipantFlags, TermIndex};
+use agencysh_model::{ParticipantFlags, TermIndex};
 
 const TERM: u64 = 3;
 

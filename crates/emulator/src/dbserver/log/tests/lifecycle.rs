@@ -6,14 +6,14 @@ use serde_json::{Value as Json, json};
 
 use super::{Group, term};
 use crate::dbserver::log::message::EntryContent;
-use crate::model::log::ParticipantState::*;
-use crate::model::{LogName, Tree, paths};
 use agencysh_agency::store::transaction;
 use agencysh_agency::{Store, Value};
+use agencysh_model::log::ParticipantState::*;
+use agencysh_model::{LogName, Tree, paths};
 
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(20);
 
-fn states(group: &Group) -> Vec<crate::model::log::ParticipantState> {
+fn states(group: &Group) -> Vec<agencysh_model::log::ParticipantState> {
     group.servers.values().map(|participant| participant.state()).collect()
 }
 
@@ -31,11 +31,11 @@ impl Agency {
 
     fn set_term(&mut self, term: u64) {
         let path = format!("{}/currentTerm/term", paths::plan_log("db", "1"));
-        let operation = crate::model::Transaction::new().set(path, term);
+        let operation = agencysh_model::Transaction::new().set(path, term);
         assert!(self.run(operation));
     }
 
-    fn run(&mut self, operation: crate::model::Transaction) -> bool {
+    fn run(&mut self, operation: agencysh_model::Transaction) -> bool {
         let outcome = transaction::apply(&mut self.0, &operation.to_value());
         matches!(outcome, transaction::TransactionOutcome::Applied { .. })
     }
@@ -163,7 +163,7 @@ fn c5_2_reports_of_a_leader() {
     group.exchange_messages();
     assert!(!agency.report(&group, "a") && agency.report(&group, "b"));
     // A missing or invalid entry in the agency is written again.
-    let garbage = crate::model::Transaction::new()
+    let garbage = agencysh_model::Transaction::new()
         .set(format!("{}/localStatus", paths::current_log("db", "1")), json!({"a": 7}))
         .set(format!("{}/safeRebootIds", paths::current_log("db", "1")), "x");
     assert!(agency.run(garbage) && agency.report(&group, "a") && agency.report(&group, "b"));
@@ -177,7 +177,7 @@ fn c4_10_a_late_report_does_not_resurrect_a_log() {
     let mut agency = Agency::new(1);
     agency.set_term(2);
     assert!(!agency.report(&group, "a"), "the term is over");
-    let gone = crate::model::Transaction::new().delete(paths::plan_log("db", "1"));
+    let gone = agencysh_model::Transaction::new().delete(paths::plan_log("db", "1"));
     assert!(agency.run(gone));
     assert!(!agency.report(&group, "a") && agency.current().is_none());
 }

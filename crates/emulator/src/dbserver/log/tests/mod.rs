@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use super::message::AppendEntries;
 use super::participant::{Participant, PlannedConfig};
-use crate::model::{
+use agencysh_model::{
     LogPlanConfig, LogTerm, ParticipantFlags, ParticipantsConfig, ServerId, ServerInstance,
 };
 

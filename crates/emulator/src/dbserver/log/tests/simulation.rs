@@ -23,14 +23,14 @@ use super::super::message::{AppendEntries, AppendResponse};
 use super::super::participant::{Participant, PlannedConfig};
 use super::super::persistent_state::{LogChange, PersistentState};
 use crate::dbserver::log::message::{EntryContent, ReplicatedLogEntry};
-use crate::model::tree::reboot_ids;
-use crate::model::{
-    CurrentSupervision, LogName, LogPlan, LogTarget, ParticipantFlags, ServerId, ServerInstance,
-    Transaction, Tree, paths,
-};
 use crate::supervision::InMemoryLogSupervision;
 use agencysh_agency::store::transaction;
 use agencysh_agency::{Store, Value};
+use agencysh_model::tree::reboot_ids;
+use agencysh_model::{
+    CurrentSupervision, LogName, LogPlan, LogTarget, ParticipantFlags, ServerId, ServerInstance,
+    Transaction, Tree, paths,
+};
 
 const SERVERS: [&str; 4] = ["a", "b", "c", "d"];
 const DATABASE: &str = "db";

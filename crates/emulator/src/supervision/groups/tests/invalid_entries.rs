@@ -35,7 +35,7 @@ fn an_invalid_group_is_skipped_and_the_others_go_on() {
         let mut cluster = shop();
         cluster.agency.set(&format!("/arango/{path}"), value);
         let before = cluster.agency.tree();
-        let part = |tree: &crate::model::Tree| tree.get("/arango/Plan").cloned();
+        let part = |tree: &agencysh_model::Tree| tree.get("/arango/Plan").cloned();
         cluster.round();
         assert_eq!(part(&cluster.agency.tree()), part(&before), "{path}");
         cluster.request_group(11, 2, &["21"], mutable(3));

@@ -6,8 +6,8 @@ use serde_json::{Value as Json, json};
 
 use super::cluster::mutable;
 use super::sample::{ABC, GROUP, converged, edit, seeded};
-use crate::model::{LogTarget, LogTargetConfig, ServerId};
 use crate::supervision::groups::action::GroupAction;
+use agencysh_model::{LogTarget, LogTargetConfig, ServerId};
 
 /// The effect of an action on the Target of a log.
 #[derive(Debug, PartialEq)]

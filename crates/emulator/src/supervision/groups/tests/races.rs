@@ -8,9 +8,9 @@ use serde_json::{Value as Json, json};
 
 use super::cluster::{Cluster, mutable};
 use crate::agent::SupervisionConfig;
-use crate::model::{Transaction, Tree};
 use crate::supervision::in_memory::InMemoryAgency;
 use crate::supervision::round::{AgencyAccess, Round, RoundResult};
+use agencysh_model::{Transaction, Tree};
 
 /// An agency in which another client writes just before the supervision.
 struct ContestedAgency<'a> {

@@ -6,9 +6,9 @@ use serde_json::{Value as Json, json};
 
 use super::cluster::mutable;
 use super::sample::{ABC, GROUP, converged, decided, edit, seeded};
-use crate::model::Transaction;
-use crate::model::collection::Collection;
 use crate::supervision::groups::action::GroupAction;
+use agencysh_model::Transaction;
+use agencysh_model::collection::Collection;
 
 #[test]
 fn c6_4_a_converged_group_is_not_changed() {

@@ -5,11 +5,11 @@ use rand::rngs::StdRng;
 use serde_json::{Value as Json, json};
 
 use super::cluster::mutable;
-use crate::model::{ServerId, Tree};
 use crate::supervision::groups::action::GroupAction;
 use crate::supervision::groups::decision::{ClusterServers, decide};
 use crate::supervision::groups::group::Group;
 use crate::supervision::round::{HealthMap, IdPool, ServerHealth};
+use agencysh_model::{ServerId, Tree};
 
 /// A converged group of two collections and two logs.
 pub(super) fn converged() -> Json {

@@ -2,8 +2,8 @@
 
 use serde_json::{Value as Json, json};
 
-use crate::model::paths;
 use crate::supervision::tests::SimulatedCluster;
+use agencysh_model::paths;
 
 fn create_job(cluster: &mut SimulatedCluster, id: &str, server: &str) {
     let job = json!({"type": "failedServer", "jobId": id, "creator": "supervision",

@@ -183,7 +183,7 @@ fn c7_1_old_jobs_are_removed_above_a_maximum_number() {
     };
     let jobs: Map<String, Json> = (0..1100)
         .map(|n| {
-            let time = crate::model::timestamp::timestamp(cluster.agency.now);
+            let time = agencysh_model::timestamp::timestamp(cluster.agency.now);
             (
                 format!("{n}"),
                 json!({"type": "x", "jobId": format!("{n}"), "timeCreated": time,

@@ -2,8 +2,8 @@
 
 use serde_json::{Value as Json, json};
 
-use crate::model::paths;
 use crate::supervision::tests::SimulatedCluster;
+use agencysh_model::paths;
 
 /// A cluster of four servers with log 7 on the first three.
 fn cluster() -> SimulatedCluster {

@@ -2,9 +2,9 @@
 
 use serde_json::{Value as Json, json};
 
-use crate::model::paths;
 use crate::supervision::logs::LogSupervisor;
 use crate::supervision::tests::{DbServers, TestAgency};
+use agencysh_model::paths;
 
 /// The database of all logs.
 pub(super) const DATABASE: &str = "shop";

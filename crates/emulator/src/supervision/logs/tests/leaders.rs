@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::case::{Case, leader};
-use crate::model::{LogTerm, ParticipantFlags, TermIndex};
 use crate::supervision::logs::action::{LogAction, StatusReport};
+use agencysh_model::{LogTerm, ParticipantFlags, TermIndex};
 
 fn forced(case: &Case) -> Option<String> {
     match case.action() {

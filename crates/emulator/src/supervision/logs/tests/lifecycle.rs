@@ -3,7 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::cluster::{Cluster, DATABASE, target};
-use crate::model::paths;
+use agencysh_model::paths;
 
 const SERVERS: [&str; 3] = ["a", "b", "c"];
 

@@ -8,10 +8,10 @@ use rand::{RngExt, SeedableRng};
 use serde_json::{Value as Json, json};
 
 use super::cluster::{Cluster, target};
-use crate::model::{LogPlan, LogTarget, paths};
 use crate::supervision::logs::checks::LogContext;
 use crate::supervision::round::HealthMap;
 use agencysh_agency::from_value;
+use agencysh_model::{LogPlan, LogTarget, paths};
 
 const SERVERS: [&str; 5] = ["a", "b", "c", "d", "e"];
 

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::{Value as Json, json};
 
 use super::cluster::{Cluster, DATABASE, target};
-use crate::model::{Transaction, Tree, paths};
 use crate::supervision::round::{AgencyAccess, HealthMap, Round, RoundResult};
 use crate::supervision::tests::{DbServers, TestAgency, logged_lines};
+use agencysh_model::{Transaction, Tree, paths};
 
 fn numbered(id: u64, participants: &[&str]) -> Json {
     let mut target = target(participants);

@@ -3,7 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::cluster::{Cluster, target};
-use crate::model::{Transaction, paths};
+use agencysh_model::{Transaction, paths};
 
 const SERVERS: [&str; 3] = ["a", "b", "c"];
 

@@ -11,11 +11,11 @@ use super::ServerId;
 use agencysh_agency::Value;
 
 /// The id of a collection: a decimal number.
-pub(crate) type CollectionId = Arc<str>;
+pub type CollectionId = Arc<str>;
 /// The id of a shard: `s` and a decimal number.
-pub(crate) type ShardId = Arc<str>;
+pub type ShardId = Arc<str>;
 /// The servers of each shard, the leader first.
-pub(crate) type Shards = BTreeMap<ShardId, Vec<ServerId>>;
+pub type Shards = BTreeMap<ShardId, Vec<ServerId>>;
 
 /// `type` of edge collections.
 const EDGE_COLLECTION: u64 = 3;
@@ -23,34 +23,34 @@ const EDGE_COLLECTION: u64 = 3;
 /// A collection: `Target|Plan/Collections/<database>/<id>`.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Collection {
+pub struct Collection {
     /// Its collection group; only with replication version 2.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) group_id: Option<u64>,
+    pub group_id: Option<u64>,
     /// Its id.
-    pub(crate) id: CollectionId,
+    pub id: CollectionId,
     /// Its name.
-    pub(crate) name: Arc<str>,
+    pub name: Arc<str>,
     /// 2 for documents, 3 for edges.
     #[serde(rename = "type")]
-    pub(crate) kind: u64,
+    pub kind: u64,
     /// Its indexes.
     #[serde(default)]
-    pub(crate) indexes: Vec<Value>,
+    pub indexes: Vec<Value>,
     /// Its shards in the order of the group's shard sheaves; in the Plan only.
     #[serde(rename = "shardsR2", skip_serializing_if = "Option::is_none")]
-    pub(crate) shard_order: Option<Vec<ShardId>>,
+    pub shard_order: Option<Vec<ShardId>>,
     /// The servers of its shards; in the Plan only.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) shards: Option<Shards>,
+    pub shards: Option<Shards>,
     /// All other properties.
     #[serde(flatten)]
-    pub(crate) rest: BTreeMap<Arc<str>, Value>,
+    pub rest: BTreeMap<Arc<str>, Value>,
 }
 
 impl Collection {
     /// Returns whether its shards belong to hidden collections instead, as with smart edge collections.
-    pub(crate) fn is_virtual(&self) -> bool {
+    pub fn is_virtual(&self) -> bool {
         let shadows = self.rest.get("shadowCollections").and_then(Value::as_array);
         self.kind == EDGE_COLLECTION
             && self.rest.get("isSmart") == Some(&Value::Bool(true))
@@ -60,11 +60,7 @@ impl Collection {
 
 /// Distributes replicas round-robin, so that each server gets about the same number of shards and leaderships. Returns the
 /// servers of each shard, the leader first.
-pub(crate) fn distribute(
-    servers: &[ServerId],
-    shards: usize,
-    replicas: usize,
-) -> Vec<Vec<ServerId>> {
+pub fn distribute(servers: &[ServerId], shards: usize, replicas: usize) -> Vec<Vec<ServerId>> {
     let of_shard = |shard: usize| {
         let from = servers.iter().cycle().skip(shard % servers.len().max(1));
         from.take(replicas.min(servers.len())).cloned().collect()
@@ -73,102 +69,102 @@ pub(crate) fn distribute(
 }
 
 /// Returns the indexes of a collection, or of a shard in Current.
-pub(crate) fn indexes(object: &Value) -> &[Value] {
+pub fn indexes(object: &Value) -> &[Value] {
     object.get("indexes").and_then(Value::as_array).unwrap_or_default()
 }
 
 /// Returns whether a shard, as its leader reports it in Current, has an index without an error.
-pub(crate) fn has_index(shard: &Value, id: &str) -> bool {
+pub fn has_index(shard: &Value, id: &str) -> bool {
     indexes(shard).iter().any(|index| index_id(index) == Some(id) && !is_true(index, "error"))
 }
 
 /// Returns the id of an index.
-pub(crate) fn index_id(index: &Value) -> Option<&str> {
+pub fn index_id(index: &Value) -> Option<&str> {
     index.get("id")?.as_str()
 }
 
 /// Returns whether an attribute of an object is `true`.
-pub(crate) fn is_true(object: &Value, attribute: &str) -> bool {
+pub fn is_true(object: &Value, attribute: &str) -> bool {
     object.get(attribute) == Some(&Value::Bool(true))
 }
 
 /// Entry of a collection in its group; has no attributes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct GroupMember {}
+pub struct GroupMember {}
 
 /// The collections of a group.
-pub(crate) type GroupMembers = BTreeMap<CollectionId, GroupMember>;
+pub type GroupMembers = BTreeMap<CollectionId, GroupMember>;
 
 /// The requested state: `Target/CollectionGroups/<database>/<id>`.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct GroupTarget {
+pub struct GroupTarget {
     /// The id of the group.
-    pub(crate) id: u64,
+    pub id: u64,
     /// The collection that the group was created with; may be empty.
-    pub(crate) leader: CollectionId,
+    pub leader: CollectionId,
     /// Version that is reported in Current once the group has converged to it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) version: Option<u64>,
+    pub version: Option<u64>,
     /// Its collections.
     #[serde(default)]
-    pub(crate) collections: GroupMembers,
+    pub collections: GroupMembers,
     /// Properties that its collections share.
-    pub(crate) attributes: GroupAttributes,
+    pub attributes: GroupAttributes,
 }
 
 /// The planned state: `Plan/CollectionGroups/<database>/<id>`.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct GroupPlan {
+pub struct GroupPlan {
     /// The id of the group.
-    pub(crate) id: u64,
+    pub id: u64,
     /// The collection that the group was created with; may be empty.
-    pub(crate) leader: CollectionId,
+    pub leader: CollectionId,
     /// Its collections.
     #[serde(default)]
-    pub(crate) collections: GroupMembers,
+    pub collections: GroupMembers,
     /// Properties that its collections share.
-    pub(crate) attributes: GroupAttributes,
+    pub attributes: GroupAttributes,
     /// Its logs: the log at index `n` replicates shard `n` of every collection.
     #[serde(default)]
-    pub(crate) shard_sheaves: Vec<ShardSheaf>,
+    pub shard_sheaves: Vec<ShardSheaf>,
 }
 
 /// Shards with the same index in all collections of a group; they share a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct ShardSheaf {
+pub struct ShardSheaf {
     /// The id of the log.
-    pub(crate) replicated_log: u64,
+    pub replicated_log: u64,
 }
 
 /// Properties that the collections of a group share.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct GroupAttributes {
+pub struct GroupAttributes {
     /// Properties that can be changed.
-    pub(crate) mutable: MutableAttributes,
+    pub mutable: MutableAttributes,
     /// Properties that are fixed at creation.
-    pub(crate) immutable: ImmutableAttributes,
+    pub immutable: ImmutableAttributes,
 }
 
 /// Properties that can be changed.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct MutableAttributes {
+pub struct MutableAttributes {
     /// Number of replicas that must acknowledge a write.
-    pub(crate) write_concern: u64,
+    pub write_concern: u64,
     /// Number of replicas; 0 for satellite collections, which have one on each DB-server.
-    pub(crate) replication_factor: u64,
+    pub replication_factor: u64,
     /// True if a write is acknowledged only once it is on disk.
-    pub(crate) wait_for_sync: bool,
+    pub wait_for_sync: bool,
 }
 
 impl MutableAttributes {
     /// Returns whether the group has satellite collections.
-    pub(crate) fn is_satellite(&self) -> bool {
+    pub fn is_satellite(&self) -> bool {
         self.replication_factor == 0
     }
 }
@@ -176,12 +172,12 @@ impl MutableAttributes {
 /// Properties that are fixed at creation.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct ImmutableAttributes {
+pub struct ImmutableAttributes {
     /// Number of shards of each collection.
-    pub(crate) number_of_shards: u64,
+    pub number_of_shards: u64,
     /// All others.
     #[serde(flatten)]
-    pub(crate) rest: BTreeMap<Arc<str>, Value>,
+    pub rest: BTreeMap<Arc<str>, Value>,
 }
 
 #[cfg(test)]

@@ -5,45 +5,44 @@ use serde_json::{Map, Value as Json, json};
 
 use super::paths::PLAN_VERSION;
 use agencysh_agency::Value;
-use agencysh_client::client;
 
 /// Operations that are applied together if all preconditions hold; paths are absolute.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[must_use]
-pub(crate) struct Transaction {
+pub struct Transaction {
     operations: Map<String, Json>,
     preconditions: Map<String, Json>,
 }
 
 impl Transaction {
     /// An empty transaction.
-    pub(crate) fn new() -> Self {
+    pub fn new() -> Self {
         Self::default()
     }
 
     /// Returns whether there are no operations.
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.operations.is_empty()
     }
 
     /// Adds an operation in the agency's JSON format.
-    pub(crate) fn operation(mut self, path: impl Into<String>, operation: Json) -> Self {
+    pub fn operation(mut self, path: impl Into<String>, operation: Json) -> Self {
         self.operations.insert(path.into(), operation);
         self
     }
 
     /// Sets a value.
-    pub(crate) fn set(self, path: impl Into<String>, value: impl Serialize) -> Self {
+    pub fn set(self, path: impl Into<String>, value: impl Serialize) -> Self {
         self.operation(path, json!({ "op": "set", "new": value }))
     }
 
     /// Deletes a path.
-    pub(crate) fn delete(self, path: impl Into<String>) -> Self {
+    pub fn delete(self, path: impl Into<String>) -> Self {
         self.operation(path, json!({ "op": "delete" }))
     }
 
     /// Writes the members of an object that differ between `before` and `after`.
-    pub(crate) fn update(self, path: &str, before: impl Serialize, after: impl Serialize) -> Self {
+    pub fn update(self, path: &str, before: impl Serialize, after: impl Serialize) -> Self {
         let members = |object: Json| object.as_object().cloned().unwrap_or_default();
         let (before, after) = (members(json!(before)), members(json!(after)));
         let removed = before.keys().filter(|key| !after.contains_key(*key));
@@ -53,7 +52,7 @@ impl Transaction {
     }
 
     /// Deletes everything about a database in Plan and Target.
-    pub(crate) fn delete_database(self, name: &str) -> Self {
+    pub fn delete_database(self, name: &str) -> Self {
         let parts = [
             "Plan/Databases",
             "Plan/Collections",
@@ -71,7 +70,7 @@ impl Transaction {
     }
 
     /// Deletes the entries of a server in Plan, Current, Target and Supervision.
-    pub(crate) fn delete_server(self, id: &str) -> Self {
+    pub fn delete_server(self, id: &str) -> Self {
         let entries = [
             "Plan/Coordinators",
             "Plan/DBServers",
@@ -86,47 +85,43 @@ impl Transaction {
     }
 
     /// Adds 1 to a number.
-    pub(crate) fn increment(self, path: impl Into<String>) -> Self {
+    pub fn increment(self, path: impl Into<String>) -> Self {
         self.operation(path, json!({ "op": "increment" }))
     }
 
     /// Appends to an array.
-    pub(crate) fn push(self, path: impl Into<String>, value: impl Serialize) -> Self {
+    pub fn push(self, path: impl Into<String>, value: impl Serialize) -> Self {
         self.operation(path, json!({ "op": "push", "new": value }))
     }
 
     /// Removes an element from an array.
-    pub(crate) fn erase(self, path: impl Into<String>, value: impl Serialize) -> Self {
+    pub fn erase(self, path: impl Into<String>, value: impl Serialize) -> Self {
         self.operation(path, json!({ "op": "erase", "val": value }))
     }
 
     /// Adds a precondition in the agency's JSON format.
-    pub(crate) fn when(mut self, path: impl Into<String>, condition: Json) -> Self {
+    pub fn when(mut self, path: impl Into<String>, condition: Json) -> Self {
         self.preconditions.insert(path.into(), condition);
         self
     }
 
     /// Requires that a path has this value. `{}` and `null` cannot be tested: the agency never finds them equal.
-    pub(crate) fn when_equal(self, path: impl Into<String>, value: impl Serialize) -> Self {
+    pub fn when_equal(self, path: impl Into<String>, value: impl Serialize) -> Self {
         self.when(path, json!({ "old": value }))
     }
 
     /// Requires that a path exists.
-    pub(crate) fn when_exists(self, path: impl Into<String>) -> Self {
+    pub fn when_exists(self, path: impl Into<String>) -> Self {
         self.when(path, json!({ "oldEmpty": false }))
     }
 
     /// Requires that a path does not exist.
-    pub(crate) fn when_missing(self, path: impl Into<String>) -> Self {
+    pub fn when_missing(self, path: impl Into<String>) -> Self {
         self.when(path, json!({ "oldEmpty": true }))
     }
 
     /// Requires that a path still has this value, or none. `null` is not checked, as the agency never finds it equal.
-    pub(crate) fn when_unchanged(
-        self,
-        path: impl Into<String>,
-        value: Option<impl Serialize>,
-    ) -> Self {
+    pub fn when_unchanged(self, path: impl Into<String>, value: Option<impl Serialize>) -> Self {
         match value.map(|value| json!(value)) {
             None => self.when_missing(path),
             Some(Json::Null) => self,
@@ -135,29 +130,17 @@ impl Transaction {
     }
 
     /// The operations by path.
-    #[cfg(test)]
-    pub(crate) fn operations(&self) -> &Map<String, Json> {
+    pub fn operations(&self) -> &Map<String, Json> {
         &self.operations
     }
 
     /// The preconditions by path.
-    #[cfg(test)]
-    pub(crate) fn preconditions(&self) -> &Map<String, Json> {
+    pub fn preconditions(&self) -> &Map<String, Json> {
         &self.preconditions
     }
 
     /// The transaction as an element of a request's body, without a client id.
-    pub(crate) fn to_value(&self) -> Value {
+    pub fn to_value(&self) -> Value {
         json!([self.operations, self.preconditions]).into()
-    }
-}
-
-impl From<Transaction> for client::Transaction {
-    fn from(transaction: Transaction) -> Self {
-        Self {
-            operations: Json::Object(transaction.operations),
-            preconditions: Json::Object(transaction.preconditions),
-            client_id: None,
-        }
     }
 }

@@ -10,28 +10,31 @@
 //!
 //! Paths are absolute and begin with `/arango`.
 
-pub(crate) mod collection;
-pub(crate) mod job;
-pub(crate) mod log;
-pub(crate) mod paths;
-pub(crate) mod timestamp;
-pub(crate) mod transaction;
-pub(crate) mod tree;
+pub mod collection;
+pub mod job;
+mod lock;
+pub mod log;
+pub mod paths;
+pub mod replication1;
+pub mod timestamp;
+pub mod transaction;
+pub mod tree;
 
-pub(crate) use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};
-pub(crate) use job::{Job, JobState};
-pub(crate) use log::{
+pub use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};
+pub use job::{Job, JobState};
+pub use lock::Lock;
+pub use log::{
     CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogImplementation, LogName,
     LogPlan, LogPlanConfig, LogProperties, LogTarget, LogTargetConfig, LogTerm, ParticipantFlags,
     ParticipantState, Participants, ParticipantsConfig, ServerInstance, StatusReportEntry,
     TermIndex,
 };
-pub(crate) use paths::{LATEST_ID, MAINTENANCE};
-pub(crate) use tree::{HealthStatus, Tree, child_str, in_maintenance, is_valid_key};
+pub use paths::{LATEST_ID, MAINTENANCE};
+pub use tree::{HealthStatus, Tree, child_str, in_maintenance, is_valid_key};
 
 use std::sync::Arc;
 
-pub(crate) use transaction::Transaction;
+pub use transaction::Transaction;
 
 /// The id of a server, such as `PRMR-` and a UUID.
-pub(crate) type ServerId = Arc<str>;
+pub type ServerId = Arc<str>;

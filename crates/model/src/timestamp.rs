@@ -8,23 +8,23 @@ use time::macros::format_description;
 use agencysh_agency::timestamp::parse_millis;
 
 /// Timestamp of the Unix epoch, written for unknown times.
-pub(crate) const EPOCH: &str = "1970-01-01T00:00:00Z";
+pub const EPOCH: &str = "1970-01-01T00:00:00Z";
 
 /// Formats a time.
-pub(crate) fn timestamp(time: SystemTime) -> String {
+pub fn timestamp(time: SystemTime) -> String {
     let format = format_description!("[year]-[month]-[day]T[hour]:[minute]:[second]Z");
     // formatting fails only for years with more than four digits
     OffsetDateTime::from(time).format(format).unwrap_or_else(|_| EPOCH.to_owned())
 }
 
 /// Parses a timestamp; accepts fractions of a second, which scripts write.
-pub(crate) fn parse_timestamp(timestamp: &str) -> Option<SystemTime> {
+pub fn parse_timestamp(timestamp: &str) -> Option<SystemTime> {
     let millis = u64::try_from(parse_millis(timestamp)?).ok()?;
     Some(SystemTime::UNIX_EPOCH + Duration::from_millis(millis))
 }
 
 /// Returns the time between a timestamp and `now`; `None` if it is invalid or in the future.
-pub(crate) fn timestamp_age(timestamp: &str, now: SystemTime) -> Option<Duration> {
+pub fn timestamp_age(timestamp: &str, now: SystemTime) -> Option<Duration> {
     now.duration_since(parse_timestamp(timestamp)?).ok()
 }
 

@@ -1,6 +1,6 @@
 //! Collections of databases with replication version 1: their shards have no replicated logs.
 
-use crate::model::{Transaction, Tree, paths};
+use super::{Transaction, Tree, paths};
 use agencysh_agency::{Object, Value};
 
 /// Path of all planned collections.
@@ -8,27 +8,27 @@ const PLAN: &str = "/arango/Plan/Collections";
 
 /// A collection in the Plan.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Replication1Collection<'a> {
-    pub(super) database: &'a str,
-    pub(super) id: &'a str,
+pub struct Replication1Collection<'a> {
+    pub database: &'a str,
+    pub id: &'a str,
     value: &'a Value,
 }
 
 /// A shard with its planned servers, the leader first.
-pub(super) struct Replication1Shard<'a> {
-    pub(super) collection: Replication1Collection<'a>,
-    pub(super) name: &'a str,
-    pub(super) servers: Vec<&'a str>,
+pub struct Replication1Shard<'a> {
+    pub collection: Replication1Collection<'a>,
+    pub name: &'a str,
+    pub servers: Vec<&'a str>,
 }
 
 /// Returns whether a planned collection belongs to a collection group. Only the group decides about it, even if the database has
 /// replication version 1.
-pub(super) fn has_group(collection: &Value) -> bool {
+pub fn has_group(collection: &Value) -> bool {
     collection.get("groupId").is_some()
 }
 
 /// All collections with replication version 1.
-pub(super) fn collections(tree: &Tree) -> impl Iterator<Item = Replication1Collection<'_>> {
+pub fn collections(tree: &Tree) -> impl Iterator<Item = Replication1Collection<'_>> {
     let databases = tree.children(PLAN).filter(|(database, _)| !tree.uses_replication2(database));
     databases.flat_map(|(database, _)| collections_of(tree, database))
 }
@@ -43,7 +43,7 @@ fn collections_of<'a>(
 }
 
 /// All shards of collections without `distributeShardsLike`. The others move along with these.
-pub(super) fn shards(tree: &Tree) -> impl Iterator<Item = Replication1Shard<'_>> {
+pub fn shards(tree: &Tree) -> impl Iterator<Item = Replication1Shard<'_>> {
     let prototypes = collections(tree).filter(|it| it.distribute_shards_like().is_none());
     prototypes.flat_map(|collection| {
         let shards = collection.shards().into_iter();
@@ -52,7 +52,7 @@ pub(super) fn shards(tree: &Tree) -> impl Iterator<Item = Replication1Shard<'_>>
 }
 
 /// Finds a shard.
-pub(super) fn find_shard<'a>(
+pub fn find_shard<'a>(
     tree: &'a Tree,
     database: &'a str,
     collection: &'a str,
@@ -63,13 +63,13 @@ pub(super) fn find_shard<'a>(
 }
 
 /// Returns whether a server holds a replica, according to the Plan.
-pub(super) fn has_shards(tree: &Tree, server: &str) -> bool {
+pub fn has_shards(tree: &Tree, server: &str) -> bool {
     let mut shards = collections(tree).flat_map(|collection| collection.shards());
     shards.any(|(_, servers)| servers.iter().any(|holder| server_id(holder) == server))
 }
 
 /// Strips the `_` that marks a leader that should resign.
-pub(super) fn server_id(planned: &str) -> &str {
+pub fn server_id(planned: &str) -> &str {
     planned.strip_prefix('_').unwrap_or(planned)
 }
 
@@ -81,20 +81,20 @@ fn servers(value: &Value) -> Option<Vec<&str>> {
 
 impl<'a> Replication1Collection<'a> {
     /// Finds a collection with replication version 1.
-    pub(super) fn find(tree: &'a Tree, database: &'a str, id: &'a str) -> Option<Self> {
+    pub fn find(tree: &'a Tree, database: &'a str, id: &'a str) -> Option<Self> {
         let value = tree.get(&format!("{PLAN}/{database}/{id}"))?;
         let has_logs = tree.uses_replication2(database) || has_group(value);
         (!has_logs).then_some(Self { database, id, value })
     }
 
     /// The collection whose shard distribution this one copies.
-    pub(super) fn distribute_shards_like(&self) -> Option<&'a str> {
+    pub fn distribute_shards_like(&self) -> Option<&'a str> {
         let prototype = self.value.get("distributeShardsLike")?.as_str();
         prototype.filter(|prototype| !prototype.is_empty())
     }
 
     /// The number of replicas of each shard; 0 for satellite collections, which have one on each DB-server.
-    pub(super) fn replication_factor(&self) -> Option<u64> {
+    pub fn replication_factor(&self) -> Option<u64> {
         match self.value.get("replicationFactor")? {
             Value::Int(number) => u64::try_from(*number).ok(),
             Value::String(string) if &**string == "satellite" => Some(0),
@@ -103,36 +103,36 @@ impl<'a> Replication1Collection<'a> {
     }
 
     /// Returns whether each DB-server has a replica.
-    pub(super) fn is_satellite(&self) -> bool {
+    pub fn is_satellite(&self) -> bool {
         self.replication_factor() == Some(0)
     }
 
     /// All shards with a valid list of servers, the leader first.
-    pub(super) fn shards(&self) -> Vec<(&'a str, Vec<&'a str>)> {
+    pub fn shards(&self) -> Vec<(&'a str, Vec<&'a str>)> {
         let shards = self.value.get("shards").and_then(Value::as_object);
         let all = shards.into_iter().flat_map(Object::iter).filter(|(name, _)| !name.is_empty());
         all.filter_map(|(name, list)| Some((&**name, servers(list)?))).collect()
     }
 
     /// The planned servers of a shard, the leader first.
-    pub(super) fn planned_servers(&self, shard: &str) -> Option<Vec<&'a str>> {
+    pub fn planned_servers(&self, shard: &str) -> Option<Vec<&'a str>> {
         servers(self.value.get("shards")?.get(shard)?)
     }
 
     /// Path of the planned servers of a shard.
-    pub(super) fn plan_path(&self, shard: &str) -> String {
+    pub fn plan_path(&self, shard: &str) -> String {
         format!("{PLAN}/{}/{}/shards/{shard}", self.database, self.id)
     }
 
     /// The servers with an up-to-date replica, the leader first; empty if nothing is reported.
-    pub(super) fn current_servers(&self, tree: &'a Tree, shard: &str) -> Vec<&'a str> {
+    pub fn current_servers(&self, tree: &'a Tree, shard: &str) -> Vec<&'a str> {
         let (database, id) = (self.database, self.id);
         let path = format!("/arango/Current/Collections/{database}/{id}/{shard}/servers");
         tree.get(&path).and_then(servers).unwrap_or_default()
     }
 
     /// A shard and the corresponding ones of all collections that are distributed like this one.
-    pub(super) fn colocated_shards(&self, tree: &'a Tree, shard: &'a str) -> Vec<(Self, &'a str)> {
+    pub fn colocated_shards(&self, tree: &'a Tree, shard: &'a str) -> Vec<(Self, &'a str)> {
         let index = self.shard_names().iter().position(|name| *name == shard);
         let id = self.id;
         let followers = collections_of(tree, self.database)
@@ -151,7 +151,7 @@ impl<'a> Replication1Collection<'a> {
 
 impl Transaction {
     /// Plans the servers of a shard and its colocated ones. Requires that their planned servers have not changed.
-    pub(super) fn plan_servers(
+    pub fn plan_servers(
         self,
         tree: &Tree,
         shard: &Replication1Shard<'_>,

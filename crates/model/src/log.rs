@@ -11,38 +11,38 @@ use super::{ServerId, Transaction, paths};
 use agencysh_agency::Value;
 
 /// Maximum size of an insert request; as log entries it still fits into a message between servers.
-pub(crate) const MAX_INSERT_BYTES: usize = 8 << 20;
+pub const MAX_INSERT_BYTES: usize = 8 << 20;
 
 /// Identifies a replicated log.
 #[derive(
     Clone, Debug, derive_more::Display, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Serialize,
 )]
 #[display("{database}/{log}")]
-pub(crate) struct LogName {
-    pub(crate) database: Arc<str>,
+pub struct LogName {
+    pub database: Arc<str>,
     /// The id of the log.
-    pub(crate) log: u64,
+    pub log: u64,
 }
 
 impl LogName {
     /// Parses a key of the tree; `None` for other spellings of a number, such as `07`.
-    pub(crate) fn parse(database: &Arc<str>, id: &str) -> Option<Self> {
+    pub fn parse(database: &Arc<str>, id: &str) -> Option<Self> {
         let log = id.parse::<u64>().ok().filter(|log| log.to_string() == id)?;
         (!database.is_empty()).then(|| Self { database: database.clone(), log })
     }
 
     /// Path in the Target.
-    pub(crate) fn target(&self) -> String {
+    pub fn target(&self) -> String {
         paths::target_log(&self.database, self.log)
     }
 
     /// Path in the Plan.
-    pub(crate) fn plan(&self) -> String {
+    pub fn plan(&self) -> String {
         paths::plan_log(&self.database, self.log)
     }
 
     /// Path in Current.
-    pub(crate) fn current(&self) -> String {
+    pub fn current(&self) -> String {
         paths::current_log(&self.database, self.log)
     }
 }
@@ -50,13 +50,13 @@ impl LogName {
 /// Flags of a participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase", default)]
-pub(crate) struct ParticipantFlags {
+pub struct ParticipantFlags {
     /// Every commit must include this server.
-    pub(crate) forced: bool,
+    pub forced: bool,
     /// The server counts towards the write concern.
-    pub(crate) allowed_in_quorum: bool,
+    pub allowed_in_quorum: bool,
     /// The server may become the leader.
-    pub(crate) allowed_as_leader: bool,
+    pub allowed_as_leader: bool,
 }
 
 impl Default for ParticipantFlags {
@@ -66,44 +66,44 @@ impl Default for ParticipantFlags {
 }
 
 /// The participants of a log.
-pub(crate) type Participants = BTreeMap<ServerId, ParticipantFlags>;
+pub type Participants = BTreeMap<ServerId, ParticipantFlags>;
 
 /// The requested state: `Target/ReplicatedLogs/<database>/<id>`.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct LogTarget {
+pub struct LogTarget {
     /// The id of the log.
-    pub(crate) id: u64,
+    pub id: u64,
     /// Version that is reported in Current once the log has converged to it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) version: Option<u64>,
+    pub version: Option<u64>,
     /// Requested leader.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) leader: Option<ServerId>,
+    pub leader: Option<ServerId>,
     /// Informational.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) owner: Option<String>,
+    pub owner: Option<String>,
     /// Requested participants.
     #[serde(default)]
-    pub(crate) participants: Participants,
+    pub participants: Participants,
     /// Requested write concern.
-    pub(crate) config: LogTargetConfig,
+    pub config: LogTargetConfig,
     /// The state machine that uses the log.
-    pub(crate) properties: LogProperties,
+    pub properties: LogProperties,
     /// Settings of the supervision for this log.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) supervision: Option<TargetSupervision>,
+    pub supervision: Option<TargetSupervision>,
 }
 
 impl LogTarget {
     /// A copy with the next version.
-    pub(crate) fn with_next_version(&self) -> Self {
+    pub fn with_next_version(&self) -> Self {
         let version = self.version.unwrap_or(1).saturating_add(1);
         Self { version: Some(version), ..self.clone() }
     }
 
     /// Removes a participant, also as the requested leader.
-    pub(crate) fn remove_participant(&mut self, server: &ServerId) {
+    pub fn remove_participant(&mut self, server: &ServerId) {
         self.participants.remove(server);
         self.leader.take_if(|leader| leader == server);
     }
@@ -111,7 +111,7 @@ impl LogTarget {
 
 impl Transaction {
     /// Deletes everything about a replicated log.
-    pub(crate) fn delete_log(self, log: &LogName) -> Self {
+    pub fn delete_log(self, log: &LogName) -> Self {
         let deleted =
             [log.target(), log.plan(), log.current()].into_iter().fold(self, Self::delete);
         let versions = [paths::TARGET_VERSION, paths::PLAN_VERSION, paths::CURRENT_VERSION];
@@ -119,12 +119,7 @@ impl Transaction {
     }
 
     /// Changes the Target of a log. Requires that its version has not changed.
-    pub(crate) fn change_log_target(
-        self,
-        database: &str,
-        before: &LogTarget,
-        after: &LogTarget,
-    ) -> Self {
+    pub fn change_log_target(self, database: &str, before: &LogTarget, after: &LogTarget) -> Self {
         let path = paths::target_log(database, before.id);
         self.when_exists(path.as_str())
             .when_unchanged(format!("{path}/version"), before.version)
@@ -135,70 +130,70 @@ impl Transaction {
 /// Requested write concern.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct LogTargetConfig {
+pub struct LogTargetConfig {
     /// Number of participants that must acknowledge a write.
-    pub(crate) write_concern: u64,
+    pub write_concern: u64,
     /// Number of participants that must acknowledge a write if so many are usable; defaults to the write concern.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) soft_write_concern: Option<u64>,
+    pub soft_write_concern: Option<u64>,
     /// True if a write is acknowledged only once it is on disk.
-    pub(crate) wait_for_sync: bool,
+    pub wait_for_sync: bool,
 }
 
 /// The state machine that uses a log.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct LogProperties {
+pub struct LogProperties {
     /// Its type and parameters.
-    pub(crate) implementation: LogImplementation,
+    pub implementation: LogImplementation,
 }
 
 /// Type and parameters of a log's state machine.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct LogImplementation {
+pub struct LogImplementation {
     /// `document` or `black-hole`.
     #[serde(rename = "type")]
-    pub(crate) kind: String,
+    pub kind: String,
     /// Depends on the type.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) parameters: Option<Value>,
+    pub parameters: Option<Value>,
 }
 
 /// Settings of the supervision for one log.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct TargetSupervision {
+pub struct TargetSupervision {
     /// Number of actions that are kept in `actions` in Current.
-    pub(crate) max_actions_trace_length: u64,
+    pub max_actions_trace_length: u64,
 }
 
 /// The planned state: `Plan/ReplicatedLogs/<database>/<id>`.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct LogPlan {
+pub struct LogPlan {
     /// The id of the log.
-    pub(crate) id: u64,
+    pub id: u64,
     /// `target` for logs that the supervision created.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) owner: Option<String>,
+    pub owner: Option<String>,
     /// The current term.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) current_term: Option<LogTerm>,
+    pub current_term: Option<LogTerm>,
     /// Participants and write concern.
-    pub(crate) participants_config: ParticipantsConfig,
+    pub participants_config: ParticipantsConfig,
     /// The state machine that uses the log.
-    pub(crate) properties: LogProperties,
+    pub properties: LogProperties,
 }
 
 impl LogPlan {
     /// The number of the current term.
-    pub(crate) fn term(&self) -> Option<u64> {
+    pub fn term(&self) -> Option<u64> {
         self.current_term.as_ref().map(|term| term.term)
     }
 
     /// The planned leader.
-    pub(crate) fn leader(&self) -> Option<&ServerInstance> {
+    pub fn leader(&self) -> Option<&ServerInstance> {
         self.current_term.as_ref()?.leader.as_ref()
     }
 }
@@ -206,45 +201,45 @@ impl LogPlan {
 /// A term of a log.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct LogTerm {
+pub struct LogTerm {
     /// Its number.
-    pub(crate) term: u64,
+    pub term: u64,
     /// Its leader; `None` until one is elected.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) leader: Option<ServerInstance>,
+    pub leader: Option<ServerInstance>,
 }
 
 /// A server between two restarts.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct ServerInstance {
+pub struct ServerInstance {
     /// The server.
-    pub(crate) server_id: ServerId,
+    pub server_id: ServerId,
     /// Its reboot id.
-    pub(crate) reboot_id: u64,
+    pub reboot_id: u64,
 }
 
 /// Participants and write concern of a log.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct ParticipantsConfig {
+pub struct ParticipantsConfig {
     /// Incremented with each change.
-    pub(crate) generation: u64,
+    pub generation: u64,
     /// Write concern.
-    pub(crate) config: LogPlanConfig,
+    pub config: LogPlanConfig,
     /// Participants.
     #[serde(default)]
-    pub(crate) participants: Participants,
+    pub participants: Participants,
 }
 
 /// Write concern in force.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct LogPlanConfig {
+pub struct LogPlanConfig {
     /// Number of participants that must acknowledge a write.
-    pub(crate) effective_write_concern: u64,
+    pub effective_write_concern: u64,
     /// True if a write is acknowledged only once it is on disk.
-    pub(crate) wait_for_sync: bool,
+    pub wait_for_sync: bool,
 }
 
 /// Position in a log, ordered by term, then index.
@@ -252,16 +247,16 @@ pub(crate) struct LogPlanConfig {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Serialize,
 )]
 #[serde(deny_unknown_fields)]
-pub(crate) struct TermIndex {
+pub struct TermIndex {
     /// The term.
-    pub(crate) term: u64,
+    pub term: u64,
     /// The index, counted from 1; 0 before the first entry.
-    pub(crate) index: u64,
+    pub index: u64,
 }
 
 /// State of a participant in the current term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
-pub(crate) enum ParticipantState {
+pub enum ParticipantState {
     /// Leader whose first entry of the term is not committed.
     Unconfigured,
     /// Leader that rebuilds its state machine.
@@ -277,73 +272,73 @@ pub(crate) enum ParticipantState {
 /// The reported state: `Current/ReplicatedLogs/<database>/<id>`.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct LogCurrent {
+pub struct LogCurrent {
     /// Latest report of each participant; those of former participants are never deleted.
     #[serde(default)]
-    pub(crate) local_status: BTreeMap<ServerId, LocalStatus>,
+    pub local_status: BTreeMap<ServerId, LocalStatus>,
     /// Latest report of the leader.
-    pub(crate) leader: Option<CurrentLeader>,
+    pub leader: Option<CurrentLeader>,
     /// Reboot ids of servers that still have all committed entries.
-    pub(crate) safe_reboot_ids: Option<BTreeMap<ServerId, u64>>,
+    pub safe_reboot_ids: Option<BTreeMap<ServerId, u64>>,
     /// State written by the supervision.
-    pub(crate) supervision: Option<CurrentSupervision>,
+    pub supervision: Option<CurrentSupervision>,
     /// Latest actions of the supervision, the oldest first.
-    pub(crate) actions: Option<Value>,
+    pub actions: Option<Value>,
 }
 
 /// Report of a participant.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct LocalStatus {
+pub struct LocalStatus {
     /// Its term.
-    pub(crate) term: u64,
+    pub term: u64,
     /// Its last entry.
-    pub(crate) spearhead: TermIndex,
+    pub spearhead: TermIndex,
     /// Its state.
-    pub(crate) state: ParticipantState,
+    pub state: ParticipantState,
     /// True if it has the compacted entries, as a snapshot.
-    pub(crate) snapshot_available: bool,
+    pub snapshot_available: bool,
     /// The reboot id with which the server was running.
-    pub(crate) reboot_id: u64,
+    pub reboot_id: u64,
 }
 
 /// Report of the leader.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct CurrentLeader {
+pub struct CurrentLeader {
     /// The leader.
-    pub(crate) server_id: ServerId,
+    pub server_id: ServerId,
     /// Its term.
-    pub(crate) term: u64,
+    pub term: u64,
     /// True if an entry of this term is committed.
-    pub(crate) leadership_established: bool,
+    pub leadership_established: bool,
     /// The latest committed configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) committed_participants_config: Option<ParticipantsConfig>,
+    pub committed_participants_config: Option<ParticipantsConfig>,
     /// Reason why an old entry is still uncommitted.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) commit_status: Option<Value>,
+    pub commit_status: Option<Value>,
 }
 
 /// State of a log that the supervision writes.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct CurrentSupervision {
+pub struct CurrentSupervision {
     /// Lower bound of the write concern with which all committed entries were written.
     #[serde(default = "one")]
-    pub(crate) assumed_write_concern: u64,
+    pub assumed_write_concern: u64,
     /// True if all committed entries were written with waitForSync.
     #[serde(default)]
-    pub(crate) assumed_wait_for_sync: bool,
+    pub assumed_wait_for_sync: bool,
     /// Version of the Target to which the log has converged.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) target_version: Option<u64>,
+    pub target_version: Option<u64>,
     /// Timestamp of the last action.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) last_time_modified: Option<String>,
+    pub last_time_modified: Option<String>,
     /// Reasons why the log has not converged.
     #[serde(rename = "StatusReport", skip_serializing_if = "Option::is_none")]
-    pub(crate) status_report: Option<Vec<StatusReportEntry>>,
+    pub status_report: Option<Vec<StatusReportEntry>>,
 }
 
 fn one() -> u64 {
@@ -353,12 +348,12 @@ fn one() -> u64 {
 /// An element of `StatusReport`.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct StatusReportEntry {
+pub struct StatusReportEntry {
     /// Name of the reason.
     #[serde(rename = "type")]
-    pub(crate) kind: String,
+    pub kind: String,
     /// `{}` unless the type has details.
-    pub(crate) detail: Value,
+    pub detail: Value,
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use agencysh_agency::{Value, from_value};
 
 /// The state of a job, named like its key below `Target`.
 #[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq)]
-pub(crate) enum JobState {
+pub enum JobState {
     /// Not started.
     ToDo,
     /// Running.
@@ -25,29 +25,29 @@ pub(crate) enum JobState {
 
 impl JobState {
     /// Path of all jobs in this state.
-    pub(crate) fn path(self) -> String {
+    pub fn path(self) -> String {
         format!("/arango/Target/{self}")
     }
 }
 
 /// A job; its attributes depend on its type.
 #[derive(Clone, Debug)]
-pub(crate) struct Job {
+pub struct Job {
     /// The key.
-    pub(crate) id: String,
+    pub id: String,
     /// The state.
-    pub(crate) state: JobState,
+    pub state: JobState,
     attributes: Value,
 }
 
 impl Job {
     /// Reads an entry, which [`Self::check`] may find invalid.
-    pub(crate) fn read(state: JobState, id: &str, entry: &Value) -> Self {
+    pub fn read(state: JobState, id: &str, entry: &Value) -> Self {
         Self { id: id.to_owned(), state, attributes: entry.clone() }
     }
 
     /// Finds a job in the state `ToDo` or `Pending`.
-    pub(crate) fn find_open(tree: &Tree, id: &str) -> Option<Self> {
+    pub fn find_open(tree: &Tree, id: &str) -> Option<Self> {
         [JobState::ToDo, JobState::Pending]
             .into_iter()
             .find_map(|state| Some(Self::read(state, id, tree.get(&paths::job(state, id))?)))
@@ -57,7 +57,7 @@ impl Job {
     ///
     /// # Errors
     /// One is missing or invalid.
-    pub(crate) fn check(&self) -> Result<(), &'static str> {
+    pub fn check(&self) -> Result<(), &'static str> {
         if self.kind().is_empty() {
             Err("the job has no type")
         } else if self.string("jobId") != Some(&self.id) {
@@ -68,7 +68,7 @@ impl Job {
     }
 
     /// The type; empty if the job is invalid.
-    pub(crate) fn kind(&self) -> &str {
+    pub fn kind(&self) -> &str {
         self.string("type").unwrap_or_default()
     }
 
@@ -76,17 +76,17 @@ impl Job {
     ///
     /// # Errors
     /// A required parameter is missing or invalid; the message names it.
-    pub(crate) fn parameters<'de, T: Deserialize<'de>>(&'de self) -> Result<T, String> {
+    pub fn parameters<'de, T: Deserialize<'de>>(&'de self) -> Result<T, String> {
         from_value(&self.attributes).map_err(|error| format!("unreadable: {error}"))
     }
 
     /// Returns a string attribute.
-    pub(crate) fn string(&self, key: &str) -> Option<&str> {
+    pub fn string(&self, key: &str) -> Option<&str> {
         child_str(&self.attributes, key)
     }
 
     /// Returns whether a client requested to abort the job.
-    pub(crate) fn abort_requested(&self) -> bool {
+    pub fn abort_requested(&self) -> bool {
         is_true(&self.attributes, "abort")
     }
 
@@ -110,18 +110,13 @@ impl Job {
     }
 
     /// Moves the job to `Pending`.
-    pub(crate) fn start(&self, now: SystemTime, mut added: Json) -> Transaction {
+    pub fn start(&self, now: SystemTime, mut added: Json) -> Transaction {
         added["timeStarted"] = json!(timestamp(now));
         self.move_to(JobState::Pending, added)
     }
 
     /// Moves the job to `Finished` or `Failed`.
-    pub(crate) fn end(
-        &self,
-        state: JobState,
-        now: SystemTime,
-        reason: Option<&str>,
-    ) -> Transaction {
+    pub fn end(&self, state: JobState, now: SystemTime, reason: Option<&str>) -> Transaction {
         let mut added = json!({ "timeFinished": timestamp(now) });
         if let Some(reason) = reason {
             added["reason"] = json!(reason);
@@ -132,13 +127,7 @@ impl Job {
 
 impl Transaction {
     /// Creates a job of the supervision. Requires that its id is unused: scripts choose ids freely.
-    pub(crate) fn create_job(
-        self,
-        state: JobState,
-        id: u64,
-        now: SystemTime,
-        mut job: Json,
-    ) -> Self {
+    pub fn create_job(self, state: JobState, id: u64, now: SystemTime, mut job: Json) -> Self {
         let id = id.to_string();
         job["jobId"] = json!(id);
         job["creator"] = json!("supervision");

@@ -3,24 +3,24 @@
 use std::fmt::Display;
 
 /// Version of the Plan.
-pub(crate) const PLAN_VERSION: &str = "/arango/Plan/Version";
+pub const PLAN_VERSION: &str = "/arango/Plan/Version";
 /// Version of Current.
-pub(crate) const CURRENT_VERSION: &str = "/arango/Current/Version";
+pub const CURRENT_VERSION: &str = "/arango/Current/Version";
 /// Version of the Target.
-pub(crate) const TARGET_VERSION: &str = "/arango/Target/Version";
+pub const TARGET_VERSION: &str = "/arango/Target/Version";
 /// Latest of the cluster-unique ids.
-pub(crate) const LATEST_ID: &str = "/arango/Sync/LatestID";
+pub const LATEST_ID: &str = "/arango/Sync/LatestID";
 
 /// The coordinator that runs the jobs of services; empty if there is none.
-pub(crate) const FOXXMASTER: &str = "/arango/Current/Foxxmaster";
+pub const FOXXMASTER: &str = "/arango/Current/Foxxmaster";
 
 /// End of the cluster's maintenance as a timestamp, or a shorter string such as `on`.
-pub(crate) const MAINTENANCE: &str = "/arango/Supervision/Maintenance";
+pub const MAINTENANCE: &str = "/arango/Supervision/Maintenance";
 
 /// Defines functions that return a path with their arguments.
 macro_rules! paths {
     ($($(#[$doc:meta])* $name:ident($($key:ident),*) = $path:literal;)*) => {
-        $($(#[$doc])* pub(crate) fn $name($($key: impl Display),*) -> String { format!($path) })*
+        $($(#[$doc])* pub fn $name($($key: impl Display),*) -> String { format!($path) })*
     };
 }
 

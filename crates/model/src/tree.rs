@@ -11,21 +11,21 @@ use agencysh_agency::{Object, Value, from_value, segments};
 
 /// Snapshot of the whole tree, in which `arango` is a child of the root. Clones share the data.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Tree(pub(crate) Value);
+pub struct Tree(pub Value);
 
 impl Tree {
     /// Returns the value at a path.
-    pub(crate) fn get(&self, path: &str) -> Option<&Value> {
+    pub fn get(&self, path: &str) -> Option<&Value> {
         segments(path).try_fold(&self.0, Value::get)
     }
 
     /// Returns the children of an object, except one with an empty key, which no path can name.
-    pub(crate) fn children(&self, path: &str) -> impl Iterator<Item = (&str, &Value)> + use<'_> {
+    pub fn children(&self, path: &str) -> impl Iterator<Item = (&str, &Value)> + use<'_> {
         self.get(path).into_iter().flat_map(members)
     }
 
     /// Returns database, id and value of all entries below an object that has an object for each database.
-    pub(crate) fn database_entries(
+    pub fn database_entries(
         &self,
         path: &str,
     ) -> impl Iterator<Item = (&str, &str, &Value)> + use<'_> {
@@ -36,43 +36,43 @@ impl Tree {
     }
 
     /// Returns the string at a path.
-    pub(crate) fn string(&self, path: &str) -> Option<&str> {
+    pub fn string(&self, path: &str) -> Option<&str> {
         self.get(path).and_then(Value::as_str)
     }
 
     /// Returns the strings in the array at a path; none if there is no array.
-    pub(crate) fn strings(&self, path: &str) -> impl Iterator<Item = &str> + use<'_> {
+    pub fn strings(&self, path: &str) -> impl Iterator<Item = &str> + use<'_> {
         let elements = self.get(path).and_then(Value::as_array).unwrap_or_default();
         elements.iter().filter_map(Value::as_str)
     }
 
     /// Returns the unsigned integer at a path.
-    pub(crate) fn number(&self, path: &str) -> Option<u64> {
+    pub fn number(&self, path: &str) -> Option<u64> {
         from_value(self.get(path)?).ok()
     }
 
     /// Returns whether a path exists.
-    pub(crate) fn has(&self, path: &str) -> bool {
+    pub fn has(&self, path: &str) -> bool {
         self.get(path).is_some()
     }
 
     /// The registered endpoint of a server.
-    pub(crate) fn endpoint(&self, server: &str) -> Option<&str> {
+    pub fn endpoint(&self, server: &str) -> Option<&str> {
         self.string(&format!("/arango/Current/ServersRegistered/{server}/endpoint"))
     }
 
     /// Returns whether the cluster is read-only.
-    pub(crate) fn is_read_only(&self) -> bool {
+    pub fn is_read_only(&self) -> bool {
         self.read::<bool>("/arango/Readonly").is_ok_and(|value| value == Some(true))
     }
 
     /// Returns whether shards of a database are replicated by logs (replication version 2).
-    pub(crate) fn uses_replication2(&self, database: &str) -> bool {
+    pub fn uses_replication2(&self, database: &str) -> bool {
         self.string(&format!("/arango/Plan/Databases/{database}/replicationVersion")) == Some("2")
     }
 
     /// Returns the shards of a collection with the ids of their logs; none with replication version 1.
-    pub(crate) fn shard_logs(&self, database: &str, collection: &str) -> Vec<(&str, u64)> {
+    pub fn shard_logs(&self, database: &str, collection: &str) -> Vec<(&str, u64)> {
         if !self.uses_replication2(database) {
             return Vec::new();
         }
@@ -91,12 +91,12 @@ impl Tree {
     }
 
     /// Version of the Target to which a log or group has converged; `current` is its path in Current.
-    pub(crate) fn target_version(&self, current: &str) -> Option<u64> {
+    pub fn target_version(&self, current: &str) -> Option<u64> {
         self.number(&format!("{current}/supervision/targetVersion"))
     }
 
     /// The leader of a log in the Plan.
-    pub(crate) fn planned_leader(&self, database: &str, log: impl Display) -> Option<&str> {
+    pub fn planned_leader(&self, database: &str, log: impl Display) -> Option<&str> {
         let plan = paths::plan_log(database, log);
         self.string(&format!("{plan}/currentTerm/leader/serverId"))
     }
@@ -105,16 +105,13 @@ impl Tree {
     ///
     /// # Errors
     /// The value is invalid; the message names the path.
-    pub(crate) fn read<'de, T: Deserialize<'de>>(
-        &'de self,
-        path: &str,
-    ) -> Result<Option<T>, String> {
+    pub fn read<'de, T: Deserialize<'de>>(&'de self, path: &str) -> Result<Option<T>, String> {
         let value = self.get(path).map(from_value).transpose();
         value.map_err(|error| format!("{path} is unreadable: {error}"))
     }
 
     /// Returns whether nothing was written at or below these paths between two snapshots. Does not compare the values.
-    pub(crate) fn is_same_at(&self, other: &Self, paths: &[&str]) -> bool {
+    pub fn is_same_at(&self, other: &Self, paths: &[&str]) -> bool {
         paths.iter().all(|path| match (self.get(path), other.get(path)) {
             (Some(a), Some(b)) => a.ptr_eq(b),
             (a, b) => a.is_none() && b.is_none(),
@@ -134,24 +131,24 @@ fn members(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
 }
 
 /// Returns the string with this key in an object.
-pub(crate) fn child_str<'a>(value: &'a Value, key: &str) -> Option<&'a str> {
+pub fn child_str<'a>(value: &'a Value, key: &str) -> Option<&'a str> {
     value.get(key)?.as_str()
 }
 
 /// Returns whether a string can be a key in a path.
-pub(crate) fn is_valid_key(string: &str) -> bool {
+pub fn is_valid_key(string: &str) -> bool {
     !string.is_empty() && !string.contains('/')
 }
 
 /// Returns whether a DB-server is in maintenance.
-pub(crate) fn in_maintenance(tree: &Tree, id: &str) -> bool {
+pub fn in_maintenance(tree: &Tree, id: &str) -> bool {
     tree.has(&format!("/arango/Current/MaintenanceDBServers/{id}"))
 }
 
 /// Health status, by the time since the last heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "UPPERCASE")]
-pub(crate) enum HealthStatus {
+pub enum HealthStatus {
     /// At most `okThreshold`.
     Good,
     /// At most `gracePeriod`.
@@ -162,7 +159,7 @@ pub(crate) enum HealthStatus {
 
 impl HealthStatus {
     /// Reads the persisted status of a server.
-    pub(crate) fn read(tree: &Tree, id: &str) -> Option<Self> {
+    pub fn read(tree: &Tree, id: &str) -> Option<Self> {
         from_value(tree.get(&paths::health_status(id))?).ok()
     }
 }
@@ -178,12 +175,12 @@ fn diff<'a>(
 }
 
 /// The keys of the object at `path` whose values differ.
-pub(crate) fn changed_keys(before: &Tree, after: &Tree, path: &str) -> Vec<Arc<str>> {
+pub fn changed_keys(before: &Tree, after: &Tree, path: &str) -> Vec<Arc<str>> {
     diff(before.get(path), after.get(path)).map(|(key, ..)| key.clone()).collect()
 }
 
 /// As [`changed_keys`], but two levels deep: pairs of a database and an id.
-pub(crate) fn changed_database_entries(
+pub fn changed_database_entries(
     before: &Tree,
     after: &Tree,
     path: &str,
@@ -195,7 +192,7 @@ pub(crate) fn changed_database_entries(
 }
 
 /// The reboot ids of all servers.
-pub(crate) fn reboot_ids(tree: &Tree) -> BTreeMap<ServerId, u64> {
+pub fn reboot_ids(tree: &Tree) -> BTreeMap<ServerId, u64> {
     let servers = tree.children("/arango/Current/ServersKnown").map(|(id, _)| id);
     servers.filter_map(|id| Some((id.into(), tree.number(&paths::reboot_id(id))?))).collect()
 }

@@ -1,0 +1,112 @@
+//! Locks of servers and shards, which jobs hold.
+
+use serde_json::json;
+
+use super::{Transaction, Tree};
+use agencysh_agency::Value;
+
+const SERVER_LOCKS: &str = "/arango/Supervision/DBServers";
+const SHARD_LOCKS: &str = "/arango/Supervision/Shards";
+
+/// The jobs that hold a lock.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Lock<'a> {
+    /// No job.
+    Free,
+    /// Jobs that move shards to a server.
+    Shared(Vec<&'a str>),
+    /// One job; an invalid entry has an empty id.
+    Exclusive(&'a str),
+}
+
+impl<'a> Lock<'a> {
+    /// The lock of a server.
+    pub fn of_server(tree: &'a Tree, server: &str) -> Self {
+        Self::read(tree, &format!("{SERVER_LOCKS}/{server}"))
+    }
+
+    /// The lock of a shard.
+    pub fn of_shard(tree: &'a Tree, shard: &str) -> Self {
+        Self::read(tree, &format!("{SHARD_LOCKS}/{shard}"))
+    }
+
+    fn read(tree: &'a Tree, path: &str) -> Self {
+        match tree.get(path) {
+            None => Self::Free,
+            Some(Value::String(job)) => Self::Exclusive(job),
+            Some(Value::Array(jobs)) => {
+                Self::Shared(jobs.iter().filter_map(Value::as_str).collect())
+            }
+            Some(Value::Object(object)) if object.is_empty() => Self::Free,
+            // An invalid entry blocks all jobs.
+            Some(_) => Self::Exclusive(""),
+        }
+    }
+
+    /// The ids of the jobs that hold the lock.
+    pub fn holders(&self) -> &[&'a str] {
+        match self {
+            Self::Free => &[],
+            Self::Shared(jobs) => jobs,
+            Self::Exclusive(job) => std::slice::from_ref(job),
+        }
+    }
+}
+
+impl Transaction {
+    /// Releases all locks of a job.
+    pub fn release_locks(self, tree: &Tree, job: &str) -> Self {
+        let locks = [SERVER_LOCKS, SHARD_LOCKS].into_iter().flat_map(|table| {
+            tree.children(table).map(move |(name, holders)| (format!("{table}/{name}"), holders))
+        });
+        locks.fold(self, |transaction, (path, holders)| match holders {
+            Value::String(holder) if **holder == *job => transaction.delete(path),
+            Value::Array(holders) if holders.iter().any(|holder| holder.as_str() == Some(job)) => {
+                transaction.operation(path, json!({ "op": "read-unlock", "by": job }))
+            }
+            _ => transaction,
+        })
+    }
+
+    /// Locks a server exclusively.
+    pub fn lock_server(self, server: &str, job: &str) -> Self {
+        self.lock(format!("{SERVER_LOCKS}/{server}"), job, "write")
+    }
+
+    /// Locks a server together with other jobs.
+    pub fn lock_server_shared(self, server: &str, job: &str) -> Self {
+        self.lock(format!("{SERVER_LOCKS}/{server}"), job, "read")
+    }
+
+    /// Locks a shard exclusively.
+    pub fn lock_shard(self, shard: &str, job: &str) -> Self {
+        self.lock(format!("{SHARD_LOCKS}/{shard}"), job, "write")
+    }
+
+    fn lock(self, path: String, job: &str, mode: &str) -> Self {
+        self.when(path.as_str(), json!({ format!("can-{mode}-lock"): job }))
+            .operation(path, json!({ "op": format!("{mode}-lock"), "by": job }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_job_releases_its_own_locks_only() {
+        let tree = Tree::from(json!({"arango": {"Supervision": {
+            "DBServers": {"A": "7", "B": ["7", "8"], "C": "8", "D": ["8"], "E": 7},
+            "Shards": {"s1": "7", "s2": "70"},
+        }}}));
+        let released = Transaction::new().release_locks(&tree, "7");
+        assert_eq!(
+            json!(released.operations()),
+            json!({
+                "/arango/Supervision/DBServers/A": {"op": "delete"},
+                "/arango/Supervision/DBServers/B": {"op": "read-unlock", "by": "7"},
+                "/arango/Supervision/Shards/s1": {"op": "delete"},
+            })
+        );
+    }
+}
