@@ -1,4 +1,4 @@
-//! Collections with their shards, and collection groups, whose members share their replicated logs.
+//! Entries of collections, and of collection groups, whose members share their replicated logs.
 //!
 //! Readers are strict, except for properties that mean nothing here: these are kept unchanged.
 
@@ -17,13 +17,39 @@ pub type ShardId = Arc<str>;
 /// The servers of each shard, the leader first.
 pub type Shards = BTreeMap<ShardId, Vec<ServerId>>;
 
+/// The names of the system collections that a database has, `_graphs` first.
+pub fn system_collection_names(database: &str) -> impl Iterator<Item = &'static str> + use<> {
+    let common = [
+        "_graphs",
+        "_analyzers",
+        "_appbundles",
+        "_apps",
+        "_aqlfunctions",
+        "_frontend",
+        "_jobs",
+        "_queues",
+    ];
+    common.into_iter().chain((database == "_system").then_some("_users"))
+}
+
+/// The values of `shardingStrategy`.
+pub const SHARDING_STRATEGIES: [&str; 7] = [
+    "hash",
+    "community-compat",
+    "enterprise-compat",
+    "enterprise-smart-edge-compat",
+    "enterprise-hash-smart-edge",
+    "enterprise-hash-smart-vertex",
+    "enterprise-hex-smart-vertex",
+];
+
 /// `type` of edge collections.
 const EDGE_COLLECTION: u64 = 3;
 
-/// A collection: `Target|Plan/Collections/<database>/<id>`.
+/// The entry of a collection: `Target|Plan/Collections/<database>/<id>`.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Collection {
+pub struct CollectionEntry {
     /// Its collection group; only with replication version 2.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group_id: Option<u64>,
@@ -48,7 +74,7 @@ pub struct Collection {
     pub rest: BTreeMap<Arc<str>, Value>,
 }
 
-impl Collection {
+impl CollectionEntry {
     /// Returns whether its shards belong to hidden collections instead, as with smart edge collections.
     pub fn is_virtual(&self) -> bool {
         let shadows = self.rest.get("shadowCollections").and_then(Value::as_array);
@@ -187,7 +213,7 @@ mod tests {
     use super::*;
     use agencysh_agency::from_value;
 
-    fn collection(json: Json) -> Collection {
+    fn collection(json: Json) -> CollectionEntry {
         from_value(&Value::from(json)).unwrap()
     }
 

@@ -24,6 +24,12 @@ pub enum JobState {
 }
 
 impl JobState {
+    /// All states, in the order of a job's life.
+    pub const ALL: [Self; 4] = [Self::ToDo, Self::Pending, Self::Finished, Self::Failed];
+
+    /// The states of jobs that have not ended.
+    pub const OPEN: [Self; 2] = [Self::ToDo, Self::Pending];
+
     /// Path of all jobs in this state.
     pub fn path(self) -> String {
         format!("/arango/Target/{self}")
@@ -48,9 +54,46 @@ impl Job {
 
     /// Finds a job in the state `ToDo` or `Pending`.
     pub fn find_open(tree: &Tree, id: &str) -> Option<Self> {
-        [JobState::ToDo, JobState::Pending]
-            .into_iter()
-            .find_map(|state| Some(Self::read(state, id, tree.get(&paths::job(state, id))?)))
+        JobState::OPEN.into_iter().find_map(|state| Self::find(tree, state, id))
+    }
+
+    /// Finds a job in a state.
+    pub fn find(tree: &Tree, state: JobState, id: &str) -> Option<Self> {
+        Some(Self::read(state, id, tree.node(state.path()).child(id).value()?))
+    }
+
+    /// All jobs in a state.
+    pub fn all(tree: &Tree, state: JobState) -> impl Iterator<Item = Self> + use<'_> {
+        let jobs = tree.node(state.path()).children();
+        jobs.filter_map(move |(id, entry)| Some(Self::read(state, id, entry.unrecorded().value()?)))
+    }
+
+    /// All jobs in the states `ToDo` and `Pending`.
+    pub fn all_open(tree: &Tree) -> impl Iterator<Item = Self> + use<'_> {
+        JobState::OPEN.into_iter().flat_map(|state| Self::all(tree, state))
+    }
+
+    /// Its path.
+    pub fn path(&self) -> String {
+        paths::job(self.state, &self.id)
+    }
+
+    /// The id of the job that has created this one, such as `12` for `12-0`.
+    pub fn parent(&self) -> Option<&str> {
+        self.id
+            .rsplit_once('-')
+            .filter(|(_, part)| part.parse::<u64>().is_ok())
+            .map(|(parent, _)| parent)
+    }
+
+    /// Returns an attribute.
+    pub fn get(&self, key: &str) -> Option<&Value> {
+        self.attributes.get(key)
+    }
+
+    /// Returns whether the supervision cannot read it, and so runs no job at all.
+    pub fn blocks_all_jobs(&self) -> bool {
+        self.string("type").is_none() || self.string("jobId").is_none()
     }
 
     /// Checks the attributes that every job has.

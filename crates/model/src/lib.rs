@@ -1,24 +1,36 @@
-//! Typed view of the parts of the agency's tree that describe a cluster; readers are strict.
+//! A typed view of an ArangoDB cluster in its agency's tree, for versions 3.6 to 3.12; no I/O.
 //!
-//! * `collection`: `Target|Plan|Current/Collections` and `CollectionGroups`
-//! * `job`: `Target/ToDo|Pending|Finished|Failed`
-//! * `log`: `Target|Plan|Current/ReplicatedLogs`
-//! * `paths`: paths in the tree
-//! * `timestamp`: timestamps as strings
-//! * `transaction`: builder for write transactions
-//! * `tree`: typed access to snapshots of the tree, and their differences
+//! The supervision, the diagnosis and all repairs take their rules from here.
 //!
-//! Paths are absolute and begin with `/arango`.
+//! | Type | Answers |
+//! |---|---|
+//! | [`Snapshot`] | the tree, the agents, and what time it is |
+//! | [`Tree`], [`Node`] | any value; what was read, and which parts were not given |
+//! | [`Server`] | its names and health; whether it may take over or get shards |
+//! | [`Collection`], [`Shard`], [`ShardGroup`] | who holds every write, who may lead; locked, built, moved |
+//! | [`Log`] | the same for replicated logs |
+//! | [`Job`], [`Lock`], [`Lease`] | jobs and their locks; maintenance and hot backups |
+//!
+//! These views are lenient, as a cluster in trouble has invalid entries. The types in [`collection`] and [`log`] are
+//! the entries themselves, for those who write them, and strict.
 
 pub mod collection;
 pub mod job;
 mod lock;
 pub mod log;
+mod maintenance;
+mod node;
+mod parts;
 pub mod paths;
-pub mod replication1;
+mod replicated_log;
+mod server;
+mod shard;
+mod snapshot;
 pub mod timestamp;
-pub mod transaction;
+mod transaction;
 pub mod tree;
+
+use std::sync::Arc;
 
 pub use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};
 pub use job::{Job, JobState};
@@ -29,12 +41,16 @@ pub use log::{
     ParticipantState, Participants, ParticipantsConfig, ServerInstance, StatusReportEntry,
     TermIndex,
 };
+pub use maintenance::Lease;
+pub use node::Node;
+pub use parts::SECTIONS;
 pub use paths::{LATEST_ID, MAINTENANCE};
-pub use tree::{HealthStatus, Tree, child_str, in_maintenance, is_valid_key};
-
-use std::sync::Arc;
-
+pub use replicated_log::{Log, required_votes};
+pub use server::{HealthStatus, Role, Server, is_creator_running};
+pub use shard::{Collection, Shard, ShardGroup, server_id};
+pub use snapshot::{AgentState, Agents, Snapshot};
 pub use transaction::Transaction;
+pub use tree::{Read, Reads, Tree, child_str, is_valid_key};
 
 /// The id of a server, such as `PRMR-` and a UUID.
 pub type ServerId = Arc<str>;

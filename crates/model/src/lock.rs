@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{Transaction, Tree};
+use super::{Node, Transaction, Tree};
 use agencysh_agency::Value;
 
 const SERVER_LOCKS: &str = "/arango/Supervision/DBServers";
@@ -20,18 +20,9 @@ pub enum Lock<'a> {
 }
 
 impl<'a> Lock<'a> {
-    /// The lock of a server.
-    pub fn of_server(tree: &'a Tree, server: &str) -> Self {
-        Self::read(tree, &format!("{SERVER_LOCKS}/{server}"))
-    }
-
-    /// The lock of a shard.
-    pub fn of_shard(tree: &'a Tree, shard: &str) -> Self {
-        Self::read(tree, &format!("{SHARD_LOCKS}/{shard}"))
-    }
-
-    fn read(tree: &'a Tree, path: &str) -> Self {
-        match tree.get(path) {
+    /// Reads an entry of `Supervision/DBServers` or `Supervision/Shards`.
+    pub fn read(entry: &Node<'a>) -> Self {
+        match entry.value() {
             None => Self::Free,
             Some(Value::String(job)) => Self::Exclusive(job),
             Some(Value::Array(jobs)) => {

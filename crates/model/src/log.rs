@@ -1,4 +1,4 @@
-//! Replicated logs: requested state (Target), planned state (Plan), reported state (Current).
+//! Entries of replicated logs: requested state (Target), planned state (Plan), reported state (Current).
 //!
 //! Readers are strict: an unknown or missing attribute makes an entry unreadable. Unset attributes are omitted when written.
 
@@ -19,6 +19,7 @@ pub const MAX_INSERT_BYTES: usize = 8 << 20;
 )]
 #[display("{database}/{log}")]
 pub struct LogName {
+    /// The name of its database.
     pub database: Arc<str>,
     /// The id of the log.
     pub log: u64,

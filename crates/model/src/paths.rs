@@ -17,10 +17,20 @@ pub const FOXXMASTER: &str = "/arango/Current/Foxxmaster";
 /// End of the cluster's maintenance as a timestamp, or a shorter string such as `on`.
 pub const MAINTENANCE: &str = "/arango/Supervision/Maintenance";
 
+/// End of the lock of a hot backup that is being created, as a timestamp.
+pub const HOT_BACKUP_LOCK: &str = "/arango/Target/HotBackup/Create";
+
+/// State of the replication between data centres, which arangosync keeps outside of `/arango`.
+pub const REPLICATION_STATE: &str = "/arangodb/arangosync/synchronizationState";
+
 /// Defines functions that return a path with their arguments.
 macro_rules! paths {
     ($($(#[$doc:meta])* $name:ident($($key:ident),*) = $path:literal;)*) => {
-        $($(#[$doc])* pub fn $name($($key: impl Display),*) -> String { format!($path) })*
+        $(
+            #[doc = concat!("`", $path, "`.")]
+            $(#[$doc])*
+            pub fn $name($($key: impl Display),*) -> String { format!($path) }
+        )*
     };
 }
 

@@ -105,7 +105,7 @@ impl Transaction {
         self
     }
 
-    /// Requires that a path has this value. `{}` and `null` cannot be tested: the agency never finds them equal.
+    /// Requires that a path has this value.
     pub fn when_equal(self, path: impl Into<String>, value: impl Serialize) -> Self {
         self.when(path, json!({ "old": value }))
     }
@@ -120,7 +120,7 @@ impl Transaction {
         self.when(path, json!({ "oldEmpty": true }))
     }
 
-    /// Requires that a path still has this value, or none. `null` is not checked, as the agency never finds it equal.
+    /// Requires that a path still has this value, or none. `null` is not checked.
     pub fn when_unchanged(self, path: impl Into<String>, value: Option<impl Serialize>) -> Self {
         match value.map(|value| json!(value)) {
             None => self.when_missing(path),

@@ -1,22 +1,198 @@
 //! Typed access to snapshots of the agency's tree, and differences between them.
 
-use std::collections::BTreeMap;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, HashMap};
 use std::fmt::Display;
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError};
 
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
+use serde_json::Value as Json;
 
-use super::{ServerId, paths};
-use agencysh_agency::{Object, Value, from_value, segments};
+use crate::parts::MissingParts;
+use crate::{Node, ServerId, Transaction, paths};
+use agencysh_agency::{Object, OperationError, Store, Value, absolute_path, from_value, segments};
 
 /// Snapshot of the whole tree, in which `arango` is a child of the root. Clones share the data.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Tree(pub Value);
+#[derive(Clone, Debug, Default)]
+pub struct Tree {
+    root: Value,
+    missing: Arc<MissingParts>,
+    index: Arc<TreeIndex>,
+    reads: Option<Arc<Mutex<Reads>>>,
+}
+
+/// Look-ups that would otherwise take a search for each shard; each is built on first use.
+#[derive(Debug, Default)]
+struct TreeIndex {
+    /// By database and id of a collection, the ids of those that are distributed like it.
+    clones: OnceLock<HashMap<String, HashMap<String, Vec<String>>>>,
+    /// By the name of a shard, the id of a job in `Target/Pending`.
+    running_jobs: OnceLock<HashMap<String, String>>,
+}
+
+/// How much of a node a reader has looked at.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Read {
+    /// Only whether it exists.
+    Presence,
+    /// Its value, with all that is below it.
+    Value,
+}
+
+/// What was read from a [recording](Tree::recording) tree.
+#[derive(Clone, Debug, Default)]
+pub struct Reads {
+    /// By absolute path.
+    pub paths: BTreeMap<String, Read>,
+    /// True if a read went to a part that the tree was not given, so that its result means nothing.
+    pub is_uncertain: bool,
+}
+
+impl Reads {
+    /// Adds a read of an absolute path.
+    pub fn add(&mut self, path: String, read: Read) {
+        let known = self.paths.entry(path).or_insert(read);
+        *known = read.max(*known);
+    }
+}
+
+impl PartialEq for Tree {
+    fn eq(&self, other: &Self) -> bool {
+        self.root == other.root
+    }
+}
 
 impl Tree {
-    /// Returns the value at a path.
+    /// A tree with all that the agency has.
+    pub fn new(root: Value) -> Self {
+        Self { root, ..Self::default() }
+    }
+
+    /// A tree that may lack parts, such as that of a dump.
+    pub fn excerpt(root: Value) -> Self {
+        Self { missing: Arc::new(MissingParts::of(&root)), ..Self::new(root) }
+    }
+
+    /// The root of the agency.
+    pub fn root(&self) -> &Value {
+        &self.root
+    }
+
+    /// The sections, such as `Current`, and standard keys, such as `Plan/Databases`, that the tree was not given.
+    pub fn missing_parts(&self) -> &[String] {
+        &self.missing.paths
+    }
+
+    /// Returns whether all that is missing in the tree is missing in the agency, too.
+    pub fn is_whole(&self) -> bool {
+        self.missing.is_empty()
+    }
+
+    /// The same tree, which records what is read from it and from its clones.
+    pub fn recording(&self) -> Self {
+        Self { reads: Some(Arc::default()), ..self.clone() }
+    }
+
+    /// The same tree, for reads that no decision depends on.
+    pub fn without_recording(&self) -> Self {
+        Self { reads: None, ..self.clone() }
+    }
+
+    /// Returns what was read since the last call.
+    pub fn take_reads(&self) -> Reads {
+        let take = |reads: &Arc<Mutex<Reads>>| {
+            std::mem::take(&mut *reads.lock().unwrap_or_else(PoisonError::into_inner))
+        };
+        self.reads.as_ref().map(take).unwrap_or_default()
+    }
+
+    pub(crate) fn is_recording(&self) -> bool {
+        self.reads.is_some()
+    }
+
+    pub(crate) fn record(&self, path: String, read: Read, exists: bool) {
+        let Some(reads) = &self.reads else { return };
+        let mut reads = reads.lock().unwrap_or_else(PoisonError::into_inner);
+        reads.is_uncertain |= !exists && !self.missing.is_absence_certain(&self.root, &path);
+        reads.add(path, read);
+    }
+
+    /// The tree after the operations of a transaction; its preconditions are not checked.
+    ///
+    /// # Errors
+    /// An operation is invalid.
+    pub fn after(&self, transaction: &Transaction) -> Result<Self, OperationError> {
+        let mut store = Store::from_value(self.root.clone());
+        let operations = Value::from(Json::Object(transaction.operations().clone()));
+        store.apply(&operations.as_object().cloned().unwrap_or_default())?;
+
+        // Repairs of many shards would otherwise build the index once for each.
+        let keeps_index = transaction.operations().keys().all(|path| {
+            let keys: Vec<&str> = segments(path).collect();
+            matches!(
+                keys[..],
+                ["arango", "Current", ..] | ["arango", "Plan", "Collections", _, _, "shards", _]
+            )
+        });
+        let index = if keeps_index { Arc::clone(&self.index) } else { Arc::default() };
+        Ok(Self {
+            root: store.root().clone(),
+            missing: Arc::clone(&self.missing),
+            index,
+            reads: None,
+        })
+    }
+
+    /// The node at a path, which is relative to `/arango` unless it begins with a slash.
+    pub fn node<'a>(&'a self, path: impl Into<Cow<'a, str>>) -> Node<'a> {
+        Node::new(self, path.into())
+    }
+
+    /// Returns the value at an absolute path.
     pub fn get(&self, path: &str) -> Option<&Value> {
-        segments(path).try_fold(&self.0, Value::get)
+        self.look_up(path, Read::Value)
+    }
+
+    fn look_up(&self, path: &str, read: Read) -> Option<&Value> {
+        let value = segments(path).try_fold(&self.root, Value::get);
+        if self.is_recording() {
+            self.record(absolute_path(path), read, value.is_some());
+        }
+        value
+    }
+
+    /// The ids of the collections that have `distributeShardsLike` on a collection.
+    pub(crate) fn collections_distributed_like(&self, database: &str, id: &str) -> &[String] {
+        let databases = self.node("Plan/Collections").searched();
+        let clones = self.index.clones.get_or_init(|| {
+            let mut clones: HashMap<String, HashMap<String, Vec<String>>> = HashMap::new();
+            for (database, collections) in databases.children() {
+                let by_prototype = clones.entry(database.to_owned()).or_default();
+                for (id, plan) in collections.children() {
+                    let Some(prototype) = plan.at("distributeShardsLike").string() else {
+                        continue;
+                    };
+                    by_prototype.entry(prototype.to_owned()).or_default().push(id.to_owned());
+                }
+            }
+            clones
+        });
+        clones.get(database).and_then(|clones| clones.get(id)).map_or(&[], Vec::as_slice)
+    }
+
+    /// The id of a job in `Target/Pending` that names a shard.
+    pub(crate) fn running_job_of_shard(&self, shard: &str) -> Option<&str> {
+        let pending = self.node("Target/Pending");
+        // An excerpt without jobs still shows the state of its shards.
+        if pending.unrecorded().exists() {
+            pending.value();
+        }
+        let jobs = self.index.running_jobs.get_or_init(|| {
+            let jobs = pending.unrecorded().children();
+            jobs.filter_map(|(id, job)| Some((job.at("shard").string()?.into(), id.into())))
+                .collect()
+        });
+        jobs.get(shard).map(String::as_str)
     }
 
     /// Returns the children of an object, except one with an empty key, which no path can name.
@@ -53,7 +229,7 @@ impl Tree {
 
     /// Returns whether a path exists.
     pub fn has(&self, path: &str) -> bool {
-        self.get(path).is_some()
+        self.look_up(path, Read::Presence).is_some()
     }
 
     /// The registered endpoint of a server.
@@ -121,7 +297,7 @@ impl Tree {
 
 impl From<serde_json::Value> for Tree {
     fn from(json: serde_json::Value) -> Self {
-        Self(json.into())
+        Self::new(json.into())
     }
 }
 
@@ -138,30 +314,6 @@ pub fn child_str<'a>(value: &'a Value, key: &str) -> Option<&'a str> {
 /// Returns whether a string can be a key in a path.
 pub fn is_valid_key(string: &str) -> bool {
     !string.is_empty() && !string.contains('/')
-}
-
-/// Returns whether a DB-server is in maintenance.
-pub fn in_maintenance(tree: &Tree, id: &str) -> bool {
-    tree.has(&format!("/arango/Current/MaintenanceDBServers/{id}"))
-}
-
-/// Health status, by the time since the last heartbeat.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(rename_all = "UPPERCASE")]
-pub enum HealthStatus {
-    /// At most `okThreshold`.
-    Good,
-    /// At most `gracePeriod`.
-    Bad,
-    /// More than `gracePeriod`, or no heartbeat at all.
-    Failed,
-}
-
-impl HealthStatus {
-    /// Reads the persisted status of a server.
-    pub fn read(tree: &Tree, id: &str) -> Option<Self> {
-        from_value(tree.get(&paths::health_status(id))?).ok()
-    }
 }
 
 /// The members that differ between two objects, with both values.
@@ -209,7 +361,7 @@ mod tests {
             Tree::from(json!({"a": {"x": {"1": {}, "2": {}}, "y": {"3": {}}, "z": {}}}));
         let mut now = before.clone();
         let set = |tree: &mut Tree, outer: &str, inner: &str| {
-            let object = tree.0.ensure_object().child_mut("a").ensure_object();
+            let object = tree.root.ensure_object().child_mut("a").ensure_object();
             object.child_mut(outer).ensure_object().insert(inner.into(), json!({"v": 1}).into());
         };
         assert!(changed_database_entries(&before, &now, "/a").is_empty());
@@ -227,8 +379,13 @@ mod tests {
         let logs = (0..10_000).map(|id| (id.to_string(), json!({"id": id})));
         let before = Tree::from(json!({"logs": {"d": logs.collect::<serde_json::Map<_, _>>()}}));
         let mut now = before.clone();
-        let logs =
-            now.0.ensure_object().child_mut("logs").ensure_object().child_mut("d").ensure_object();
+        let logs = now
+            .root
+            .ensure_object()
+            .child_mut("logs")
+            .ensure_object()
+            .child_mut("d")
+            .ensure_object();
         logs.insert("7".into(), json!({}).into());
         logs.insert("x".into(), json!({}).into());
         logs.remove("9999");

@@ -49,11 +49,11 @@ impl SupervisionHandle {
 impl AgencyAccess for Leadership {
     fn tree(&self) -> RoundResult<Tree> {
         let snapshot = lock(&self.agent.spearhead).snapshot(self.term);
-        snapshot.map(|(store, _)| Tree(store.root().clone())).ok_or(LeadershipLost)
+        snapshot.map(|(store, _)| Tree::new(store.root().clone())).ok_or(LeadershipLost)
     }
 
     fn transient(&self) -> Tree {
-        Tree(lock(&self.agent.transient).root().clone())
+        Tree::new(lock(&self.agent.transient).root().clone())
     }
 
     fn write(&mut self, transactions: &[Transaction]) -> RoundResult<Vec<bool>> {

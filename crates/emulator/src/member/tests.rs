@@ -29,7 +29,7 @@ impl Agency {
     }
 
     pub(super) fn tree(&self) -> Tree {
-        Tree(self.0.root().clone())
+        Tree::new(self.0.root().clone())
     }
 
     /// Value at a path, or `null`.

@@ -34,7 +34,7 @@ struct ViewState {
 
 impl AgencyView {
     pub(crate) fn tree(&self) -> Tree {
-        Tree(lock(&self.shared.tree).root().clone())
+        Tree::new(lock(&self.shared.tree).root().clone())
     }
 
     /// Log index of the last applied entry.
@@ -114,7 +114,7 @@ impl AgencyView {
     /// Replaces the tree.
     #[cfg(test)]
     pub(crate) fn replace(&self, tree: Tree) {
-        *lock(&self.shared.tree) = Store::from_value(tree.0);
+        *lock(&self.shared.tree) = Store::from_value(tree.root().clone());
         self.shared.index.send_modify(|index| *index += 1);
     }
 }

@@ -31,11 +31,11 @@ pub(super) fn apply_transaction(store: &mut Store, transaction: &Transaction) ->
 
 impl AgencyAccess for InMemoryAgency {
     fn tree(&self) -> RoundResult<Tree> {
-        Ok(Tree(self.persisted.root().clone()))
+        Ok(Tree::new(self.persisted.root().clone()))
     }
 
     fn transient(&self) -> Tree {
-        Tree(self.transient.root().clone())
+        Tree::new(self.transient.root().clone())
     }
 
     fn write(&mut self, transactions: &[Transaction]) -> RoundResult<Vec<bool>> {

@@ -9,8 +9,7 @@ use serde_json::json;
 use super::{Round, RoundResult};
 use agencysh_agency::{Value, from_value};
 use agencysh_model::collection::{has_index, index_id, indexes, is_true};
-use agencysh_model::replication1::has_group;
-use agencysh_model::{HealthStatus, ServerId, Transaction, Tree, paths};
+use agencysh_model::{ServerId, Transaction, Tree, paths};
 
 /// Attributes that an entry has only while it is under construction.
 const BUILDING_ATTRIBUTES: [&str; 3] = ["isBuilding", "coordinator", "coordinatorRebootId"];
@@ -50,7 +49,9 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree
         transactions.extend(repair_analyzers(&tree, database, plan));
     }
     // The supervision of groups would plan removed members again.
-    for (database, id, plan) in tree.database_entries(COLLECTIONS).filter(|it| !has_group(it.2)) {
+    for (database, id, plan) in
+        tree.database_entries(COLLECTIONS).filter(|it| it.2.get("groupId").is_none())
+    {
         transactions.extend(clean_up_collection(&tree, database, id, plan));
     }
     if transactions.is_empty() {
@@ -71,7 +72,7 @@ impl BuildingCoordinator {
     /// Returns whether the coordinator has failed, restarted or left the cluster.
     fn is_gone(&self, tree: &Tree) -> bool {
         tree.number(&paths::reboot_id(&self.coordinator)) != Some(self.coordinator_reboot_id)
-            || HealthStatus::read(tree, &self.coordinator) == Some(HealthStatus::Failed)
+            || tree.server(&self.coordinator).is_failed()
     }
 
     /// Requires that the entry at a path is still under construction by this coordinator.

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use crate::agent::{LeadershipLost, SupervisionConfig};
 use agencysh_model::timestamp::timestamp;
-use agencysh_model::{HealthStatus, LATEST_ID, ServerId, Transaction, Tree, paths};
+use agencysh_model::{LATEST_ID, ServerId, Transaction, Tree};
 
 /// One pass of the supervision.
 pub(super) struct Round<'a> {
@@ -151,10 +151,11 @@ impl HealthMap {
     /// Reads the persisted health.
     pub(super) fn read(tree: &Tree) -> Self {
         let servers = tree.children("/arango/Plan/DBServers").filter_map(|(id, _)| {
-            let reboot_id = tree.number(&paths::reboot_id(id))?;
-            let status = HealthStatus::read(tree, id);
-            let ok = matches!(status, Some(HealthStatus::Good | HealthStatus::Bad));
-            Some((id.into(), ServerHealth { reboot_id, ok }))
+            let server = tree.server(id);
+            Some((
+                id.into(),
+                ServerHealth { reboot_id: server.reboot_id()?, ok: server.is_alive() },
+            ))
         });
         Self(servers.collect())
     }

@@ -112,7 +112,7 @@ impl TestCluster {
 
     fn publish(&self, agency: &Agency) {
         if !agency.frozen {
-            self.0.view.replace(Tree(agency.store.root().clone()));
+            self.0.view.replace(Tree::new(agency.store.root().clone()));
         }
     }
 
@@ -167,7 +167,7 @@ impl TestCluster {
     }
 
     pub(crate) fn tree(&self) -> Tree {
-        Tree(lock(&self.0.agency).store.root().clone())
+        Tree::new(lock(&self.0.agency).store.root().clone())
     }
 
     /// The value at a path; `null` if there is none.

@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 use super::InSyncServers;
 use agencysh_agency::Value;
 use agencysh_model::paths::{self, CURRENT_VERSION};
-use agencysh_model::{LogName, Transaction, Tree};
+use agencysh_model::{LogName, Transaction, Tree, server_id};
 
 /// Replication of a shard.
 enum Replication<'a> {
@@ -54,7 +54,7 @@ pub(super) fn reports(
                 servers.iter().map(|server| server.to_string()).collect()
             }
         };
-        let candidates = servers.iter().map(|server| server.trim_start_matches('_'));
+        let candidates = servers.iter().map(|server| server_id(server));
         let entry = json!({
             "error": false, "errorNum": 0, "errorMessage": "", "indexes": indexes,
             "failoverCandidates": candidates.collect::<Vec<_>>(), "servers": servers,
@@ -78,7 +78,7 @@ pub(super) fn reports(
 fn servers_if_leader(servers: &Value, me: &str) -> Option<Vec<String>> {
     let servers = servers.as_array()?.iter().map(|s| s.as_str().map(str::to_owned));
     let servers: Vec<String> = servers.collect::<Option<_>>()?;
-    (servers.first()?.trim_start_matches('_') == me).then_some(servers)
+    (server_id(servers.first()?) == me).then_some(servers)
 }
 
 /// The planned indexes without `isBuilding`: the emulator builds them immediately.
@@ -98,7 +98,7 @@ fn removal(tree: &Tree, database: &str, id: &str, me: &str) -> Option<(String, T
     let has_own_shard = tree.children(&path).any(|(_, shard)| {
         let servers = shard.as_object().and_then(|shard| shard.get("servers"));
         let mut servers = servers.and_then(Value::as_array).unwrap_or_default().iter();
-        servers.any(|server| server.as_str().is_some_and(|s| s.trim_start_matches('_') == me))
+        servers.any(|server| server.as_str().is_some_and(|s| server_id(s) == me))
     });
     let report = Transaction::new()
         .delete(&*path)

@@ -17,7 +17,7 @@ impl Agency {
     }
 
     fn tree(&self) -> Tree {
-        Tree(self.0.root().clone())
+        Tree::new(self.0.root().clone())
     }
 
     fn run(&mut self, transaction: &Transaction) -> bool {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 
-use agencysh_model::collection::{Collection, CollectionId};
+use agencysh_model::collection::{CollectionEntry, CollectionId};
 use agencysh_model::{GroupPlan, GroupTarget, LogTarget, MutableAttributes, Transaction, paths};
 
 /// A change of a group.
@@ -16,18 +16,18 @@ pub(super) enum GroupAction {
     CreateGroup {
         plan: GroupPlan,
         logs: Vec<LogTarget>,
-        collections: BTreeMap<CollectionId, Collection>,
+        collections: BTreeMap<CollectionId, CollectionEntry>,
     },
     /// Changes the attributes of the group in the Plan.
     SetAttributes(MutableAttributes),
     /// The Targets of logs before and after the change.
     ChangeLogs(Vec<[LogTarget; 2]>),
     /// Adds a collection to the Plan.
-    AddCollection { id: CollectionId, collection: Collection },
+    AddCollection { id: CollectionId, collection: CollectionEntry },
     /// Removes a collection from the Plan and, if reported there, from Current.
     DropCollection { id: CollectionId, is_reported: bool },
     /// Collections in the Plan before and after the change.
-    ChangeCollections(BTreeMap<CollectionId, [Collection; 2]>),
+    ChangeCollections(BTreeMap<CollectionId, [CollectionEntry; 2]>),
     /// Reports that the group has this version of its Target.
     Converge { version: u64 },
 }

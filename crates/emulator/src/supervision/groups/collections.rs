@@ -12,7 +12,7 @@ use super::{ClusterServers, Group, GroupAction, GroupCollection, log_config, rep
 use crate::supervision::IdPool;
 use agencysh_agency::Value;
 use agencysh_model::collection::{
-    Collection, ShardId, Shards, distribute, has_index, index_id, is_true,
+    CollectionEntry, ShardId, Shards, distribute, has_index, index_id, is_true,
 };
 use agencysh_model::{
     GroupPlan, LogImplementation, LogPlan, LogProperties, LogTarget, ParticipantFlags, ServerId,
@@ -49,7 +49,7 @@ pub(super) fn update_properties(group: &Group) -> Option<GroupAction> {
     group.collections.iter().find_map(|(id, collection)| {
         let (target, plan) = (collection.target.as_ref()?, collection.plan.as_ref()?);
         let indexes = next_indexes(target, plan, collection);
-        let mut changed = Collection { indexes, ..plan.clone() };
+        let mut changed = CollectionEntry { indexes, ..plan.clone() };
         for name in MUTABLE_PROPERTIES {
             changed.rest.remove(name);
             changed.rest.extend(target.rest.get(name).map(|value| (name.into(), value.clone())));
@@ -62,8 +62,8 @@ pub(super) fn update_properties(group: &Group) -> Option<GroupAction> {
 
 /// Returns the indexes to be planned. A new index has `isBuilding` until all shards have it.
 fn next_indexes(
-    target: &Collection,
-    plan: &Collection,
+    target: &CollectionEntry,
+    plan: &CollectionEntry,
     collection: &GroupCollection,
 ) -> Vec<Value> {
     let contains = |indexes: &[Value], index: &Value| {
@@ -102,7 +102,7 @@ pub(super) fn update_shards(group: &Group) -> Option<GroupAction> {
             let servers = servers.as_ref().or_else(|| plan.shards.as_ref()?.get(shard));
             Some((shard.clone(), servers?.clone()))
         });
-        let changed = Collection { shards: Some(shards.collect()), ..plan.clone() };
+        let changed = CollectionEntry { shards: Some(shards.collect()), ..plan.clone() };
         (changed != *plan).then(|| (id.clone(), [plan.clone(), changed]))
     });
     let changed: BTreeMap<_, _> = changed.collect();
@@ -187,10 +187,10 @@ pub(super) fn create_group(
 
 /// Adds shards with these servers to a collection, unless it is virtual. `None` if there are too few ids.
 pub(super) fn plan_collection(
-    target: &Collection,
+    target: &CollectionEntry,
     placement: &[Vec<ServerId>],
     ids: &mut IdPool,
-) -> Option<Collection> {
+) -> Option<CollectionEntry> {
     let placement = if target.is_virtual() { &[] } else { placement };
     let mut shard_order = Vec::with_capacity(placement.len());
     let mut shards = Shards::new();
@@ -203,5 +203,5 @@ pub(super) fn plan_collection(
         shards.insert(shard.clone(), servers);
         shard_order.push(shard);
     }
-    Some(Collection { shard_order: Some(shard_order), shards: Some(shards), ..target.clone() })
+    Some(CollectionEntry { shard_order: Some(shard_order), shards: Some(shards), ..target.clone() })
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use agencysh_agency::{Value, from_value};
-use agencysh_model::collection::{Collection, CollectionId, ShardId};
+use agencysh_model::collection::{CollectionEntry, CollectionId, ShardId};
 use agencysh_model::{GroupPlan, GroupTarget, LogPlan, LogTarget, Tree, paths};
 
 /// Maximum number of ids for one action; a group that needs more is skipped.
@@ -25,8 +25,8 @@ pub(super) struct Group {
 /// A collection of a group. One that is no longer in the Target has neither `target` nor `plan`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct GroupCollection {
-    pub(super) target: Option<Collection>,
-    pub(super) plan: Option<Collection>,
+    pub(super) target: Option<CollectionEntry>,
+    pub(super) plan: Option<CollectionEntry>,
     /// Reports by shard.
     pub(super) current: Option<Value>,
 }
@@ -109,12 +109,12 @@ impl GroupCollection {
             return Ok(Self { current, ..Self::default() });
         }
         let path = paths::target_collection(database, id);
-        let target = tree.read(&path)?.filter(|target: &Collection| target.group_id == group);
+        let target = tree.read(&path)?.filter(|target: &CollectionEntry| target.group_id == group);
         if target.is_none() {
             return Err(format!("{path} is missing or belongs to another group"));
         }
         let path = paths::plan_collection(database, id);
-        let plan: Option<Collection> = tree.read(&path)?;
+        let plan: Option<CollectionEntry> = tree.read(&path)?;
         // The names of shards are keys.
         let mut shards = plan.iter().flat_map(|plan| &plan.shard_order).flatten();
         if shards.any(|shard| shard.contains('/')) {

@@ -150,7 +150,7 @@ mod tests {
                 node = node.ensure_object().child_mut(key);
             }
             *node = Value::from(value);
-            let found = changed_groups(&Tree(base.clone()), &Tree(changed));
+            let found = changed_groups(&Tree::new(base.clone()), &Tree::new(changed));
             let found = found.iter().map(|(database, id)| match &**database {
                 "shop" => id.to_string(),
                 _ => format!("{database}/{id}"),

@@ -6,14 +6,13 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use super::eligibility::{
-    CLEANED_SERVERS, TO_BE_CLEANED_SERVERS, choose_random, eligible_servers, has_failed,
-    in_sync_followers, is_available, is_healthy, is_listed, is_planned, planned_servers,
+    CLEANED_SERVERS, TO_BE_CLEANED_SERVERS, choose_random, eligible_servers, prototype_shards,
 };
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, StepResult, read_target};
 use crate::supervision::{IdPool, Round, RoundResult};
-use agencysh_model::replication1::{self, Replication1Shard, server_id};
-use agencysh_model::{HealthStatus, JobState, LogTarget, Transaction, Tree, paths};
+use agencysh_model::{JobState, LogTarget, Role, Transaction, Tree, paths};
+use agencysh_model::{Server, Shard, server_id};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -86,7 +85,7 @@ fn create_subjobs(
         }
         start.add_subjob("reconfigureReplicatedLog", job);
     }
-    for shard in replication1::shards(tree) {
+    for shard in prototype_shards(tree) {
         if !is_cleanout && shard.servers.first() != Some(&server) {
             continue;
         }
@@ -111,36 +110,34 @@ fn create_subjobs(
 /// Returns the servers that can take over a shard from a server; `None` if it can stay or is not there.
 fn replacements<'a>(
     tree: &'a Tree,
-    shard: &Replication1Shard<'a>,
+    shard: &Shard<'a>,
     server: &str,
     is_cleanout: bool,
 ) -> Option<Vec<&'a str>> {
     let index = shard.servers.iter().position(|id| server_id(id) == server)?;
     // Each server has a replica of a satellite collection, so only the leadership moves.
     if !is_cleanout || shard.collection.is_satellite() {
-        return (index == 0).then(|| in_sync_followers(tree, shard));
+        return (index == 0).then(|| shard.group().successors());
     }
     Some(eligible_servers(tree, |id| shard.servers.contains(&id) || id == server).collect())
 }
 
 /// Returns whether another server can take over each shard of a server.
 fn can_be_cleaned(tree: &Tree, server: &str) -> bool {
-    replication1::shards(tree)
+    prototype_shards(tree)
         .filter_map(|shard| replacements(tree, &shard, server, true))
         .all(|replacements| !replacements.is_empty())
 }
 
 /// Checks whether a job can start.
 fn check_start(tree: &Tree, server: &str) -> Result<(), EarlyExit> {
-    if !is_planned(tree, server) {
+    if !tree.server(server).is_planned() {
         Err("the server is not in the Plan".into())
-    } else if Lock::of_server(tree, server) != Lock::Free
-        || HealthStatus::read(tree, server) != Some(HealthStatus::Good)
-    {
+    } else if tree.server(server).lock() != Lock::Free || !tree.server(server).is_good() {
         Err(EarlyExit::Wait)
-    } else if is_listed(tree, CLEANED_SERVERS, server) {
+    } else if tree.server(server).is_cleaned() {
         Err("the server has been cleaned out".into())
-    } else if has_failed(tree, server) {
+    } else if tree.server(server).is_listed_as_failed() {
         Err("the server has failed".into())
     } else if other_servers(tree, server).next().is_none() {
         Err("there is no other available server".into())
@@ -150,12 +147,17 @@ fn check_start(tree: &Tree, server: &str) -> Result<(), EarlyExit> {
 }
 
 fn other_servers<'a>(tree: &'a Tree, server: &str) -> impl Iterator<Item = &'a str> {
-    planned_servers(tree).filter(move |other| *other != server && is_available(tree, other))
+    available_servers(tree).filter(move |other| *other != server)
+}
+
+/// The planned servers that have neither failed nor been cleaned out.
+fn available_servers(tree: &Tree) -> impl Iterator<Item = &str> {
+    tree.planned_servers(Role::DbServer).filter(Server::is_available).map(|server| server.id)
 }
 
 /// Returns the largest replication factor of all collections with replication version 1.
 fn max_replication_factor(tree: &Tree) -> u64 {
-    let collections = replication1::collections(tree);
+    let collections = tree.collections().filter(|collection| !collection.has_logs());
     collections.filter_map(|collection| collection.replication_factor()).max().unwrap_or(0)
 }
 
@@ -176,7 +178,7 @@ fn other_participant<'a>(
 ) -> Option<&'a str> {
     let others = || {
         let others = log.participants.iter().map(|(id, flags)| (&**id, flags));
-        others.filter(|(id, _)| *id != server && is_healthy(tree, id))
+        others.filter(|(id, _)| *id != server && tree.server(id).can_take_over())
     };
     let eligible = others().filter(|(_, flags)| flags.allowed_as_leader);
     choose_random(eligible.map(|(id, _)| id), random)
@@ -218,7 +220,7 @@ pub(crate) fn shrink_cluster(round: &mut Round<'_>, ids: &mut IdPool) -> RoundRe
 fn server_to_remove(tree: &Tree) -> Option<&str> {
     let requested = tree.number("/arango/Target/NumberOfDBServers")?;
     let has_no_jobs = |state: JobState| tree.children(&state.path()).next().is_none();
-    let available: Vec<_> = planned_servers(tree).filter(|id| is_available(tree, id)).collect();
+    let available: Vec<_> = available_servers(tree).collect();
     let exceeds = |number: u64| available.len() as u64 > number;
     // ordered by cost
     let is_needed = exceeds(requested.max(1))

@@ -4,11 +4,11 @@ use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::eligibility::{choose_random, eligible_servers, in_sync_followers};
+use super::eligibility::{choose_random, eligible_servers, prototype_shards};
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
-use agencysh_model::replication1::{self, Replication1Shard, server_id};
 use agencysh_model::{HealthStatus, Job, JobState, paths};
+use agencysh_model::{Shard, server_id};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -31,10 +31,10 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
 
 fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
     let (job, tree, server) = (context.job, context.tree, &*parameters.server);
-    if HealthStatus::read(tree, server) != Some(HealthStatus::Failed) {
+    if !tree.server(server).is_failed() {
         return Err("the status of the server is not FAILED".into());
     }
-    let lock = Lock::of_server(tree, server);
+    let lock = tree.server(server).lock();
     if lock != Lock::Free {
         let holders = lock.holders().iter().filter_map(|id| Job::find_open(tree, id));
         let can_be_aborted =
@@ -45,7 +45,7 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
     }
     tracing::info!(server, job = job.id, "starting the failover of a server");
     let mut start = JobStart::new(context);
-    for shard in replication1::shards(tree) {
+    for shard in prototype_shards(tree) {
         let index = shard.servers.iter().position(|id| server_id(id) == server);
         let (kind, key, value) = match (index, shard.collection.replication_factor()) {
             (Some(0), Some(0 | 2..)) => {
@@ -94,17 +94,15 @@ pub(super) fn replace_leader(context: &JobContext<'_>, rng: &mut StdRng) -> Step
         return start_replacement(context, &parameters, &shard, rng);
     }
     let new = parameters.to_server.as_deref().ok_or("unreadable: missing field `toServer`")?;
-    let shards = shard.collection.colocated_shards(context.tree, shard.name);
-    let is_leader = shards.iter().all(|(collection, shard)| {
-        collection.current_servers(context.tree, shard).first() == Some(&new)
-    });
+    let is_leader =
+        shard.group().shards().iter().all(|shard| shard.reported().first() == Some(&new));
     if is_leader { Ok(vec![context.finish()]) } else { Err(EarlyExit::Wait) }
 }
 
 fn start_replacement(
     context: &JobContext<'_>,
     parameters: &FailedLeader,
-    shard: &Replication1Shard<'_>,
+    shard: &Shard<'_>,
     rng: &mut StdRng,
 ) -> StepResult {
     let JobContext { job, tree, now } = *context;
@@ -112,21 +110,18 @@ fn start_replacement(
     if servers.first().is_none_or(|leader| server_id(leader) != from) {
         return Err(EarlyExit::Finish("another server is the leader"));
     }
-    if HealthStatus::read(tree, from) == Some(HealthStatus::Good) {
+    if tree.server(from).is_good() {
         return Err("the server is GOOD again".into());
     }
-    if let Lock::Exclusive(holder) = Lock::of_shard(tree, shard.name)
+    if let Lock::Exclusive(holder) = shard.lock()
         && let Some(holder) = Job::find_open(tree, holder).filter(|job| job.kind() == "moveShard")
     {
         return Ok(context.abort_other(&holder, "the server has failed"));
     }
     context.wait_for_shard(shard)?;
-    let shards = shard.collection.colocated_shards(tree, shard.name);
-    let mut followers = in_sync_followers(tree, shard);
-    followers.retain(|server| {
-        shards.iter().all(|(other, name)| other.current_servers(tree, name).contains(server))
-    });
-    let new = choose_random(followers.into_iter(), rng).ok_or(EarlyExit::Wait)?;
+
+    let group = shard.group();
+    let new = choose_random(group.successors().into_iter(), rng).ok_or(EarlyExit::Wait)?;
     let mut planned = vec![new];
     planned.extend(servers.iter().skip(1).filter(|server| **server != new));
     planned.push(from);
@@ -135,11 +130,14 @@ fn start_replacement(
         let others = eligible_servers(tree, |id| servers.contains(&id) || id == from);
         planned.extend(choose_random(others, rng));
     }
+
+    // A leader that is only cut off from the agency's supervision may still drop followers.
     tracing::info!(shard = shard.name, job = job.id, leader = new, "replacing a failed leader");
     let started = job
         .start(now, json!({ "toServer": new }))
         .lock_shard(shard.name, &job.id)
-        .plan_servers(tree, shard, &planned);
+        .when_complete(&group, new)
+        .plan_servers(&group, &planned);
     Ok(vec![started])
 }
 
@@ -163,7 +161,7 @@ pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> St
     if index == 0 {
         return Err("the server is the leader of the shard".into());
     }
-    if HealthStatus::read(tree, from) == Some(HealthStatus::Good) {
+    if tree.server(from).is_good() {
         return Err("the server is GOOD again".into());
     }
     if is_too_old(context) {
@@ -175,5 +173,5 @@ pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> St
     let new = new.ok_or(EarlyExit::Wait)?;
     tracing::info!(shard = shard.name, job = job.id, follower = new, "replacing a failed follower");
     shard.servers[index] = new;
-    Ok(vec![context.finish().plan_servers(tree, &shard, &shard.servers)])
+    Ok(vec![context.finish().plan_servers(&shard.group(), &shard.servers)])
 }

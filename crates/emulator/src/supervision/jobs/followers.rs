@@ -7,11 +7,11 @@ use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::eligibility::{choose_random, eligible_servers};
+use super::eligibility::{choose_random, eligible_servers, prototype_shards};
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
 use crate::supervision::{IdPool, Round, RoundResult};
-use agencysh_model::replication1::{self, Replication1Shard, server_id};
-use agencysh_model::{HealthStatus, JobState, Transaction, Tree, child_str, in_maintenance};
+use agencysh_model::{JobState, Transaction, Tree, child_str};
+use agencysh_model::{Shard, server_id};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -23,9 +23,8 @@ struct AddFollower {
 
 /// Returns whether a server with a replica counts towards the replication factor.
 pub(super) fn is_alive(tree: &Tree, server: &str) -> bool {
-    let server = server_id(server);
-    matches!(HealthStatus::read(tree, server), Some(HealthStatus::Good | HealthStatus::Bad))
-        || in_maintenance(tree, server)
+    let server = tree.server(server_id(server));
+    server.is_alive() || server.is_in_maintenance()
 }
 
 /// Executes `addFollower`.
@@ -47,7 +46,7 @@ pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> Ste
 pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
     let parameters: ShardParameters = context.job.parameters()?;
     change(context, &parameters, |shard, replication_factor| {
-        let current = shard.collection.current_servers(context.tree, shard.name);
+        let current = shard.complete_copies();
         let is_alive = |server: &str| is_alive(context.tree, server);
         let is_in_sync = |server: &str| current.contains(&server);
         Some(remaining(&shard.servers, replication_factor, is_alive, is_in_sync))
@@ -83,7 +82,7 @@ fn remaining<'a>(
 fn change<'a>(
     context: &JobContext<'a>,
     parameters: &'a ShardParameters,
-    decide: impl FnOnce(&Replication1Shard<'a>, u64) -> Option<Vec<&'a str>>,
+    decide: impl FnOnce(&Shard<'a>, u64) -> Option<Vec<&'a str>>,
 ) -> StepResult {
     let shard = parameters.find(context.tree)?;
     let (Some(replication_factor @ 1..), None) =
@@ -96,7 +95,7 @@ fn change<'a>(
     if servers == shard.servers {
         return Err(EarlyExit::Finish("the number of replicas is as requested"));
     }
-    Ok(vec![context.finish().plan_servers(context.tree, &shard, &servers)])
+    Ok(vec![context.finish().plan_servers(&shard.group(), &servers)])
 }
 
 /// Maximum number of these jobs in `ToDo`.
@@ -142,7 +141,7 @@ pub(crate) fn enforce_replication_factor(
 }
 
 /// Returns type and shard of the jobs that are needed, up to `MAX_JOBS` in `ToDo`.
-fn needed_jobs(tree: &Tree) -> Vec<(&'static str, Replication1Shard<'_>)> {
+fn needed_jobs(tree: &Tree) -> Vec<(&'static str, Shard<'_>)> {
     let jobs = |state: JobState| tree.children(&state.path()).map(|(_, job)| job);
     let kind = |job| child_str(job, "type");
     let waiting = jobs(JobState::ToDo)
@@ -154,13 +153,13 @@ fn needed_jobs(tree: &Tree) -> Vec<(&'static str, Replication1Shard<'_>)> {
         .filter(|job| kind(job) == Some("failedServer"))
         .filter_map(|job| child_str(job, "server"))
         .collect();
-    let needed = |shard: &Replication1Shard<'_>| {
+    let needed = |shard: &Shard<'_>| {
         let (servers, name) = (&shard.servers, shard.name);
         let replication_factor = shard.collection.replication_factor().filter(|it| *it > 0)?;
         let alive = servers.iter().filter(|server| is_alive(tree, server)).count() as u64;
         let is_used = |id: &str| servers.iter().any(|server| server_id(server) == id);
         if busy_shards.contains(name)
-            || Lock::of_shard(tree, name) != Lock::Free
+            || shard.lock() != Lock::Free
             || servers.iter().any(|server| failing_servers.contains(server_id(server)))
             || alive == replication_factor
         {
@@ -171,7 +170,7 @@ fn needed_jobs(tree: &Tree) -> Vec<(&'static str, Replication1Shard<'_>)> {
             eligible_servers(tree, is_used).next().map(|_| "addFollower")
         }
     };
-    replication1::shards(tree)
+    prototype_shards(tree)
         .filter_map(|shard| Some((needed(&shard)?, shard)))
         .take(MAX_JOBS.saturating_sub(waiting))
         .collect()

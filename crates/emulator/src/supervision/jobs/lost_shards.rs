@@ -2,10 +2,9 @@
 
 use serde_json::json;
 
-use super::eligibility::is_planned;
 use crate::supervision::{IdPool, Round, RoundResult};
-use agencysh_model::replication1::server_id;
-use agencysh_model::{HealthStatus, JobState, Transaction, Tree, paths};
+use agencysh_model::server_id;
+use agencysh_model::{JobState, Transaction, Tree, paths};
 
 /// Reports of the shards' leaders.
 const CURRENT: &str = "/arango/Current/Collections";
@@ -44,9 +43,8 @@ pub(crate) fn remove_lost_shards(
 
 /// Returns database, collection and name of each lost shard.
 fn lost_shards(tree: &Tree) -> Vec<[&str; 3]> {
-    let is_gone = |server: &str| {
-        !is_planned(tree, server) || HealthStatus::read(tree, server) == Some(HealthStatus::Failed)
-    };
+    let is_gone =
+        |server: &str| !tree.server(server).is_planned() || tree.server(server).is_failed();
     let mut lost = Vec::new();
     for (database, collection, _) in tree.database_entries(CURRENT) {
         if tree.uses_replication2(database)

@@ -1,7 +1,7 @@
 //! Jobs: work that takes several rounds, from `ToDo` through `Pending` to `Finished` or `Failed`.
 //!
 //! * `runner`: executes all jobs of a round, and removes old ones
-//! * `eligibility`: servers that may get shards or the leadership
+//! * `eligibility`: the shards that jobs work on, and the servers that may get them
 //! * `return_leadership`: undoes leader changes after a restart
 //! * `lost_shards`: removes reports about dropped collections
 //!

@@ -3,7 +3,6 @@
 use serde::Deserialize;
 use serde_json::json;
 
-use super::eligibility::{CLEANED_SERVERS, has_failed, is_listed, is_planned};
 use super::{
     EarlyExit, JobContext, Lock, ShardParameters, StepResult, finish_and_return_leadership,
     move_shard_replication1, read_target, wait_for_convergence,
@@ -94,18 +93,19 @@ pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> 
 /// Checks whether the job can start.
 fn check_start(tree: &Tree, parameters: &MoveShard) -> Result<(), EarlyExit> {
     let to = &*parameters.to_server;
-    let status = HealthStatus::read(tree, to);
+    let status = tree.server(to).status();
     if parameters.from_server == to {
         Err("both servers are the same".into())
-    } else if !is_planned(tree, to) {
+    } else if !tree.server(to).is_planned() {
         Err("the new server is not in the Plan".into())
-    } else if Lock::of_shard(tree, &parameters.shard.shard) != Lock::Free
-        || matches!(Lock::of_server(tree, to), Lock::Exclusive(_))
+    } else if Lock::read(&tree.node("Supervision/Shards").child(&*parameters.shard.shard))
+        != Lock::Free
+        || matches!(tree.server(to).lock(), Lock::Exclusive(_))
     {
         Err(EarlyExit::Wait)
-    } else if status == Some(HealthStatus::Failed) || has_failed(tree, to) {
+    } else if status == Some(HealthStatus::Failed) || tree.server(to).is_listed_as_failed() {
         Err("the new server has failed".into())
-    } else if is_listed(tree, CLEANED_SERVERS, to) {
+    } else if tree.server(to).is_cleaned() {
         Err("the new server has been cleaned out".into())
     } else if status != Some(HealthStatus::Good) {
         Err(EarlyExit::Wait)

@@ -6,8 +6,8 @@ use std::iter::once;
 use serde_json::json;
 
 use super::{EarlyExit, JobContext, MoveShard, StepResult, finish_move};
-use agencysh_model::Transaction;
-use agencysh_model::replication1::server_id;
+use agencysh_model::server_id;
+use agencysh_model::{Shard, Transaction};
 
 /// Starts the job.
 pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepResult {
@@ -32,19 +32,18 @@ pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepRes
         };
     }
     shard.servers.push(to);
-    Ok(vec![started.plan_servers(tree, &shard, &shard.servers)])
+    Ok(vec![started.plan_servers(&shard.group(), &shard.servers)])
 }
 
 /// Executes the next step of a running job.
 pub(super) fn advance(context: &JobContext<'_>, parameters: &MoveShard) -> StepResult {
     let tree = context.tree;
     let shard = parameters.shard.find(tree)?;
-    let shards = shard.collection.colocated_shards(tree, shard.name);
-    let current: Vec<_> = shards.iter().map(|(c, shard)| c.current_servers(tree, shard)).collect();
+    let current: Vec<_> = shard.group().shards().iter().map(Shard::reported).collect();
     let resigned = format!("_{}", parameters.from_server);
     let next = next_servers(&shard.servers, &current, parameters, &resigned)?;
     Ok(vec![match next {
-        Some(servers) => Transaction::new().plan_servers(tree, &shard, &servers),
+        Some(servers) => Transaction::new().plan_servers(&shard.group(), &servers),
         None => {
             let from_server_has_replica = shard.servers.contains(&&*parameters.from_server);
             finish_move(context, parameters, from_server_has_replica)
@@ -112,7 +111,7 @@ pub(super) fn revert(
     if !has_old_leader || before == *servers || !before.contains(&from) {
         return transaction;
     }
-    transaction.plan_servers(context.tree, &shard, &before)
+    transaction.plan_servers(&shard.group(), &before)
 }
 
 #[cfg(test)]

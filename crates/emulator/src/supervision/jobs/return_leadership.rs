@@ -6,15 +6,12 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use super::clean_out_server::log_operation;
-use super::eligibility::is_planned;
 use super::{EarlyExit, JobContext, ShardParameters};
 use crate::supervision::{IdPool, Round, RoundResult};
 use agencysh_agency::{Value, from_value};
-use agencysh_model::replication1::{Replication1Collection, server_id};
+use agencysh_model::server_id;
 use agencysh_model::timestamp::{parse_timestamp, timestamp};
-use agencysh_model::{
-    HealthStatus, Job, JobState, LogName, Transaction, Tree, is_valid_key, paths,
-};
+use agencysh_model::{Job, JobState, LogName, Transaction, Tree, is_valid_key, paths};
 
 /// Entries by log id or shard name.
 const RETURN_LEADERSHIP: &str = "/arango/Target/ReturnLeadership";
@@ -113,10 +110,11 @@ fn next_job(key: &str, entry: &Value, tree: &Tree, now: SystemTime) -> Result<Js
         _ => return Err(OBSOLETE),
     };
     let has_expired = parse_timestamp(&entry.remove_if_not_started_by).is_none_or(|end| end < now);
-    let job = job.filter(|_| !has_expired && is_valid_key(server) && is_planned(tree, server));
+    let job =
+        job.filter(|_| !has_expired && is_valid_key(server) && tree.server(server).is_planned());
     let job = job.ok_or(OBSOLETE)?;
     let has_restarted = tree.number(&paths::reboot_id(server)) > Some(entry.reboot_id);
-    match has_restarted && HealthStatus::read(tree, server) == Some(HealthStatus::Good) {
+    match has_restarted && tree.server(server).is_good() {
         true => Ok(job),
         false => Err(EarlyExit::Wait),
     }
@@ -148,8 +146,10 @@ impl ShardReturn {
         if !keys.all(|key| is_valid_key(key)) {
             return None;
         }
-        if let Some(collection) = Replication1Collection::find(tree, database, collection) {
-            let servers = collection.planned_servers(shard)?;
+        if let Some(collection) =
+            tree.collection(database, collection).filter(|found| !found.has_logs())
+        {
+            let servers = collection.shard(shard)?.servers;
             let is_follower = servers.iter().skip(1).any(|server| *server == self.to_server);
             if !is_follower || server_id(servers[0]) == self.to_server {
                 return None;

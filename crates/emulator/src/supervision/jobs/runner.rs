@@ -13,7 +13,7 @@ use serde_json::{Value as Json, json};
 use super::{Lock, clean_out_server, failed_server, followers, move_shard, reconfigure_log};
 use crate::supervision::{Round, RoundResult};
 use agencysh_agency::Value;
-use agencysh_model::replication1::{Replication1Shard, find_shard};
+use agencysh_model::Shard;
 use agencysh_model::timestamp::{parse_timestamp, timestamp, timestamp_age};
 use agencysh_model::{Job, JobState, Transaction, Tree, child_str, is_valid_key, paths};
 
@@ -221,8 +221,10 @@ pub(super) struct ShardParameters {
 
 impl ShardParameters {
     /// Finds a shard with replication version 1; without it a job has nothing to do.
-    pub(super) fn find<'a>(&'a self, tree: &'a Tree) -> Result<Replication1Shard<'a>, EarlyExit> {
-        let shard = find_shard(tree, &self.database, &self.collection, &self.shard);
+    pub(super) fn find<'a>(&'a self, tree: &'a Tree) -> Result<Shard<'a>, EarlyExit> {
+        let collection = tree.collection(&self.database, &self.collection);
+        let shard =
+            collection.filter(|found| !found.has_logs()).and_then(|found| found.shard(&self.shard));
         shard.ok_or(EarlyExit::Finish("the shard no longer exists"))
     }
 }
@@ -261,8 +263,8 @@ impl JobContext<'_> {
     }
 
     /// Waits until no job holds the lock of a shard.
-    pub(super) fn wait_for_shard(&self, shard: &Replication1Shard<'_>) -> Result<(), EarlyExit> {
-        let is_free = Lock::of_shard(self.tree, shard.name) == Lock::Free;
+    pub(super) fn wait_for_shard(&self, shard: &Shard<'_>) -> Result<(), EarlyExit> {
+        let is_free = shard.lock() == Lock::Free;
         if is_free { Ok(()) } else { Err(EarlyExit::Wait) }
     }
 
@@ -315,12 +317,7 @@ impl<'a> JobStart<'a> {
     }
 
     /// Adds a subjob for a shard.
-    pub(super) fn add_shard_subjob(
-        &mut self,
-        kind: &str,
-        shard: &Replication1Shard<'_>,
-        mut job: Json,
-    ) {
+    pub(super) fn add_shard_subjob(&mut self, kind: &str, shard: &Shard<'_>, mut job: Json) {
         job["database"] = json!(shard.collection.database);
         job["collection"] = json!(shard.collection.id);
         job["shard"] = json!(shard.name);

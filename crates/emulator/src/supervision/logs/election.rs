@@ -7,7 +7,9 @@ use rand::seq::IndexedRandom;
 use serde::Serialize;
 
 use super::{LogAction, LogContext, StatusReport};
-use agencysh_model::{LocalStatus, ParticipantFlags, ServerId, ServerInstance, TermIndex};
+use agencysh_model::{
+    LocalStatus, ParticipantFlags, ServerId, ServerInstance, TermIndex, required_votes,
+};
 
 /// Details of an election, as part of the report and the action.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -57,7 +59,7 @@ pub(super) fn elect_leader(log: &mut LogContext<'_>) -> Option<LogAction> {
     let term = log.plan.current_term.as_ref().filter(|term| term.leader.is_none())?.term;
     log.supervision()?;
     let participants = log.participants().count() as u64;
-    let required = (participants + 1).saturating_sub(log.assumed_write_concern());
+    let required = required_votes(participants, log.assumed_write_concern());
     if required == 0 {
         return log.wait(StatusReport::LeaderElectionImpossible);
     }

@@ -8,7 +8,7 @@ use crate::agent::SupervisionConfig;
 use crate::member::MemberRole;
 use agencysh_agency::Value;
 use agencysh_model::timestamp::{EPOCH, timestamp};
-use agencysh_model::{HealthStatus, Tree, in_maintenance, paths};
+use agencysh_model::{HealthStatus, Tree, paths};
 
 /// Attributes of a record, and those of `Current/ServersRegistered/<id>` from which they are copied.
 const COPIED_ATTRIBUTES: [(&str, &str); 5] = [
@@ -105,7 +105,7 @@ pub(super) fn status_effect(
     match (role, before, now) {
         (_, before, now) if before == Some(now) => StatusEffect::None,
         (Some(MemberRole::DbServer), Some(HealthStatus::Bad), HealthStatus::Failed)
-            if !is_listed && !in_maintenance(tree, id) =>
+            if !is_listed && !tree.server(id).is_in_maintenance() =>
         {
             StatusEffect::CreateFailedServerJob
         }

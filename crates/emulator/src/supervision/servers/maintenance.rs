@@ -5,12 +5,8 @@ use std::time::{Duration, SystemTime};
 use serde_json::json;
 
 use crate::supervision::{Round, RoundResult};
-use agencysh_agency::Value;
 use agencysh_model::timestamp::{parse_timestamp, timestamp};
 use agencysh_model::{MAINTENANCE, Transaction, Tree};
-
-/// Shorter strings, such as `on`, have no end.
-const MIN_TIMESTAMP_LENGTH: usize = 18;
 
 /// Duration of maintenance that was requested with `on`.
 const DEFAULT_DURATION: Duration = Duration::from_secs(3600);
@@ -32,13 +28,8 @@ impl ClusterMaintenance {
             let end = timestamp(round.now + DEFAULT_DURATION);
             round.apply(Transaction::new().set(MAINTENANCE, end).when_equal(MAINTENANCE, "on"))?;
         }
-        Ok(round.tree()?.get(MAINTENANCE).is_some_and(|value| is_active(value, round.now)))
+        Ok(round.tree()?.maintenance(Some(round.now)).is_active())
     }
-}
-
-fn is_active(value: &Value, now: SystemTime) -> bool {
-    let end = value.as_str().filter(|string| string.len() >= MIN_TIMESTAMP_LENGTH);
-    end.is_none_or(|end| is_future(end, now))
 }
 
 fn is_future(timestamp: &str, now: SystemTime) -> bool {
@@ -97,7 +88,8 @@ mod tests {
             (json!("2025-01-02T03:05:04.000Z"), true),
             (json!("a long text that is no stamp"), false),
         ] {
-            assert_eq!(is_active(&requested.clone().into(), now), active, "{requested}");
+            let tree = Tree::from(json!({"arango": {"Supervision": {"Maintenance": requested}}}));
+            assert_eq!(tree.maintenance(Some(now)).is_active(), active, "{requested}");
         }
     }
 

@@ -11,7 +11,6 @@ use super::health_record::{
 use crate::member::MemberRole;
 use crate::supervision::{IdPool, Round, RoundResult};
 use agencysh_agency::Value;
-use agencysh_model::replication1;
 use agencysh_model::timestamp::timestamp_age;
 use agencysh_model::{HealthStatus, JobState, ServerId, Transaction, Tree, paths};
 
@@ -89,7 +88,7 @@ impl HealthMonitor {
             let heartbeat = heartbeat(&transient, id);
             let (is_first, acknowledged) = self.observe(id, heartbeat, now);
             let age = acknowledged.map(|at| round.leadership_age.saturating_sub(at.leadership_age));
-            let before = HealthStatus::read(&tree, id);
+            let before = tree.server(id).status();
             let status = match before {
                 Some(before) if is_first => before,
                 _ => clamped_status(role, before, status_by_age(age, round.settings)),
@@ -260,7 +259,7 @@ fn has_old_record(tree: &Tree, id: &str, now: SystemTime, grace_period: f64) -> 
 /// Removes a server, unless it holds shards.
 fn removal(tree: &Tree, id: &str) -> Option<Transaction> {
     let role = planned_role(tree, id)?;
-    if role == MemberRole::DbServer && replication1::has_shards(tree, id) {
+    if role == MemberRole::DbServer && has_shards(tree, id) {
         return None;
     }
     tracing::info!(server = id, "removing a server without a heartbeat for a long time");
@@ -272,6 +271,11 @@ fn removal(tree: &Tree, id: &str) -> Option<Transaction> {
     let reports =
         databases.map(|(database, _)| format!("/arango/Current/Databases/{database}/{id}"));
     Some(reports.filter(|path| tree.has(path)).fold(transaction, Transaction::delete))
+}
+
+/// Returns whether the Plan has a shard with replication version 1 on a server.
+fn has_shards(tree: &Tree, id: &str) -> bool {
+    tree.shards().any(|shard| shard.planned().contains(&id) && !shard.collection.has_logs())
 }
 
 #[cfg(test)]

@@ -104,7 +104,7 @@ impl TestAgency {
 
     /// Returns the persisted tree.
     pub(in crate::supervision) fn tree(&self) -> Tree {
-        Tree(self.memory.persisted.root().clone())
+        Tree::new(self.memory.persisted.root().clone())
     }
 
     /// Returns the value at a path.

@@ -41,7 +41,7 @@ impl Agency {
     }
 
     fn current(&self) -> Option<Value> {
-        Tree(self.0.root().clone()).get(&paths::current_log("db", "1")).cloned()
+        Tree::new(self.0.root().clone()).get(&paths::current_log("db", "1")).cloned()
     }
 
     fn at(&self, pointer: &str) -> Json {
@@ -50,7 +50,7 @@ impl Agency {
     }
 
     fn version(&self) -> u64 {
-        Tree(self.0.root().clone()).number(paths::CURRENT_VERSION).unwrap()
+        Tree::new(self.0.root().clone()).number(paths::CURRENT_VERSION).unwrap()
     }
 
     /// Applies the report of a server. Returns false if there is none or a precondition fails.

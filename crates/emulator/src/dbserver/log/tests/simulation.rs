@@ -190,7 +190,7 @@ impl Simulation {
     }
 
     fn tree(&mut self) -> Tree {
-        Tree(self.agency.tree().root().clone())
+        Tree::new(self.agency.tree().root().clone())
     }
 
     fn write(&mut self, transaction: &Transaction) {

@@ -8,7 +8,7 @@ use super::cluster::mutable;
 use super::sample::{ABC, GROUP, converged, decided, edit, seeded};
 use crate::supervision::groups::action::GroupAction;
 use agencysh_model::Transaction;
-use agencysh_model::collection::Collection;
+use agencysh_model::collection::CollectionEntry;
 
 #[test]
 fn c6_4_a_converged_group_is_not_changed() {
@@ -163,7 +163,7 @@ fn c6_4_row_9_properties_that_can_be_changed_are_copied() {
 }
 
 /// Returns the operations that change a collection.
-fn changed_attributes([before, after]: &[Collection; 2]) -> Json {
+fn changed_attributes([before, after]: &[CollectionEntry; 2]) -> Json {
     json!(Transaction::new().update("", before, after).operations())
 }
 

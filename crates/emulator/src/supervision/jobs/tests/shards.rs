@@ -200,3 +200,22 @@ fn s45_a_server_resigns_the_leadership_of_shards_without_logs() {
     assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b"]));
     assert!(!cluster.agency.tree().has("/arango/Target/ReturnLeadership/s6"));
 }
+
+#[test]
+fn c7_4_a_failover_chooses_among_the_servers_that_hold_every_write_of_the_group() {
+    let leader_after_failover = |candidates_of_s6: &[&str], candidates_of_s8: &[&str]| {
+        let mut cluster = cluster(3, &["PRMR-a", "PRMR-b", "PRMR-c"]);
+        for (shard, candidates) in [("5/s6", candidates_of_s6), ("7/s8", candidates_of_s8)] {
+            let report = json!({"servers": ["PRMR-a"], "failoverCandidates": candidates});
+            cluster.agency.set(&format!("/arango/Current/Collections/_system/{shard}"), report);
+        }
+        cluster.suspend("PRMR-a");
+        cluster.until(|cluster| cluster.status("PRMR-a") == "FAILED");
+        cluster.run(5.0);
+        planned(&cluster, 5, "s6")[0].clone()
+    };
+    let all = ["PRMR-a", "PRMR-b", "PRMR-c"];
+    assert_eq!(leader_after_failover(&all, &["PRMR-a", "PRMR-c"]), "PRMR-c");
+    assert_eq!(leader_after_failover(&["PRMR-a", "PRMR-b"], &all), "PRMR-b");
+    assert_eq!(leader_after_failover(&["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-c"]), "PRMR-a");
+}

@@ -1,0 +1,69 @@
+//! States that hold the whole cluster: maintenance of the supervision, hot backups, incoming replication.
+
+use std::time::SystemTime;
+
+use agencysh_agency::Value;
+
+use crate::timestamp::parse_timestamp;
+use crate::{Tree, paths};
+
+/// Shorter strings, such as `on`, have no end.
+const MIN_TIMESTAMP_LENGTH: usize = 18;
+
+/// The state of a key whose value is the time at which it expires.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lease {
+    /// The key does not exist.
+    Absent,
+    /// It is in force; without a time, until it is removed.
+    Active {
+        /// Its end.
+        until: Option<SystemTime>,
+    },
+    /// It has no effect any more.
+    Expired {
+        /// Its end; `None` for an invalid timestamp.
+        since: Option<SystemTime>,
+    },
+}
+
+impl Lease {
+    /// Without the present time, nothing counts as expired.
+    fn until(end: Option<SystemTime>, now: Option<SystemTime>) -> Self {
+        if end.zip(now).is_some_and(|(end, now)| end < now) {
+            return Self::Expired { since: end };
+        }
+        Self::Active { until: end }
+    }
+
+    /// Returns whether it is in force.
+    pub fn is_active(self) -> bool {
+        matches!(self, Self::Active { .. })
+    }
+}
+
+impl Tree {
+    /// The maintenance of the supervision, during which health is not monitored, nothing fails over and no job runs.
+    pub fn maintenance(&self, now: Option<SystemTime>) -> Lease {
+        let Some(value) = self.get(paths::MAINTENANCE) else { return Lease::Absent };
+        match value.as_str().filter(|end| end.len() >= MIN_TIMESTAMP_LENGTH).map(parse_timestamp) {
+            None => Lease::Active { until: None },
+            Some(None) => Lease::Expired { since: None },
+            Some(end) => Lease::until(end, now),
+        }
+    }
+
+    /// The lock of a hot backup that is being created. The backup holds the supervision in maintenance meanwhile.
+    pub fn hot_backup_lock(&self, now: Option<SystemTime>) -> Lease {
+        match self.get(paths::HOT_BACKUP_LOCK).map(Value::as_str) {
+            None => Lease::Absent,
+            Some(end) => Lease::until(end.and_then(parse_timestamp), now),
+        }
+    }
+
+    /// Returns whether the cluster receives a replication between data centres, which keeps it read-only.
+    pub fn is_replication_target(&self) -> bool {
+        let state = self.node(paths::REPLICATION_STATE).at("incoming/state");
+        state.string().is_some_and(|state| !matches!(state, "" | "inactive"))
+    }
+}

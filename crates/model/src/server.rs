@@ -1,0 +1,304 @@
+//! DB-servers and coordinators.
+
+use std::time::SystemTime;
+
+use agencysh_agency::{Value, from_value};
+use serde::{Deserialize, Serialize};
+
+use crate::{Lock, Node, Tree, child_str};
+
+/// Health status, by the time since the last heartbeat.
+#[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum HealthStatus {
+    /// At most `okThreshold`.
+    #[display("GOOD")]
+    Good,
+    /// At most `gracePeriod`.
+    #[display("BAD")]
+    Bad,
+    /// More than `gracePeriod`, or no heartbeat at all.
+    #[display("FAILED")]
+    Failed,
+}
+
+/// The role of a server that the Plan lists.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Role {
+    /// Holds shards.
+    DbServer,
+    /// Serves clients.
+    Coordinator,
+}
+
+impl Role {
+    /// Both roles.
+    pub const ALL: [Self; 2] = [Self::DbServer, Self::Coordinator];
+
+    /// The key below `Plan` and `Current` that lists the servers of this role.
+    pub fn key(self) -> &'static str {
+        match self {
+            Self::DbServer => "DBServers",
+            Self::Coordinator => "Coordinators",
+        }
+    }
+
+    /// The role that the prefix of an id stands for.
+    pub fn of_id(id: &str) -> Option<Self> {
+        match id.split_once('-')?.0 {
+            "PRMR" => Some(Self::DbServer),
+            "CRDN" => Some(Self::Coordinator),
+            _ => None,
+        }
+    }
+}
+
+/// All that the tree says about the server with an id, which may be nothing.
+#[derive(Clone, Copy, Debug)]
+pub struct Server<'a> {
+    tree: &'a Tree,
+    /// Such as `PRMR-` and a UUID.
+    pub id: &'a str,
+}
+
+impl Tree {
+    /// The server with an id.
+    pub fn server<'a>(&'a self, id: &'a str) -> Server<'a> {
+        Server { tree: self, id }
+    }
+
+    /// The servers of a role in the Plan.
+    pub fn planned_servers(&self, role: Role) -> impl Iterator<Item = Server<'_>> + use<'_> {
+        self.node("Plan").at(role.key()).keys().into_iter().map(|id| self.server(id))
+    }
+
+    /// The servers that are planned, are registered or have a health record: first DB-servers, then coordinators.
+    pub fn known_servers(&self) -> Vec<Server<'_>> {
+        let mut servers = Vec::new();
+        for role in Role::ALL {
+            let mut ids = self.node("Supervision/Health").unrecorded().keys();
+            ids.retain(|id| Role::of_id(id) == Some(role));
+            for section in ["Plan", "Current"] {
+                ids.extend(self.node(section).at(role.key()).unrecorded().keys());
+            }
+            ids.sort_unstable();
+            ids.dedup();
+            servers.extend(ids.into_iter().map(|id| self.server(id)));
+        }
+        servers
+    }
+
+    /// Finds a server by its id, its short name in any case, or its endpoint.
+    pub fn find_server(&self, name: &str) -> Option<Server<'_>> {
+        let known = self.known_servers();
+        if let Some(server) = known.iter().find(|server| server.id == name) {
+            return Some(*server);
+        }
+
+        // A name that two servers have, as after a replacement, names neither.
+        let mut matching = known.into_iter().filter(|server| {
+            server.name().eq_ignore_ascii_case(name) || server.endpoint() == Some(name)
+        });
+        matching.next().filter(|_| matching.next().is_none())
+    }
+}
+
+impl<'a> Server<'a> {
+    /// Its entry below a key such as `Current/ServersKnown`.
+    pub fn entry(&self, parent: &'static str) -> Node<'a> {
+        self.tree.node(parent).child(self.id)
+    }
+
+    /// Its health record.
+    pub fn health(&self) -> Node<'a> {
+        self.entry("Supervision/Health")
+    }
+
+    /// Its short name, such as `DBServer0001`.
+    pub fn short_name(&self) -> Option<&'a str> {
+        let name = |entry: Node<'a>| entry.at("ShortName").unrecorded().string();
+        name(self.entry("Target/MapUniqueToShortID")).or_else(|| name(self.health()))
+    }
+
+    /// Its short name, or else its id.
+    pub fn name(&self) -> &'a str {
+        self.short_name().unwrap_or(self.id)
+    }
+
+    /// The endpoint that it has registered, or else that of its health record.
+    pub fn endpoint(&self) -> Option<&'a str> {
+        let registered = self.entry("Current/ServersRegistered").at("endpoint").unrecorded();
+        registered.string().or_else(|| self.health().at("Endpoint").unrecorded().string())
+    }
+
+    /// Its role: according to the Plan, or else to its id.
+    pub fn role(&self) -> Option<Role> {
+        let is_planned = |role: &Role| self.plan_entry(*role).unrecorded().exists();
+        Role::ALL.into_iter().find(is_planned).or_else(|| Role::of_id(self.id))
+    }
+
+    /// Its entry in `Plan/DBServers` or `Plan/Coordinators`.
+    pub fn plan_entry(&self, role: Role) -> Node<'a> {
+        self.tree.node("Plan").at(role.key()).child(self.id)
+    }
+
+    /// The persisted health status.
+    pub fn status(&self) -> Option<HealthStatus> {
+        match self.health().at("Status").string()? {
+            "GOOD" => Some(HealthStatus::Good),
+            "BAD" => Some(HealthStatus::Bad),
+            "FAILED" => Some(HealthStatus::Failed),
+            _ => None,
+        }
+    }
+
+    /// Returns whether its status is `GOOD`.
+    pub fn is_good(&self) -> bool {
+        self.status() == Some(HealthStatus::Good)
+    }
+
+    /// Returns whether its status is `FAILED`.
+    pub fn is_failed(&self) -> bool {
+        self.status() == Some(HealthStatus::Failed)
+    }
+
+    /// Returns whether its status is `GOOD` or `BAD`.
+    pub fn is_alive(&self) -> bool {
+        matches!(self.status(), Some(HealthStatus::Good | HealthStatus::Bad))
+    }
+
+    /// Returns whether it is `GOOD`, and neither starting nor shutting down.
+    pub fn is_serving(&self) -> bool {
+        self.is_good()
+            && self.health().at("SyncStatus").string().is_none_or(|state| state == "SERVING")
+    }
+
+    /// Grows with each of its restarts.
+    pub fn reboot_id(&self) -> Option<u64> {
+        self.entry("Current/ServersKnown").at("rebootId").number()
+    }
+
+    /// Returns whether it is a DB-server in the Plan.
+    pub fn is_planned(&self) -> bool {
+        self.entry("Plan/DBServers").exists()
+    }
+
+    /// Returns whether it has left the cluster: it is not planned, and not registered or `FAILED`.
+    pub fn is_removed(&self, role: Role) -> bool {
+        let is_registered = || {
+            self.entry("Current/ServersRegistered").exists()
+                && (self.is_alive()
+                    || self.tree.node("Current").at(role.key()).child(self.id).exists())
+        };
+        !self.plan_entry(role).exists() && (!is_registered() || self.is_failed())
+    }
+
+    /// Returns whether the shards of this DB-server are out of reach: it is `FAILED`, or has left the cluster.
+    pub fn is_lost(&self) -> bool {
+        self.is_failed() || self.is_removed(Role::DbServer)
+    }
+
+    /// Returns whether it is in `Target/FailedServers`, so that its failover has begun.
+    pub fn is_listed_as_failed(&self) -> bool {
+        self.entry("Target/FailedServers").exists()
+    }
+
+    /// Returns whether a `cleanOutServer` job has moved all its shards away.
+    pub fn is_cleaned(&self) -> bool {
+        self.tree.node("Target/CleanedServers").strings().contains(&self.id)
+    }
+
+    /// Returns whether a `cleanOutServer` or `resignLeadership` job is running for it.
+    pub fn is_to_be_cleaned(&self) -> bool {
+        self.tree.node("Target/ToBeCleanedServers").strings().contains(&self.id)
+    }
+
+    /// Returns whether the supervision has put it into maintenance.
+    pub fn is_in_maintenance(&self) -> bool {
+        self.entry("Current/MaintenanceDBServers").exists()
+    }
+
+    /// Returns whether it is in maintenance, or will be as soon as the supervision sees the request. Without the
+    /// present time, no request counts as expired.
+    pub fn has_maintenance(&self, now: Option<SystemTime>) -> bool {
+        let request = self.entry("Target/MaintenanceDBServers");
+        let has_expired =
+            || request.at("Until").time().zip(now).is_some_and(|(end, now)| end < now);
+        self.is_in_maintenance() || request.exists() && !has_expired()
+    }
+
+    /// Its lock, which jobs hold.
+    pub fn lock(&self) -> Lock<'a> {
+        Lock::read(&self.entry("Supervision/DBServers"))
+    }
+
+    /// Returns whether it may replace another server: it is `GOOD`, not locked exclusively and not in maintenance.
+    pub fn can_take_over(&self) -> bool {
+        self.is_good()
+            && self.is_planned()
+            && !matches!(self.lock(), Lock::Exclusive(_))
+            && !self.is_in_maintenance()
+    }
+
+    /// Returns whether it has neither failed nor been cleaned out, and no job is doing so.
+    pub fn is_available(&self) -> bool {
+        !self.is_cleaned() && !self.is_to_be_cleaned() && !self.is_listed_as_failed()
+    }
+
+    /// Returns whether it may get a new shard.
+    pub fn accepts_shards(&self) -> bool {
+        self.is_available() && self.can_take_over()
+    }
+}
+
+/// Returns whether the coordinator still runs that an entry under construction names: it is planned, has not failed,
+/// and has not restarted since.
+pub fn is_creator_running(tree: &Tree, entry: &Value) -> bool {
+    let Some(id) = child_str(entry, "coordinator") else { return false };
+    let creator = tree.server(id);
+    let reboot_id = entry.get("coordinatorRebootId").and_then(|id| from_value(id).ok());
+    let has_restarted =
+        creator.reboot_id().zip(reboot_id).is_some_and(|(now, then): (u64, u64)| now != then);
+    creator.plan_entry(Role::Coordinator).exists() && !creator.is_failed() && !has_restarted
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value as Json, json};
+
+    use super::*;
+
+    #[test]
+    fn c7_4_a_replacement_is_good_and_neither_locked_nor_in_maintenance() {
+        let can_take_over = |id: &str, status: &str, lock: Json, maintenance: Json| {
+            let tree = Tree::from(json!({"arango": {
+                "Plan": {"DBServers": {"A": "none"}},
+                "Supervision": {"Health": {"A": {"Status": status}}, "DBServers": {"A": lock}},
+                "Current": {"MaintenanceDBServers": maintenance}}}));
+            tree.server(id).can_take_over()
+        };
+        assert!(can_take_over("A", "GOOD", json!({}), json!({})));
+        assert!(can_take_over("A", "GOOD", json!(["7"]), json!({})));
+        assert!(!can_take_over("A", "BAD", json!({}), json!({})));
+        assert!(!can_take_over("A", "UNCLEAR", json!({}), json!({})));
+        assert!(!can_take_over("A", "GOOD", json!("7"), json!({})));
+        assert!(!can_take_over("A", "GOOD", json!(7), json!({})));
+        assert!(!can_take_over("A", "GOOD", json!({}), json!({"A": {}})));
+        assert!(!can_take_over("B", "GOOD", json!({}), json!({})));
+    }
+
+    #[test]
+    fn a_server_is_found_by_each_name_that_no_other_has() {
+        let tree = Tree::from(json!({"arango": {"Supervision": {"Health": {
+            "PRMR-a": {"ShortName": "DBServer0001", "Endpoint": "tcp://a:1"},
+            "PRMR-b": {"ShortName": "DBServer0002", "Endpoint": "tcp://b:1"},
+            "PRMR-c": {"ShortName": "DBServer0003", "Endpoint": "tcp://b:1"},
+        }}}}));
+        let find = |name: &str| tree.find_server(name).map(|server| server.id);
+        for name in ["PRMR-a", "DBServer0001", "dbserver0001", "tcp://a:1"] {
+            assert_eq!(find(name), Some("PRMR-a"), "{name}");
+        }
+        assert_eq!([find("tcp://b:1"), find("PRMR-d")], [None, None]);
+    }
+}

@@ -1,0 +1,485 @@
+//! Collections and their shards: who is planned, who holds every write, who may lead.
+//!
+//! The leader of a shard reports two lists to Current: `servers`, which are in sync, and `failoverCandidates`, which
+//! also has followers that have dropped out while nothing was written. Each server in either list holds every
+//! acknowledged write, as long as it is planned: a server deletes a shard that the Plan takes from it.
+
+use std::borrow::Cow;
+
+use agencysh_agency::Value;
+use serde_json::json;
+
+use crate::{Lock, Log, Node, Transaction, Tree, is_valid_key, paths};
+
+/// Strips the `_` that marks a leader that should resign, or has resigned.
+pub fn server_id(entry: &str) -> &str {
+    entry.strip_prefix('_').unwrap_or(entry)
+}
+
+/// Orders the names of shards, such as `s99` and `s100`.
+fn by_number(name: &str) -> (usize, &str) {
+    (name.len(), name)
+}
+
+/// Reads a list of servers; `None` if it is invalid.
+fn server_list<'a>(node: &Node<'a>) -> Option<Vec<&'a str>> {
+    let entries = node.value()?.as_array()?.iter();
+    entries.map(|entry| entry.as_str().filter(|id| is_valid_key(id))).collect()
+}
+
+/// A collection in the Plan.
+#[derive(Clone, Debug)]
+pub struct Collection<'a> {
+    /// The name of its database.
+    pub database: &'a str,
+    /// Its key in the Plan.
+    pub id: &'a str,
+    /// Its entry in the Plan.
+    pub plan: Node<'a>,
+    /// Its entry in Current, which has a child for each shard.
+    pub current: Node<'a>,
+}
+
+/// A shard in the Plan.
+#[derive(Clone, Debug)]
+pub struct Shard<'a> {
+    /// Its collection.
+    pub collection: Collection<'a>,
+    /// Such as `s1234`.
+    pub name: &'a str,
+    /// The planned servers as the Plan has them: the leader first, with a `_` if it should resign.
+    pub servers: Vec<&'a str>,
+}
+
+/// A shard of a prototype, and the corresponding shard of each collection that has `distributeShardsLike` on it. They
+/// have the same servers, so they move and fail over together.
+#[derive(Clone, Debug)]
+pub struct ShardGroup<'a> {
+    /// The shard of the prototype first; never empty.
+    shards: Vec<Shard<'a>>,
+}
+
+impl Tree {
+    /// Finds a collection.
+    pub fn collection<'a>(&'a self, database: &'a str, id: &'a str) -> Option<Collection<'a>> {
+        let entry = |section: &'static str| self.node(section).child(database).child(id);
+        let (plan, current) = (entry("Plan/Collections"), entry("Current/Collections"));
+        plan.is_object().then_some(Collection { database, id, plan, current })
+    }
+
+    /// The collections of a database, as a [search](Node::searched).
+    pub fn collections_of<'a>(
+        &'a self,
+        database: &'a str,
+    ) -> impl Iterator<Item = Collection<'a>> + use<'a> {
+        let plans = self.node("Plan/Collections").searched().child(database);
+        let reports = self.node("Current/Collections").child(database);
+        let plans = plans.children().filter(|(_, plan)| plan.is_object());
+        plans.map(move |(id, plan)| Collection { database, id, plan, current: reports.child(id) })
+    }
+
+    /// All collections, as a [search](Node::searched).
+    pub fn collections(&self) -> impl Iterator<Item = Collection<'_>> + use<'_> {
+        let databases = self.node("Plan/Collections").searched().keys();
+        databases.into_iter().flat_map(|database| self.collections_of(database))
+    }
+
+    /// All shards, as a [search](Node::searched).
+    pub fn shards(&self) -> impl Iterator<Item = Shard<'_>> + use<'_> {
+        self.collections().flat_map(|collection| collection.shards())
+    }
+
+    /// The path of an entry that is missing or invalid, so that [`Self::shards`] may lack some; as a
+    /// [search](Node::searched).
+    pub fn unreadable_shards(&self) -> Option<String> {
+        let all = self.node("Plan/Collections").searched();
+        let databases = || all.children().map(|(_, database)| database);
+        let collections =
+            || databases().flat_map(|database| database.children().map(|(_, plan)| plan));
+        let lists = || collections().map(|plan| plan.at("shards"));
+
+        let mut objects =
+            std::iter::once(all.clone()).chain(databases()).chain(collections()).chain(lists());
+        let mut shards = lists().flat_map(|shards| shards.children().map(|(_, shard)| shard));
+        let invalid = objects.find(|node| !node.is_object());
+        invalid
+            .or_else(|| shards.find(|shard| server_list(shard).is_none()))
+            .map(|node| node.short_path())
+    }
+
+    /// Finds a shard by its name alone.
+    pub fn find_shard<'a>(&'a self, name: &'a str) -> Option<Shard<'a>> {
+        let found = self.collections().find(|one| one.plan.at("shards").child(name).exists())?;
+        self.collection(found.database, found.id)?.shard(name)
+    }
+}
+
+impl<'a> Collection<'a> {
+    /// The tree that it is in.
+    pub fn tree(&self) -> &'a Tree {
+        self.plan.tree()
+    }
+
+    /// Its name.
+    pub fn name(&self) -> Option<&'a str> {
+        self.plan.at("name").string()
+    }
+
+    /// Database and name, such as `shop/orders`; with the id if it has no name.
+    pub fn full_name(&self) -> String {
+        format!("{}/{}", self.database, self.name().unwrap_or(self.id))
+    }
+
+    /// Returns whether a coordinator is still creating it. It is invisible until then, and has no documents.
+    pub fn is_building(&self) -> bool {
+        self.plan.at("isBuilding").is_true()
+    }
+
+    /// Returns whether its shards have replicated logs (replication version 2). A collection group decides about this
+    /// even if the database has replication version 1.
+    pub fn has_logs(&self) -> bool {
+        self.plan.at("groupId").exists() || self.tree().uses_replication2(self.database)
+    }
+
+    /// The entry of its collection group in the Plan.
+    pub fn collection_group(&self) -> Option<Node<'a>> {
+        let id = self.plan.at("groupId").number()?.to_string();
+        Some(self.tree().node("Plan/CollectionGroups").child(self.database).child(id))
+    }
+
+    /// The id of the collection whose shard distribution this one copies.
+    pub fn distribute_shards_like(&self) -> Option<&'a str> {
+        self.plan.at("distributeShardsLike").string().filter(|id| !id.is_empty())
+    }
+
+    /// The object with `replicationFactor` and `writeConcern`: in its collection group, or else its own entry.
+    pub fn attributes(&self) -> Node<'a> {
+        let shared = self.collection_group().map(|group| group.at("attributes/mutable"));
+        shared.unwrap_or_else(|| self.plan.clone())
+    }
+
+    /// The number of replicas of each shard; 0 for satellite collections, which have one on each DB-server.
+    pub fn replication_factor(&self) -> Option<u64> {
+        let factor = self.attributes().at("replicationFactor");
+        factor.number().or_else(|| (factor.string() == Some("satellite")).then_some(0))
+    }
+
+    /// Returns whether each DB-server has a replica.
+    pub fn is_satellite(&self) -> bool {
+        self.replication_factor() == Some(0)
+    }
+
+    /// The number of replicas that must be in sync for a shard to accept writes.
+    pub fn write_concern(&self) -> u64 {
+        let former = || self.plan.at("minReplicationFactor").number();
+        self.attributes().at("writeConcern").number().or_else(former).unwrap_or(1)
+    }
+
+    /// Finds a shard with a valid list of servers.
+    pub fn shard(&self, name: &'a str) -> Option<Shard<'a>> {
+        let servers = server_list(&self.plan.at("shards").child(name))?;
+        Some(Shard { collection: self.clone(), name, servers })
+    }
+
+    /// All shards with a valid list of servers.
+    pub fn shards(&self) -> impl Iterator<Item = Shard<'a>> + use<'a> {
+        let collection = self.clone();
+        self.plan.at("shards").children().filter_map(move |(name, entry)| {
+            Some(Shard { collection: collection.clone(), name, servers: server_list(&entry)? })
+        })
+    }
+
+    /// The names of its shards, ordered by their numbers. They never change, so that the read is not recorded.
+    pub fn shard_names(&self) -> Vec<&'a str> {
+        let mut names = self.plan.at("shards").unrecorded().keys();
+        names.sort_by_key(|name| by_number(name));
+        names
+    }
+
+    /// The shard at a position in [`Self::shard_names`].
+    fn shard_at(&self, position: usize) -> Option<Shard<'a>> {
+        let mut names = self.plan.at("shards").unrecorded().keys();
+        names.get(position)?;
+        self.shard(names.select_nth_unstable_by_key(position, |name| by_number(name)).1)
+    }
+}
+
+impl<'a> Shard<'a> {
+    /// The tree that it is in.
+    pub fn tree(&self) -> &'a Tree {
+        self.collection.tree()
+    }
+
+    /// Its list of servers in the Plan.
+    pub fn plan(&self) -> Node<'a> {
+        self.collection.plan.at("shards").child(self.name)
+    }
+
+    /// The report of its leader in Current.
+    pub fn current(&self) -> Node<'a> {
+        self.collection.current.child(self.name)
+    }
+
+    /// The ids of the planned servers, the leader first.
+    pub fn planned(&self) -> Vec<&'a str> {
+        self.servers.iter().map(|entry| server_id(entry)).collect()
+    }
+
+    /// The id of the planned leader.
+    pub fn leader(&self) -> Option<&'a str> {
+        self.servers.first().map(|entry| server_id(entry))
+    }
+
+    /// The servers that are in sync as Current has them: the leader first, with a `_` if it has resigned.
+    pub fn reported(&self) -> Vec<&'a str> {
+        server_list(&self.current().at("servers")).unwrap_or_default()
+    }
+
+    /// The ids of the servers that are in sync, the reporting leader first; they need not be planned any more.
+    pub fn in_sync(&self) -> Vec<&'a str> {
+        self.reported().into_iter().map(server_id).collect()
+    }
+
+    /// The ids of the failover candidates; they need not be planned any more.
+    pub fn failover_candidates(&self) -> Vec<&'a str> {
+        let candidates = server_list(&self.current().at("failoverCandidates"));
+        candidates.unwrap_or_default().into_iter().map(server_id).collect()
+    }
+
+    /// The servers that are known to hold every acknowledged write, in the order of the Plan; they need not be running.
+    pub fn complete_copies(&self) -> Vec<&'a str> {
+        let (in_sync, candidates) = (self.in_sync(), self.failover_candidates());
+        let mut complete = Vec::new();
+        for id in self.planned() {
+            if (in_sync.contains(&id) || candidates.contains(&id)) && !complete.contains(&id) {
+                complete.push(id);
+            }
+        }
+        complete
+    }
+
+    /// Returns whether the leader should resign, or has resigned. The shard serves no requests meanwhile.
+    pub fn is_resigned(&self) -> bool {
+        let is_marked = |servers: &[&str]| servers.first().is_some_and(|id| id.starts_with('_'));
+        is_marked(&self.servers) || is_marked(&self.reported())
+    }
+
+    /// Returns whether the planned leader has taken over, and has not resigned; it need not be running.
+    pub fn is_led_as_planned(&self) -> bool {
+        self.leader().is_some()
+            && self.leader() == self.in_sync().first().copied()
+            && !self.is_resigned()
+    }
+
+    /// Its lock, which jobs hold.
+    pub fn lock(&self) -> Lock<'a> {
+        Lock::read(&self.tree().node("Supervision/Shards").child(self.name))
+    }
+
+    /// Its replicated log, with replication version 2.
+    pub fn log(&self) -> Option<Log<'a>> {
+        let Collection { database, id, .. } = self.collection;
+        let logs = self.tree().shard_logs(database, id);
+        let (_, log) = logs.into_iter().find(|(shard, _)| *shard == self.name)?;
+        self.tree().log(database, Cow::Owned(log.to_string()))
+    }
+
+    /// The corresponding shard of the collection in `distributeShardsLike`; this shard if there is none.
+    pub fn prototype(&self) -> Self {
+        let find = || {
+            let id = self.collection.distribute_shards_like()?;
+            let prototype = self.tree().collection(self.collection.database, id)?;
+            prototype.shard_at(self.position())
+        };
+        find().unwrap_or_else(|| self.clone())
+    }
+
+    /// Its position in [`Collection::shard_names`].
+    fn position(&self) -> usize {
+        let names = self.collection.plan.at("shards").unrecorded().keys();
+        names.iter().filter(|name| by_number(name) < by_number(self.name)).count()
+    }
+
+    /// The id of a running job that changes this shard, such as a move. Jobs name the shard of the prototype.
+    pub fn running_job(&self) -> Option<&'a str> {
+        let job = |shard: &str| self.tree().running_job_of_shard(shard);
+        job(self.name).or_else(|| job(self.prototype().name))
+    }
+
+    /// All shards that must have the same servers as this one.
+    pub fn group(&self) -> ShardGroup<'a> {
+        let (tree, prototype) = (self.tree(), self.prototype());
+        let Collection { database, id, .. } = prototype.collection;
+        let clones = tree.collections_distributed_like(database, id);
+        let position = clones.first().map(|_| prototype.position());
+
+        let corresponding = |clone: &'a String| {
+            let clone = tree.collection(database, clone).filter(|clone| clone.id != id)?;
+            clone.shard_at(position?)
+        };
+        let others: Vec<_> = clones.iter().filter_map(corresponding).collect();
+        ShardGroup { shards: std::iter::once(prototype).chain(others).collect() }
+    }
+}
+
+impl<'a> ShardGroup<'a> {
+    /// The shard of the prototype, which jobs name and lock.
+    pub fn prototype(&self) -> &Shard<'a> {
+        &self.shards[0]
+    }
+
+    /// All shards, that of the prototype first.
+    pub fn shards(&self) -> &[Shard<'a>] {
+        &self.shards
+    }
+
+    /// The shards that can have documents: those of collections that are not being created.
+    pub fn visible_shards(&self) -> impl Iterator<Item = &Shard<'a>> {
+        self.shards.iter().filter(|shard| !shard.collection.is_building())
+    }
+
+    /// The planned servers of the prototype that hold every acknowledged write of all shards.
+    pub fn complete_copies(&self) -> Vec<&'a str> {
+        let mut complete = self.prototype().planned();
+        if self.prototype().collection.is_building() {
+            complete = self.prototype().complete_copies();
+        }
+        for shard in self.visible_shards() {
+            let own = shard.complete_copies();
+            complete.retain(|id| own.contains(id));
+        }
+        complete
+    }
+
+    /// The followers that may become the leader without a loss of data.
+    pub fn successors(&self) -> Vec<&'a str> {
+        let (tree, leader) = (self.prototype().tree(), self.prototype().leader());
+        let mut servers = self.complete_copies();
+        servers.retain(|id| Some(*id) != leader && tree.server(id).can_take_over());
+        servers
+    }
+
+    /// Returns whether further shards should have the same servers, as a prototype has a prototype itself.
+    pub fn is_chained(&self) -> bool {
+        let has_clones = |shard: &Shard<'_>| {
+            !shard
+                .tree()
+                .collections_distributed_like(shard.collection.database, shard.collection.id)
+                .is_empty()
+        };
+        self.prototype().prototype().name != self.prototype().name
+            || self.shards[1..].iter().any(has_clones)
+    }
+
+    /// Returns whether the supervision replaces a failed leader of these shards, given a successor.
+    pub fn has_failover(&self) -> bool {
+        let collection = &self.prototype().collection;
+        collection.distribute_shards_like().is_none()
+            && matches!(collection.replication_factor(), Some(0 | 2..))
+    }
+
+    /// A shard that is locked, or that a running job changes, with the id of the job; an invalid lock has an empty one.
+    pub fn busy_shard(&self) -> Option<(&Shard<'a>, &'a str)> {
+        self.shards.iter().find_map(|shard| {
+            let holder = shard.lock().holders().first().copied();
+            Some((shard, holder.or_else(|| shard.tree().running_job_of_shard(shard.name))?))
+        })
+    }
+}
+
+impl Transaction {
+    /// Plans the servers of all shards of a group. Requires that their planned servers have not changed.
+    pub fn plan_servers(self, group: &ShardGroup<'_>, servers: &[&str]) -> Self {
+        let changed = group.shards().iter().fold(self, |transaction, shard| {
+            let path = shard.plan().path();
+            transaction.when_equal(path.as_str(), shard.plan().value()).set(path, servers)
+        });
+        changed.increment(paths::PLAN_VERSION)
+    }
+
+    /// Requires that a server still holds every write of the shards of a group, if it does now.
+    pub fn when_complete(self, group: &ShardGroup<'_>, server: &str) -> Self {
+        group.visible_shards().fold(self, |transaction, shard| {
+            let lists = ["failoverCandidates", "servers"].map(|key| shard.current().at(key));
+            let list = lists.iter().find(|list| list.elements().contains(&Value::from(server)));
+            match list {
+                Some(list) => transaction.when(list.path(), json!({ "in": server })),
+                None => transaction,
+            }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::Value as Json;
+
+    use super::*;
+
+    /// Collection 8 is distributed like 7; their shards s11 and s9 correspond, and so do s12 and s10.
+    fn tree(current: Json) -> Tree {
+        let good = json!({"Status": "GOOD"});
+        Tree::from(json!({"arango": {
+            "Plan": {
+                "DBServers": {"A": "none", "B": "none", "C": "none", "D": "none"},
+                "Databases": {"one": {"replicationVersion": 2}, "two": {"replicationVersion": "2"}},
+                "Collections": {
+                    "one": {
+                        "7": {"replicationFactor": 3, "shards": {"s9": ["A", "B", "C"], "s10": ["_B", "A"]}},
+                        "8": {"replicationFactor": "satellite", "distributeShardsLike": "7",
+                            "shards": {"s11": ["A", "B", "C"], "s12": ["B"], "s13": "invalid"}},
+                        "9": "invalid",
+                        "20": {"groupId": 5},
+                    },
+                    "two": {"17": {"shards": {"s18": ["C"]}}},
+                },
+            },
+            "Current": {"Collections": {"one": current}},
+            "Supervision": {"Health": {"A": good, "B": good, "C": good, "D": good}},
+            "Target": {"Pending": {"1": {"type": "moveShard", "shard": "s10"}}},
+        }}))
+    }
+
+    #[test]
+    fn c6_2_a_collection_has_logs_by_its_database_or_its_group() {
+        let tree = tree(json!({}));
+        let found: Vec<_> = tree.collections().map(|one| (one.id, one.has_logs())).collect();
+        assert_eq!(found, [("20", true), ("7", false), ("8", false), ("17", true)]);
+    }
+
+    #[test]
+    fn shards_correspond_by_their_order() {
+        let tree = tree(json!({}));
+        let group = |name: &'static str| {
+            let group = tree.find_shard(name).unwrap().group();
+            group.shards().iter().map(|shard| shard.name).collect::<Vec<_>>()
+        };
+        assert_eq!([group("s9"), group("s11")], [["s9", "s11"], ["s9", "s11"]]);
+        assert_eq!(group("s12"), ["s10", "s12"]);
+        assert!(tree.find_shard("s13").is_none());
+
+        let job = |name| tree.find_shard(name).unwrap().running_job();
+        assert_eq!([job("s12"), job("s11")], [Some("1"), None]);
+    }
+
+    #[test]
+    fn complete_copies_are_planned_and_in_sync_or_failover_candidates() {
+        let complete = |report: Json| {
+            let tree = tree(json!({"7": {"s9": report}}));
+            tree.find_shard("s9").unwrap().complete_copies().join("")
+        };
+        assert_eq!(complete(json!({"servers": ["A"], "failoverCandidates": ["A", "C"]})), "AC");
+        assert_eq!(complete(json!({"servers": ["_A", "B"]})), "AB");
+        assert_eq!(complete(json!({"servers": ["A", "D"], "failoverCandidates": ["A", "D"]})), "A");
+        assert_eq!(complete(json!({})), "");
+    }
+
+    #[test]
+    fn a_successor_has_every_write_of_the_whole_group() {
+        let tree = tree(json!({
+            "7": {"s9": {"servers": ["A", "B", "C"]}},
+            "8": {"s11": {"servers": ["A"], "failoverCandidates": ["A", "C"]}},
+        }));
+        assert_eq!(tree.find_shard("s9").unwrap().group().successors(), ["C"]);
+    }
+}

@@ -1,0 +1,155 @@
+//! A cluster at one moment: its tree, its agents, and the time.
+
+use std::time::{Duration, SystemTime};
+
+use agencysh_agency::Value;
+use serde::Serialize;
+
+use crate::Tree;
+
+/// Timestamps of events, by the parent of the entries that have them. Others, such as the end of a lock, lie ahead.
+const PAST_TIMESTAMPS: [(&str, &[&str]); 7] = [
+    ("Supervision", &["Timestamp"]),
+    ("Supervision/Health", &["Timestamp", "LastAckedTime"]),
+    ("Current/ServersRegistered", &["timestamp"]),
+    ("Target/ToDo", &["timeCreated"]),
+    ("Target/Pending", &["timeCreated", "timeStarted"]),
+    ("Target/Finished", &["timeFinished"]),
+    ("Target/Failed", &["timeFinished"]),
+];
+
+/// A live cluster or a dump, as it was read.
+#[derive(Clone, Debug, Default)]
+pub struct Snapshot {
+    /// The tree.
+    pub tree: Tree,
+    /// The time of the tree; `None` for a dump that gives no hint.
+    pub now: Option<SystemTime>,
+    /// The agents; none if they are not known, as for a dump of the tree alone.
+    pub agents: Agents,
+}
+
+/// The members of the agency.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Agents {
+    /// The id of the leader that a majority reports.
+    pub leader_id: Option<String>,
+    /// Each agent.
+    pub agents: Vec<AgentState>,
+}
+
+/// What an agent says about itself.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct AgentState {
+    /// Such as `AGNT-` and a UUID.
+    pub id: String,
+    /// Its endpoint in the pool.
+    pub endpoint: String,
+    /// True if it has responded.
+    pub reachable: bool,
+    /// True if a majority reports it as the leader.
+    pub leading: bool,
+    /// The id of the leader according to this agent.
+    pub leader_id: Option<String>,
+    /// Its Raft term.
+    pub term: Option<u64>,
+    /// Its Raft commit index.
+    pub commit_index: Option<u64>,
+    /// Why it has not responded.
+    pub error: Option<String>,
+    /// Its response to `GET /_api/agency/config`.
+    #[serde(skip)]
+    pub config: Tree,
+}
+
+impl AgentState {
+    /// Reads the response of an agent to `GET /_api/agency/config`, or the reason why there is none.
+    pub fn new(id: String, endpoint: String, config: Result<Value, String>) -> Self {
+        let error = config.as_ref().err().cloned();
+        let config = Tree::new(config.unwrap_or_default());
+        Self {
+            id,
+            endpoint,
+            reachable: error.is_none(),
+            leading: false,
+            leader_id: config.string("/leaderId").filter(|id| !id.is_empty()).map(str::to_owned),
+            term: config.number("/term"),
+            commit_index: config.number("/commitIndex"),
+            error,
+            config,
+        }
+    }
+}
+
+impl Agents {
+    /// Finds the leader among agents.
+    pub fn new(mut agents: Vec<AgentState>) -> Self {
+        let named = || agents.iter().filter_map(|agent| agent.leader_id.as_ref());
+        let has_majority =
+            |id: &&String| named().filter(|vote| vote == id).count() * 2 > agents.len();
+        let leader_id = named().find(has_majority).cloned();
+
+        for agent in &mut agents {
+            agent.leading = leader_id.as_ref() == Some(&agent.id);
+        }
+        Self { leader_id, agents }
+    }
+
+    /// The leader.
+    pub fn leader(&self) -> Option<&AgentState> {
+        self.agents.iter().find(|agent| agent.leading)
+    }
+
+    /// Returns whether the leader was started without a supervision.
+    pub fn is_supervision_disabled(&self) -> bool {
+        let setting =
+            |leader: &AgentState| leader.config.node("/configuration/supervision").boolean();
+        self.leader().and_then(setting) == Some(false)
+    }
+}
+
+impl Snapshot {
+    /// The snapshot of a dump. If the dump does not say when it was `taken`, its latest event counts as the present.
+    pub fn of_dump(root: Value, taken: Option<SystemTime>, agents: Agents) -> Self {
+        let tree = Tree::excerpt(root);
+        let now = taken.or_else(|| latest_event(&tree));
+        Self { tree, now, agents }
+    }
+
+    /// The time since an event; `None` if it lies ahead, or if a time is unknown.
+    pub fn since(&self, time: Option<SystemTime>) -> Option<Duration> {
+        self.now?.duration_since(time?).ok()
+    }
+
+    /// The time until an event; `None` if it has passed, or if a time is unknown.
+    pub fn until(&self, time: Option<SystemTime>) -> Option<Duration> {
+        time?.duration_since(self.now?).ok()
+    }
+}
+
+fn latest_event(tree: &Tree) -> Option<SystemTime> {
+    let times = PAST_TIMESTAMPS.iter().flat_map(|(parent, keys)| {
+        let entries = tree.node(*parent).children();
+        entries.flat_map(|(_, entry)| keys.iter().filter_map(move |key| entry.at(key).time()))
+    });
+    times.max()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_time_of_a_dump_is_that_of_its_latest_event_and_never_the_end_of_a_lock() {
+        let root = json!({"arango": {
+            "Supervision": {"State": {"Timestamp": "1970-01-01T00:01:00Z"}, "Maintenance": "2999-01-01T00:00:00Z"},
+            "Target": {"HotBackup": {"Create": "2999-01-01T00:00:00Z"},
+                "Failed": {"1": {"timeFinished": "1970-01-01T00:02:00Z"}}},
+        }});
+        let now = Snapshot::of_dump(root.into(), None, Agents::default()).now;
+        assert_eq!(now, Some(SystemTime::UNIX_EPOCH + Duration::from_secs(120)));
+        assert_eq!(Snapshot::of_dump(Value::Null, None, Agents::default()).now, None);
+    }
+}
