@@ -27,7 +27,7 @@ impl RunningCluster {
         Self::start_in(Folder::new(), args)
     }
 
-    fn start_in(folder: Folder, args: &[&str]) -> Self {
+    pub(crate) fn start_in(folder: Folder, args: &[&str]) -> Self {
         let topology = folder.path().join("topology.json");
         let mut process = Command::new(env!("CARGO_BIN_EXE_agencysh"))
             .args(["cluster", "up", "--topology"])
@@ -86,7 +86,7 @@ impl RunningCluster {
     }
 
     /// Stops the cluster; returns its folder.
-    fn down(mut self) -> Folder {
+    pub(crate) fn down(mut self) -> Folder {
         assert_eq!(self.control(&["down"]).code, Some(0));
         assert_eq!(self.process.wait().unwrap().code(), Some(0));
         self.folder.take().unwrap()

@@ -169,6 +169,76 @@ fn members_join_an_agency_from_a_dump_with_renamed_servers() {
     assert!(result.code == Some(2) && result.stderr.contains("--from"), "{}", result.stderr);
 }
 
+#[test]
+fn ds1_a_cluster_that_was_killed_during_its_bootstrap_finishes_it_before_it_is_ready() {
+    let args = ["--agents", "1", "--dbservers", "2", "--coordinators", "2"];
+    let cluster = RunningCluster::start(&args);
+    let planned = value(&cluster, "Plan/Collections/_system");
+    let reported = value(&cluster, "Current/Collections/_system");
+    let factors = planned.as_object().unwrap().values().map(|entry| &entry["replicationFactor"]);
+    assert_eq!(factors.collect::<Vec<_>>(), [2; 9]);
+    assert_eq!(reported.as_object().unwrap().len(), 9);
+
+    // back to the moment after the collections were planned
+    let kill = ["kill", "coordinator1", "coordinator2", "dbserver1", "dbserver2"];
+    assert_eq!(cluster.control(&kill).code, Some(0));
+    cluster.eval(&format!(
+        r#"let agency = agency::current();
+        agency.set("Bootstrap", "{}");
+        agency.remove("SystemCollectionsCreated");
+        agency.set("Current/Collections/_system", #{{}});"#,
+        id(&cluster, "coordinator1")
+    ));
+
+    let cluster = RunningCluster::start_in(cluster.down(), &args);
+    assert_eq!(value(&cluster, "SystemCollectionsCreated"), true);
+    assert_eq!(value(&cluster, "Plan/Collections/_system"), planned);
+    assert_eq!(value(&cluster, "Current/Collections/_system"), reported);
+}
+
+/// Starts a DB-server and a coordinator from a dump with another DB-server and these collections in `_system`.
+fn start_from_dump(bootstrap: &str, collections: &Value) -> RunningCluster {
+    let dump = json!({ "arango": {
+        "Bootstrap": bootstrap,
+        "Plan": {
+            "Version": 5,
+            "DBServers": { "PRMR-old": "none" },
+            "Databases": { "_system": { "id": "1", "name": "_system" } },
+            "Collections": { "_system": collections },
+        },
+        "Current": { "Version": 5, "DBServers": { "PRMR-old": "none" } },
+        "Sync": { "LatestID": 100 },
+        // `cluster up` does not wait for the servers of the dump then
+        "Supervision": { "Health": {}, "Maintenance": "2999-01-01T00:00:00Z" },
+    }});
+    let folder = Folder::new();
+    let dump = folder.file("dump.json", dump.to_string());
+    let args = ["--agents", "1", "--dbservers", "1", "--coordinators", "1", "--from", &dump];
+    RunningCluster::start_in(folder, &args)
+}
+
+#[test]
+fn ds1_a_dump_from_before_the_bootstrap_gets_system_collections_on_running_servers() {
+    let cluster = start_from_dump("CRDN-old", &json!({}));
+
+    let shards = cluster.eval(
+        r#"json::stringify(arango::get("/_api/collection/_graphs/shards?details=true").shards.values())"#,
+    );
+    assert_eq!(shards.trim(), json!([[id(&cluster, "dbserver1")]]).to_string());
+    assert_eq!(value(&cluster, "SystemCollectionsCreated"), true);
+}
+
+#[test]
+fn ds1_other_dumps_keep_their_collections() {
+    let graphs = json!({ "7": { "id": "7", "name": "_graphs", "shards": { "s8": ["PRMR-old"] } } });
+    for (bootstrap, collections) in [("CRDN-old: done", json!({})), ("CRDN-old", graphs)] {
+        let cluster = start_from_dump(bootstrap, &collections);
+
+        assert_eq!(value(&cluster, "Plan/Collections/_system"), collections, "{bootstrap}");
+        assert_eq!(value(&cluster, "SystemCollectionsCreated"), json!(null), "{bootstrap}");
+    }
+}
+
 /// A member outside of `cluster up`, killed at the end of the test.
 struct Member(Child);
 

@@ -72,6 +72,9 @@ pub enum EmulatorError {
     /// A DB-server or coordinator did not register in time.
     #[error("{id} did not register in the agency within {after:?}")]
     RegistrationTimeout { id: String, after: Duration },
+    /// Coordinators and DB-servers did not create the system collections in time.
+    #[error("the system collections were not created within {after:?}")]
+    BootstrapTimeout { after: Duration },
     /// No server has this id or name.
     #[error("no server is called '{id}'")]
     UnknownServer { id: String },

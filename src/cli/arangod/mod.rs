@@ -364,6 +364,7 @@ fn member_process(options: &ArangodOptions, role: MemberRole, setup: ServerSetup
     config.authentication = setup.authentication;
     config.certificate = setup.certificate;
     config.log = setup.log;
+    config.system_replication_factor = options.cluster_system_replication_factor;
     MemberProcess { listener: setup.listener, config }
 }
 

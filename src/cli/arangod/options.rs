@@ -90,6 +90,10 @@ pub(super) struct ArangodOptions {
     /// Endpoint of an agent; one is enough, repeatable
     #[arg(long = "cluster.agency-endpoint", value_name = "ENDPOINT")]
     pub(super) cluster_agency_endpoint: Vec<String>,
+    /// Replicas of the system collections of _system; a new cluster waits for as many DB-servers [default: 2, or 1
+    /// with a single DB-server]
+    #[arg(long = "cluster.system-replication-factor", value_name = "N")]
+    pub(super) cluster_system_replication_factor: Option<usize>,
     /// Endpoint to listen on: tcp://HOST:PORT, or ssl://HOST:PORT for TLS; of several, the last one with a port
     #[arg(long = "server.endpoint", value_name = "ENDPOINT")]
     #[arg(default_value = "tcp://127.0.0.1:8529")]

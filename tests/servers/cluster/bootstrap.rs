@@ -1,10 +1,11 @@
-//! S1 to S3: registration of servers, and unique ids.
+//! S1 to S3: registration of servers, and unique ids. DS1: the system collections of `_system`.
 
 use std::collections::BTreeSet;
 
-use serde_json::json;
+use agencysh::emulator::{ClusterSize, EmbeddedCluster};
+use serde_json::{Value, json};
 
-use crate::cluster::support::{TestCluster, shared, wait_until};
+use crate::cluster::support::{TestCluster, client_of, shared, wait_until};
 
 #[test]
 fn s1_every_server_is_registered_and_good() {
@@ -64,4 +65,56 @@ fn s3_a_restarted_server_has_the_next_reboot_id_and_the_same_short_name() {
         let after = cluster.client.get(&short).unwrap().unwrap();
         assert_eq!(before == after, id.starts_with("PRMR-"), "{before} {after}");
     }
+}
+
+/// Checks that `_system` has its system collections, each once and with all replicas in sync.
+#[track_caller]
+fn assert_system_collections(tree: &Value, replication_factor: usize) {
+    assert_eq!(tree["SystemCollectionsCreated"], true);
+    let planned = tree["Plan"]["Collections"]["_system"].as_object().unwrap();
+    let mut names: Vec<_> = planned.values().map(|entry| entry["name"].as_str().unwrap()).collect();
+    names.sort_unstable();
+    let expected =
+        "_analyzers _appbundles _apps _aqlfunctions _frontend _graphs _jobs _queues _users";
+    assert_eq!(names.join(" "), expected);
+
+    let graphs = planned.values().find(|entry| entry["name"] == "_graphs").unwrap();
+    let servers = graphs["shards"].as_object().unwrap().values().next().unwrap();
+    assert_eq!(servers.as_array().unwrap().len(), replication_factor);
+
+    for (id, entry) in planned {
+        let prototype = if entry == graphs { &Value::Null } else { &graphs["id"] };
+        assert_eq!(entry["distributeShardsLike"], *prototype, "{entry}");
+        assert_eq!(entry["replicationFactor"], replication_factor, "{entry}");
+
+        let shard = entry["shards"].as_object().unwrap().keys().next().unwrap();
+        assert_eq!(entry["shards"], json!({ shard: servers }));
+        assert_eq!(tree["Current"]["Collections"]["_system"][id][shard]["servers"], *servers);
+    }
+}
+
+#[test]
+fn ds1_the_system_collections_exist_when_the_cluster_has_started() {
+    for (dbservers, coordinators, replication_factor) in [(1, 1, 1), (2, 3, 2), (3, 1, 2)] {
+        let size = ClusterSize { agents: 1, dbservers, coordinators };
+        let cluster = EmbeddedCluster::start(size).unwrap();
+
+        let tree = client_of(&cluster).get("/arango").unwrap().unwrap();
+        assert_system_collections(&tree, replication_factor);
+    }
+}
+
+#[test]
+fn ds1_a_cluster_without_db_servers_gets_the_system_collections_with_its_first_one() {
+    let cluster = TestCluster::healthy(0, 2);
+    assert_eq!(cluster.tree()["SystemCollectionsCreated"], Value::Null);
+    cluster.embedded.kill("coordinator1").unwrap();
+    cluster.embedded.restart("coordinator2").unwrap();
+
+    cluster.embedded.add_dbserver().unwrap();
+
+    let tree = cluster.wait("the system collections", |tree| {
+        (tree["SystemCollectionsCreated"] == true).then(|| tree.clone())
+    });
+    assert_system_collections(&tree, 1);
 }

@@ -45,6 +45,14 @@ pub(crate) fn get(url: &str) -> Value {
     serde_json::from_slice(&response.body).unwrap()
 }
 
+/// Returns a client of the cluster's agency.
+pub(crate) fn client_of(cluster: &EmbeddedCluster) -> AgencyClient {
+    let endpoints = cluster.endpoints();
+    let endpoints = endpoints.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
+    let options = ClientOptions { endpoints, ..ClientOptions::default() };
+    AgencyClient::new(options, Deadline::default()).unwrap()
+}
+
 /// An emulated cluster with a client of its agency.
 pub(crate) struct TestCluster {
     pub(crate) embedded: EmbeddedCluster,
@@ -100,10 +108,7 @@ impl TestCluster {
     fn start_configured(size: ClusterSize, config: ClusterConfig) -> Self {
         let ClusterSize { dbservers, coordinators, .. } = size;
         let embedded = EmbeddedCluster::start_configured(size, config).unwrap();
-        let endpoints = embedded.endpoints();
-        let endpoints = endpoints.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
-        let options = ClientOptions { endpoints, ..ClientOptions::default() };
-        let client = AgencyClient::new(options, Deadline::default()).unwrap();
+        let client = client_of(&embedded);
         let http = HttpClient::new(HttpOptions::default()).unwrap();
         let cluster = Self { embedded, client, http };
         let all = dbservers + coordinators;

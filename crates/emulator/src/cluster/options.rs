@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::server::ServerCommand;
 use super::{LaunchOptions, ServerRole, TopologyServer, parent_lock};
 use crate::agent::SupervisionConfig;
+use crate::coordinator::system_replication_factor;
 use crate::member::MemberRole;
 use crate::web::to_url;
 use agencysh_client::process_identity::own_identity;
@@ -106,7 +107,7 @@ impl ClusterOptions {
     ) -> ServerCommand {
         let home = self.home_directory(role, number);
         let server = self.topology_server((role, number), endpoint);
-        let defaults = server_arguments(&ServerSettings {
+        let mut defaults = server_arguments(&ServerSettings {
             role,
             endpoint: endpoint.to_owned(),
             agents: agents.to_vec(),
@@ -117,6 +118,12 @@ impl ClusterOptions {
             wait_for_sync: self.launch.wait_for_sync,
             election_timeout: ELECTION_TIMEOUT,
         });
+        if role == ServerRole::Coordinator {
+            // a coordinator cannot know whether more DB-servers are about to start
+            let factor = system_replication_factor(self.launch.dbservers).to_string();
+            defaults.extend(["--cluster.system-replication-factor".into(), factor.into()]);
+        }
+
         let custom = self.launch.arguments.get(&role.to_string()).into_iter().flatten();
         let custom: Vec<OsString> = custom.map(OsString::from).collect();
         let mut program = self.program.iter().cloned();

@@ -1,4 +1,4 @@
-//! ReadinessProbe checks of servers: the members must be registered and healthy.
+//! Readiness checks: the members must be registered and healthy, and the system collections must exist.
 
 use std::time::Duration;
 
@@ -6,9 +6,10 @@ use serde_json::Value;
 
 use super::Result;
 use super::server::Process;
+use crate::coordinator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader};
 use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response, TlsOptions};
 use agencysh_client::{AgencyClient, ClientAuth, Deadline};
-use agencysh_model::MAINTENANCE;
+use agencysh_model::{MAINTENANCE, Tree};
 
 /// Timeout of one request.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -46,6 +47,21 @@ impl ReadinessProbe {
             Ok(tree) => registration_problem(&tree, [&current, &registered, &health]),
             Err(error) => Some(error.to_string()),
         }
+    }
+
+    /// Reason why these servers are still expected to create the system collections, or `None`.
+    pub(super) fn bootstrap_problem(&self, processes: &[Process]) -> Option<String> {
+        let tree = match self.agency.read(&BOOTSTRAP_PATHS) {
+            Ok(tree) => Tree(tree.into()),
+            Err(error) => return Some(error.to_string()),
+        };
+
+        // a dump may have planned them on a server that does not run, and so never reports them
+        let is_leader_missing = system_collections_leader(&tree).is_some_and(|leader| {
+            processes.iter().all(|process| process.status.server.id != *leader)
+        });
+        let is_pending = !is_bootstrapped(&tree) && !is_leader_missing;
+        is_pending.then(|| "the system collections do not exist yet".to_owned())
     }
 
     /// Returns whether the HTTP server responds.

@@ -29,9 +29,9 @@ const IMPORT_TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_START_ATTEMPTS: usize = 3;
 
 impl ProcessCluster {
-    /// Starts all servers. Returns when all agents know the leader, the initial content has been written and all members
-    /// are ready; the topology file is written last. Control requests are sent to `requests`. Ends early when
-    /// `interrupted` returns true.
+    /// Starts all servers. Returns when all agents know the leader, the initial content has been written, all
+    /// members are ready and the system collections exist; the topology file is written last. Control requests are
+    /// sent to `requests`. Ends early when `interrupted` returns true.
     ///
     /// # Errors
     /// [`ProcessClusterError`]; all servers have been stopped then.
@@ -97,6 +97,9 @@ impl ProcessCluster {
                 false => START_TIMEOUT,
             };
             self.start_members(timeout, interrupted)?;
+        }
+        if self.options.launch.dbservers > 0 && self.options.launch.coordinators > 0 {
+            self.wait_bootstrapped(interrupted)?;
         }
         self.write_topology()
     }
@@ -243,6 +246,13 @@ impl ProcessCluster {
             processes.iter_mut().filter(|process| !process.is_agent()).find_map(|process| {
                 readiness.problem(process).map(|problem| format!("{} {problem}", process.name()))
             })
+        })
+    }
+
+    fn wait_bootstrapped(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+        let readiness = self.readiness()?;
+        self.wait_ready(0..self.processes.len(), START_TIMEOUT, interrupted, |processes| {
+            readiness.bootstrap_problem(processes)
         })
     }
 

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tokio::sync::Mutex;
 
 use super::http_json::unavailable;
@@ -16,6 +16,9 @@ use agencysh_client::Outcome;
 use agencysh_model::Transaction;
 
 const COMMIT_INDEX_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// In the transient store.
+const HEARTBEATS: &str = "/arango/Sync/ServerStates";
 
 /// Status and body.
 pub(crate) type PeerResponse = Result<(StatusCode, Value), PeerError>;
@@ -34,6 +37,9 @@ pub(crate) trait CoordinatorBackend: Send + Sync + 'static {
 
     /// Reads tree and log of the leading agent.
     fn agency_state(&self) -> BoxFuture<'_, ApiResult<Json>>;
+
+    /// Reads the last heartbeat of each server, by id.
+    fn heartbeats(&self) -> BoxFuture<'_, ApiResult<Json>>;
 
     /// Sends a request to another server and returns status and body.
     fn send<'a>(
@@ -74,6 +80,14 @@ impl CoordinatorBackend for Member {
                 .with_client(|client| client.state(None))
                 .await
                 .map_err(|error| unavailable(&error))
+        })
+    }
+
+    fn heartbeats(&self) -> BoxFuture<'_, ApiResult<Json>> {
+        Box::pin(async move {
+            let read = self.agency.with_client(|client| client.transient(&[json!([HEARTBEATS])]));
+            let trees = read.await.map_err(|error| unavailable(&error))?;
+            Ok(trees.first().and_then(|tree| tree.pointer(HEARTBEATS)).cloned().unwrap_or_default())
         })
     }
 

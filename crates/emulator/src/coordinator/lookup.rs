@@ -8,6 +8,8 @@ use agencysh_agency::{Object, Value};
 use agencysh_model::collection::is_true;
 use agencysh_model::{ServerId, Tree, child_str, paths};
 
+pub(super) const SYSTEM_DATABASE: &str = "_system";
+
 /// The value of `key` in the object at `path`.
 pub(super) fn child_at<'a>(tree: &'a Tree, path: &str, key: &str) -> Option<&'a Value> {
     tree.get(path)?.get(key)

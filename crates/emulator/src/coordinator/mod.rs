@@ -4,6 +4,7 @@
 //! transactions only. Its only own state is a block of unique ids, so all coordinators are equal.
 //!
 //! * `backend`: access to the agency and to other servers
+//! * `bootstrap`: the system collections of a new cluster
 //! * `cluster`: `/_admin/cluster` and `/_api/cluster`: health, jobs, maintenance
 //! * `collections`: `/_api/collection`
 //! * `databases`: `/_api/database`
@@ -15,6 +16,7 @@
 //! * `users`: login, `/_api/user`, access levels
 
 mod backend;
+mod bootstrap;
 mod cluster;
 mod collections;
 mod databases;
@@ -41,6 +43,9 @@ use super::web::{ApiError, ApiRequest, ApiResult, Routes};
 use agencysh_client::{JwtSecret, Outcome};
 use agencysh_model::{ServerId, Transaction, Tree};
 use backend::{CommitIndexReader, CoordinatorBackend, PeerResponse};
+pub(crate) use bootstrap::{
+    BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor,
+};
 use http_json::{not_found, request_timeout};
 use ids::ReservedIds;
 pub(crate) use users::AgencyUsers;

@@ -10,6 +10,7 @@ use super::agency::{AgencyContents, EmbeddedAgency};
 use super::servers::{RunningServer, ServerConfig};
 use super::{EmbeddedServerStatus, Result, reserve_free_port};
 use crate::agent::{Storage, SupervisionConfig};
+use crate::coordinator::system_replication_factor;
 use crate::member::{MemberConfig, MemberRole, MemberTiming, ShutdownMode};
 use crate::partition::port_of;
 use crate::{EmulatorError, temporary_folder};
@@ -68,6 +69,8 @@ impl Default for ClusterConfig {
 pub struct EmbeddedCluster {
     agency: EmbeddedAgency,
     timing: MemberTiming,
+    /// Replication factor of the system collections of `_system`.
+    system_replication_factor: usize,
     /// Number of DB-servers started so far, for their names.
     dbservers: AtomicUsize,
     /// Contains the data directories.
@@ -75,12 +78,13 @@ pub struct EmbeddedCluster {
 }
 
 impl EmbeddedCluster {
-    /// Starts the servers. Returns when the agency has a leader and its initial contents, and all members
-    /// are registered. Without members there is no supervision.
+    /// Starts the servers. Returns when the agency has a leader and its initial contents, all members are
+    /// registered and, if there are DB-servers and coordinators, `_system` has its system collections. Without
+    /// members there is no supervision.
     ///
     /// # Errors
-    /// The number of agents is even, a port cannot be bound, or there is no leader or a member is not
-    /// registered within ten seconds.
+    /// The number of agents is even, a port cannot be bound, or one of these steps takes more than ten
+    /// seconds.
     pub fn start(size: ClusterSize) -> Result<Self> {
         Self::start_configured(size, ClusterConfig::default())
     }
@@ -99,12 +103,23 @@ impl EmbeddedCluster {
             }
             agent.supervision = SupervisionConfig { enabled, ..config.supervision.clone() };
         })?;
-        let cluster = Self { agency, timing: config.timing, dbservers: AtomicUsize::new(0), data };
+
+        let cluster = Self {
+            agency,
+            timing: config.timing,
+            system_replication_factor: system_replication_factor(size.dbservers),
+            dbservers: AtomicUsize::new(0),
+            data,
+        };
         let dbservers = (0..size.dbservers).map(|_| cluster.next_dbserver());
         let coordinators =
             (1..=size.coordinators).map(|n| (format!("coordinator{n}"), MemberRole::Coordinator));
         let members: Vec<_> = dbservers.chain(coordinators).collect();
         cluster.start_members(members)?;
+
+        if size.dbservers > 0 && size.coordinators > 0 {
+            cluster.agency.servers.wait_bootstrapped()?;
+        }
         Ok(cluster)
     }
 
@@ -123,6 +138,7 @@ impl EmbeddedCluster {
             let mut config = MemberConfig::new(role, endpoint, self.agency.endpoints());
             config.directory = Some(self.data.path().join(&name));
             config.timing = self.timing;
+            config.system_replication_factor = Some(self.system_replication_factor);
             config.link = self.agency.network.link_from(&config.endpoint);
             let config = ServerConfig::Member(config);
             let start = servers.runtime.spawn(RunningServer::start(listener, config.clone()));

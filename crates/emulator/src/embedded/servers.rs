@@ -19,6 +19,8 @@ use crate::{EmulatorError, WORKER_THREADS, lock};
 
 /// Timeout until a member is registered in the agency.
 const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(10);
+/// Timeout until registered members have created the system collections.
+const BOOTSTRAP_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Clone)]
 pub(super) enum ServerConfig {
@@ -203,6 +205,18 @@ impl Servers {
             _ => None,
         });
         agents.collect()
+    }
+
+    /// Waits until the system collections exist, which needs a coordinator and a DB-server.
+    pub(super) fn wait_bootstrapped(&self) -> Result<()> {
+        let waiting = self.lock().iter().find_map(|server| match &server.running {
+            Some(RunningServer::Member(member)) => member.wait_bootstrapped(),
+            _ => None,
+        });
+        let waiting = waiting.ok_or(EmulatorError::Stopped)?;
+
+        let result = self.run(async { tokio::time::timeout(BOOTSTRAP_TIMEOUT, waiting).await })?;
+        result.map_err(|_| EmulatorError::BootstrapTimeout { after: BOOTSTRAP_TIMEOUT })
     }
 
     /// The status of all servers.

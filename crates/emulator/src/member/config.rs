@@ -31,6 +31,9 @@ pub struct MemberConfig {
     pub log: LogControl,
     /// Reported ArangoDB version.
     pub version: String,
+    /// Number of DB-servers that a coordinator of a new cluster waits for, and that get a replica of the system
+    /// collections of `_system`. `None` means 2, or 1 if no second DB-server starts within some seconds.
+    pub system_replication_factor: Option<usize>,
     /// Delays and timeouts.
     pub timing: MemberTiming,
     /// Network link to agents and other members.
@@ -88,6 +91,7 @@ impl MemberConfig {
             limits: ServerLimits::default(),
             log: LogControl::default(),
             version: ARANGODB_VERSION.to_owned(),
+            system_replication_factor: None,
             timing: MemberTiming::default(),
             link: Link::default(),
         }

@@ -61,13 +61,14 @@ impl MemberService {
     }
 
     /// Runs the background tasks of this role. After an error, the server cannot continue.
-    pub(super) async fn run_background_tasks(self) -> Result<()> {
+    pub(super) async fn run_background_tasks(self, config: &MemberConfig) -> Result<()> {
         match self {
             Self::DbServer(server) => {
                 server.run().await.map_err(|error| MemberError::Data(Box::new(error)))
             }
             Self::Coordinator(coordinator) => {
                 coordinator.remove_unfinished_databases().await;
+                coordinator.bootstrap(config.system_replication_factor, &config.version).await;
                 Ok(())
             }
         }

@@ -14,7 +14,7 @@ use super::{
     AgencyView, Member, MemberAgency, MemberConfig, MemberError, MemberRole, PeerClient, Result,
     Suspension, join, registration,
 };
-use crate::coordinator::AgencyUsers;
+use crate::coordinator::{AgencyUsers, is_bootstrapped};
 use crate::tasks::run_blocking;
 use crate::web::{ListenerConfig, listener};
 use agencysh_model::Transaction;
@@ -99,9 +99,9 @@ async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<
     }
     // set only here
     let _ = running.registered.set(registered);
-    let started = running.started.clone();
+    let (started, config) = (running.started.clone(), config.clone());
     tasks.spawn(async move {
-        if let Err(error) = service.run_background_tasks().await {
+        if let Err(error) = service.run_background_tasks(&config).await {
             started.send_replace(Some(Err(Arc::new(error))));
         }
     });
@@ -132,6 +132,15 @@ impl MemberHandle {
             let result = started.wait_for(Option::is_some).await.ok().and_then(|one| one.clone());
             result.unwrap_or_else(|| Err(Arc::new(MemberError::ShuttingDown)))
         }
+    }
+
+    /// Returns once the member sees that the cluster is bootstrapped; `None` if the member is not registered.
+    pub(crate) fn wait_bootstrapped(&self) -> Option<impl Future<Output = ()> + Send + use<>> {
+        let view = self.running.registered.get()?.member.view.clone();
+        Some(async move {
+            // cannot fail: the view holds the sender
+            let _ = view.changes().wait_for(|_| is_bootstrapped(&view.tree())).await;
+        })
     }
 
     /// Returns the error when the member cannot start or continue.

@@ -119,7 +119,7 @@ pub(crate) fn find_collection(
 }
 
 /// Returns whether a name is in use, also by a collection that is being created.
-pub(super) fn is_name_taken(tree: &Tree, database: &str, name: &str) -> bool {
+pub(crate) fn is_name_taken(tree: &Tree, database: &str, name: &str) -> bool {
     let reserved = child_at(tree, "/arango/Target/CollectionNames", database);
     (tree.uses_replication2(database) && reserved.is_some_and(|names| names.get(name).is_some()))
         || entries(tree, database).any(|(_, entry)| child_str(entry, "name") == Some(name))

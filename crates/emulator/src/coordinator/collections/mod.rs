@@ -1,6 +1,6 @@
 //! Collections: `/_api/collection` (§6).
 //!
-//! * `create`: creates collections
+//! * `create`: creates collections, including the system collections of databases
 //! * `create_request`: body of `POST /_api/collection`
 //! * `find`: finds and lists collections in the Plan
 //! * `indexes`: `/_api/index`
@@ -16,9 +16,13 @@ mod replication1;
 mod replication2;
 mod update;
 
+pub(super) use create::system::{
+    FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, system_collection_names,
+};
 pub(super) use create_request::ReplicationFactor;
 pub(super) use find::{
-    PlannedCollection, PlannedShard, all_collections, find_collection, properties, server_ids,
+    PlannedCollection, PlannedShard, all_collections, find_collection, is_name_taken, properties,
+    server_ids,
 };
 
 use super::{Coordinator, documents_not_supported};

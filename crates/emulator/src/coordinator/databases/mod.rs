@@ -4,15 +4,13 @@ use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
 use super::Coordinator;
-use super::lookup::{complete_database, database};
+use super::lookup::{SYSTEM_DATABASE, complete_database, database};
 use crate::coordinator::collections::ReplicationFactor;
 use crate::coordinator::http_json::{JsonBody, bad_request, object, result, success};
 use crate::coordinator::lookup::{child_at, combined_result, is_valid_name, running_db_servers};
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
 use agencysh_agency::Object;
 use agencysh_model::{Transaction, Tree, paths};
-
-const SYSTEM_DATABASE: &str = "_system";
 
 /// The endpoints below `/_api/database`.
 pub(super) fn routes() -> Routes<Coordinator> {

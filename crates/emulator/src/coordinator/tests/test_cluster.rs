@@ -266,6 +266,11 @@ impl CoordinatorBackend for TestCluster {
         Box::pin(std::future::ready(Ok(state)))
     }
 
+    /// This agency has no transient store, so tests write heartbeats into the tree.
+    fn heartbeats(&self) -> BoxFuture<'_, ApiResult<Json>> {
+        Box::pin(std::future::ready(Ok(self.json("/arango/Sync/ServerStates"))))
+    }
+
     fn send<'a>(
         &'a self,
         endpoint: &'a str,

@@ -1,35 +1,21 @@
 //! Creates collections: `POST /_api/collection`.
 
+pub(super) mod system;
+
 use axum::http::StatusCode;
 use rand::seq::SliceRandom;
-use serde_json::json;
 
+use self::system::FIRST_SYSTEM_COLLECTION;
 use super::create_request::{
     CreateCollection, DatabaseDefaults, MAX_SHARDS, NewCollection, ReplicationFactor,
 };
 use super::find::{PlannedCollection, find_collection, is_name_taken, properties};
 use super::{replication1, replication2};
 use crate::coordinator::Coordinator;
-use crate::coordinator::http_json::{JsonBody, bad_request, object, ok};
+use crate::coordinator::http_json::{JsonBody, bad_request, ok};
 use crate::coordinator::lookup::{available_db_servers, database};
 use crate::web::{ApiError, ApiRequest, ApiResult};
 use agencysh_model::{ServerId, Tree, paths};
-
-/// All others are distributed like this one; in databases with `sharding: "single"`, so are the
-/// collections of users.
-const FIRST_SYSTEM_COLLECTION: &str = "_graphs";
-const SYSTEM_COLLECTIONS: [&str; 8] = [
-    FIRST_SYSTEM_COLLECTION,
-    "_analyzers",
-    "_appbundles",
-    "_apps",
-    "_aqlfunctions",
-    "_frontend",
-    "_jobs",
-    "_queues",
-];
-/// Used if there are enough DB-servers.
-const SYSTEM_REPLICATION_FACTOR: u64 = 2;
 
 impl Coordinator {
     /// `POST /_api/collection`.
@@ -51,30 +37,6 @@ impl Coordinator {
         let tree = self.view().tree();
         let visible = collections.last().map(|collection| &*collection.id).unwrap_or_default();
         ok(properties(&tree, &find_collection(&tree, &request.database, visible)?).into())
-    }
-
-    /// Creates the system collections of a new database.
-    pub(crate) async fn create_system_collections(&self, name: &str) -> ApiResult<()> {
-        let tree = self.view().tree();
-        let mut defaults = DatabaseDefaults::from_plan(database(&tree, name));
-        if !defaults.one_shard {
-            let servers = available_db_servers(&tree).len() as u64;
-            let replicas = SYSTEM_REPLICATION_FACTOR.min(servers.max(1));
-            defaults.replication_factor = ReplicationFactor(replicas);
-            defaults.write_concern = 1;
-        }
-        let parse = |name: &str| {
-            let body = JsonBody(object(json!({ "name": name, "isSystem": true })));
-            CreateCollection::parse(&body, defaults)
-        };
-        let first_id = self.unique_ids(SYSTEM_COLLECTIONS.len() as u64).await?;
-        let mut collections = Vec::new();
-        for (id, name) in (first_id..).zip(SYSTEM_COLLECTIONS) {
-            collections.extend(parse(name)?.collections(id));
-        }
-        let mut create = parse(FIRST_SYSTEM_COLLECTION)?;
-        create.enforce_replication_factor = false;
-        self.create_collections(name, create, &collections).await
     }
 
     async fn create_collections(

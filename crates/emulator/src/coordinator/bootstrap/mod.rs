@@ -1,0 +1,163 @@
+//! Bootstrap of a new cluster: the system collections of `_system`, and the keys that announce them (§1.1).
+//!
+//! It consists of two transactions: one plans all collections, the other marks the bootstrap as done once Current has
+//! them. Every coordinator attempts both, and preconditions let one succeed. No coordinator owns the work, so the
+//! collections are not marked with `isBuilding`, and a crash leaves nothing to clean up or to take over.
+
+use std::time::Duration;
+
+use rand::seq::SliceRandom;
+use tokio::time::Instant;
+
+use super::Coordinator;
+use super::collections::{
+    FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, find_collection,
+    is_name_taken, system_collection_names,
+};
+use super::lookup::{SYSTEM_DATABASE, available_db_servers, combined_result, database};
+use crate::web::ApiResult;
+use crate::web::server_info::version_number;
+use agencysh_model::{ServerId, Transaction, Tree, paths};
+
+const BOOTSTRAP: &str = "/arango/Bootstrap";
+const SYSTEM_COLLECTIONS_CREATED: &str = "/arango/SystemCollectionsCreated";
+const UPGRADE_VERSION: &str = "/arango/ClusterUpgradeVersion";
+
+/// The paths that [`is_bootstrapped`] and [`system_collections_leader`] read.
+pub(crate) const BOOTSTRAP_PATHS: [&str; 2] = [BOOTSTRAP, "/arango/Plan/Collections/_system"];
+
+/// Without a configured replication factor: time after which the first DB-server is taken to be the only one.
+const SECOND_DB_SERVER_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Returns whether a coordinator has finished the bootstrap.
+pub(crate) fn is_bootstrapped(tree: &Tree) -> bool {
+    tree.string(BOOTSTRAP).is_some_and(|state| state.ends_with(": done"))
+}
+
+/// The DB-server that has to report the system collections of `_system`, once they are planned.
+pub(crate) fn system_collections_leader(tree: &Tree) -> Option<ServerId> {
+    let first = find_collection(tree, SYSTEM_DATABASE, FIRST_SYSTEM_COLLECTION).ok()?;
+    first.shards().first()?.servers.first().cloned()
+}
+
+/// The replication factor of `_system`'s collections in a cluster that is started with so many DB-servers.
+pub(crate) fn system_replication_factor(db_servers: usize) -> usize {
+    db_servers.clamp(1, SYSTEM_REPLICATION_FACTOR)
+}
+
+impl Coordinator {
+    /// Returns when this coordinator or another one has bootstrapped the cluster, which needs as many DB-servers as
+    /// `replication_factor`. `version` is that of this server.
+    pub(crate) async fn bootstrap(&self, replication_factor: Option<usize>, version: &str) {
+        let mut placement = Placement { replication_factor, first_server_seen: None };
+        loop {
+            let index = self.view().index();
+            let tree = self.view().tree();
+            if is_bootstrapped(&tree) {
+                return;
+            }
+
+            if let Err(error) = self.advance_bootstrap(&tree, &mut placement, version).await {
+                tracing::warn!(%error, "a step of the bootstrap failed and will be retried");
+            }
+            self.wait_for_newer_tree(index).await;
+        }
+    }
+
+    /// Writes the next transaction, if it is due. A failed precondition is no error: the tree is outdated then.
+    async fn advance_bootstrap(
+        &self,
+        tree: &Tree,
+        placement: &mut Placement,
+        version: &str,
+    ) -> ApiResult<()> {
+        let transaction = if !can_create_collections(tree) {
+            finish(tree, &self.id, version)
+        } else if !is_name_taken(tree, SYSTEM_DATABASE, FIRST_SYSTEM_COLLECTION) {
+            let serving = self.serving_db_servers(tree).await?;
+            let Some(servers) = placement.choose(serving, Instant::now()) else { return Ok(()) };
+            self.plan_system_database(tree, servers).await?.set(BOOTSTRAP, &*self.id)
+        } else if are_reported(tree) {
+            finish(tree, &self.id, version).set(SYSTEM_COLLECTIONS_CREATED, true)
+        } else {
+            return Ok(());
+        };
+
+        let transaction = transaction
+            .when_unchanged(paths::PLAN_VERSION, tree.get(paths::PLAN_VERSION))
+            .when_unchanged(BOOTSTRAP, tree.get(BOOTSTRAP));
+        self.write(transaction).await.map(drop)
+    }
+
+    /// The available DB-servers that send heartbeats. The tree does not show that: the servers of a dump look healthy
+    /// in it for almost a minute, and new ones have no health yet.
+    async fn serving_db_servers(&self, tree: &Tree) -> ApiResult<Vec<ServerId>> {
+        let mut servers = available_db_servers(tree);
+        if !servers.is_empty() {
+            let heartbeats = self.backend.heartbeats().await?;
+            servers.retain(|id| heartbeats[&**id]["status"] == "SERVING");
+        }
+        Ok(servers)
+    }
+}
+
+/// Chooses the DB-servers of the system collections while servers are still starting.
+struct Placement {
+    replication_factor: Option<usize>,
+    first_server_seen: Option<Instant>,
+}
+
+impl Placement {
+    /// Returns the servers, the leader first; `None` while there are too few.
+    fn choose(&mut self, mut serving: Vec<ServerId>, now: Instant) -> Option<Vec<ServerId>> {
+        if serving.is_empty() {
+            return None;
+        }
+
+        let waited = now - *self.first_server_seen.get_or_insert(now);
+        let replicas = match self.replication_factor {
+            Some(factor) => factor.max(1),
+            None if waited < SECOND_DB_SERVER_TIMEOUT => SYSTEM_REPLICATION_FACTOR,
+            None => system_replication_factor(serving.len()),
+        };
+
+        serving.shuffle(&mut rand::rng());
+        serving.get(..replicas).map(<[ServerId]>::to_vec)
+    }
+}
+
+/// False for some incomplete or edited dumps. They have to start nevertheless, without system collections.
+fn can_create_collections(tree: &Tree) -> bool {
+    database(tree, SYSTEM_DATABASE).is_some()
+        && !tree.uses_replication2(SYSTEM_DATABASE)
+        && tree.number(paths::LATEST_ID).is_some()
+        && tree.number(paths::PLAN_VERSION).is_some()
+}
+
+/// Returns whether Current has all shards of the planned system collections, without an error.
+fn are_reported(tree: &Tree) -> bool {
+    let mut collections = all_collections(tree, SYSTEM_DATABASE);
+    collections.retain(|collection| {
+        system_collection_names(SYSTEM_DATABASE).any(|name| name == collection.name)
+    });
+
+    let reports = collections.iter().flat_map(|collection| {
+        let current = tree.get(&paths::current_collection(SYSTEM_DATABASE, &collection.id));
+        collection.shards().into_iter().map(move |shard| current?.get(&shard.name))
+    });
+    // a `_graphs` that a client is still creating is not among them
+    system_collections_leader(tree).is_some() && combined_result(reports) == Some(Ok(()))
+}
+
+/// Marks the bootstrap as done, and records the version without its patch level.
+fn finish(tree: &Tree, id: &str, version: &str) -> Transaction {
+    let done = Transaction::new().set(BOOTSTRAP, format!("{id}: done"));
+    let number = version_number(version) / 100 * 100;
+    match tree.number(UPGRADE_VERSION) {
+        Some(newer) if newer >= number => done,
+        _ => done.set(UPGRADE_VERSION, number),
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,97 @@
+//! The system collections of a database.
+
+use serde_json::json;
+
+use crate::coordinator::Coordinator;
+use crate::coordinator::collections::create_request::{
+    CreateCollection, DatabaseDefaults, NewCollection, ReplicationFactor,
+};
+use crate::coordinator::collections::find::is_name_taken;
+use crate::coordinator::collections::replication1;
+use crate::coordinator::http_json::{JsonBody, object};
+use crate::coordinator::lookup::{SYSTEM_DATABASE, available_db_servers, database};
+use crate::web::ApiResult;
+use agencysh_model::{ServerId, Transaction, Tree, paths};
+
+/// All others are distributed like this one; in databases with `sharding: "single"`, so are the
+/// collections of users.
+pub(crate) const FIRST_SYSTEM_COLLECTION: &str = "_graphs";
+/// Those that every database has.
+const SYSTEM_COLLECTIONS: [&str; 8] = [
+    FIRST_SYSTEM_COLLECTION,
+    "_analyzers",
+    "_appbundles",
+    "_apps",
+    "_aqlfunctions",
+    "_frontend",
+    "_jobs",
+    "_queues",
+];
+/// Used if there are enough DB-servers.
+pub(crate) const SYSTEM_REPLICATION_FACTOR: usize = 2;
+
+/// The names of the system collections of a database, [`FIRST_SYSTEM_COLLECTION`] first.
+pub(crate) fn system_collection_names(database: &str) -> impl Iterator<Item = &'static str> {
+    SYSTEM_COLLECTIONS.into_iter().chain((database == SYSTEM_DATABASE).then_some("_users"))
+}
+
+impl Coordinator {
+    /// Creates the system collections of a new database.
+    pub(crate) async fn create_system_collections(&self, name: &str) -> ApiResult<()> {
+        let tree = self.view().tree();
+        let mut defaults = DatabaseDefaults::from_plan(database(&tree, name));
+        if !defaults.one_shard {
+            let replicas = available_db_servers(&tree).len().clamp(1, SYSTEM_REPLICATION_FACTOR);
+            defaults.replication_factor = ReplicationFactor(replicas as u64);
+            defaults.write_concern = 1;
+        }
+
+        let mut create = parse(FIRST_SYSTEM_COLLECTION, defaults)?;
+        create.enforce_replication_factor = false;
+        let names = system_collection_names(name).collect();
+        let collections = self.new_collections(names, defaults).await?;
+        self.create_collections(name, create, &collections).await
+    }
+
+    /// Returns the transaction that adds the missing system collections of `_system` to the Plan, with a replica on
+    /// each of `servers`. The caller has to make sure that the Plan is still that of `tree`.
+    pub(crate) async fn plan_system_database(
+        &self,
+        tree: &Tree,
+        servers: Vec<ServerId>,
+    ) -> ApiResult<Transaction> {
+        let replication_factor = ReplicationFactor(servers.len() as u64);
+        let defaults = DatabaseDefaults { replication_factor, write_concern: 1, one_shard: false };
+        let create = parse(FIRST_SYSTEM_COLLECTION, defaults)?;
+
+        let missing = system_collection_names(SYSTEM_DATABASE)
+            .filter(|name| !is_name_taken(tree, SYSTEM_DATABASE, name));
+        let collections = self.new_collections(missing.collect(), defaults).await?;
+        let first_shard = self.unique_ids(collections.len() as u64).await?;
+        let entries =
+            replication1::plan_entries(&create, &collections, None, &[servers], first_shard);
+
+        let mut transaction = Transaction::new().increment(paths::PLAN_VERSION);
+        for (id, entry) in entries {
+            transaction = transaction.set(paths::plan_collection(SYSTEM_DATABASE, id), entry);
+        }
+        Ok(transaction)
+    }
+
+    async fn new_collections(
+        &self,
+        names: Vec<&str>,
+        defaults: DatabaseDefaults,
+    ) -> ApiResult<Vec<NewCollection>> {
+        let mut collections = Vec::new();
+        for name in names {
+            collections.extend(parse(name, defaults)?.collections(self.unique_id().await?));
+        }
+        Ok(collections)
+    }
+}
+
+fn parse(name: &str, defaults: DatabaseDefaults) -> ApiResult<CreateCollection> {
+    let body = JsonBody(object(json!({ "name": name, "isSystem": true })));
+    CreateCollection::parse(&body, defaults)
+}
