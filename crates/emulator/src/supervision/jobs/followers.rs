@@ -49,23 +49,31 @@ pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
         let current = shard.complete_copies();
         let is_alive = |server: &str| is_alive(context.tree, server);
         let is_in_sync = |server: &str| current.contains(&server);
-        Some(remaining(&shard.servers, replication_factor, is_alive, is_in_sync))
+        remaining(&shard.servers, replication_factor, is_alive, is_in_sync)
     })
 }
 
 /// Returns the servers that keep their replicas. Removes failed ones first, then those that are not in sync, then the last
-/// ones, but never the leader.
+/// ones, but never the leader. Returns `None` while the replacement of a failed follower is not in sync.
 fn remaining<'a>(
     servers: &[&'a str],
     replication_factor: u64,
     is_alive: impl Fn(&str) -> bool,
     is_in_sync: impl Fn(&str) -> bool,
-) -> Vec<&'a str> {
+) -> Option<Vec<&'a str>> {
     let mut remaining = servers.to_vec();
     let alive = servers.iter().filter(|server| is_alive(server)).count() as u64;
-    if alive <= replication_factor {
-        return remaining;
+    if alive < replication_factor {
+        return Some(remaining);
     }
+
+    if alive == replication_factor {
+        // a failed follower may have data that its replacement still lacks
+        let are_in_sync = servers.iter().all(|server| !is_alive(server) || is_in_sync(server));
+        remaining.retain(|server| *server == servers[0] || is_alive(server));
+        return (are_in_sync || remaining == servers).then_some(remaining);
+    }
+
     while remaining.len() as u64 > replication_factor.max(1) {
         let followers = || remaining.iter().enumerate().skip(1).rev();
         let worst = followers()
@@ -75,7 +83,7 @@ fn remaining<'a>(
         let Some((index, _)) = worst else { break };
         remaining.remove(index);
     }
-    remaining
+    Some(remaining)
 }
 
 /// Plans other servers for a shard and finishes the job. `decide` returns `None` if the job has to wait.
@@ -158,13 +166,16 @@ fn needed_jobs(tree: &Tree) -> Vec<(&'static str, Shard<'_>)> {
         let replication_factor = shard.collection.replication_factor().filter(|it| *it > 0)?;
         let alive = servers.iter().filter(|server| is_alive(tree, server)).count() as u64;
         let is_used = |id: &str| servers.iter().any(|server| server_id(server) == id);
+        // as after `failedLeader`, which keeps the former leader as a follower
+        let has_failed_follower = servers.iter().skip(1).any(|server| !is_alive(tree, server));
+
         if busy_shards.contains(name)
             || shard.lock() != Lock::Free
             || servers.iter().any(|server| failing_servers.contains(server_id(server)))
-            || alive == replication_factor
+            || (alive == replication_factor && !has_failed_follower)
         {
             None
-        } else if alive > replication_factor {
+        } else if alive >= replication_factor {
             (servers.len() > 1).then_some("removeFollower")
         } else {
             eligible_servers(tree, is_used).next().map(|_| "addFollower")
@@ -185,12 +196,16 @@ mod tests {
         let run = |replication_factor, failed: &str, behind: &str| {
             let is_alive = |server: &str| !failed.contains(server);
             let is_in_sync = |server: &str| !behind.contains(server);
-            remaining(&["A", "B", "C", "D", "E"], replication_factor, is_alive, is_in_sync).concat()
+            remaining(&["A", "B", "C", "D", "E"], replication_factor, is_alive, is_in_sync)
+                .map_or("waits".to_owned(), |servers| servers.concat())
         };
         assert_eq!(run(4, "", ""), "ABCD");
         assert_eq!(run(3, "B", "C"), "ADE");
         assert_eq!(run(3, "", "BA"), "ACD");
-        assert_eq!(run(4, "B", ""), "ABCDE");
+        assert_eq!(run(4, "B", ""), "ACDE");
+        assert_eq!(run(4, "B", "E"), "waits");
+        assert_eq!(run(4, "A", ""), "ABCDE");
+        assert_eq!(run(4, "BC", ""), "ABCDE");
         assert_eq!(run(0, "", ""), "A");
         assert_eq!(run(5, "", ""), "ABCDE");
     }

@@ -141,6 +141,9 @@ fn c7_4_a_follower_in_sync_replaces_a_failed_leader() {
     cluster.run(1.0);
     assert_eq!((cluster.job(&part).0, cluster.job(&parent).0), ("Finished", "Finished"));
     assert_eq!(cluster.agency.get("/arango/Supervision/Shards"), Some(json!({})));
+
+    // otherwise the failed server could never be removed (S49)
+    cluster.until(|cluster| planned(cluster, "s6") == json!([servers[0], servers[2]]));
 }
 
 #[test]
