@@ -25,6 +25,7 @@ mod preview;
 mod request;
 mod response;
 mod retry;
+mod snapshot;
 mod status;
 #[cfg(test)]
 mod tests;

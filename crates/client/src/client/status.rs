@@ -46,6 +46,9 @@ pub struct AgentHealth {
     pub commit_index: Option<u64>,
     /// Error message if it is unreachable.
     pub error: Option<String>,
+    /// Its response to `GET /_api/agency/config`.
+    #[serde(skip)]
+    pub(super) config: Value,
 }
 
 /// Health of the agency.
@@ -194,6 +197,7 @@ impl AgencyClient {
             term: config.get("term").and_then(Value::as_u64),
             commit_index: config.get("commitIndex").and_then(Value::as_u64),
             error,
+            config,
         })
     }
 

@@ -3,9 +3,11 @@
 //! * `source`: the files of a dump in any format
 //! * `difference`: differences between two trees
 //! * `log`: finds tree and log in a recorded value, and reads the entries of the log
+//! * `snapshot`: the dump as a model of its cluster
 
 mod difference;
 mod log;
+mod snapshot;
 mod source;
 
 use std::path::Path;
