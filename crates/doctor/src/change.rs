@@ -1,0 +1,302 @@
+//! A change of a cluster: decided on one snapshot, and sent as one transaction.
+//!
+//! No repair writes its own preconditions. It reads from a recording tree and names its edits; all that it has read
+//! becomes a precondition, both of the change and of its undo.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use agencysh_agency::Value;
+use agencysh_model::{Node, Read, Reads, Snapshot, Transaction, Tree};
+use serde::Serialize;
+use serde_json::json;
+
+/// The id of the cluster; a precondition of each change.
+const CLUSTER_ID: &str = "/arango/Cluster";
+
+/// Sections whose version the servers watch.
+const VERSIONED_SECTIONS: [&str; 2] = ["/arango/Plan", "/arango/Current"];
+
+/// The reason why a change is not made.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Refusal {
+    /// An argument names something that the cluster does not have.
+    #[error("{0}")]
+    UnknownName(String),
+    /// In the present state of the cluster the change would do harm, or could not succeed.
+    #[error("{0}")]
+    WrongState(String),
+}
+
+/// One decision, such as the removal of a lock.
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Step {
+    /// A regular verb, such as `remove`.
+    verb: &'static str,
+    object: String,
+    edits: Transaction,
+    /// What the user has to know before agreeing, above all a loss of data.
+    pub warnings: Vec<String>,
+    /// The reason why it cannot be undone.
+    pub irreversible: Option<&'static str>,
+    /// The id of the job that does the work; the step is done when this has finished.
+    pub job: Option<String>,
+}
+
+impl Step {
+    pub(crate) fn new(verb: &'static str, object: impl Into<String>) -> Self {
+        let (object, edits) = (object.into(), Transaction::new());
+        Self { verb, object, edits, warnings: Vec::new(), irreversible: None, job: None }
+    }
+
+    /// The step that removes a node.
+    pub(crate) fn removal(object: impl Into<String>, node: &Node<'_>) -> Self {
+        Self::new("remove", object).delete(node)
+    }
+
+    /// The step that gives a node another value.
+    pub(crate) fn replacement(node: &Node<'_>, value: impl Serialize) -> Self {
+        let verb = if node.exists() { "change" } else { "add" };
+        Self::new(verb, node.short_path()).set(node, value)
+    }
+
+    pub(crate) fn set(self, node: &Node<'_>, value: impl Serialize) -> Self {
+        Self { edits: self.edits.set(node.path(), value), ..self }
+    }
+
+    pub(crate) fn delete(self, node: &Node<'_>) -> Self {
+        Self { edits: self.edits.delete(node.path()), ..self }
+    }
+
+    /// Removes an element from an array.
+    pub(crate) fn erase(self, node: &Node<'_>, element: &Value) -> Self {
+        if !node.elements().contains(element) {
+            return self;
+        }
+        let others: Vec<_> = node.elements().iter().filter(|other| *other != element).collect();
+        self.set(node, others)
+    }
+
+    /// Adds 1 to a version or another counter. An undo raises it again, as others rely on its growth.
+    pub(crate) fn raise(self, node: &Node<'_>) -> Self {
+        Self { edits: self.edits.increment(node.path()), ..self }
+    }
+
+    pub(crate) fn warn(mut self, warning: impl Into<String>) -> Self {
+        self.warnings.push(warning.into());
+        self
+    }
+
+    pub(crate) fn irreversible(self, reason: &'static str) -> Self {
+        Self { irreversible: Some(reason), ..self }
+    }
+
+    /// Such as `remove the lock of s17`.
+    pub fn action(&self) -> String {
+        format!("{} {}", self.verb, self.object)
+    }
+
+    /// Such as `removed the lock of s17`.
+    pub fn result(&self) -> String {
+        format!("{}ed {}", self.verb.trim_end_matches('e'), self.object)
+    }
+}
+
+/// A path that gets another value.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Edit {
+    /// The absolute path.
+    pub path: String,
+    /// Its value before; `None` if it does not exist.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub before: Option<Value>,
+    /// Its value afterwards; `None` if it is removed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub after: Option<Value>,
+}
+
+/// Steps that are applied together or not at all. Each step is decided on the result of those before it.
+#[derive(Clone, Debug)]
+pub struct Change {
+    before: Tree,
+    after: Snapshot,
+    steps: Vec<Step>,
+    reads: Reads,
+    written: BTreeSet<String>,
+    /// The amount by which each counter grows.
+    counters: BTreeMap<String, u64>,
+}
+
+impl Change {
+    /// A change without steps.
+    pub fn new(snapshot: &Snapshot) -> Self {
+        let mut reads = Reads::default();
+        reads.add(CLUSTER_ID.to_owned(), Read::Value);
+        let (before, after) = (snapshot.tree.clone(), snapshot.clone());
+        Self {
+            before,
+            after,
+            steps: Vec::new(),
+            reads,
+            written: BTreeSet::new(),
+            counters: BTreeMap::new(),
+        }
+    }
+
+    /// A change with one step.
+    ///
+    /// # Errors
+    /// As for [`Self::add`].
+    pub fn of(
+        snapshot: &Snapshot,
+        decide: impl FnOnce(&Snapshot) -> Result<Step, Refusal>,
+    ) -> Result<Self, Refusal> {
+        let mut change = Self::new(snapshot);
+        change.add(decide)?;
+        Ok(change)
+    }
+
+    /// Decides on another step.
+    ///
+    /// # Errors
+    /// `decide` refuses, or needs a part of the tree that the snapshot lacks. The change stays as it was.
+    pub fn add(
+        &mut self,
+        decide: impl FnOnce(&Snapshot) -> Result<Step, Refusal>,
+    ) -> Result<(), Refusal> {
+        let recording = Snapshot { tree: self.after.tree.recording(), ..self.after.clone() };
+        let step = decide(&recording)?;
+        recording.tree.get(CLUSTER_ID);
+        let reads = recording.tree.take_reads();
+        if reads.is_uncertain {
+            return Err(Refusal::WrongState(
+                "this needs the whole tree, and the dump has only a part".into(),
+            ));
+        }
+        let after = self.after.tree.after(&step.edits);
+        self.after.tree = after.map_err(|error| Refusal::WrongState(error.to_string()))?;
+
+        for (path, read) in reads.paths {
+            self.reads.add(path, read);
+        }
+        for (path, operation) in step.edits.operations() {
+            if operation["op"] == "increment" {
+                *self.counters.entry(path.clone()).or_default() += 1;
+            } else {
+                self.written.insert(path.clone());
+                self.reads.add(path.clone(), Read::Value);
+            }
+            self.require_parent(path);
+        }
+        self.steps.push(step);
+        Ok(())
+    }
+
+    /// A write creates the missing parents of its path, and would so bring back what another client has just dropped.
+    fn require_parent(&mut self, path: &str) {
+        for parent in ancestors(path) {
+            self.reads.add(parent.to_owned(), Read::Presence);
+            if self.before.has(parent) {
+                return;
+            }
+        }
+    }
+
+    /// The steps in their order.
+    pub fn steps(&self) -> &[Step] {
+        &self.steps
+    }
+
+    /// The cluster as it will be right after the change.
+    pub fn result(&self) -> &Snapshot {
+        &self.after
+    }
+
+    /// The paths that get other values, except for versions.
+    pub fn edits(&self) -> Vec<Edit> {
+        let outermost = self.written.iter().filter(|path| !self.is_below_written(path));
+        let edits = outermost.map(|path| Edit {
+            path: path.clone(),
+            before: self.before.get(path).cloned(),
+            after: self.after.tree.get(path).cloned(),
+        });
+        edits.filter(|edit| edit.before != edit.after).collect()
+    }
+
+    fn is_below_written(&self, path: &str) -> bool {
+        ancestors(path).any(|parent| self.written.contains(parent))
+    }
+
+    /// The transaction that makes the change; `None` if there is nothing to write.
+    pub fn transaction(&self) -> Option<Transaction> {
+        let edits = self.edits();
+        let values = edits.iter().map(|edit| (&*edit.path, edit.after.as_ref()));
+        (!edits.is_empty()).then(|| self.guarded(self.operations(values), &self.before))
+    }
+
+    /// The transaction that undoes the change. It applies only while all that the change has read is as it left it.
+    ///
+    /// # Errors
+    /// The reason why the change cannot be undone.
+    pub fn undo(&self) -> Result<Transaction, &'static str> {
+        if let Some(reason) = self.steps.iter().find_map(|step| step.irreversible) {
+            return Err(reason);
+        }
+        let after = self.transaction().and_then(|change| self.before.after(&change).ok());
+        let after = after.ok_or("nothing changes")?;
+
+        let edits = self.edits();
+        let values = edits.iter().map(|edit| (&*edit.path, edit.before.as_ref()));
+        Ok(self.guarded(self.operations(values), &after))
+    }
+
+    /// Writes values, and raises the counters and the versions of the sections concerned.
+    fn operations<'a>(
+        &self,
+        values: impl Iterator<Item = (&'a str, Option<&'a Value>)>,
+    ) -> Transaction {
+        let mut transaction = Transaction::new();
+        let mut counters = self.counters.clone();
+        for (path, value) in values {
+            transaction = match value {
+                Some(value) => transaction.set(path, value),
+                None => transaction.delete(path),
+            };
+            let sections = ancestors(path).filter(|parent| VERSIONED_SECTIONS.contains(parent));
+            counters.extend(sections.map(|section| (format!("{section}/Version"), 1)));
+        }
+
+        counters.retain(|path, _| !self.written.contains(path) && !self.is_below_written(path));
+        counters.into_iter().fold(transaction, |transaction, (path, step)| match step {
+            1 => transaction.increment(path),
+            _ => transaction.operation(path, json!({ "op": "increment", "step": step })),
+        })
+    }
+
+    /// Requires that all that was read is as in `tree`.
+    fn guarded(&self, mut transaction: Transaction, tree: &Tree) -> Transaction {
+        let paths = &self.reads.paths;
+        let is_fixed = |parent: &str| match paths.get(parent) {
+            Some(Read::Value) => true,
+            Some(Read::Presence) => !tree.has(parent),
+            None => false,
+        };
+        for (path, read) in paths.iter().filter(|(path, _)| !ancestors(path).any(is_fixed)) {
+            transaction = match (tree.get(path), read) {
+                (None, _) => transaction.when_missing(path),
+                (Some(_), Read::Presence) => transaction.when_exists(path),
+                // The agency finds a missing key equal to `{}`.
+                (Some(Value::Object(object)), _) if object.is_empty() => {
+                    transaction.when(path, json!({ "old": {}, "oldEmpty": false }))
+                }
+                (Some(value), _) => transaction.when_equal(path, value),
+            };
+        }
+        transaction
+    }
+}
+
+/// The paths above an absolute path, the nearest first, without the root.
+fn ancestors(path: &str) -> impl Iterator<Item = &str> {
+    path.rmatch_indices('/').map(|(end, _)| &path[..end]).filter(|parent| !parent.is_empty())
+}

@@ -1,0 +1,442 @@
+//! Collections: their attributes, and their agreement with the prototype in `distributeShardsLike`.
+
+use std::collections::{BTreeMap, HashMap};
+
+use agencysh_agency::Value;
+use agencysh_model::{Collection, Node, Shard, Snapshot, Tree, is_creator_running};
+
+use super::{Entry, IN_USE_AT_ONCE, NO_ACCESS};
+use crate::Impact::{Blocked, Degraded, Leftover, Unavailable};
+use crate::Step;
+use crate::finding::Problem;
+use crate::words::{count, plain, shown, word};
+
+checks! {
+    "collection-creation-stuck": DatabaseEntries["Plan/Collections"] => creation_stuck;
+    "collection-member-missing": Collections => member_missing;
+    "collection-without-shards": Collections => without_shards;
+    "collection-part-missing": Collections => part_missing;
+    "collection-deleted": Collections => deleted;
+    "id-mismatch": Collections => id_mismatch;
+    "id-not-unique": Cluster => id_not_unique;
+    "name-not-unique": Entries["Plan/Collections"] => name_not_unique;
+    "number-of-shards-mismatch": Collections => number_of_shards_mismatch;
+    "satellite-replication-factor": Collections => satellite_replication_factor;
+    "write-concern-too-high": Collections => write_concern_too_high;
+    "write-concern-mismatch": Collections => write_concern_mismatch;
+    "distribute-shards-like-mismatch": Collections => unlike_prototype;
+    "shard-leftover": Collections => shard_leftover;
+}
+
+const NOT_LOADED: &str = "cannot be loaded by coordinators";
+const WRONG_JOINS: &str = "may give wrong results in joins and graph traversals";
+
+/// The cause, if a database or collection is under construction, and no coordinator will complete it.
+pub(super) fn creator_gone(tree: &Tree, entry: &Node<'_>) -> Option<String> {
+    if !entry.at("isBuilding").is_true() || is_creator_running(tree, entry.value()?) {
+        return None;
+    }
+    Some(match entry.at("coordinator").string() {
+        Some(id) => {
+            format!("it has isBuilding, but {id}, which was creating it, has failed or restarted")
+        }
+        None => "it has isBuilding, but no coordinator is creating it".to_owned(),
+    })
+}
+
+/// The step that makes a database or collection visible.
+pub(super) fn completion(name: String, entry: &Node<'_>) -> Step {
+    let step =
+        Step::new("complete", format!("the creation of {name}")).irreversible(IN_USE_AT_ONCE);
+    ["isBuilding", "coordinator", "coordinatorRebootId"]
+        .iter()
+        .fold(step, |step, key| step.delete(&entry.at(key)))
+}
+
+/// Returns whether the planned leaders have created all shards of a collection.
+pub(super) fn is_created(collection: &Collection<'_>) -> bool {
+    let is_ready =
+        |shard: &Shard<'_>| shard.is_led_as_planned() && !shard.current().at("error").is_true();
+    let planned = collection.shard_names().len();
+    planned > 0 && collection.shards().filter(is_ready).count() == planned
+}
+
+fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let cause = creator_gone(tree, &entry.node)?;
+    let collection = tree.collection(entry.database, entry.key)?;
+
+    let is_needed = || {
+        let mut others = tree.collections_of(entry.database);
+        others.any(|other| {
+            other.distribute_shards_like() == Some(entry.key)
+                || !other.plan.at("shadowCollections").elements().is_empty()
+        })
+    };
+    let fix = if collection.has_logs() {
+        None
+    } else if is_created(&collection) {
+        // Its client may have tried again, or dropped the prototype.
+        let is_namesake =
+            |other: Collection<'_>| other.id != entry.key && other.name() == collection.name();
+        let has_prototype = collection
+            .distribute_shards_like()
+            .is_none_or(|id| tree.collection(entry.database, id).is_some());
+        let fits = has_prototype && !tree.collections_of(entry.database).any(is_namesake);
+        fits.then(|| completion(collection.full_name(), &entry.node))
+    } else if collection.current.is_empty() && !is_needed() {
+        let step = Step::removal(
+            format!("{}, of which no shard exists", collection.full_name()),
+            &entry.node,
+        );
+        Some(step.irreversible("its client was told that the creation has failed"))
+    } else {
+        None
+    };
+    Some(
+        Blocked
+            .at(&entry.node, "can neither be used nor be created again", cause)
+            .of_collection(&collection)
+            .fix(fix),
+    )
+}
+
+fn member_missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    let plan = &collection.plan;
+    let is_missing = |key: &&'static str| match *key {
+        "shardKeys" => plan.at(key).elements().is_empty(),
+        "replicationFactor" => plan.at(key).non_null().is_none() && !plan.at("groupId").exists(),
+        _ => plan.at(key).non_null().is_none(),
+    };
+    let problem = |key: &str| {
+        let cause = format!("{key} is missing");
+        if key != "shardingStrategy" {
+            return Unavailable.at(plan, NOT_LOADED, cause).of_collection(collection);
+        }
+        let problem = Degraded.at(
+            plan,
+            "may not find documents, as the default depends on the edition",
+            cause,
+        );
+        let next_step = format!(
+            "agencysh collection set {} --sharding-strategy STRATEGY",
+            word(collection.database)
+        );
+        problem.of_collection(collection).next(next_step)
+    };
+    let keys = ["name", "id", "type", "shardKeys", "shardingStrategy", "replicationFactor"];
+    keys.into_iter().filter(is_missing).map(problem).collect()
+}
+
+/// The ids of the hidden collections that have the shards of a smart edge collection.
+fn parts<'a>(collection: &Collection<'a>) -> &'a [Value] {
+    let is_virtual =
+        collection.plan.at("isSmart").is_true() && collection.plan.at("shards").is_empty();
+    if is_virtual { collection.plan.at("shadowCollections").elements() } else { &[] }
+}
+
+fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    let node = collection.plan.at("shards");
+    if !node.is_empty() || !parts(collection).is_empty() {
+        return None;
+    }
+
+    // The servers may still have them.
+    let reported = collection.current.children().filter_map(|(name, _)| {
+        let shard = Shard { collection: collection.clone(), name, servers: Vec::new() };
+        let mut servers = shard.in_sync();
+        servers.first().filter(|leader| !snapshot.tree.server(leader).is_lost())?;
+        let others: Vec<_> =
+            shard.failover_candidates().into_iter().filter(|id| !servers.contains(id)).collect();
+        servers.extend(others);
+        Some((name, servers))
+    });
+    let reported: BTreeMap<_, _> = reported.collect();
+    let is_complete = collection.plan.at("numberOfShards").number() == Some(reported.len() as u64);
+    let fix = (is_complete && !reported.is_empty() && !collection.has_logs()).then(|| {
+        let step =
+            Step::new("restore", format!("the shards of {} from Current", collection.full_name()));
+        step.set(&node, reported).irreversible(IN_USE_AT_ONCE)
+    });
+    Some(
+        Unavailable
+            .at(&collection.plan, NO_ACCESS, "the Plan has no shards")
+            .of_collection(collection)
+            .fix(fix),
+    )
+}
+
+fn part_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    let ids = parts(collection).iter().map(|id| plain(Some(id)));
+    let missing = ids.filter(|id| snapshot.tree.collection(collection.database, id).is_none());
+    let problem = |id: String| {
+        let cause = format!("the part {id} of this smart edge collection does not exist");
+        Unavailable
+            .at(&collection.plan.at("shadowCollections"), "cannot return all edges", cause)
+            .of_collection(collection)
+    };
+    missing.map(problem).collect()
+}
+
+fn deleted(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    let node = collection.plan.at("deleted");
+    let cause = "the collection is marked as deleted, but still planned";
+    node.is_true().then(|| Degraded.at(&node, "may be invisible", cause).of_collection(collection))
+}
+
+fn id_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    let node = collection.plan.at("id");
+    let id = node.non_null().filter(|id| id.as_str() != Some(collection.id))?;
+    let cause = format!("its id is {}, but its key {}", shown(Some(id)), collection.id);
+    Some(
+        Unavailable
+            .at(&node, NOT_LOADED, cause)
+            .of_collection(collection)
+            .fix(Step::replacement(&node, collection.id)),
+    )
+}
+
+fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let mut databases: HashMap<&str, &str> = HashMap::new();
+    for (database, views) in tree.node("Plan/Views").unrecorded().children() {
+        databases.extend(views.keys().into_iter().map(|id| (id, database)));
+    }
+
+    let mut problems = Vec::new();
+    let mut collections: HashMap<&str, &str> = HashMap::new();
+    for collection in tree.collections() {
+        if let Some(other) = databases.insert(collection.id, collection.database) {
+            let cause = format!(
+                "database {other} has a collection or view with the same id, {}",
+                collection.id
+            );
+            let problem = Unavailable.at(
+                &collection.plan.at("id"),
+                "may not get the requests meant for it",
+                cause,
+            );
+            problems.push(problem.of_collection(&collection));
+        }
+        for name in collection.plan.at("shards").keys() {
+            if let Some(other) = collections.insert(name, collection.id) {
+                let (node, cause) =
+                    (collection.plan.at("shards").child(name), format!("both have a shard {name}"));
+                let problem = Unavailable.at(
+                    &node,
+                    format!("may mix its data with that of collection {other}"),
+                    cause,
+                );
+                problems.push(problem.of_collection(&collection));
+            }
+        }
+    }
+    problems
+}
+
+fn name_not_unique(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+    // Collections and views share their names.
+    let views = snapshot.tree.node("Plan/Views").unrecorded().child(entry.key);
+    let visible = views
+        .children()
+        .chain(entry.node.children())
+        .filter(|(_, plan)| !plan.at("isBuilding").is_true());
+    let mut owners = HashMap::new();
+    let problems = visible.filter_map(|(id, plan)| {
+        let name = plan.at("name").string()?;
+        let cause = format!(
+            "the collections or views {} and {id} have the same name",
+            owners.insert(name, id)?
+        );
+        let consequence = format!("requests to {}/{name} may reach the wrong data", entry.key);
+        Some(Unavailable.at(&plan.at("name"), consequence, cause))
+    });
+    problems.collect()
+}
+
+fn number_of_shards_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    let node = collection.plan.at("numberOfShards");
+    let shards = collection.plan.at("shards").keys().len() as u64;
+    if shards == 0 || node.non_null().is_none() || node.number() == Some(shards) {
+        return None;
+    }
+    let cause = format!(
+        "numberOfShards is {}, but the Plan has {}",
+        shown(node.value()),
+        count(shards, "shard")
+    );
+    Some(Unavailable.at(&node, "may not find documents", cause).of_collection(collection))
+}
+
+fn satellite_replication_factor(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    let node = collection.plan.at("replicationFactor");
+    if node.number() != Some(0) || collection.has_logs() {
+        return None;
+    }
+    let fix = Step::replacement(&node, "satellite")
+        .irreversible("with 0 the supervision removes replicas");
+    let cause = "replicationFactor is 0 instead of \"satellite\"";
+    Some(
+        Blocked
+            .at(&node, "may lose replicas, which the supervision removes", cause)
+            .of_collection(collection)
+            .fix(fix),
+    )
+}
+
+fn write_concern_too_high(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    let (write_concern, factor) = (collection.write_concern(), collection.replication_factor()?);
+    if !(1..write_concern).contains(&factor) {
+        return None;
+    }
+    let [node, former] =
+        ["writeConcern", "minReplicationFactor"].map(|key| collection.plan.at(key));
+    let fix = (!collection.has_logs()).then(|| {
+        let step = Step::new(
+            "lower",
+            format!("the writeConcern of {} to {factor}", collection.full_name()),
+        );
+        [&node, &former]
+            .into_iter()
+            .filter(|key| key.exists())
+            .fold(step, |step, key| step.set(key, factor))
+    });
+    let cause = format!(
+        "writeConcern {write_concern} is higher than replicationFactor {factor}, which is read-only"
+    );
+    Some(Unavailable.at(&node, "cannot be written", cause).of_collection(collection).fix(fix))
+}
+
+fn write_concern_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    let node = collection.plan.at("minReplicationFactor");
+    let (former, present) = (node.non_null()?, collection.plan.at("writeConcern").non_null()?);
+    if former == present || collection.has_logs() {
+        return None;
+    }
+    let [former_text, present_text] = [former, present].map(|value| shown(Some(value)));
+    let cause = format!(
+        "writeConcern is {present_text}, but minReplicationFactor, its former name, {former_text}"
+    );
+    let problem = Degraded.at(&node, "may be written with either write concern", cause);
+    Some(problem.of_collection(collection).fix(Step::replacement(&node, present)))
+}
+
+fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    let Some(id) = collection.distribute_shards_like().filter(|_| parts(collection).is_empty())
+    else {
+        return Vec::new();
+    };
+    let link = collection.plan.at("distributeShardsLike");
+    let stuck = |cause: String| {
+        Blocked.at(&link, "can neither move nor fail over", cause).of_collection(collection)
+    };
+
+    let Some(prototype) = snapshot.tree.collection(collection.database, id) else {
+        let fix =
+            Step::removal(format!("distributeShardsLike of {}", collection.full_name()), &link);
+        return vec![
+            stuck(format!("the prototype {id} in distributeShardsLike does not exist")).fix(fix),
+        ];
+    };
+    if let Some(next) = prototype.distribute_shards_like() {
+        // The supervision overwrites the servers of a collection with those of its prototype, so they must be the same.
+        let end = snapshot.tree.collection(collection.database, next);
+        let is_end = |end: &Collection<'_>| {
+            end.distribute_shards_like().is_none()
+                && end.shard_names().len() == collection.shard_names().len()
+                && differing_shards(collection, end).is_empty()
+        };
+        let fix = end.filter(is_end).map(|_| Step::replacement(&link, next));
+        return vec![
+            stuck(format!("the prototype {id} has distributeShardsLike itself, on {next}"))
+                .fix(fix),
+        ];
+    }
+
+    let problems = differing_attributes(collection, &prototype);
+    if !problems.is_empty() {
+        return problems;
+    }
+    let idle = differing_shards(collection, &prototype)
+        .into_iter()
+        .filter(|shard| shard.running_job().is_none());
+    let problem = |shard: Shard<'_>| {
+        let cause =
+            format!("the servers differ from those of the prototype {id} in distributeShardsLike");
+        Unavailable.at(&shard.plan(), WRONG_JOINS, cause).of_shard(&shard)
+    };
+    idle.map(problem).collect()
+}
+
+fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>) -> Vec<Problem> {
+    // Other strategies belong to smart graphs, and with one shard the strategy makes no difference.
+    let is_simple = |node: &Node<'_>| {
+        matches!(node.string(), Some("hash" | "community-compat" | "enterprise-compat"))
+    };
+
+    let mut problems = Vec::new();
+    for key in ["replicationFactor", "numberOfShards", "shardKeys", "shardingStrategy"] {
+        let (own, theirs) = (collection.plan.at(key), prototype.plan.at(key));
+        let differs = match key {
+            _ if own.value() == theirs.value() => false,
+            "shardKeys" => own.elements().len() != theirs.elements().len(),
+            "shardingStrategy" => {
+                is_simple(&own) && is_simple(&theirs) && collection.shard_names().len() > 1
+            }
+            _ => true,
+        };
+        if !differs {
+            continue;
+        }
+        let [own_text, their_text] = [&own, &theirs].map(|node| shown(node.value()));
+        let cause = format!(
+            "{key} is {own_text}, but {their_text} in the prototype {} in distributeShardsLike",
+            prototype.id
+        );
+        let problem = match key {
+            "replicationFactor" => {
+                let fix = theirs.non_null().map(|factor| Step::replacement(&own, factor));
+                Degraded.at(&own, "cannot get the replicas that it asks for", cause).fix(fix)
+            }
+            _ => Unavailable.at(&own, WRONG_JOINS, cause),
+        };
+        problems.push(problem.of_collection(collection));
+    }
+    problems
+}
+
+/// The shards with another leader or other followers than the corresponding ones of a prototype.
+fn differing_shards<'a>(collection: &Collection<'a>, prototype: &Collection<'a>) -> Vec<Shard<'a>> {
+    let servers = |shard: &Shard<'a>| {
+        let mut all = shard.planned();
+        all.sort_unstable();
+        (shard.leader(), all)
+    };
+    let pairs = collection.shard_names().into_iter().zip(prototype.shard_names());
+    let pairs =
+        pairs.filter_map(|(own, theirs)| collection.shard(own).zip(prototype.shard(theirs)));
+    pairs.filter(|(own, theirs)| servers(own) != servers(theirs)).map(|(own, _)| own).collect()
+}
+
+fn shard_leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    let planned = collection.plan.at("shards");
+    let mut reported = collection.current.unrecorded().keys();
+    reported.retain(|name| !planned.child(*name).exists());
+    if reported.is_empty() || planned.is_empty() {
+        return Vec::new();
+    }
+
+    // If the Plan has lost a shard, the report is the last hint at where its data is.
+    let is_plan_complete =
+        collection.plan.at("numberOfShards").number() == Some(planned.keys().len() as u64);
+    let problem = |name: &str| {
+        let node = collection.current.child(name);
+        let fix = is_plan_complete
+            .then(|| Step::removal(format!("the report about the unplanned shard {name}"), &node));
+        let cause = format!("the shard {name} is reported, but not planned");
+        Leftover
+            .at(&node, "may use more disk space than needed", cause)
+            .of_collection(collection)
+            .fix(fix)
+    };
+    reported.into_iter().map(problem).collect()
+}

@@ -1,0 +1,411 @@
+//! Databases: their entries in all parts of the agency, their system collections, analyzers and views.
+
+use std::collections::BTreeMap;
+
+use agencysh_agency::Value;
+use agencysh_model::collection::system_collection_names;
+use agencysh_model::{Node, Role, Server, Snapshot, Tree, child_str, is_creator_running};
+use serde_json::json;
+
+use super::collections::{completion, creator_gone, is_created};
+use super::{Entry, IN_USE_AT_ONCE};
+use crate::Impact::{Blocked, Degraded, Leftover, Unavailable};
+use crate::Step;
+use crate::finding::Problem;
+use crate::words::plain;
+
+checks! {
+    "database-missing": Entries["Current/Databases"] => missing;
+    "database-creation-stuck": Entries["Plan/Databases"] => creation_stuck;
+    "database-without-collections": Databases => without_collections;
+    "system-collection-missing": Databases => system_collection_missing;
+    "database-missing-on-server": Databases => missing_on_server;
+    "database-error": Databases => error;
+    "id-mismatch": Databases => id_mismatch;
+    "id-not-unique": Cluster => id_not_unique;
+    "write-concern-too-high": Databases => write_concern_too_high;
+    "replication-factor-unmet": Databases => replication_factor_too_high;
+    "analyzer-revision-missing": Databases => analyzer_revision_missing;
+    "analyzer-revision-stuck": Databases => analyzer_revision_stuck;
+    "view-without-name": DatabaseEntries["Plan/Views"] => view_without_name;
+    "view-index-missing": DatabaseEntries["Plan/Views"] => view_index_missing;
+    "database-leftover": Entries[
+        "Plan/Collections", "Plan/Views", "Plan/Analyzers", "Plan/CollectionGroups", "Plan/ReplicatedLogs",
+        "Current/Databases", "Current/Collections", "Current/CollectionGroups", "Current/ReplicatedLogs",
+        "Target/Collections", "Target/CollectionNames", "Target/CollectionGroups", "Target/ReplicatedLogs"
+    ] => leftover;
+    "collection-leftover": DatabaseEntries["Current/Collections"] => collection_leftover;
+}
+
+const SYSTEM_DATABASE: &str = "_system";
+const NO_REQUESTS: &str = "cannot be used";
+const DROPPED: &str = "what is dropped must not return";
+
+fn subject(name: &str) -> String {
+    format!("database {name}")
+}
+
+/// Returns whether a database has children below a path such as `Plan/Collections`.
+fn has_entries(tree: &Tree, parent: &'static str, database: &str) -> bool {
+    let node = tree.node(parent).child(database);
+    // One child proves it; all of them would make a large precondition.
+    match node.unrecorded().children().next() {
+        Some((key, _)) => node.child(key).exists(),
+        None => !node.is_empty(),
+    }
+}
+
+/// Returns whether the Plan has shards or logs of a database that DB-servers report, so that there may be data.
+fn may_have_data(tree: &Tree, name: &str) -> bool {
+    has_entries(tree, "Plan/Collections", name) && has_entries(tree, "Current/Collections", name)
+        || has_entries(tree, "Plan/ReplicatedLogs", name)
+            && has_entries(tree, "Current/ReplicatedLogs", name)
+}
+
+/// Returns whether a database has lost its entry in the Plan, but still exists: a drop removes its collections, too.
+fn is_lost(tree: &Tree, name: &str) -> bool {
+    !tree.node("Plan/Databases").child(name).exists()
+        && has_entries(tree, "Current/Databases", name)
+        && (name == SYSTEM_DATABASE
+            || ["Plan/Collections", "Plan/ReplicatedLogs"]
+                .iter()
+                .any(|parent| has_entries(tree, parent, name)))
+}
+
+/// The id of a database according to the DB-servers, if they agree.
+fn reported_id<'a>(tree: &'a Tree, name: &'a str) -> Option<&'a Value> {
+    let mut ids = tree
+        .node("Current/Databases")
+        .child(name)
+        .children()
+        .filter_map(|(_, one)| one.at("id").value());
+    ids.next().filter(|first| ids.all(|id| id == *first))
+}
+
+fn missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let (tree, name) = (&snapshot.tree, entry.key);
+    if !is_lost(tree, name) {
+        return None;
+    }
+    let node = tree.node("Plan/Databases").child(name);
+    let fix = reported_id(tree, name).map(|id| {
+        let mut plan = json!({ "name": name, "id": id });
+        if has_entries(tree, "Plan/CollectionGroups", name) {
+            plan["replicationVersion"] = json!("2");
+        }
+        Step::new("restore", subject(name)).set(&node, plan).irreversible(IN_USE_AT_ONCE)
+    });
+    let cause = "it is not planned, though it has collections and DB-servers report it";
+    Some(Unavailable.at(&node, NO_REQUESTS, cause).about(subject(name)).fix(fix))
+}
+
+/// The step that drops a database whose creation did not end; `None` unless it is certain to have no data.
+fn deletion(tree: &Tree, entry: &Entry<'_>) -> Option<Step> {
+    let parents = [
+        "Plan/Collections",
+        "Current/Collections",
+        "Target/Collections",
+        "Target/ReplicatedLogs",
+        "Plan/ReplicatedLogs",
+    ];
+    if entry.key == SYSTEM_DATABASE
+        || parents.iter().any(|parent| has_entries(tree, parent, entry.key))
+    {
+        return None;
+    }
+    let step = Step::removal(format!("the empty {}", subject(entry.key)), &entry.node)
+        .irreversible(DROPPED);
+    let others = [
+        "Plan/Collections",
+        "Plan/Views",
+        "Plan/Analyzers",
+        "Current/Databases",
+        "Current/Collections",
+    ];
+    Some(others.iter().fold(step, |step, parent| step.delete(&tree.node(*parent).child(entry.key))))
+}
+
+fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let (tree, name) = (&snapshot.tree, entry.key);
+    let cause = creator_gone(tree, &entry.node)?;
+
+    let fix = deletion(tree, entry).or_else(|| {
+        let names: Vec<_> =
+            tree.collections_of(name).filter_map(|collection| collection.name()).collect();
+        let is_complete = system_collection_names(name).all(|required| names.contains(&required))
+            && tree
+                .collections_of(name)
+                .all(|collection| !collection.is_building() && is_created(&collection));
+        is_complete.then(|| completion(subject(name), &entry.node))
+    });
+    let problem = Blocked.at(&entry.node, "can neither be used nor be created again", cause);
+    Some(problem.about(subject(name)).fix(fix))
+}
+
+fn without_collections(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    // Before the first coordinator has started, no database has collections.
+    let has_started =
+        || tree.node("Plan/Collections").unrecorded().children().any(|(_, all)| !all.is_empty());
+    if entry.key == SYSTEM_DATABASE
+        || has_entries(tree, "Plan/Collections", entry.key)
+        || !has_started()
+    {
+        return None;
+    }
+    let cause = "it has no collections, not even system collections, as its creation did not end";
+    Some(
+        Unavailable
+            .at(&entry.node, NO_REQUESTS, cause)
+            .about(subject(entry.key))
+            .fix(deletion(tree, entry)),
+    )
+}
+
+fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let (tree, name) = (&snapshot.tree, entry.key);
+    let present: Vec<_> = tree.collections_of(name).map(|collection| collection.name()).collect();
+    let required = system_collection_names(name);
+    let missing: Vec<_> = required.filter(|required| !present.contains(&Some(required))).collect();
+    if missing.is_empty() || present.is_empty() || !tree.node("SystemCollectionsCreated").is_true()
+    {
+        return None;
+    }
+    let cause = format!("system collections are missing: {}", missing.join(", "));
+    let node = tree.node("Plan/Collections").child(name);
+    let problem = Unavailable.at(
+        &node,
+        "cannot serve the features that need them, such as graphs or Foxx",
+        cause,
+    );
+    Some(problem.about(subject(name)).next("start a coordinator once with --database.auto-upgrade"))
+}
+
+/// The planned DB-servers with their reports about a database.
+fn reports<'a>(tree: &'a Tree, name: &'a str) -> impl Iterator<Item = (Server<'a>, Node<'a>)> {
+    let reports = tree.node("Current/Databases").child(name);
+    tree.planned_servers(Role::DbServer).map(move |server| (server, reports.child(server.id)))
+}
+
+fn missing_on_server(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+    let tree = &snapshot.tree;
+    if tree.node("Current/Databases").is_empty() {
+        return Vec::new();
+    }
+    let missing =
+        reports(tree, entry.key).filter(|(server, report)| !report.is_object() && server.is_good());
+    let problem = |(server, report): (Server<'_>, Node<'_>)| {
+        let consequence = format!("cannot have shards on {}", server.name());
+        Blocked
+            .at(&report, consequence, "the server has not created the database")
+            .about(subject(entry.key))
+    };
+    missing.map(problem).collect()
+}
+
+fn error(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+    let failed =
+        reports(&snapshot.tree, entry.key).filter(|(_, report)| report.at("error").is_true());
+    let problem = |(server, report): (Server<'_>, Node<'_>)| {
+        let [number, message] =
+            ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
+        let cause = format!("the server could not create the database: error {number}, {message}");
+        Blocked
+            .at(&report, format!("cannot have shards on {}", server.name()), cause)
+            .about(subject(entry.key))
+    };
+    failed.map(problem).collect()
+}
+
+fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+    let (tree, name) = (&snapshot.tree, entry.key);
+    let id = entry.node.at("id").non_null();
+    let mut problems = Vec::new();
+
+    let own_name = Value::from(name);
+    for (key, expected) in
+        [("name", Some(&own_name)), ("id", id.or_else(|| reported_id(tree, name)))]
+    {
+        let node = entry.node.at(key);
+        if expected.is_some() && node.value() != expected {
+            let cause =
+                format!("its {key} is {}, expected {}", plain(node.value()), plain(expected));
+            let problem = Unavailable
+                .at(&node, "cannot be loaded by coordinators", cause)
+                .about(subject(name));
+            problems.push(problem.fix(Step::replacement(&node, expected)));
+        }
+    }
+
+    for (server, report) in reports(tree, name).filter(|(_, report)| !report.at("error").is_true())
+    {
+        let reported = report.at("id");
+        if id.is_some() && reported.exists() && reported.value() != id {
+            let [reported_id, id] = [reported.value(), id].map(plain);
+            let cause =
+                format!("the server still has an older one with id {reported_id}, planned is {id}");
+            let problem =
+                Blocked.at(&reported, format!("cannot have shards on {}", server.name()), cause);
+            problems.push(problem.about(subject(name)));
+        }
+    }
+    problems
+}
+
+fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let mut owners = BTreeMap::new();
+    let problems = tree.node("Plan/Databases").children().filter_map(|(name, plan)| {
+        let id = plain(Some(plan.at("id").non_null()?));
+        let other = owners.insert(id.clone(), name)?;
+        let cause = format!("databases {other} and {name} have the same id, {id}");
+        Some(Unavailable.at(&plan.at("id"), "requests may reach the wrong database", cause))
+    });
+    problems.collect()
+}
+
+fn write_concern_too_high(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let node = entry.node.at("writeConcern");
+    let (write_concern, factor) = (node.number()?, entry.node.at("replicationFactor").number()?);
+    (1..write_concern).contains(&factor).then(|| {
+        let cause = format!(
+            "its writeConcern {write_concern} is higher than its replicationFactor {factor}"
+        );
+        let problem = Degraded.at(&node, "would get new collections that are read-only", cause);
+        problem.about(subject(entry.key)).fix(Step::replacement(&node, factor))
+    })
+}
+
+fn replication_factor_too_high(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let node = entry.node.at("replicationFactor");
+    let (factor, servers) =
+        (node.number()?, snapshot.tree.planned_servers(Role::DbServer).count() as u64);
+    (1..factor).contains(&servers).then(|| {
+        let cause = format!(
+            "replicationFactor {factor} is higher than the number of DB-servers, {servers}"
+        );
+        Degraded
+            .at(&node, "cannot get new collections with default settings", cause)
+            .about(subject(entry.key))
+    })
+}
+
+fn analyzer_revision_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    // Versions before 3.7 have no revisions.
+    let all = snapshot.tree.node("Plan/Analyzers");
+    let node = all.child(entry.key);
+    (all.exists() && !node.is_object()).then(|| {
+        let fix = Step::replacement(&node, json!({ "revision": 0, "buildingRevision": 0 }));
+        let problem = Unavailable.at(
+            &node,
+            "cannot run queries with analyzers",
+            "the analyzer revision is missing",
+        );
+        problem.about(subject(entry.key)).fix(fix)
+    })
+}
+
+fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let node = snapshot.tree.node("Plan/Analyzers").child(entry.key);
+    let [revision, building] = ["revision", "buildingRevision"].map(|key| node.at(key).value());
+    if revision == building || is_creator_running(&snapshot.tree, node.value()?) {
+        return None;
+    }
+    let fix = revision.map(|last| {
+        Step::replacement(&node, json!({ "revision": last, "buildingRevision": last }))
+    });
+    let cause = format!(
+        "analyzer revision {} is being built, but by no running coordinator",
+        plain(building)
+    );
+    Some(
+        Blocked.at(&node, "cannot get or lose analyzers", cause).about(subject(entry.key)).fix(fix),
+    )
+}
+
+fn view_without_name(_: &Snapshot, view: &Entry<'_>) -> Option<Problem> {
+    let name = view.node.at("name");
+    let subject = format!("view {}/{}", view.database, view.key);
+    name.string()
+        .is_none()
+        .then(|| Unavailable.at(&name, "cannot be loaded", "it has no name").about(subject))
+}
+
+fn view_index_missing(snapshot: &Snapshot, view: &Entry<'_>) -> Vec<Problem> {
+    let node = view.node.at("indexes");
+    let problem = |used: &Value| {
+        // Both are given by name or by id.
+        let [collection, index] =
+            ["collection", "index"].map(|key| child_str(used, key).unwrap_or_default());
+        let found = snapshot
+            .tree
+            .collections_of(view.database)
+            .find(|one| [one.name(), Some(one.id)].contains(&Some(collection)));
+        let indexes = found.map(|found| found.plan.at("indexes").elements()).unwrap_or_default();
+        if indexes
+            .iter()
+            .any(|one| ["name", "id"].iter().any(|key| child_str(one, key) == Some(index)))
+        {
+            return None;
+        }
+        let subject =
+            format!("view {}/{}", view.database, view.node.at("name").string().unwrap_or(view.key));
+        let cause = format!("it uses the index {index}, which does not exist");
+        Some(
+            Unavailable
+                .at(&node, format!("cannot find documents of {collection}"), cause)
+                .about(subject),
+        )
+    };
+    node.elements().iter().filter_map(problem).collect()
+}
+
+fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let (tree, name) = (&snapshot.tree, entry.key);
+    if name == SYSTEM_DATABASE
+        || tree.node("Plan/Databases").child(name).exists()
+        || is_lost(tree, name)
+    {
+        return None;
+    }
+    if may_have_data(tree, name) {
+        let consequence = format!("the collections of {} cannot be read or written", subject(name));
+        let cause = "the database does not exist, but its shards are still planned and reported";
+        return Some(Unavailable.at(&entry.node, consequence, cause));
+    }
+
+    let fix = Step::removal(entry.node.short_path(), &entry.node).irreversible(DROPPED);
+    let cause = format!("{} does not exist, but has entries", subject(name));
+    if entry.parent.starts_with("Current") {
+        return Some(
+            Leftover
+                .at(&entry.node, "data of a dropped database may still use disk space", cause)
+                .fix(fix),
+        );
+    }
+    Some(
+        Degraded
+            .at(&entry.node, format!("a database named {name} cannot be created"), cause)
+            .fix(fix),
+    )
+}
+
+fn collection_leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    // If the Plan has lost all collections of the database, the reports are the last hint at where their data is.
+    let planned = tree.node("Plan/Collections").child(entry.database);
+    if !planned.is_object()
+        || planned.child(entry.key).exists()
+        || !tree.node("Plan/Databases").child(entry.database).exists()
+    {
+        return None;
+    }
+    let subject = format!("{}/{}", entry.database, entry.key);
+    let fix =
+        Step::removal(format!("the report about the dropped collection {subject}"), &entry.node);
+    let problem = Leftover.at(
+        &entry.node,
+        "may still use disk space",
+        "the collection was dropped, but is still reported",
+    );
+    Some(problem.about(subject).fix(fix))
+}

@@ -1,0 +1,322 @@
+//! Collection groups: their collections, and the replicated logs of their shards. Only replication version 2 has them.
+
+use std::collections::HashSet;
+
+use agencysh_model::{Collection, Log, Node, Snapshot, Tree};
+use serde_json::json;
+
+use super::{Entry, NO_ACCESS};
+use crate::Impact::{Blocked, Degraded, Leftover, Unavailable};
+use crate::Step;
+use crate::finding::Problem;
+use crate::words::{count, listed, names, plain};
+
+checks! {
+    "group-log-missing": DatabaseEntries["Plan/CollectionGroups"] => log_missing;
+    "group-member-missing": DatabaseEntries["Plan/CollectionGroups"] => member_missing;
+    "group-member-missing": Collections => group_missing;
+    "group-mismatch": DatabaseEntries["Plan/CollectionGroups"] => logs_mismatch;
+    "group-mismatch": DatabaseEntries["Plan/CollectionGroups"] => target_mismatch;
+    "group-mismatch": Databases => version_mismatch;
+    "group-mismatch": Collections => collection_mismatch;
+    "group-not-planned": DatabaseEntries["Target/CollectionGroups"] => not_planned;
+    "collection-not-planned": DatabaseEntries["Target/Collections"] => collection_not_planned;
+    "collection-name-mismatch": DatabaseEntries["Target/Collections"] => name_not_reserved;
+    "collection-name-mismatch": Entries["Target/CollectionNames"] => name_unused;
+    "log-leftover": Logs => log_unused;
+}
+
+const NOT_AS_REQUESTED: &str = "cannot reach the requested state";
+
+fn subject(group: &Entry<'_>) -> String {
+    format!("collection group {}/{}", group.database, group.key)
+}
+
+/// The entry with the same database and key below another path.
+fn counterpart<'a>(parent: &'static str, entry: &Entry<'a>) -> Node<'a> {
+    entry.node.tree().node(parent).child(entry.database).child(entry.key)
+}
+
+/// The ids of the logs of a group; the log at an index replicates the shard at this index of each collection.
+fn log_ids(group: &Node<'_>) -> Vec<String> {
+    group
+        .at("shardSheaves")
+        .elements()
+        .iter()
+        .map(|sheaf| plain(sheaf.get("replicatedLog")))
+        .collect()
+}
+
+fn log_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
+    let tree = &snapshot.tree;
+    let members = group
+        .node
+        .at("collections")
+        .keys()
+        .into_iter()
+        .filter_map(|id| tree.collection(group.database, id));
+    let members: Vec<_> = members.collect();
+
+    let (node, mut problems) = (group.node.at("shardSheaves"), Vec::new());
+    for (index, id) in log_ids(&group.node).iter().enumerate() {
+        if tree.log(group.database, id.into()).is_some() {
+            continue;
+        }
+        let problem =
+            || Unavailable.at(&node, NO_ACCESS, format!("the replicated log {id} does not exist"));
+        let shards = members.iter().filter_map(|member| {
+            Some(problem().of_named_shard(member, member.plan.at("shardsR2").strings().get(index)?))
+        });
+        let shards: Vec<_> = shards.collect();
+        problems.extend(if shards.is_empty() {
+            vec![problem().about(subject(group))]
+        } else {
+            shards
+        });
+    }
+    problems
+}
+
+fn member_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
+    let (members, mut problems) = (group.node.at("collections"), Vec::new());
+    for (id, node) in members.children() {
+        let owner = snapshot
+            .tree
+            .collection(group.database, id)
+            .map(|member| plain(member.plan.at("groupId").value()));
+        let cause = match owner {
+            None => format!("its collection {id} does not exist"),
+            Some(owner) if owner != group.key => {
+                format!("its collection {id} has the groupId {owner}")
+            }
+            Some(_) => continue,
+        };
+        problems.push(Blocked.at(&node, "cannot be maintained by the supervision", cause));
+    }
+
+    let leader = group.node.at("leader");
+    if let Some(id) = leader.string().filter(|id| !id.is_empty() && !members.child(*id).exists()) {
+        problems.push(Degraded.at(
+            &leader,
+            "cannot get new collections",
+            format!("its leader, collection {id}, is not in it"),
+        ));
+    }
+    problems.into_iter().map(|problem| problem.about(subject(group))).collect()
+}
+
+/// Returns whether the collections of a database belong to groups. Early versions had logs without groups.
+fn uses_groups(tree: &Tree, database: &str) -> bool {
+    tree.uses_replication2(database) && !tree.node("Plan/CollectionGroups").is_empty()
+}
+
+fn group_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    if !uses_groups(&snapshot.tree, collection.database) {
+        return None;
+    }
+    let node = collection.plan.at("groupId");
+    let id = plain(node.value());
+    let cause = match collection.collection_group() {
+        None if collection.plan.at("shards").is_empty() => return None,
+        None => {
+            "there is no groupId, and so no replicated log, though the replication version is 2"
+                .to_owned()
+        }
+        Some(group) if !group.exists() => {
+            format!("the collection group {id}, with the replicated logs, does not exist")
+        }
+        Some(group) if group.at("collections").child(collection.id).exists() => return None,
+        Some(_) => format!(
+            "the collection group {id}, with the replicated logs, does not list the collection"
+        ),
+    };
+    Some(Unavailable.at(&node, NO_ACCESS, cause).of_collection(collection))
+}
+
+fn logs_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
+    let (node, ids) = (group.node.at("shardSheaves"), log_ids(&group.node));
+    let mut causes = Vec::new();
+
+    let shards = group.node.at("attributes/immutable/numberOfShards").number();
+    if let Some(shards) = shards.filter(|shards| *shards != ids.len() as u64) {
+        causes.push(format!(
+            "numberOfShards is {shards}, with {}",
+            count(ids.len(), "replicated log")
+        ));
+    }
+    for (index, id) in ids.iter().enumerate() {
+        let Some(log) = snapshot.tree.log(group.database, id.into()) else { continue };
+        let parameters = log.plan.at("properties/implementation/parameters");
+        let owner = ["databaseName", "groupId", "shardSheafIndex"]
+            .map(|key| plain(parameters.at(key).value()));
+        if !parameters.is_empty() && owner != [group.database, group.key, &index.to_string()] {
+            let [database, group, index] = owner;
+            causes.push(format!(
+                "its replicated log {id} belongs to position {index} of group {database}/{group}"
+            ));
+        }
+    }
+    let problem =
+        |cause| Unavailable.at(&node, "may not find documents", cause).about(subject(group));
+    causes.into_iter().map(problem).collect()
+}
+
+fn target_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
+    let target = counterpart("Target/CollectionGroups", group);
+    let version = counterpart("Current/CollectionGroups", group).at("supervision/targetVersion");
+    let mut differing = vec!["attributes", "collections", "leader"];
+    differing.retain(|key| target.at(key).value() != group.node.at(key).value());
+
+    let cause = if !snapshot.tree.node("Target/CollectionGroups").exists() {
+        return None;
+    } else if !target.exists() {
+        "it is planned, but not in Target, so that the supervision does not maintain it".to_owned()
+    } else if !differing.is_empty() {
+        format!("the Plan differs from Target in {}", listed(differing))
+    } else if version.value() != target.at("version").value() {
+        let [version, wanted] = [version, target.at("version")].map(|node| plain(node.value()));
+        format!("the established version is {version}, requested is {wanted}")
+    } else {
+        return None;
+    };
+    Some(Degraded.at(&group.node, NOT_AS_REQUESTED, cause).about(subject(group)))
+}
+
+fn version_mismatch(snapshot: &Snapshot, database: &Entry<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    if tree.uses_replication2(database.key)
+        || tree.node("Plan/CollectionGroups").child(database.key).is_empty()
+    {
+        return None;
+    }
+    let cause = "it has collection groups, but not replication version 2, so that their logs are not maintained";
+    let problem = Blocked.at(&database.node.at("replicationVersion"), "cannot fail over", cause);
+    Some(problem.about(format!("database {}", database.key)))
+}
+
+fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    let tree = &snapshot.tree;
+    let Some(group) =
+        collection.collection_group().filter(|_| uses_groups(tree, collection.database))
+    else {
+        return Vec::new();
+    };
+    let mut problems = Vec::new();
+
+    let targets = tree.node("Target/Collections");
+    if targets.exists() && !targets.child(collection.database).child(collection.id).exists() {
+        let problem = Unavailable.at(
+            &collection.plan,
+            "will be dropped by the supervision",
+            "it is planned, but not in Target",
+        );
+        problems.push(problem.of_collection(collection));
+    }
+    if !group.at("collections").child(collection.id).exists() {
+        return problems;
+    }
+
+    let (order, logs) = (collection.plan.at("shardsR2"), log_ids(&group));
+    let (mut ordered, planned) = (order.strings(), collection.plan.at("shards").keys());
+    ordered.sort_unstable();
+    if ordered != planned || ordered.len() != logs.len() {
+        let (ordered, planned, logs) =
+            (count(ordered.len(), "shard"), planned.len(), count(logs.len(), "replicated log"));
+        let cause =
+            format!("shardsR2 ({ordered}), shards ({planned}) and the group ({logs}) do not agree");
+        problems.push(
+            Unavailable.at(&order, "may not find documents", cause).of_collection(collection),
+        );
+        return problems;
+    }
+
+    for (name, id) in order.strings().into_iter().zip(&logs) {
+        let Some((shard, log)) =
+            collection.shard(name).zip(tree.log(collection.database, id.into()))
+        else {
+            continue;
+        };
+        let mut servers = shard.planned();
+        servers.sort_unstable();
+        if servers != log.participants()
+            || log.leader().is_some_and(|leader| shard.leader() != Some(leader))
+        {
+            let [planned, leader] =
+                [shard.planned(), Vec::from_iter(log.leader())].map(|ids| names(snapshot, ids));
+            let participants = names(snapshot, log.participants());
+            let cause = format!(
+                "the servers are {planned}, but log {id} has leader {leader} and participants {participants}"
+            );
+            problems.push(
+                Degraded
+                    .at(&shard.plan(), "may send requests to the wrong server", cause)
+                    .of_shard(&shard),
+            );
+        }
+    }
+    problems
+}
+
+fn not_planned(_: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
+    (!counterpart("Plan/CollectionGroups", group).exists()).then(|| {
+        let problem =
+            Degraded.at(&group.node, "cannot get collections", "it is in Target, but not in Plan");
+        problem.about(subject(group))
+    })
+}
+
+fn collection_not_planned(_: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
+    let plan = counterpart("Plan/Collections", target);
+    // Indexes are planned with further attributes while they are built.
+    let compared = target.node.children().filter(|(key, _)| *key != "indexes");
+    let differing =
+        compared.filter(|(key, wanted)| wanted.non_null() != plan.child(*key).non_null());
+    let differing: Vec<&str> = differing.map(|(key, _)| key).collect();
+
+    let (consequence, cause) = if !plan.exists() {
+        ("cannot be used yet", "it is in Target, but not in Plan".to_owned())
+    } else if !differing.is_empty() {
+        (NOT_AS_REQUESTED, format!("the Plan differs from Target in {}", listed(differing)))
+    } else {
+        return None;
+    };
+    let name = target.node.at("name").string().unwrap_or(target.key);
+    Some(Degraded.at(&target.node, consequence, cause).about(format!("{}/{name}", target.database)))
+}
+
+fn name_not_reserved(snapshot: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
+    let name = target.node.at("name").string()?;
+    let node = snapshot.tree.node("Target/CollectionNames").child(target.database).child(name);
+    (!node.exists()).then(|| {
+        let consequence = format!("another collection may get the name {}/{name}", target.database);
+        let problem =
+            Degraded.at(&target.node, consequence, "the name is not in Target/CollectionNames");
+        problem.fix(Step::replacement(&node, json!({})))
+    })
+}
+
+fn name_unused(snapshot: &Snapshot, names: &Entry<'_>) -> Vec<Problem> {
+    let collections = snapshot.tree.node("Target/Collections").child(names.key).children();
+    let used: HashSet<&str> = collections.filter_map(|(_, one)| one.at("name").string()).collect();
+    let problem = |(name, node): (&str, Node<'_>)| {
+        let consequence = format!("no collection {}/{name} can be created", names.key);
+        let problem =
+            Degraded.at(&node, consequence, "the name is reserved, but no collection has it");
+        problem.fix(Step::removal(format!("the reservation of {}/{name}", names.key), &node))
+    };
+    names.node.children().filter(|(name, _)| !used.contains(name)).map(problem).collect()
+}
+
+fn log_unused(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let id = log.plan.at("properties/implementation/parameters/groupId").value()?;
+    let groups = snapshot.tree.node("Plan/CollectionGroups").child(log.database);
+    let uses_log = |group: &Node<'_>| log_ids(group).iter().any(|used| *used == log.id);
+    if uses_log(&groups.child(plain(Some(id))))
+        || groups.children().any(|(_, group)| uses_log(&group))
+    {
+        return None;
+    }
+    let cause =
+        format!("it belongs to collection group {}, which does not use it", plain(Some(id)));
+    Some(Leftover.at(&log.plan, "may use disk space for nothing", cause).of_log(log))
+}

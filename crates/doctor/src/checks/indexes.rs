@@ -1,0 +1,273 @@
+//! Indexes: those that a collection must have, and those that its shards report.
+
+use agencysh_agency::Value;
+use agencysh_model::collection::{index_id, indexes, is_true};
+use agencysh_model::{Collection, Snapshot, child_str, is_creator_running};
+use serde_json::json;
+
+use crate::Impact::{self, Degraded, Leftover, Unavailable};
+use crate::Step;
+use crate::finding::Problem;
+use crate::words::plain;
+
+checks! {
+    "primary-index-missing": Collections => primary_index_missing;
+    "edge-index-broken": Collections => edge_index_broken;
+    "collection-type-mismatch": Collections => type_mismatch;
+    "id-not-unique": Collections => not_unique;
+    "view-missing": Collections => view_missing;
+    "index-creation-stuck": Collections => creation_stuck;
+    "index-creation-failed": Collections => creation_failed;
+    "index-missing": Collections => missing;
+    "index-mismatch": Collections => mismatch;
+    "index-leftover": Collections => leftover;
+}
+
+const DOCUMENTS: u64 = 2;
+const EDGES: u64 = 3;
+
+fn planned<'a>(collection: &Collection<'a>) -> &'a [Value] {
+    collection.plan.at("indexes").elements()
+}
+
+fn has_shards(collection: &Collection<'_>) -> bool {
+    !collection.plan.at("shards").unrecorded().is_empty()
+}
+
+fn kind(index: &Value) -> Option<&str> {
+    child_str(index, "type")
+}
+
+fn label(index: &Value) -> String {
+    plain(index.get("name").or_else(|| index.get("id")))
+}
+
+/// Returns whether an index has a type, and one field.
+fn is_index_on(index: &Value, wanted: &str, field: &str) -> bool {
+    let fields = index.get("fields").and_then(Value::as_array);
+    kind(index) == Some(wanted) && matches!(fields, Some([only]) if only.as_str() == Some(field))
+}
+
+/// The problem of a collection that lacks one of the indexes of a type, which are given by id, name and field.
+fn built_in_missing(
+    collection: &Collection<'_>,
+    wanted: &str,
+    required: &[[&str; 3]],
+    lost: &str,
+) -> Option<Problem> {
+    let find =
+        |field: &str| planned(collection).iter().find(|index| is_index_on(index, wanted, field));
+    let [_, _, field] = required
+        .iter()
+        .find(|[_, _, field]| find(field).is_none())
+        .filter(|_| has_shards(collection))?;
+
+    let own = required.iter().map(|[id, name, field]| {
+        let index = json!({
+            "id": id, "type": wanted, "name": name, "fields": [field], "unique": wanted == "primary", "sparse": false,
+        });
+        find(field).cloned().unwrap_or_else(|| index.into())
+    });
+    let others = planned(collection).iter().filter(|index| kind(index) != Some(wanted)).cloned();
+    let mut repaired: Vec<Value> = own.chain(others).collect();
+    repaired.sort_by_key(|index| (kind(index) != Some("primary"), kind(index) != Some("edge")));
+
+    let node = collection.plan.at("indexes");
+    let fix = Step::new("restore", format!("the {wanted} index of {}", collection.full_name()))
+        .set(&node, repaired);
+    let problem = Unavailable.at(
+        &node,
+        format!("cannot find {lost}"),
+        format!("there is no {wanted} index on {field}"),
+    );
+    Some(problem.of_collection(collection).fix((!collection.has_logs()).then_some(fix)))
+}
+
+fn primary_index_missing(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    built_in_missing(collection, "primary", &[["0", "primary", "_key"]], "documents")
+}
+
+fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    // The hidden parts of a smart edge collection have one edge index each.
+    if collection.plan.at("type").number() != Some(EDGES)
+        || collection.plan.at("isSmartChild").is_true()
+    {
+        return None;
+    }
+    built_in_missing(
+        collection,
+        "edge",
+        &[["1", "edge_from", "_from"], ["2", "edge_to", "_to"]],
+        "edges",
+    )
+}
+
+fn type_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
+    let node = collection.plan.at("type");
+    let has_edge_index = planned(collection).iter().any(|index| kind(index) == Some("edge"));
+    (has_edge_index && node.number() == Some(DOCUMENTS)).then(|| {
+        let cause = "the type is 2, for documents, but there are edge indexes";
+        let problem =
+            Unavailable.at(&node, "cannot be used in graphs", cause).of_collection(collection);
+        problem.fix((!collection.has_logs()).then(|| Step::replacement(&node, EDGES)))
+    })
+}
+
+fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    let all = planned(collection);
+    let problem = |key: &str| {
+        let is_repeated =
+            |at: usize, value| all[..at].iter().any(|earlier| earlier.get(key) == Some(value));
+        let repeated = all
+            .iter()
+            .enumerate()
+            .find_map(|(at, index)| index.get(key).filter(|it| is_repeated(at, *it)))?;
+        let cause = format!("several indexes have the {key} {}", plain(Some(repeated)));
+        Some(
+            Unavailable
+                .at(&collection.plan.at("indexes"), "may use the wrong index", cause)
+                .of_collection(collection),
+        )
+    };
+    ["id", "name"].into_iter().filter_map(problem).collect()
+}
+
+/// The problem of a planned index whose fix is to drop it.
+fn useless(
+    collection: &Collection<'_>,
+    index: &Value,
+    consequence: &str,
+    cause: String,
+) -> Problem {
+    let node = collection.plan.at("indexes");
+    let fix = (!collection.has_logs()).then(|| {
+        let step = Step::new(
+            "remove",
+            format!("the index {} of {}", label(index), collection.full_name()),
+        );
+        step.erase(&node, index).irreversible("the DB-servers drop the index at once")
+    });
+    Degraded.at(&node, consequence, cause).of_collection(collection).fix(fix)
+}
+
+fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    let links = planned(collection).iter().filter(|index| kind(index) == Some("arangosearch"));
+    let problem = |link: &Value| {
+        // A link names its view by globallyUniqueId; that of an old view is its id, or ends with it.
+        let linked = child_str(link, "view")?;
+        let mut views = snapshot.tree.node("Plan/Views").child(collection.database).children();
+        let exists = views.any(|(id, view)| {
+            view.at("globallyUniqueId").string() == Some(linked)
+                || linked.rsplit('/').next() == Some(id)
+        });
+        let cause =
+            format!("the index {} links the view {linked}, which does not exist", label(link));
+        (!exists).then(|| {
+            useless(collection, link, "may maintain a search index that nothing uses", cause)
+        })
+    };
+    links.filter_map(problem).collect()
+}
+
+fn creation_stuck(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    let building = planned(collection).iter().filter(|index| is_true(index, "isBuilding"));
+    let problem = |index: &Value| {
+        let cause = "the index has isBuilding, but the coordinator that was creating it has failed or restarted";
+        useless(
+            collection,
+            index,
+            &format!("cannot use the index {}", label(index)),
+            cause.to_owned(),
+        )
+    };
+    building.filter(|index| !is_creator_running(&snapshot.tree, index)).map(problem).collect()
+}
+
+/// Compares planned and reported index of each shard by their ids. `compare` returns consequence and cause.
+fn compare_reports(
+    collection: &Collection<'_>,
+    impact: Impact,
+    compare: impl Fn(Option<&Value>, Option<&Value>) -> Option<(String, String)>,
+) -> Vec<Problem> {
+    let planned = planned(collection);
+    let reports = collection
+        .current
+        .value()
+        .and_then(Value::as_object)
+        .into_iter()
+        .flat_map(|all| all.iter());
+
+    let mut problems = Vec::new();
+    for (shard, report) in reports.filter(|(_, report)| !indexes(report).is_empty()) {
+        let reported = indexes(report);
+        let find = |all: &[Value], index: &Value| {
+            all.iter().position(|other| index_id(other) == index_id(index))
+        };
+        let expected = planned
+            .iter()
+            .map(|index| (Some(index), find(reported, index).map(|at| &reported[at])));
+        let surplus = reported
+            .iter()
+            .filter(|index| find(planned, index).is_none())
+            .map(|index| (None, Some(index)));
+
+        for (consequence, cause) in
+            expected.chain(surplus).filter_map(|(plan, report)| compare(plan, report))
+        {
+            let node = collection.current.child(&**shard).at("indexes");
+            problems.push(impact.at(&node, consequence, cause).of_named_shard(collection, shard));
+        }
+    }
+    problems
+}
+
+fn creation_failed(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    compare_reports(collection, Unavailable, |planned, reported| {
+        let failed = reported.filter(|index| is_true(index, "error"))?;
+        let [id, number, message] =
+            ["id", "errorNum", "errorMessage"].map(|key| plain(failed.get(key)));
+        let consequence =
+            format!("cannot run queries that use the index {}", label(planned.unwrap_or(failed)));
+        Some((consequence, format!("index {id} could not be created: error {number}, {message}")))
+    })
+}
+
+fn missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    compare_reports(collection, Degraded, |planned, reported| {
+        let index = planned.filter(|index| reported.is_none() && !is_true(index, "isBuilding"))?;
+        let consequence = format!("may fail in queries that use the index {}", label(index));
+        Some((consequence, "the index is planned, but missing on the leader".to_owned()))
+    })
+}
+
+fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    compare_reports(collection, Unavailable, |planned, reported| {
+        let (planned, reported) = (planned?, reported?);
+        let differs = |key: &str| {
+            planned.get(key).zip(reported.get(key)).is_some_and(|(plan, report)| plan != report)
+        };
+        // The fields of views and inverted indexes are objects, which the servers complete.
+        let has_plain_fields = || planned.get("fields")?.as_array()?.first()?.as_str();
+        if !(differs("unique") || differs("fields") && has_plain_fields().is_some())
+            || is_true(planned, "isBuilding")
+        {
+            return None;
+        }
+        let cause = format!(
+            "the index {} has other fields than planned, or differs in \"unique\"",
+            label(planned)
+        );
+        Some(("may give wrong results in queries".to_owned(), cause))
+    })
+}
+
+fn leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
+    compare_reports(collection, Leftover, |planned, reported| {
+        let index = reported.filter(|index| planned.is_none() && !is_true(index, "error"))?;
+        let cause = format!(
+            "the index {} is reported, but not planned: the leader has not dropped it",
+            label(index)
+        );
+        Some(("may use more disk space than needed".to_owned(), cause))
+    })
+}

@@ -1,0 +1,299 @@
+//! The jobs of the supervision.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use agencysh_agency::Value;
+use agencysh_model::{Job, JobState, Lock, Node, Role, Snapshot, Tree, child_str};
+
+use super::Entry;
+use crate::Impact::{self, Blocked, Degraded, Leftover};
+use crate::Step;
+use crate::finding::Problem;
+use crate::words::{count, duration, listed, names, plain, word};
+
+checks! {
+    "job-malformed": OpenJobs => malformed;
+    "job-of-unknown-server": OpenJobs => of_unknown_server;
+    "job-subject-missing": OpenJobs => subject_missing;
+    "job-subject-missing": Entries["Target/ReturnLeadership"] => return_subject_missing;
+    "job-in-several-states": OpenJobs => in_several_states;
+    "job-without-parent": OpenJobs => without_parent;
+    "job-without-lock": OpenJobs => without_lock;
+    "job-part-failed": Entries["Target/Failed"] => part_failed;
+    "job-slow": OpenJobs => slow;
+    "jobs-failed": Cluster => failed;
+}
+
+/// Time after which a job that has not ended is reported.
+const MAX_JOB_DURATION: Duration = Duration::from_secs(3600);
+
+/// The attributes that each type of job needs, besides `type` and `jobId`.
+const REQUIRED_ATTRIBUTES: [(&str, &[&str]); 9] = [
+    ("reconfigureReplicatedLog", &["database", "logId", "operations"]),
+    ("cleanOutServer", &["server", "creator"]),
+    ("resignLeadership", &["server", "creator"]),
+    ("failedServer", &["server", "creator"]),
+    ("moveShard", &["database", "collection", "shard", "fromServer", "toServer", "creator"]),
+    ("addFollower", &["database", "collection", "shard", "creator"]),
+    ("removeFollower", &["database", "collection", "shard", "creator"]),
+    ("failedLeader", &["database", "collection", "shard", "fromServer", "creator"]),
+    ("failedFollower", &["database", "collection", "shard", "fromServer", "creator"]),
+];
+
+const CANNOT_SUCCEED: &str = "cannot succeed";
+
+fn problem(
+    tree: &Tree,
+    impact: Impact,
+    job: &Job,
+    consequence: &str,
+    cause: impl Into<String>,
+) -> Problem {
+    let problem = impact.at(&tree.node(job.path()), consequence, cause);
+    problem.about(format!("job {}", job.id)).next(format!("agencysh jobs {}", word(&job.id)))
+}
+
+/// The servers that a job needs.
+pub(super) fn named_servers(job: &Job) -> Vec<&str> {
+    let operations = job.get("operations").and_then(Value::as_array).unwrap_or_default().iter();
+    let added = operations
+        .filter(|operation| child_str(operation, "operation") != Some("remove-participant"));
+    let named = ["server", "fromServer", "toServer"].into_iter().filter_map(|key| job.string(key));
+    named.chain(added.filter_map(|operation| child_str(operation, "participant"))).collect()
+}
+
+/// The planned servers of the shard that a job names.
+fn shard_entry<'a>(tree: &'a Tree, job: &'a Job) -> Option<Node<'a>> {
+    let collection = tree
+        .node("Plan/Collections")
+        .child(job.string("database")?)
+        .child(job.string("collection")?);
+    Some(collection.at("shards").child(job.string("shard")?))
+}
+
+/// The step that removes a job and its locks; `None` if it is half-way through a change that it must end or take back.
+fn removal(tree: &Tree, job: &Job) -> Option<Step> {
+    if job.state == JobState::Pending && !job.blocks_all_jobs() {
+        let has_parts = Job::all_open(tree).any(|other| other.parent() == Some(&job.id));
+        if has_parts || shard_entry(tree, job).is_some_and(|shard| shard.exists()) {
+            return None;
+        }
+    }
+
+    let mut step = Step::removal(format!("job {}", job.id), &tree.node(job.path()));
+    let id = Value::from(&*job.id);
+    for table in ["Supervision/DBServers", "Supervision/Shards"].map(|table| tree.node(table)) {
+        // Only a step of the job itself adds locks, and that changes the job, which is a precondition.
+        let locks = table
+            .unrecorded()
+            .value()
+            .and_then(Value::as_object)
+            .into_iter()
+            .flat_map(|locks| locks.iter());
+        for (name, holders) in locks {
+            match holders.as_array().unwrap_or(std::slice::from_ref(holders)) {
+                [only] if *only == id => step = step.delete(&table.child(&**name)),
+                shared if shared.contains(&id) => step = step.erase(&table.child(&**name), &id),
+                _ => {}
+            }
+        }
+    }
+    Some(step)
+}
+
+fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    if job.blocks_all_jobs() {
+        let key = if job.string("type").is_none() { "type" } else { "jobId" };
+        let cause = format!("the {key} of a job is not a string, which stops the supervision");
+        let problem =
+            Blocked.at(&tree.node(job.path()), "nothing fails over, and no job runs", cause);
+        return Some(problem.fix(removal(tree, job)));
+    }
+
+    let required =
+        REQUIRED_ATTRIBUTES.iter().find(|(kind, _)| *kind == job.kind()).map(|(_, keys)| *keys);
+    let missing: Vec<_> =
+        required.unwrap_or_default().iter().filter(|key| job.get(key).is_none()).collect();
+    let cause = if job.string("jobId") != Some(&job.id) {
+        format!("its jobId is {}", plain(job.get("jobId")))
+    } else if required.is_none() {
+        // A newer version may know the type.
+        let cause = format!("its type {} is unknown", job.kind());
+        let fix = removal(tree, job).filter(|_| job.state == JobState::ToDo);
+        return Some(problem(tree, Degraded, job, "may never start", cause).fix(fix));
+    } else if !missing.is_empty() {
+        format!("a {} job needs {}", job.kind(), listed(missing))
+    } else if job.kind() == "reconfigureReplicatedLog"
+        && !matches!(job.get("logId"), Some(Value::Int(_)))
+    {
+        "its logId is not a number".to_owned()
+    } else {
+        return None;
+    };
+    Some(problem(tree, Degraded, job, CANNOT_SUCCEED, cause).fix(removal(tree, job)))
+}
+
+fn of_unknown_server(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let unknown =
+        named_servers(job).into_iter().find(|id| tree.server(id).is_removed(Role::DbServer))?;
+    // A failover away from a server that is gone is just what its shards need.
+    let is_failover = matches!(job.kind(), "failedLeader" | "failedFollower")
+        && job.string("fromServer") == Some(unknown);
+    let cause = format!("{unknown} is not a DB-server of this cluster");
+    Some(
+        problem(tree, Blocked, job, "may never end", cause)
+            .fix(removal(tree, job).filter(|_| !is_failover)),
+    )
+}
+
+fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
+    let (tree, database) = (&snapshot.tree, job.string("database")?);
+    let log_id = job.get("logId").filter(|id| matches!(id, Value::Int(_)));
+    let subjects = [
+        log_id.map(|id| tree.node("Target/ReplicatedLogs").child(database).child(plain(Some(id)))),
+        job.string("collection").map(|id| tree.node("Plan/Collections").child(database).child(id)),
+        shard_entry(tree, job),
+    ];
+
+    let cause = if let Some(missing) = subjects.iter().flatten().find(|subject| !subject.exists()) {
+        format!("{} does not exist", missing.short_path())
+    } else {
+        // A running job has changed the servers already.
+        let from = job.string("fromServer").filter(|_| job.state == JobState::ToDo)?;
+        let shard =
+            tree.collection(database, job.string("collection")?)?.shard(job.string("shard")?)?;
+        if shard.planned().contains(&from) {
+            return None;
+        }
+        format!(
+            "{} is on {}, not on {}",
+            shard.name,
+            names(snapshot, shard.planned()),
+            names(snapshot, [from])
+        )
+    };
+    let problem =
+        problem(tree, Degraded, job, CANNOT_SUCCEED, cause).servers(job.string("fromServer"));
+    Some(problem.fix(removal(tree, job)))
+}
+
+fn return_subject_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let (tree, shard_move) = (&snapshot.tree, entry.node.at("moveShard"));
+    let attribute = |job: &Node<'_>, key| job.at(key).string().unwrap_or_default().to_owned();
+    let subject = if shard_move.is_empty() {
+        tree.node("Target/ReplicatedLogs")
+            .child(attribute(&entry.node.at("reconfigureReplicatedLog"), "database"))
+    } else {
+        let database = tree.node("Plan/Collections").child(attribute(&shard_move, "database"));
+        database.child(attribute(&shard_move, "collection")).at("shards")
+    };
+
+    let missing = if subject.child(entry.key).exists() {
+        shard_move.at("toServer").string().filter(|id| !tree.server(id).is_planned())?
+    } else {
+        entry.key
+    };
+    let consequence = format!("the leadership of {} does not return after a restart", entry.key);
+    let problem = Leftover.at(&entry.node, consequence, format!("{missing} does not exist"));
+    Some(problem.fix(Step::removal(entry.node.short_path(), &entry.node)))
+}
+
+fn in_several_states(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let states =
+        JobState::ALL.into_iter().filter(|state| tree.node(state.path()).child(&job.id).exists());
+    let states: Vec<String> = states.map(|state| state.to_string()).collect();
+    let cause = format!("it is in {} at the same time", listed(&states));
+    (states.len() > 1).then(|| problem(tree, Blocked, job, "may run twice", cause))
+}
+
+fn without_parent(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let parent = job.parent().filter(|parent| Job::find_open(tree, parent).is_none())?;
+    let cause = format!("its parent, job {parent}, is neither in ToDo nor in Pending");
+    Some(problem(tree, Degraded, job, "may do what is no longer wanted", cause))
+}
+
+fn without_lock(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let lock = match job.kind() {
+        _ if job.state != JobState::Pending => return None,
+        "cleanOutServer" | "resignLeadership" | "failedServer" => {
+            tree.node("Supervision/DBServers").child(job.string("server")?)
+        }
+        "moveShard" | "failedLeader" | "failedFollower" => {
+            tree.node("Supervision/Shards").child(job.string("shard")?)
+        }
+        _ => return None,
+    };
+    let cause =
+        format!("this {} is running, but does not hold the lock {}", job.kind(), lock.short_path());
+    let is_held = Lock::read(&lock).holders().contains(&&*job.id);
+    (!is_held).then(|| problem(tree, Degraded, job, "may collide with another job", cause))
+}
+
+fn running_parent(tree: &Tree, job: &Job) -> Option<Job> {
+    Job::find(tree, JobState::Pending, job.parent()?)
+}
+
+fn part_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let job = Job::find(tree, JobState::Failed, entry.key)?;
+    let parent = running_parent(tree, &job)?;
+
+    let server = tree.server(parent.string("server").unwrap_or("its server"));
+    let consequence = format!(
+        "{} {} will not be complete: do not remove {}",
+        parent.kind(),
+        parent.id,
+        server.name()
+    );
+    let subject = plain(job.get("shard").or_else(|| job.get("logId")));
+    let reason = job.string("reason").unwrap_or("no reason given");
+    let cause = format!("its part {}, {} of {subject}, has failed: {reason}", job.id, job.kind());
+    let problem = Blocked.at(&entry.node, consequence, cause).servers([server.id]);
+    Some(problem.next(format!("agencysh jobs {}", word(&job.id))))
+}
+
+fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
+    let (tree, is_running) = (&snapshot.tree, job.state == JobState::Pending);
+    let node = tree.node(job.path());
+    let started = node.at("timeStarted").time().filter(|_| is_running);
+    let age = snapshot
+        .since(started.or_else(|| node.at("timeCreated").time()))
+        .filter(|age| *age > MAX_JOB_DURATION)?;
+    let state = if is_running { "running" } else { "queued" };
+    let cause = format!("this {} has been {state} for {}", job.kind(), duration(age));
+    Some(problem(tree, Degraded, job, "may be stuck", cause))
+}
+
+fn failed(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    // Failed jobs never change, and those that fail later stay: the list as a whole is no precondition.
+    let entries = tree.node("Target/Failed").unrecorded().children();
+    let jobs =
+        entries.filter_map(|(id, entry)| Some(Job::read(JobState::Failed, id, entry.value()?)));
+    let mut by_kind: BTreeMap<String, Vec<Job>> = BTreeMap::new();
+    for job in jobs.filter(|job| running_parent(tree, job).is_none()) {
+        by_kind.entry(job.string("type").unwrap_or("unknown").to_owned()).or_default().push(job);
+    }
+
+    let problem = |(kind, jobs): (&String, &Vec<Job>)| {
+        let last = jobs.iter().max_by_key(|job| job.string("timeFinished"))?;
+        let failed = count(jobs.len(), &format!("failed {kind} job"));
+        let removal = Step::new("remove", format!("the records of {failed}"));
+        let fix = jobs.iter().fold(removal, |step, job| step.delete(&tree.node(job.path())));
+        let cause = format!(
+            "the last one failed with: {}",
+            last.string("reason").unwrap_or("no reason given")
+        );
+        Some(
+            Leftover
+                .at(&tree.node(last.path()), format!("the agency has {failed}"), cause)
+                .fix(fix),
+        )
+    };
+    by_kind.iter().filter_map(problem).collect()
+}

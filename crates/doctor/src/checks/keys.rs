@@ -1,0 +1,363 @@
+//! Single keys: those that must exist, the types of their values, and the counters for ids.
+
+use agencysh_agency::Value;
+use agencysh_model::collection::{SHARDING_STRATEGIES, index_id};
+use agencysh_model::{JobState, Log, Node, Role, SECTIONS, Snapshot, Tree, is_valid_key};
+use serde_json::json;
+
+use super::Entry;
+use crate::Impact::{Blocked, Degraded};
+use crate::Step;
+use crate::finding::Problem;
+use crate::words::{plain, shown};
+
+checks! {
+    "version-missing": Cluster => version_missing;
+    "key-missing": Cluster => key_missing;
+    "id-above-latest": Cluster => id_above_latest;
+    "short-id-above-latest": Cluster => short_id_above_latest;
+    "key-ill-typed": Cluster => ill_typed_key;
+    "key-ill-typed": Entries["Plan/Databases"] => ill_typed_database;
+    "key-ill-typed": DatabaseEntries["Plan/Collections"] => ill_typed_collection;
+    "key-ill-typed": Entries["Current/ServersKnown"] => ill_typed_reboot_id;
+    "key-ill-typed": Entries["Supervision/Health"] => ill_typed_status;
+    "key-ill-typed": DatabaseEntries[
+        "Plan/ReplicatedLogs", "Plan/CollectionGroups", "Plan/Views", "Target/ReplicatedLogs", "Target/CollectionGroups"
+    ] => ill_typed_id;
+    "log-unreadable": Logs => unreadable_log_plan;
+    "log-unreadable": DatabaseEntries["Target/ReplicatedLogs"] => unreadable_log_target;
+}
+
+/// Servers reserve ids in blocks of this size, so that those above the highest one in use may be taken, too.
+const ID_BLOCK_SIZE: u64 = 1_000_000;
+
+/// Longest interval between heartbeats, in milliseconds, with which a server stays `GOOD`.
+const MAX_HEARTBEAT_INTERVAL_MS: u64 = 5000;
+
+/// The types of the keys that every cluster has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum KeyType {
+    Counter,
+    List,
+    Object,
+}
+
+/// The keys that every cluster has.
+fn standard_keys(tree: &Tree) -> impl Iterator<Item = (Node<'_>, KeyType)> {
+    let keys = SECTIONS
+        .into_iter()
+        .flat_map(|(section, keys)| keys.iter().map(move |key| (section, *key)));
+    keys.map(|(section, key)| {
+        let key_type = match key {
+            "Version" | "LatestID" | "UserVersion" => KeyType::Counter,
+            "CleanedServers" | "ToBeCleanedServers" => KeyType::List,
+            _ => KeyType::Object,
+        };
+        (tree.node(section).at(key), key_type)
+    })
+}
+
+/// Returns whether a key does not exist. In an excerpt, keys that it was not given do not count.
+fn is_missing(node: &Node<'_>) -> bool {
+    let path = node.short_path();
+    !node.tree().missing_parts().iter().any(|part| path.starts_with(part)) && !node.is_set()
+}
+
+fn version_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    // An agency without a Plan is empty, not broken.
+    if !tree.node("Plan").exists() {
+        return Vec::new();
+    }
+    let missing = standard_keys(tree)
+        .filter(|(node, key_type)| *key_type == KeyType::Counter && is_missing(node));
+    let problem = |(node, _): (Node<'_>, KeyType)| match node.short_path() {
+        path if path == "Sync/LatestID" => {
+            Blocked.at(&node, "nothing can be created", format!("{path} is missing"))
+        }
+        path => {
+            let problem =
+                Blocked.at(&node, "servers do not notice changes", format!("{path} is missing"));
+            problem.fix(Step::replacement(&node, 1))
+        }
+    };
+    missing.map(problem).collect()
+}
+
+fn key_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    // Before the first server has created the keys, they need not exist.
+    let initialized = tree.node("InitDone");
+    if !initialized.exists() && !tree.node("Bootstrap").exists() {
+        return Vec::new();
+    }
+
+    let mut problems = Vec::new();
+    if !initialized.is_true() {
+        let problem =
+            Blocked.at(&initialized, "servers that start wait forever", "InitDone is not true");
+        problems.push(problem.fix(Step::replacement(&initialized, true)));
+    }
+    if !tree.node("Cluster").exists() {
+        let consequence = "tools cannot tell this cluster from another";
+        problems.push(Degraded.at(
+            &tree.node("Cluster"),
+            consequence,
+            "the id of the cluster is missing",
+        ));
+    }
+    for (node, key_type) in standard_keys(tree)
+        .filter(|(node, key_type)| *key_type != KeyType::Counter && is_missing(node))
+    {
+        let path = node.short_path();
+        // An empty list of databases or collections is an order to the DB-servers to delete theirs.
+        let is_safe = !matches!(&*path, "Plan/Databases" | "Plan/Collections");
+        let empty = if key_type == KeyType::List { json!([]) } else { json!({}) };
+        let problem = Blocked.at(
+            &node,
+            "the supervision and the servers may not work",
+            format!("{path} is missing"),
+        );
+        problems.push(problem.fix(is_safe.then(|| Step::replacement(&node, empty))));
+    }
+    problems
+}
+
+/// The highest id of a database, collection, shard, index, view, log, group or job, with its entry.
+fn highest_id(tree: &Tree) -> Option<(u64, Node<'_>)> {
+    let mut highest: Option<(u64, Node<'_>)> = None;
+    let mut consider = |id: Option<&str>, node| {
+        let id = id.and_then(|id| id.parse::<u64>().ok());
+        if let Some(id) = id.filter(|id| highest.as_ref().is_none_or(|(known, _)| id > known)) {
+            highest = Some((id, node));
+        }
+    };
+
+    // New ids come from Sync/LatestID, which is a precondition, so that the entries need not be.
+    let node = |path: &'static str| tree.node(path).unrecorded();
+    for (_, database) in node("Plan/Databases").children() {
+        consider(database.at("id").string(), database);
+    }
+    for state in JobState::ALL {
+        for (id, job) in tree.node(state.path()).unrecorded().children() {
+            consider(id.split('-').next(), job);
+        }
+    }
+    let parents = [
+        "Plan/Collections",
+        "Plan/Views",
+        "Plan/ReplicatedLogs",
+        "Plan/CollectionGroups",
+        "Target/ReplicatedLogs",
+        "Target/CollectionGroups",
+        "Target/Collections",
+    ];
+    let databases = parents.into_iter().flat_map(|parent| node(parent).children());
+    for (id, entry) in databases.flat_map(|(_, database)| database.children()) {
+        for (name, shard) in entry.at("shards").children() {
+            consider(name.strip_prefix('s'), shard);
+        }
+        let indexes = entry.at("indexes");
+        for index in indexes.elements() {
+            consider(index_id(index), indexes.clone());
+        }
+        consider(Some(id), entry);
+    }
+    highest
+}
+
+fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let counter = tree.node("Sync/LatestID");
+    let latest = counter.number()?;
+    let (id, node) = highest_id(tree).filter(|(id, _)| *id > latest)?;
+
+    let raised = id.checked_add(ID_BLOCK_SIZE).filter(|raised| i64::try_from(*raised).is_ok());
+    let fix = raised.map(|raised| {
+        let step = Step::new("raise", format!("Sync/LatestID to {raised}")).set(&counter, raised);
+        step.irreversible("a lower Sync/LatestID would give out ids a second time")
+    });
+    let cause = format!("id {id} is in use, but Sync/LatestID is {latest}");
+    Some(Blocked.at(&node, "new collections may get the id of an existing one", cause).fix(fix))
+}
+
+fn short_id_above_latest(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let problem = |(role, path): (Role, &'static str)| {
+        let counter = tree.node(path);
+        let entries = tree
+            .node("Target/MapUniqueToShortID")
+            .children()
+            .filter(|(id, _)| Role::of_id(id) == Some(role));
+        let highest = entries.filter_map(|(_, entry)| entry.at("TransactionID").number()).max()?;
+        let latest = counter.number().filter(|latest| *latest < highest)?;
+        let cause = format!("a server has number {highest}, but {path} is {latest}");
+        let problem =
+            Degraded.at(&counter, "a new server would get the short name of another", cause);
+        Some(problem.fix(Step::replacement(&counter, highest)))
+    };
+    let counters = [
+        (Role::DbServer, "Target/LatestDBServerId"),
+        (Role::Coordinator, "Target/LatestCoordinatorId"),
+    ];
+    counters.into_iter().filter_map(problem).collect()
+}
+
+fn ill_typed(node: &Node<'_>, expected: &str) -> Problem {
+    let cause = format!("the value is {}, expected {expected}", shown(node.value()));
+    Blocked.at(node, format!("servers cannot read {}", node.short_path()), cause)
+}
+
+/// The problem of a key that exists, with a value that is not valid.
+fn unless(
+    node: &Node<'_>,
+    expected: &str,
+    is_valid: impl FnOnce(&Value) -> bool,
+) -> Option<Problem> {
+    node.non_null().filter(|value| !is_valid(value)).map(|_| ill_typed(node, expected))
+}
+
+fn integer(node: &Node<'_>) -> Option<Problem> {
+    unless(node, "an integer", |value| matches!(value, Value::Int(_)))
+}
+
+fn object(node: &Node<'_>) -> Option<Problem> {
+    unless(node, "an object", |value| value.as_object().is_some())
+}
+
+fn ill_typed_key(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    // Only keys that exist are looked at, so that an excerpt can be judged.
+    let node = |path: &'static str| tree.node(path).unrecorded();
+    let mut problems: Vec<_> =
+        SECTIONS.iter().filter_map(|(section, _)| object(&node(section))).collect();
+    problems.extend(standard_keys(tree).filter_map(|(key, key_type)| match key_type {
+        KeyType::Counter => integer(&key.unrecorded()),
+        KeyType::List => unless(&key.unrecorded(), "an array", |value| value.as_array().is_some()),
+        KeyType::Object => object(&key.unrecorded()),
+    }));
+    problems.extend(
+        ["Target/LatestDBServerId", "Target/LatestCoordinatorId"]
+            .iter()
+            .filter_map(|path| integer(&node(path))),
+    );
+
+    let interval = node("Sync/HeartbeatIntervalMs");
+    let expected =
+        format!("1 to {MAX_HEARTBEAT_INTERVAL_MS}, or the supervision takes servers for failed");
+    let is_valid =
+        interval.number().is_some_and(|millis| (1..=MAX_HEARTBEAT_INTERVAL_MS).contains(&millis));
+    problems.extend(unless(&interval, &expected, |_| is_valid));
+    problems
+}
+
+fn ill_typed_database(_: &Snapshot, database: &Entry<'_>) -> Option<Problem> {
+    let version = database.node.at("replicationVersion");
+    object(&database.node)
+        .or_else(|| unless(&version, "a string", |value| value.as_str().is_some()))
+}
+
+fn ill_typed_collection(_: &Snapshot, collection: &Entry<'_>) -> Vec<Problem> {
+    let plan = &collection.node;
+    let mut problems = vec![
+        object(plan),
+        unless(&plan.at("replicationFactor"), "an integer or \"satellite\"", |factor| {
+            matches!(factor, Value::Int(0..)) || factor.as_str() == Some("satellite")
+        }),
+        unless(&plan.at("type"), "2 for documents or 3 for edges", |kind| {
+            matches!(kind, Value::Int(2 | 3))
+        }),
+        unless(&plan.at("shardingStrategy"), "the name of a strategy, such as \"hash\"", |name| {
+            name.as_str().is_some_and(|name| SHARDING_STRATEGIES.contains(&name))
+        }),
+        integer(&plan.at("numberOfShards")),
+        integer(&plan.at("writeConcern")),
+        object(&plan.at("shards")),
+    ];
+
+    let is_id = |entry: &Value| entry.as_str().is_some_and(is_valid_key);
+    let is_list = |shard: &Node<'_>| {
+        shard.value().and_then(Value::as_array).is_some_and(|all| all.iter().all(is_id))
+    };
+    let invalid = plan.at("shards").children().filter(|(_, shard)| !is_list(shard));
+    problems.extend(invalid.map(|(_, shard)| Some(ill_typed(&shard, "an array of server ids"))));
+    problems.into_iter().flatten().collect()
+}
+
+fn ill_typed_reboot_id(_: &Snapshot, server: &Entry<'_>) -> Option<Problem> {
+    let node = server.node.at("rebootId");
+    (!matches!(node.value(), Some(Value::Int(0..)))).then(|| ill_typed(&node, "an integer"))
+}
+
+fn ill_typed_status(snapshot: &Snapshot, server: &Entry<'_>) -> Option<Problem> {
+    let status = snapshot.tree.server(server.key).status();
+    status.is_none().then(|| ill_typed(&server.node.at("Status"), "GOOD, BAD or FAILED"))
+}
+
+fn ill_typed_id(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let node = entry.node.at("id");
+    let (kind, has_type) = match entry.parent {
+        "Plan/Views" => ("string", node.string().is_some()),
+        _ => ("number", node.number().is_some()),
+    };
+    let is_valid = has_type && plain(node.value()) == entry.key;
+    let term = integer(&entry.node.at("currentTerm/term"));
+    (!is_valid).then(|| ill_typed(&node, &format!("the {kind} {}", entry.key))).or(term)
+}
+
+/// The problems of an object in a log's entry. `optional` is `None` where any further attribute is allowed.
+fn attributes(
+    object: &Node<'_>,
+    required: &[&'static str],
+    optional: Option<&[&str]>,
+) -> Vec<Problem> {
+    if !object.is_object() {
+        return Vec::new();
+    }
+    let missing = required
+        .iter()
+        .copied()
+        .filter(|key| object.at(key).non_null().is_none())
+        .map(|key| (key, "missing"));
+    let is_unknown = |key: &&str| {
+        optional.is_some_and(|optional| !optional.contains(key) && !required.contains(key))
+    };
+    let unknown = object.keys().into_iter().filter(is_unknown).map(|key| (key, "unknown"));
+    let problem = |(key, reason): (&str, &str)| {
+        let cause = format!("it cannot read the log, whose attribute {key} is {reason}");
+        Blocked.at(&object.child(key), "the supervision ignores a replicated log", cause)
+    };
+    missing.chain(unknown).map(problem).collect()
+}
+
+fn unreadable_log_plan(_: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
+    let config = log.plan.at("participantsConfig");
+    let mut problems = attributes(&config, &["generation", "config", "participants"], None);
+    problems.extend(attributes(
+        &config.at("config"),
+        &["effectiveWriteConcern", "waitForSync"],
+        None,
+    ));
+    problems
+}
+
+fn unreadable_log_target(_: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+    let target = &entry.node;
+    let mut problems = vec![
+        attributes(
+            target,
+            &["id", "participants", "config", "properties"],
+            Some(&["version", "leader", "owner", "supervision"]),
+        ),
+        attributes(
+            &target.at("config"),
+            &["writeConcern", "waitForSync"],
+            Some(&["softWriteConcern"]),
+        ),
+        attributes(&target.at("properties"), &["implementation"], Some(&[])),
+        attributes(&target.at("supervision"), &[], Some(&["maxActionsTraceLength"])),
+    ];
+    let flags = ["forced", "allowedInQuorum", "allowedAsLeader"];
+    problems.extend(
+        target
+            .at("participants")
+            .children()
+            .map(|(_, participant)| attributes(&participant, &[], Some(&flags))),
+    );
+    problems.into_iter().flatten().collect()
+}

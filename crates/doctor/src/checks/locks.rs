@@ -1,0 +1,280 @@
+//! Locks, maintenance, hot backups, and other states that hold the cluster.
+
+use std::time::Duration;
+
+use agencysh_agency::Value;
+use agencysh_model::{Job, Lease, Node, Snapshot, Tree, paths};
+
+use super::Entry;
+use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};
+use crate::Step;
+use crate::finding::Problem;
+use crate::words::{duration, listed, plain, shown, word};
+
+checks! {
+    "cluster-read-only": Cluster => read_only;
+    "cluster-shutdown": Cluster => shutdown;
+    "supervision-maintenance": Cluster => supervision_maintenance;
+    "supervision-stopped": Cluster => supervision_stopped;
+    "server-maintenance": Entries["Target/MaintenanceDBServers", "Current/MaintenanceDBServers"] => server_maintenance;
+    "lock-stale": Entries["Supervision/DBServers", "Supervision/Shards"] => stale;
+    "lock-held": Cluster => held;
+    "hot-backup-lock": Cluster => hot_backup_lock;
+    "hot-backup-transfer-stale": DatabaseEntries["Target/HotBackup"] => transfer_stale;
+    "hot-backup-transfer-stale": Cluster => transfer_lock_stale;
+}
+
+/// A hot backup locks the cluster for minutes; a lock that ends later than this is suspicious.
+const MAX_BACKUP_DURATION: Duration = Duration::from_secs(3600);
+
+/// Time that the supervision gets to remove an expired lock.
+const CLEANUP_DELAY: Duration = Duration::from_secs(60);
+
+const NO_FAILOVER: &str = "nothing fails over, and no job runs";
+
+fn read_only(_: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let node = tree.node("Readonly");
+    if !node.is_true() {
+        return None;
+    }
+    if tree.is_replication_target() {
+        let cause = "it is the target of a running replication between data centres, which would break otherwise";
+        return Some(
+            Note.at(&node, "the cluster is read-only, as it has to be", cause).next("nothing"),
+        );
+    }
+    let fix = Step::removal("the read-only mode of the cluster", &node);
+    Some(
+        Unavailable
+            .at(&node, "no data can be written", "the cluster is in read-only mode")
+            .fix(fix),
+    )
+}
+
+fn shutdown(_: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let node = tree.node("Shutdown");
+    node.is_true().then(|| {
+        let problem = Unavailable.at(
+            &node,
+            "servers that start end again",
+            "a shutdown of the cluster is requested",
+        );
+        problem.fix(Step::removal("the request to shut down", &node))
+    })
+}
+
+fn supervision_maintenance(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let node = tree.node(paths::MAINTENANCE);
+    let until = match tree.maintenance(snapshot.now) {
+        Lease::Absent => return None,
+        Lease::Active { until } => until,
+        Lease::Expired { since } => {
+            let ago = snapshot
+                .since(since)
+                .map(|ago| format!(" {} ago", duration(ago)))
+                .unwrap_or_default();
+            let cause = format!(
+                "the maintenance of the supervision expired{ago}, and its key still exists"
+            );
+            let problem = Leftover.at(&node, "tools may show a maintenance that is over", cause);
+            return Some(problem.fix(Step::removal("the expired maintenance", &node)));
+        }
+    };
+
+    if tree.hot_backup_lock(snapshot.now).is_active() {
+        let cause = "a hot backup is running, and holds the supervision in maintenance";
+        return Some(
+            Note.at(&node, format!("{NO_FAILOVER}, for now"), cause)
+                .next("wait until the backup has ended"),
+        );
+    }
+    let limit = snapshot
+        .until(until)
+        .map_or("without a time limit".to_owned(), |left| format!("for {} more", duration(left)));
+    let problem =
+        Degraded.at(&node, NO_FAILOVER, format!("the supervision is in maintenance {limit}"));
+    Some(problem.fix(Step::new("end", "the maintenance of the supervision").delete(&node)))
+}
+
+fn supervision_stopped(_: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let node = tree.node("Supervision/State/Mode");
+    let mode = node
+        .value()
+        .filter(|mode| mode.as_str() != Some("Normal") && !tree.has(paths::MAINTENANCE))?;
+    let cause = format!(
+        "the supervision does not run: its mode is {}, but there is no maintenance",
+        shown(Some(mode))
+    );
+    Some(Blocked.at(&node, NO_FAILOVER, cause))
+}
+
+fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let server = snapshot.tree.server(entry.key);
+    if entry.parent.starts_with("Current") && server.entry("Target/MaintenanceDBServers").exists() {
+        return None;
+    }
+    let (name, end) = (server.name(), entry.node.at("Until"));
+    let fix = Step::new("end", format!("the maintenance of {name}")).delete(&entry.node);
+
+    if let Some(ago) = snapshot.since(end.time()) {
+        let cause = format!(
+            "the maintenance of {name} expired {} ago, and its entry still exists",
+            duration(ago)
+        );
+        return Some(
+            Leftover.at(&entry.node, "tools may show a maintenance that is over", cause).fix(fix),
+        );
+    }
+    let cause = format!("it is in maintenance until {}", end.string().unwrap_or("that is ended"));
+    let problem = Degraded.at(&entry.node, format!("the shards of {name} do not fail over"), cause);
+    // While the server is down as planned, the end of its maintenance would start the failover that it should prevent.
+    Some(
+        problem
+            .fix(server.is_good().then_some(fix))
+            .next(format!("agencysh server maintenance {} off", word(name))),
+    )
+}
+
+fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let (tree, value) = (&snapshot.tree, entry.node.value()?);
+    let holders = match value {
+        Value::Array(holders) => holders.as_slice(),
+        Value::Object(object) if object.is_empty() => &[],
+        holder => std::slice::from_ref(holder),
+    };
+    let job = |holder: &Value| Job::find_open(tree, holder.as_str()?);
+    let (valid, stale): (Vec<&Value>, Vec<&Value>) = holders
+        .iter()
+        .partition(|holder| job(holder).is_some_and(|job| may_hold(tree, &job, entry)));
+    if stale.is_empty() {
+        return None;
+    }
+
+    let (name, consequence) = if entry.parent.ends_with("Shards") {
+        (entry.key, "can neither move nor fail over")
+    } else {
+        (tree.server(entry.key).name(), "can neither be cleaned out nor fail over")
+    };
+    let reason = if stale.iter().all(|holder| job(holder).is_none()) {
+        "is not running"
+    } else {
+        "does not concern it"
+    };
+    let jobs = listed(stale.iter().map(|holder| plain(Some(holder))));
+    let fix = Step::new("remove", format!("the lock of job {jobs} on {name}"));
+    let fix = if valid.is_empty() { fix.delete(&entry.node) } else { fix.set(&entry.node, valid) };
+    let cause = format!("it is locked by job {jobs}, which {reason}");
+    Some(Blocked.at(&entry.node, consequence, cause).about(name).fix(fix))
+}
+
+/// Returns whether a job has a reason to lock a server or shard. In doubt it has.
+fn may_hold(tree: &Tree, job: &Job, lock: &Entry<'_>) -> bool {
+    if lock.parent.ends_with("Shards") {
+        let Some(named) = job.string("shard") else { return job.string("server").is_none() };
+        let prototype = |name| tree.find_shard(name).map(|shard| shard.prototype().name);
+        return named == lock.key
+            || prototype(named).is_none_or(|named| Some(named) == prototype(lock.key));
+    }
+    let named = super::jobs::named_servers(job);
+    named.contains(&lock.key) || !named.iter().any(|id| tree.server(id).is_planned())
+}
+
+fn held(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let problem = |section: &'static str| {
+        let node = tree.node(section).at("Lock");
+        let lock = node.non_null().filter(|lock| lock.as_str() != Some("UNLOCKED"))?;
+        let cause = format!("its lock is {}, expected UNLOCKED", shown(Some(lock)));
+        let problem = Degraded.at(&node, format!("old tools cannot change {section}"), cause);
+        Some(problem.fix(Step::replacement(&node, "UNLOCKED")))
+    };
+    ["Plan", "Current", "Target"].into_iter().filter_map(problem).collect()
+}
+
+fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
+    // A backup that is running has the supervision in maintenance.
+    let may_be_running = || tree.maintenance(snapshot.now).is_active();
+    let (cause, is_stale) = match tree.hot_backup_lock(snapshot.now) {
+        Lease::Absent => return None,
+        Lease::Expired { since } => {
+            let ago = snapshot.since(since).filter(|ago| *ago > CLEANUP_DELAY)?;
+            (
+                format!("the lock of a hot backup expired {} ago, but still exists", duration(ago)),
+                true,
+            )
+        }
+        Lease::Active { until: None } if may_be_running() => return None,
+        Lease::Active { until: None } => {
+            ("the lock of a hot backup has no end, and no backup runs".to_owned(), true)
+        }
+        Lease::Active { until } => {
+            let left = snapshot.until(until).filter(|left| *left > MAX_BACKUP_DURATION)?;
+            (
+                format!("the lock of a hot backup lasts for {} more", duration(left)),
+                !may_be_running(),
+            )
+        }
+    };
+
+    let node = tree.node(paths::HOT_BACKUP_LOCK);
+    let problem = Degraded.at(&node, "no hot backup can be created", cause);
+    let problem = problem.next("if no backup is running: agencysh maintenance off --force");
+    Some(problem.fix(is_stale.then(|| Step::removal("the lock of the hot backup", &node))))
+}
+
+/// The parts of an upload or download that have not ended, by server, and whether that server still works on each.
+fn open_parts<'a>(transfer: &Node<'a>) -> Vec<(&'a str, Node<'a>, bool)> {
+    let has_ended = |part: &Node<'_>| {
+        matches!(part.at("Status").string(), Some("COMPLETED" | "FAILED" | "CANCELLED"))
+    };
+    let open = transfer.at("DBServers").children().filter(|(_, part)| !has_ended(part));
+    let with_state = open.map(|(id, part)| {
+        let (server, began_with) = (transfer.tree().server(id), part.at("rebootId").number());
+        let has_restarted =
+            began_with.zip(server.reboot_id()).is_some_and(|(then, now)| then != now);
+        (id, part, !server.is_lost() && !has_restarted)
+    });
+    with_state.collect()
+}
+
+const NO_TRANSFER: &str = "a hot backup cannot be uploaded or downloaded again";
+
+fn transfer_stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+    if entry.database != "TransferJobs" {
+        return Vec::new();
+    }
+    let abandoned = open_parts(&entry.node).into_iter().filter(|(_, _, is_running)| !is_running);
+    let problem = |(id, part, _): (&str, Node<'_>, bool)| {
+        let name = snapshot.tree.server(id).name();
+        let cause = format!(
+            "transfer {} does not end, as {name} has failed or restarted since it began",
+            entry.key
+        );
+        let fix = Step::new("end", format!("the part of {name} in transfer {}", entry.key));
+        Degraded.at(&part, NO_TRANSFER, cause).fix(fix.set(&part.at("Status"), "FAILED"))
+    };
+    abandoned.map(problem).collect()
+}
+
+fn transfer_lock_stale(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    // The path of a lock has the destination of its transfer, which the job does not name. So the locks are judged only
+    // while no transfer runs at all.
+    let backup = tree.node("Target/HotBackup");
+    let mut transfers = backup.at("TransferJobs").children();
+    if transfers
+        .any(|(_, transfer)| open_parts(&transfer).iter().any(|(_, _, is_running)| *is_running))
+    {
+        return Vec::new();
+    }
+
+    let problem = |(kind, locks): (&str, Node<'_>)| {
+        let cause = format!("there are locks below Transfers/{kind}, but no transfer is running");
+        let fix = Step::removal(format!("the locks below {}", locks.short_path()), &locks);
+        Degraded.at(&locks, NO_TRANSFER, cause).fix(fix)
+    };
+    backup.at("Transfers").children().filter(|(_, locks)| has_leaf(locks)).map(problem).collect()
+}
+
+/// Returns whether there is more below a node than the empty objects that removed locks leave behind.
+fn has_leaf(node: &Node<'_>) -> bool {
+    !node.is_object() || node.children().any(|(_, child)| has_leaf(&child))
+}

@@ -1,0 +1,385 @@
+//! Replicated logs: their leaders, their quorums, and the agreement of Target, Plan and Current.
+
+use agencysh_model::{Log, Node, ParticipantFlags, Snapshot, child_str};
+
+use super::{Entry, NO_ACCESS, REPLICA_LESS};
+use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};
+use crate::Step;
+use crate::finding::Problem;
+use crate::words::{count, listed, names, plain, server_with_state};
+
+checks! {
+    "log-without-leader": Logs => without_leader;
+    "log-leader-gone": Logs => leader_gone;
+    "log-term-not-established": Logs => term_not_established;
+    "log-cannot-commit": Logs => cannot_commit;
+    "log-write-concern-unmet": Logs => write_concern_unmet;
+    "log-leader-invalid": Logs => leader_invalid;
+    "log-leader-mismatch": Logs => leader_mismatch;
+    "log-participant-unknown": Logs => participant_unknown;
+    "log-participant-not-ready": Logs => participant_not_ready;
+    "log-participants-mismatch": Logs => participants_mismatch;
+    "log-not-converged": Logs => not_converged;
+    "log-not-planned": DatabaseEntries["Target/ReplicatedLogs"] => not_planned;
+    "log-leftover": Logs => leftover_plan;
+    "log-leftover": DatabaseEntries["Current/ReplicatedLogs"] => leftover_report;
+}
+
+const NO_WRITES: &str = "cannot be written";
+const NO_ELECTION: &str = "would get no new leader after a failure";
+
+const NOT_AS_REQUESTED: &str = "cannot reach the requested state, so that jobs may wait";
+
+/// The reasons that the supervision gives for not acting.
+fn status_report<'a>(log: &Log<'a>) -> Vec<&'a str> {
+    let entries = log.current.at("supervision/StatusReport").elements().iter();
+    entries
+        .filter_map(|entry| child_str(entry, "type"))
+        .filter(|kind| *kind != "LeaderElectionSuccess")
+        .collect()
+}
+
+fn without_leader(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let cause = match (log.term(), status_report(log).first()) {
+        _ if log.leader().is_some() => return None,
+        (None, _) => "there is no planned term, and no leader".to_owned(),
+        (Some(term), None) => format!("term {term} has no leader"),
+        (Some(term), Some(reason)) => {
+            format!("term {term} has no leader; the supervision reports {reason}")
+        }
+    };
+    Some(Unavailable.at(&log.plan, NO_ACCESS, cause).of_log(log))
+}
+
+fn leader_gone(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let (node, leader) = (log.plan.at("currentTerm/leader"), snapshot.tree.server(log.leader()?));
+    let cause = if leader.is_failed() {
+        format!("the leader is {}", server_with_state(snapshot, leader.id))
+    } else if leader.reboot_id().is_none() {
+        format!("the leader {} is not in Current/ServersKnown", leader.name())
+    } else if log.has_leader_restarted() {
+        format!("the leader {} has restarted: its reboot id is not the planned one", leader.name())
+    } else {
+        return None;
+    };
+    Some(Unavailable.at(&node, NO_ACCESS, cause).of_log(log).servers([leader.id]))
+}
+
+fn term_not_established(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let term = log.term().filter(|_| log.leader().is_some() && !log.is_established())?;
+    let cause = match log.current.at("leader/term").number() {
+        None => format!("no leader has reported for term {term}"),
+        Some(reported) if reported != term => {
+            format!("the planned term is {term}, that of the leader {reported}")
+        }
+        Some(_) => format!(
+            "the leadership is not established: too few participants have the first entry of term {term}"
+        ),
+    };
+    Some(Unavailable.at(&log.current.at("leader"), NO_ACCESS, cause).of_log(log))
+}
+
+fn cannot_commit(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let status = log.current.at("leader/commitStatus");
+    let reason = status.at("reason").string().filter(|reason| *reason != "NothingToCommit")?;
+    let servers = [status.at("who").keys(), status.at("candidates").keys()].concat();
+    let mut cause = format!("the leader gets no quorum to commit: {reason}");
+    if !servers.is_empty() {
+        cause += &format!(" ({})", names(snapshot, servers.iter().copied()));
+    }
+    Some(Unavailable.at(&status, NO_WRITES, cause).of_log(log).servers(servers))
+}
+
+fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
+    let participants = log.participants();
+    let total = participants.len() as u64;
+    let mut problems = Vec::new();
+
+    let is_usable = |id: &str| {
+        let server = snapshot.tree.server(id);
+        server.is_planned() && server.is_alive() && log.flags(id).allowed_in_quorum
+    };
+    let usable = participants.iter().filter(|id| is_usable(id)).count() as u64;
+    if let Some(required) = log.effective_write_concern().filter(|required| usable < *required) {
+        let cause = format!(
+            "the write concern is {required}, and the quorum has {usable} of {total} participants left"
+        );
+        problems.push(Unavailable.at(&log.plan.at("participantsConfig"), NO_WRITES, cause));
+    }
+
+    let (requested, wanted) =
+        (log.target.at("config/writeConcern"), log.target.at("participants").keys().len() as u64);
+    if let Some(required) = requested.number().filter(|required| *required > wanted) {
+        let cause =
+            format!("writeConcern is {required}, but Target has {}", count(wanted, "participant"));
+        problems.push(Unavailable.at(&requested, NO_WRITES, cause));
+    }
+
+    let assumed = log.current.at("supervision/assumedWriteConcern");
+    if let Some(required) = assumed.number().filter(|required| *required > total) {
+        let cause = format!(
+            "assumedWriteConcern is {required}, but the Plan has {}",
+            count(total, "participant")
+        );
+        problems.push(Blocked.at(&assumed, NO_ELECTION, cause));
+    }
+    problems.into_iter().map(|problem| problem.of_log(log)).collect()
+}
+
+/// Changes the Target of a log, with the versions that make the supervision look at it.
+fn retarget(step: Step, log: &Log<'_>) -> Step {
+    step.raise(&log.target.at("version")).raise(&log.tree().node("Target/Version"))
+}
+
+/// The leader that Target requests, if it is none of the requested participants.
+fn invalid_requested_leader<'a>(log: &Log<'a>) -> Option<&'a str> {
+    log.target.at("leader").string().filter(|id| !log.target.at("participants").child(*id).exists())
+}
+
+fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
+    let participants = log.participants();
+    let mut problems = Vec::new();
+
+    if let Some(leader) = log.leader().filter(|leader| !participants.contains(leader)) {
+        let cause = format!("the leader {} is not a participant", names(snapshot, [leader]));
+        problems.push(
+            Unavailable.at(&log.plan.at("currentTerm/leader"), NO_WRITES, cause).servers([leader]),
+        );
+    }
+    if !participants.is_empty() && participants.iter().all(|id| !log.flags(id).allowed_as_leader) {
+        let node = log.plan.at("participantsConfig/participants");
+        problems.push(Degraded.at(&node, NO_ELECTION, "no participant has allowedAsLeader"));
+    }
+    if let Some(wanted) = invalid_requested_leader(log) {
+        let (node, name) = (log.target.at("leader"), names(snapshot, [wanted]));
+        let fix = Step::removal(
+            format!("the request that {name} leads log {}/{}", log.database, log.id),
+            &node,
+        );
+        let problem = Blocked.at(
+            &node,
+            NOT_AS_REQUESTED,
+            format!("the requested leader {name} is not a participant"),
+        );
+        problems.push(problem.servers([wanted]).fix(retarget(fix, log)));
+    }
+    problems.into_iter().map(|problem| problem.of_log(log)).collect()
+}
+
+fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let (planned, report) = (log.leader()?, log.current.at("leader"));
+    let name = |id| snapshot.tree.server(id).name();
+
+    let reported =
+        report.at("serverId").string().filter(|_| report.at("term").number() == log.term());
+    if let Some(reported) = reported.filter(|reported| *reported != planned) {
+        let cause = format!("the leader is {}, but {} is planned", name(reported), name(planned));
+        return Some(
+            Unavailable.at(&report, NO_ACCESS, cause).of_log(log).servers([reported, planned]),
+        );
+    }
+
+    let wanted = log.target.at("leader").string().filter(|wanted| *wanted != planned)?;
+    if invalid_requested_leader(log).is_some() || !status_report(log).is_empty() {
+        return None;
+    }
+    let cause = format!(
+        "the leader is {}, requested is {}, which takes over when it is ready",
+        name(planned),
+        name(wanted)
+    );
+    let problem = Note.at(&log.plan.at("currentTerm/leader"), "will get another leader", cause);
+    Some(problem.of_log(log).servers([planned, wanted]))
+}
+
+fn participant_unknown(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
+    let unknown =
+        log.participants().into_iter().filter(|id| !snapshot.tree.server(id).is_planned());
+    let problem = |id: &str| {
+        let (requested, wanted) =
+            (log.target.at("participants").child(id), log.target.at("participants").keys());
+        // Without it, an election would need fewer votes, and could miss committed entries.
+        let is_safe = requested.exists()
+            && snapshot.tree.server(id).is_lost()
+            && log.is_established()
+            && log
+                .leader()
+                .is_some_and(|leader| leader != id && snapshot.tree.server(leader).is_good())
+            && log.target.at("leader").string() != Some(id)
+            && wanted.len() as u64 > log.write_concern();
+        let fix = is_safe.then(|| {
+            let object =
+                format!("{id} from the requested participants of log {}/{}", log.database, log.id);
+            retarget(Step::removal(object, &requested), log)
+        });
+        let node = log.plan.at("participantsConfig/participants").child(id);
+        let cause = format!("the participant {id} is not a DB-server of this cluster");
+        Degraded.at(&node, REPLICA_LESS, cause).of_log(log).fix(fix)
+    };
+    unknown.map(problem).collect()
+}
+
+fn participant_not_ready(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
+    let statuses = log.current.at("localStatus");
+    let problem = |id: &str| {
+        let (server, status) = (snapshot.tree.server(id), statuses.child(id));
+        let reason = if !server.is_planned() {
+            return None;
+        } else if !server.is_alive() {
+            let cause = format!("a participant is {}", server_with_state(snapshot, id));
+            let problem = Degraded.at(&status, REPLICA_LESS, cause).of_log(log).servers([id]);
+            return (server.is_failed() && log.leader() != Some(id)).then_some(problem);
+        } else if status.is_empty() {
+            "has not reported".to_owned()
+        } else if status.at("term").number() != log.term() {
+            "has not confirmed the planned term".to_owned()
+        } else if status.at("snapshotAvailable").boolean() == Some(false) {
+            "has no snapshot".to_owned()
+        } else {
+            format!(
+                "is in state {}",
+                status.at("state").string().filter(|state| *state != "ServiceOperational")?
+            )
+        };
+        let cause = format!("the participant {} {reason}, and cannot take over", server.name());
+        Some(Degraded.at(&status, REPLICA_LESS, cause).of_log(log))
+    };
+    if statuses.is_empty() {
+        Vec::new()
+    } else {
+        log.participants().into_iter().filter_map(problem).collect()
+    }
+}
+
+fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let (wanted, mut planned) = (log.target.at("participants").keys(), log.participants());
+    // Servers that have left the cluster are a finding of their own.
+    planned.retain(|id| wanted.contains(id) || snapshot.tree.server(id).is_planned());
+    if !log.target.is_object() || wanted == planned {
+        return None;
+    }
+    let differing =
+        planned.iter().chain(&wanted).filter(|id| planned.contains(id) != wanted.contains(id));
+    let differing: Vec<&str> = differing.copied().collect();
+    let cause = format!(
+        "the participants are {}, requested are {}",
+        names(snapshot, planned),
+        names(snapshot, wanted)
+    );
+    let node = log.plan.at("participantsConfig/participants");
+    Some(Degraded.at(&node, NOT_AS_REQUESTED, cause).of_log(log).servers(differing))
+}
+
+/// The settings in Target that the Plan does not have.
+fn unapplied_settings(log: &Log<'_>) -> Vec<String> {
+    let mut differing = Vec::new();
+    for id in log.participants() {
+        let entry = log.target.at("participants").child(id);
+        let (wanted, planned) = (ParticipantFlags::read(&entry), log.flags(id));
+        let flags = [
+            ("forced", wanted.forced != planned.forced),
+            ("allowedAsLeader", wanted.allowed_as_leader != planned.allowed_as_leader),
+            ("allowedInQuorum", wanted.allowed_in_quorum != planned.allowed_in_quorum),
+        ];
+        let flags = flags.into_iter().filter(|(_, differs)| *differs && entry.exists());
+        differing.extend(flags.map(|(flag, _)| format!("{flag} of {id}")));
+    }
+
+    let differs = |wanted: Node<'_>, planned: Node<'_>| {
+        wanted.exists() && planned.exists() && wanted.value() != planned.value()
+    };
+    let settings = [
+        (
+            "waitForSync",
+            differs(
+                log.target.at("config/waitForSync"),
+                log.plan.at("participantsConfig/config/waitForSync"),
+            ),
+        ),
+        ("properties", differs(log.target.at("properties"), log.plan.at("properties"))),
+        (
+            "writeConcern",
+            log.effective_write_concern().is_some_and(|effective| effective < log.write_concern()),
+        ),
+    ];
+    differing.extend(
+        settings.into_iter().filter(|(_, differs)| *differs).map(|(key, _)| key.to_owned()),
+    );
+    differing
+}
+
+fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let settings = unapplied_settings(log);
+    let mut reasons = status_report(log);
+    reasons
+        .retain(|reason| log.target.at("leader").exists() || !reason.starts_with("TargetLeader"));
+    let committed = log.current.at("leader/committedParticipantsConfig/generation");
+    let generation = log.plan.at("participantsConfig/generation");
+    let (version, wanted) = (log.current.at("supervision/targetVersion"), log.target.at("version"));
+
+    let (node, cause) = if !settings.is_empty() {
+        (
+            log.plan.at("participantsConfig"),
+            format!("the Plan differs from Target in {}", listed(settings)),
+        )
+    } else if log.leader().is_none() || invalid_requested_leader(log).is_some() {
+        return None;
+    } else if !reasons.is_empty() {
+        (
+            log.current.at("supervision/StatusReport"),
+            format!("the supervision reports {}", listed(reasons)),
+        )
+    } else if committed.exists() && log.is_established() && committed.value() != generation.value()
+    {
+        let [committed_text, planned] = [&committed, &generation].map(|node| plain(node.value()));
+        (
+            committed,
+            format!(
+                "generation {committed_text} of the configuration is committed, planned is {planned}"
+            ),
+        )
+    } else if wanted.exists()
+        && wanted.value() != version.value()
+        && participants_mismatch(snapshot, log).is_none()
+    {
+        let [version, wanted] = [&version, &wanted].map(|node| plain(node.value()));
+        (log.plan.clone(), format!("the established version is {version}, requested is {wanted}"))
+    } else {
+        return None;
+    };
+    Some(Degraded.at(&node, NOT_AS_REQUESTED, cause).of_log(log))
+}
+
+fn exists_in(snapshot: &Snapshot, parent: &'static str, entry: &Entry<'_>) -> bool {
+    snapshot.tree.node(parent).child(entry.database).child(entry.key).exists()
+}
+
+fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    (!exists_in(snapshot, "Plan/ReplicatedLogs", entry)).then(|| {
+        let cause = "it is in Target, but not in Plan: the supervision could not create it, or does not run";
+        let problem = Degraded.at(&entry.node, "cannot be used yet", cause);
+        problem.about(format!("replicated log {}/{}", entry.database, entry.key))
+    })
+}
+
+fn leftover_plan(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
+    let cause = "it is planned, but not in Target: the supervision has not deleted it";
+    let is_left = !log.target.exists() && log.plan.at("owner").string() == Some("target");
+    is_left.then(|| Leftover.at(&log.plan, "may still use disk space", cause).of_log(log))
+}
+
+fn leftover_report(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    if exists_in(snapshot, "Plan/ReplicatedLogs", entry)
+        || exists_in(snapshot, "Target/ReplicatedLogs", entry)
+    {
+        return None;
+    }
+    let subject = format!("replicated log {}/{}", entry.database, entry.key);
+    let fix = Step::removal(format!("the report about the deleted {subject}"), &entry.node);
+    let problem = Leftover.at(
+        &entry.node,
+        "may still use disk space",
+        "it is reported, but neither planned nor in Target",
+    );
+    Some(problem.about(subject).fix(fix))
+}

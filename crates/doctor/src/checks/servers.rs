@@ -1,0 +1,406 @@
+//! DB-servers and coordinators: their health, their registration and their versions.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use agencysh_agency::Value;
+use agencysh_model::{HealthStatus, Node, Role, Server, Snapshot, Tree};
+use serde_json::json;
+
+use super::Entry;
+use crate::Impact::{Blocked, Degraded, Leftover, Unavailable};
+use crate::finding::Problem;
+use crate::words::{duration, listed, server_with_state, shown, word};
+use crate::{Step, repair};
+
+checks! {
+    "server-failed": Servers => failed;
+    "server-silent": Servers => silent;
+    "server-without-health": Servers => without_health;
+    "coordinator-zombie": Servers => coordinator_zombie;
+    "server-not-planned": Entries["Current/ServersRegistered"] => not_planned;
+    "server-not-registered": Servers => not_registered;
+    "server-not-serving": Servers => not_serving;
+    "server-without-short-name": Servers => without_short_name;
+    "server-record-mismatch": Servers => record_mismatch;
+    "server-endpoint-not-unique": Cluster => endpoint_not_unique;
+    "server-short-name-not-unique": Cluster => short_name_not_unique;
+    "server-not-failed": Entries["Target/FailedServers"] => not_failed;
+    "server-cleanout-abandoned": Servers => cleanout_abandoned;
+    "server-number-too-low": Cluster => number_too_low;
+    "server-version-mismatch": Cluster => version_mismatch;
+    "cluster-upgrade-missing": Cluster => upgrade_missing;
+    "cluster-downgraded": Cluster => downgraded;
+    "coordinator-role-vacant": Cluster => role_vacant;
+    "clock-skew": Servers => clock_skew;
+    "clock-skew": Entries["Current/ServersRegistered", "Supervision/Health", "Target/ToDo", "Target/Pending"]
+        => timestamp_ahead;
+    "server-leftover": Entries[
+        "Current/DBServers", "Current/Coordinators", "Current/ServersRegistered", "Current/ServersKnown",
+        "Current/MaintenanceDBServers", "Supervision/Health", "Target/MapUniqueToShortID", "Target/FailedServers",
+        "Target/MaintenanceDBServers"
+    ] => leftover_entry;
+    "server-leftover": DatabaseEntries["Current/Databases"] => leftover_entry;
+    "server-leftover": Cluster => leftover_in_lists;
+}
+
+/// Difference between two clocks that is not reported.
+const MAX_CLOCK_SKEW: Duration = Duration::from_secs(60);
+
+fn all_planned(tree: &Tree) -> impl Iterator<Item = Server<'_>> {
+    Role::ALL.into_iter().flat_map(|role| tree.planned_servers(role))
+}
+
+fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    if server.role() != Some(Role::DbServer) || !server.is_failed() {
+        return None;
+    }
+    let mut cause = format!("{} sends no heartbeats", server_with_state(snapshot, server.id));
+    let has_list = snapshot.tree.node("Target/FailedServers").unrecorded().exists();
+    if has_list && !server.is_listed_as_failed() && !server.has_maintenance(snapshot.now) {
+        cause += "; it is not in Target/FailedServers, so that no failover has begun";
+    }
+    let name = server.name();
+    let next_step = format!(
+        "start {name} again; if it is lost for good: agencysh server remove {}",
+        word(name)
+    );
+    Some(Degraded.at(&server.health(), "the cluster has one DB-server less", cause).next(next_step))
+}
+
+fn silent(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    (server.status() == Some(HealthStatus::Bad)).then(|| {
+        let cause =
+            format!("the heartbeats of {} are overdue", server_with_state(snapshot, server.id));
+        Degraded.at(
+            &server.health(),
+            format!("requests that need {} may hang", server.name()),
+            cause,
+        )
+    })
+}
+
+fn without_health(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    let (node, name) = (server.plan_entry(server.role()?), server.name());
+    let consequence = format!("{name} gets no shards or tasks, and its failure is not noticed");
+    (!server.health().at("Status").exists())
+        .then(|| Degraded.at(&node, consequence, "it has no health record"))
+}
+
+fn coordinator_zombie(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    if server.role() != Some(Role::Coordinator) || !server.is_failed() {
+        return None;
+    }
+    let cause = format!(
+        "{} is still planned; remove it unless it will return",
+        server_with_state(snapshot, server.id)
+    );
+    let consequence = format!("clients that are sent to {} get no response", server.name());
+    let problem = Degraded.at(&server.plan_entry(Role::Coordinator), consequence, cause);
+    Some(problem.fix(repair::server::removal(snapshot, server).ok()))
+}
+
+fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let server = snapshot.tree.server(entry.key);
+    let role = server.role()?;
+    let node = server.plan_entry(role);
+    if node.exists() || server.is_removed(role) {
+        return None;
+    }
+    let fix = Step::new("add", format!("{} to the Plan", server.name())).set(&node, "none");
+    let consequence =
+        format!("{} gets no shards or tasks, and its failure is not noticed", server.name());
+    let problem = Blocked.at(&node, consequence, "it is registered, but not planned");
+    Some(problem.fix(fix.irreversible("it may get shards at once")))
+}
+
+fn not_registered(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    let by_role = snapshot.tree.node("Current").at(server.role()?.key()).child(server.id);
+    let entries =
+        [by_role, server.entry("Current/ServersKnown"), server.entry("Current/ServersRegistered")];
+    let missing: Vec<&Node<'_>> = entries.iter().filter(|entry| !entry.is_set()).collect();
+    let first = missing.first().filter(|_| !server.is_failed())?;
+
+    let paths = listed(missing.iter().map(|entry| entry.short_path()));
+    let cause = format!("it was shut down, or its registration is incomplete; missing: {paths}");
+    Some(Degraded.at(first, format!("other servers may not find {}", server.name()), cause))
+}
+
+fn not_serving(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    let node = server.health().at("SyncStatus");
+    let state = node.string().filter(|state| *state != "SERVING" && server.is_good())?;
+    let cause = format!("it sends heartbeats, but its state is {state}");
+    Some(Degraded.at(&node, format!("{} does not serve requests", server.name()), cause))
+}
+
+fn without_short_name(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    let node = server.entry("Target/MapUniqueToShortID");
+    let all = snapshot.tree.node("Target/MapUniqueToShortID");
+    if node.at("ShortName").exists() || all.is_empty() {
+        return None;
+    }
+
+    let restore = |name: &str| {
+        let number: u64 = name
+            .strip_prefix("DBServer")
+            .or_else(|| name.strip_prefix("Coordinator"))?
+            .parse()
+            .ok()?;
+        let is_free = all.children().all(|(_, other)| other.at("ShortName").string() != Some(name));
+        let entry = json!({ "ShortName": name, "TransactionID": number });
+        is_free.then(|| Step::new("restore", format!("the short name {name}")).set(&node, entry))
+    };
+    let consequence = format!("a failure of {} would not be noticed", server.name());
+    let problem =
+        Blocked.at(&node, consequence, "it has no short name, so that the supervision skips it");
+    Some(problem.fix(server.health().at("ShortName").string().and_then(restore)))
+}
+
+fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
+    let registration = server.entry("Current/ServersRegistered");
+    let pairs = [
+        ("Endpoint", registration.at("endpoint")),
+        ("Version", registration.at("versionString")),
+        ("Engine", registration.at("engine")),
+        ("ShortName", server.entry("Target/MapUniqueToShortID").at("ShortName")),
+    ];
+
+    let mut problems = Vec::new();
+    for (key, registered) in pairs {
+        let recorded = server.health().at(key);
+        let is_expected = registered.exists() || key == "Endpoint" && registration.exists();
+        if is_expected && recorded.exists() && recorded.value() != registered.value() {
+            let [recorded_value, registered] =
+                [&recorded, &registered].map(|node| shown(node.value()));
+            let cause = format!(
+                "its {key} is {recorded_value}, but the server has registered {registered}"
+            );
+            let consequence = format!("the health record of {} cannot be trusted", server.name());
+            problems.push(Degraded.at(&recorded, consequence, cause));
+        }
+    }
+    problems
+}
+
+/// Problems of servers that have the same string as another one at a key of their entries.
+fn repeated(tree: &Tree, parent: &'static str, key: &'static str) -> Vec<Problem> {
+    let mut owners = BTreeMap::new();
+    let problem = |server: Server<'_>, other: &str, value: &str| {
+        let cause = format!("{other} and {} both have the {key} {value}", server.id);
+        Unavailable.at(&server.entry(parent).at(key), "requests may reach the wrong server", cause)
+    };
+    let found = all_planned(tree).filter_map(|server| {
+        let value = server.entry(parent).at(key).string()?;
+        owners.insert(value, server.id).map(|other| problem(server, other, value))
+    });
+    found.collect()
+}
+
+fn endpoint_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    repeated(tree, "Current/ServersRegistered", "endpoint")
+}
+
+fn short_name_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    repeated(tree, "Target/MapUniqueToShortID", "ShortName")
+}
+
+fn not_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    let server = snapshot.tree.server(entry.key);
+    server.is_good().then(|| {
+        let consequence =
+            format!("{} gets no shards, and its next failure starts no failover", server.name());
+        let fix =
+            Step::removal(format!("{} from Target/FailedServers", server.name()), &entry.node);
+        Blocked
+            .at(&entry.node, consequence, "it is GOOD, but still in Target/FailedServers")
+            .fix(fix)
+    })
+}
+
+fn cleanout_abandoned(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    // A running job locks its server.
+    if !server.is_to_be_cleaned() || !server.lock().holders().is_empty() {
+        return None;
+    }
+    let pending = snapshot.tree.node("Target/Pending");
+    if pending.children().any(|(_, job)| job.at("server").string() == Some(server.id)) {
+        return None;
+    }
+
+    let (list, name) = (snapshot.tree.node("Target/ToBeCleanedServers"), server.name());
+    let fix = Step::new("remove", format!("{name} from Target/ToBeCleanedServers"))
+        .erase(&list, &server.id.into());
+    let consequence = format!("{name} gets no shards, and keeps those that it has");
+    Some(
+        Degraded
+            .at(&list, consequence, "it is to be cleaned out, but no job does it")
+            .servers([server.id])
+            .fix(fix),
+    )
+}
+
+fn number_too_low(_: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let node = tree.node("Target/NumberOfDBServers");
+    let wanted = node.number()?;
+    let usable = tree
+        .planned_servers(Role::DbServer)
+        .filter(|one| one.is_alive() && !one.is_cleaned())
+        .count() as u64;
+    (wanted < usable).then(|| {
+        let cause = format!("Target/NumberOfDBServers is {wanted}, but there are {usable}");
+        Degraded
+            .at(&node, "the supervision cleans out DB-servers", cause)
+            .fix(Step::replacement(&node, usable))
+    })
+}
+
+fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for (what, registered, recorded) in
+        [("version", "versionString", "Version"), ("engine", "engine", "Engine")]
+    {
+        let mut servers: BTreeMap<&str, Vec<Server<'_>>> = BTreeMap::new();
+        for server in all_planned(tree) {
+            let value = server.entry("Current/ServersRegistered").at(registered).string();
+            if let Some(value) = value.or_else(|| server.health().at(recorded).string()) {
+                servers.entry(value).or_default().push(server);
+            }
+        }
+        let Some((usual, _)) = servers.iter().max_by_key(|(_, servers)| servers.len()) else {
+            continue;
+        };
+
+        for (value, server) in
+            servers.iter().flat_map(|(value, all)| all.iter().map(move |one| (value, one)))
+        {
+            if value != usual {
+                let node = server.entry("Current/ServersRegistered").at(registered);
+                let cause = format!(
+                    "the {what} is {value}, that of most servers {usual}, as only an upgrade allows"
+                );
+                problems.push(
+                    Degraded
+                        .at(&node, "may not work with the other servers", cause)
+                        .about(server.name()),
+                );
+            }
+        }
+    }
+    problems
+}
+
+/// The version that the cluster was upgraded to, and the lowest and highest one of its servers, such as 31206.
+fn upgraded_and_running(tree: &Tree) -> Option<[u64; 3]> {
+    let running = || {
+        all_planned(tree)
+            .filter_map(|one| one.entry("Current/ServersRegistered").at("version").number())
+    };
+    Some([tree.node("ClusterUpgradeVersion").number()?, running().min()?, running().max()?])
+}
+
+fn upgrade_missing(_: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let [upgraded, lowest, _] = upgraded_and_running(tree)?;
+    (upgraded / 100 < lowest / 100).then(|| {
+        let cause = format!(
+            "the cluster was upgraded to version {upgraded}, but all servers run at least {lowest}"
+        );
+        let problem = Degraded.at(
+            &tree.node("ClusterUpgradeVersion"),
+            "system collections may be missing",
+            cause,
+        );
+        problem.next("start a coordinator once with --database.auto-upgrade")
+    })
+}
+
+fn downgraded(_: &Snapshot, tree: &Tree) -> Option<Problem> {
+    let [upgraded, _, highest] = upgraded_and_running(tree)?;
+    (upgraded / 100 > highest / 100).then(|| {
+        let cause = format!(
+            "the cluster was upgraded to version {upgraded}, but all servers run at most {highest}"
+        );
+        Blocked.at(
+            &tree.node("ClusterUpgradeVersion"),
+            "the servers may misread their data after a downgrade",
+            cause,
+        )
+    })
+}
+
+fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let roles = [
+        ("Current/Foxxmaster", "Foxx queues do not run"),
+        ("Plan/Metrics/ServerId", "the metrics of the cluster are not collected"),
+        ("Bootstrap", "the bootstrap of the cluster does not end"),
+    ];
+    let problem = |(path, consequence): (&'static str, &str)| {
+        let node = tree.node(path);
+        let id = node.string().filter(|id| !id.is_empty() && !id.ends_with(": done"))?;
+        let server = tree.server(id);
+        if server.plan_entry(Role::Coordinator).exists() && !server.is_failed() {
+            return None;
+        }
+        let cause = format!("the responsible coordinator is {}", server_with_state(snapshot, id));
+        Some(Degraded.at(&node, consequence, cause).servers([id]).fix(Step::removal(path, &node)))
+    };
+    roles.into_iter().filter_map(problem).collect()
+}
+
+const CLOCK_CONSEQUENCE: &str = "documents, tokens and locks may expire at the wrong time";
+
+fn clock_skew(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    // The time of the last heartbeat according to the server, and to the agency.
+    let node = server.health().at("SyncTime");
+    let (sent, received) = (node.time()?, server.health().at("LastAckedTime").time()?);
+    let skew = sent.duration_since(received).unwrap_or_else(|earlier| earlier.duration());
+    let cause = format!(
+        "the clock of {} differs by {} from that of the agency",
+        server.name(),
+        duration(skew)
+    );
+    (skew >= MAX_CLOCK_SKEW && server.is_good())
+        .then(|| Degraded.at(&node, CLOCK_CONSEQUENCE, cause))
+}
+
+fn timestamp_ahead(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
+    let problem = |key: &'static str| {
+        let node = entry.node.at(key);
+        let ahead = snapshot.until(node.time()).filter(|ahead| *ahead >= MAX_CLOCK_SKEW)?;
+        let cause = format!(
+            "{key} is {} in the future, so that the clock of a server is wrong",
+            duration(ahead)
+        );
+        Some(Degraded.at(&node, CLOCK_CONSEQUENCE, cause))
+    };
+    ["timestamp", "Timestamp", "timeCreated"].into_iter().filter_map(problem).collect()
+}
+
+fn leftover(
+    tree: &Tree,
+    id: &str,
+    node: &Node<'_>,
+    fix: impl FnOnce(Step) -> Step,
+) -> Option<Problem> {
+    tree.server(id).is_removed(Role::of_id(id)?).then(|| {
+        let fix = fix(Step::new(
+            "remove",
+            format!("{id} from {}", node.short_path().trim_end_matches(id).trim_end_matches('/')),
+        ));
+        Leftover
+            .at(node, "tools may list a server that is gone", format!("{id} is no longer planned"))
+            .fix(fix)
+    })
+}
+
+fn leftover_entry(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
+    leftover(&snapshot.tree, entry.key, &entry.node, |step| step.delete(&entry.node))
+}
+
+fn leftover_in_lists(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for list in ["Target/CleanedServers", "Target/ToBeCleanedServers"].map(|path| tree.node(path)) {
+        let erase = |id| leftover(tree, id, &list, |step| step.erase(&list, &Value::from(id)));
+        problems.extend(list.strings().into_iter().filter_map(erase));
+    }
+    problems
+}

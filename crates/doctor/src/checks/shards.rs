@@ -1,0 +1,414 @@
+//! Shards: their servers in Plan and Current.
+
+use std::collections::HashSet;
+
+use agencysh_model::{Role, Server, Shard, ShardGroup, Snapshot, Tree};
+
+use super::{NO_ACCESS, REPLICA_LESS, satellite_replicas};
+use crate::Impact::{Degraded, Unavailable};
+use crate::Step;
+use crate::finding::Problem;
+use crate::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
+use crate::words::{count, names, plain, server_with_state, word};
+
+checks! {
+    "shard-on-failed-server": Shards => on_failed_server;
+    "shard-on-unknown-server": Shards => on_unknown_server;
+    "shard-on-cleaned-server": IdleShards => on_cleaned_server;
+    "shard-without-servers": Shards => without_servers;
+    "shard-leader-resigned": IdleShards => leader_resigned;
+    "shard-server-repeated": IdleShards => server_repeated;
+    "shard-missing-in-current": IdleShards => missing_in_current;
+    "shard-error": Shards => error;
+    "shard-leader-mismatch": IdleShards => leader_mismatch;
+    "write-concern-unmet": IdleShards => write_concern_unmet;
+    "shard-follower-not-in-sync": IdleShards => follower_not_in_sync;
+    "replication-factor-unmet": IdleShards => replication_factor_unmet;
+    "shard-failover-candidate-missing": IdleShards => failover_candidate_missing;
+    "shard-unplanned-server": IdleShards => unplanned_server;
+}
+
+/// The shards that may have a problem: all but those that are exactly as planned, on servers that are `GOOD`.
+pub(super) fn suspects(tree: &Tree) -> impl Iterator<Item = Shard<'_>> {
+    let healthy = tree
+        .planned_servers(Role::DbServer)
+        .filter(|server| server.is_good() && !server.is_cleaned());
+    let healthy: HashSet<&str> = healthy.map(|server| server.id).collect();
+
+    tree.shards().filter(move |shard| {
+        let (servers, report) = (&shard.servers, shard.current());
+        let planned = shard.plan().value();
+        let is_as_planned = report.at("servers").value() == planned
+            && report.at("failoverCandidates").value() == planned
+            && !report.at("error").is_true()
+            && servers
+                .iter()
+                .enumerate()
+                .all(|(at, id)| healthy.contains(id) && !servers[..at].contains(id))
+            && shard.collection.replication_factor() == Some(servers.len() as u64)
+            && shard.collection.write_concern().max(1) <= servers.len() as u64;
+        !is_as_planned
+    })
+}
+
+/// Returns whether the leader has reported the shard without an error.
+fn is_reported(shard: &Shard<'_>) -> bool {
+    shard.current().is_object() && !shard.current().at("error").is_true()
+}
+
+fn is_leader_lost(shard: &Shard<'_>) -> bool {
+    shard.leader().is_none_or(|leader| shard.tree().server(leader).is_lost())
+}
+
+/// The group for a fix of the planned servers; `None` also if the fix for the prototype covers this shard.
+fn group_to_fix<'a>(shard: &Shard<'a>) -> Option<ShardGroup<'a>> {
+    let prototype = shard.prototype();
+    let is_covered = prototype.name != shard.name && prototype.servers == shard.servers;
+    if is_covered { None } else { changeable_group(shard).ok() }
+}
+
+/// The problem of a shard with a planned server that is `FAILED` or has left the cluster.
+fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
+    let tree = &snapshot.tree;
+    let (name, state) = (tree.server(lost).name(), server_with_state(snapshot, lost));
+    if shard.leader() != Some(lost) {
+        let problem =
+            Degraded.at(&shard.plan(), REPLICA_LESS, format!("a follower is planned on {state}"));
+        return problem
+            .of_shard(shard)
+            .servers([lost])
+            .next(format!("start {name} again, or add a DB-server"));
+    }
+
+    let mut successors = shard.complete_copies();
+    successors.retain(|id| *id != lost && !tree.server(id).is_lost());
+    let failover = format!("agencysh shard failover {}", word(shard.name));
+    let (cause, next_step) = if shard.planned().iter().all(|id| *id == lost) {
+        (format!("the only copy is on {state}"), format!("start {name} again, or restore a backup"))
+    } else if shard.collection.has_logs() {
+        let cause = format!("the leader is {state}, and no other has been elected");
+        (cause, format!("start {name} again"))
+    } else if successors.is_empty() {
+        let cause =
+            format!("the leader is {state}, and no running follower is known to have all writes");
+        let others = shard
+            .complete_copies()
+            .into_iter()
+            .filter(|id| *id != lost)
+            .map(|id| tree.server(id).name());
+        let holders: Vec<&str> = [name].into_iter().chain(others).collect();
+        (
+            cause,
+            format!(
+                "start {} again; if the data there is lost for good: {failover}",
+                holders.join(" or ")
+            ),
+        )
+    } else {
+        let cause = format!(
+            "the leader is {state}, and no follower has taken over yet, though one has all writes"
+        );
+        (cause, format!("agencysh jobs; if the supervision does not act: {failover}"))
+    };
+    Unavailable.at(&shard.plan(), NO_ACCESS, cause).of_shard(shard).servers([lost]).next(next_step)
+}
+
+/// The planned servers, each once.
+fn distinct<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
+    let mut seen = HashSet::new();
+    shard.planned().into_iter().filter(|id| seen.insert(*id)).collect()
+}
+
+fn on_failed_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
+    let servers = distinct(shard).into_iter().map(|id| snapshot.tree.server(id));
+    let failed = servers.filter(|server| server.is_failed() && server.is_planned());
+    failed.map(|server| lost_server(snapshot, shard, server.id)).collect()
+}
+
+fn on_unknown_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
+    let is_removed = |id: &str| snapshot.tree.server(id).is_removed(Role::DbServer);
+    let fix = |removed: &str| {
+        let group = group_to_fix(shard)?;
+        let object = format!("{} from {}", snapshot.tree.server(removed).name(), describe(&group));
+        let is_leader = |shard: &Shard<'_>| shard.leader() == Some(removed);
+        if !group.shards().iter().any(is_leader) {
+            // Without a working leader, this entry may be the last hint at where the data is.
+            let is_safe = group
+                .visible_shards()
+                .all(|shard| shard.is_led_as_planned() && !is_leader_lost(shard));
+            return is_safe
+                .then(|| replan(Step::new("remove", object), &group, None, |id| id != removed));
+        }
+
+        let successors = group.successors();
+        let leader = successors
+            .into_iter()
+            .find(|id| !snapshot.tree.server(id).has_maintenance(snapshot.now));
+        let leader = leader.filter(|_| group.shards().iter().all(is_leader))?;
+        let name = snapshot.tree.server(leader).name();
+        let step = Step::new("remove", format!("{object}, with {name} as the new leader"));
+        Some(replan(step, &group, Some(leader), |id| id != removed).irreversible(LEADER_CHANGE))
+    };
+    let problem = |id: &str| {
+        if is_removed(id) {
+            return lost_server(snapshot, shard, id).fix(fix(id));
+        }
+        let cause = format!(
+            "a replica is on {}, which is running, but not in Plan/DBServers",
+            names(snapshot, [id])
+        );
+        let problem =
+            Degraded.at(&shard.plan(), "may not fail over", cause).of_shard(shard).servers([id]);
+        problem.next("agencysh doctor --fix server-not-planned")
+    };
+    distinct(shard)
+        .into_iter()
+        .filter(|id| !snapshot.tree.server(id).is_planned())
+        .map(problem)
+        .collect()
+}
+
+fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
+    let servers = distinct(shard).into_iter().map(|id| snapshot.tree.server(id));
+    let cleaned = servers.filter(|server| server.is_cleaned() && !server.is_lost());
+    let problem = |server: Server<'_>| {
+        let name = server.name();
+        let cause = format!("{name} is in Target/CleanedServers, but still planned");
+        let problem = Degraded.at(
+            &shard.plan(),
+            format!("would lose a replica if {name} were removed"),
+            cause,
+        );
+        let next_step =
+            format!("agencysh shard move {} {} OTHER_SERVER", word(shard.name), word(name));
+        problem.of_shard(shard).servers([server.id]).next(next_step)
+    };
+    cleaned.map(problem).collect()
+}
+
+fn without_servers(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+    shard
+        .servers
+        .is_empty()
+        .then(|| Unavailable.at(&shard.plan(), NO_ACCESS, "no server is planned").of_shard(shard))
+}
+
+fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+    let leader = snapshot.tree.server(shard.leader()?);
+    if !shard.is_resigned() || leader.is_lost() {
+        return None;
+    }
+    if shard.servers[0] == leader.id {
+        let former = *shard.in_sync().first()?;
+        let cause = format!(
+            "{} has resigned, and {} has not taken over",
+            names(snapshot, [former]),
+            leader.name()
+        );
+        return Some(
+            Unavailable
+                .at(&shard.current(), NO_ACCESS, cause)
+                .of_shard(shard)
+                .servers([former, leader.id]),
+        );
+    }
+
+    let fix = group_to_fix(shard).filter(|group| {
+        let is_last_leader = |shard: &Shard<'_>| shard.in_sync().first() == Some(&leader.id);
+        leader.is_good()
+            && group.shards().iter().all(|shard| shard.leader() == Some(leader.id))
+            && group.visible_shards().all(is_last_leader)
+    });
+    let fix = fix.map(|group| {
+        let step = Step::new(
+            "restore",
+            format!("{} as the leader of {}", leader.name(), describe(&group)),
+        );
+        replan(step, &group, Some(leader.id), |_| true).irreversible(LEADER_CHANGE)
+    });
+    let cause =
+        format!("the leader {} was asked to resign, and no job chooses another", leader.name());
+    Some(
+        Unavailable
+            .at(&shard.plan(), NO_ACCESS, cause)
+            .of_shard(shard)
+            .servers([leader.id])
+            .fix(fix),
+    )
+}
+
+fn server_repeated(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+    let planned = shard.planned();
+    let (_, repeated) = planned.iter().enumerate().find(|(at, id)| planned[..*at].contains(id))?;
+    let name = snapshot.tree.server(repeated).name();
+    let fix = group_to_fix(shard).map(|group| {
+        let step =
+            Step::new("remove", format!("the second entry of {name} from {}", describe(&group)));
+        replan(step, &group, None, |_| true)
+    });
+    let problem = Degraded.at(&shard.plan(), REPLICA_LESS, format!("{name} is planned twice"));
+    Some(problem.of_shard(shard).servers([*repeated]).fix(fix))
+}
+
+fn missing_in_current(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+    let leader = snapshot.tree.server(shard.leader()?);
+    if shard.current().is_object() && !shard.current().is_empty() {
+        return None;
+    }
+    let cause =
+        format!("the shard is missing in Current: its leader {} has not created it", leader.name());
+    let problem =
+        Unavailable.at(&shard.plan(), NO_ACCESS, cause).of_shard(shard).servers([leader.id]);
+    Some(problem.next(format!("read the log of {}", leader.name())))
+}
+
+fn error(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+    let report = shard.current();
+    if !report.at("error").is_true() {
+        return None;
+    }
+    let [number, message] = ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
+    Some(
+        Unavailable
+            .at(&report, NO_ACCESS, format!("the leader reports error {number}: {message}"))
+            .of_shard(shard),
+    )
+}
+
+fn leader_mismatch(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+    let (planned, reported) = (shard.leader()?, *shard.in_sync().first()?);
+    if planned == reported || shard.is_resigned() || !is_reported(shard) {
+        return None;
+    }
+    let cause = format!(
+        "{} is planned as the leader, but has not taken over from {}, and rejects what coordinators send to it",
+        names(snapshot, [planned]),
+        names(snapshot, [reported])
+    );
+    Some(
+        Unavailable
+            .at(&shard.current(), NO_ACCESS, cause)
+            .of_shard(shard)
+            .servers([planned, reported]),
+    )
+}
+
+fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+    if !is_reported(shard) || is_leader_lost(shard) {
+        return None;
+    }
+    // A lost follower stays in the list until the next write fails to reach it.
+    let in_sync =
+        shard.in_sync().into_iter().filter(|id| !snapshot.tree.server(id).is_lost()).count() as u64;
+    let required = shard.collection.write_concern();
+    if in_sync >= required {
+        return None;
+    }
+    let cause = format!(
+        "writeConcern is {required}, with {} in sync, which is read-only",
+        count(in_sync, "replica")
+    );
+    Some(Unavailable.at(&shard.current(), "cannot be written", cause).of_shard(shard))
+}
+
+fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
+    if !is_reported(shard) || is_leader_lost(shard) {
+        return Vec::new();
+    }
+    let in_sync = shard.in_sync();
+    let followers = distinct(shard).into_iter().skip(1).map(|id| snapshot.tree.server(id));
+    let behind = followers.filter(|server| !in_sync.contains(&server.id) && !server.is_lost());
+    let problem = |server: Server<'_>| {
+        let cause = format!("the follower {} is planned, but not in sync", server.name());
+        let resync = format!("agencysh shard resync {} {}", word(shard.name), word(server.name()));
+        let problem =
+            Degraded.at(&shard.current(), REPLICA_LESS, cause).of_shard(shard).servers([server.id]);
+        if shard.complete_copies().contains(&server.id) {
+            return problem.next(format!(
+                "wait: it has all writes so far; if it does not return, read the log of {}",
+                server.name()
+            ));
+        }
+        problem.next(format!("wait while it catches up; if it does not: {resync}"))
+    };
+    behind.map(problem).collect()
+}
+
+fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let factor = shard.collection.replication_factor()?;
+    let required = if factor == 0 { satellite_replicas(tree) } else { factor };
+    let planned = shard.servers.len() as u64;
+    let running = shard.planned().iter().filter(|id| !tree.server(id).is_failed()).count() as u64;
+
+    let consequence = if (1..required).contains(&planned) {
+        "can survive fewer failures than intended"
+    } else if factor > 0 && running > required {
+        "may write more slowly, and use more disk space than intended"
+    } else {
+        return None;
+    };
+    let (factor, required) = (
+        plain(shard.collection.attributes().at("replicationFactor").value()),
+        count(required, "replica"),
+    );
+    let cause = format!("replicationFactor {factor} requires {required}, the Plan has {planned}");
+    Some(Degraded.at(&shard.plan(), consequence, cause).of_shard(shard))
+}
+
+/// Returns whether the lists in Current may be corrected: they come from the planned leader, which is running, so that
+/// no failover depends on them at present.
+fn may_edit_report(shard: &Shard<'_>) -> bool {
+    shard.is_led_as_planned()
+        && shard.leader().is_some_and(|leader| shard.tree().server(leader).is_good())
+        && !shard.collection.has_logs()
+        && shard.prototype().lock().holders().is_empty()
+        && shard.lock().holders().is_empty()
+}
+
+fn failover_candidate_missing(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+    let node = shard.current().at("failoverCandidates");
+    let (candidates, planned) = (shard.failover_candidates(), shard.planned());
+    let mut missing = shard.in_sync();
+    missing.retain(|id| planned.contains(id) && !candidates.contains(id));
+    if missing.is_empty() || !node.exists() || !is_reported(shard) {
+        return None;
+    }
+
+    let who = names(snapshot, missing.iter().copied());
+    let fix = may_edit_report(shard).then(|| {
+        let step = Step::new("add", format!("{who} to the failover candidates of {}", shard.name));
+        step.set(&node, [candidates, missing.clone()].concat())
+    });
+    let cause = format!("in sync, but no failover candidate: {who}");
+    Some(Degraded.at(&node, "may not fail over", cause).of_shard(shard).servers(missing).fix(fix))
+}
+
+fn unplanned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
+    let planned = shard.planned();
+    let lists = [
+        ("servers", "in sync", shard.in_sync()),
+        ("failoverCandidates", "a failover candidate", shard.failover_candidates()),
+    ];
+
+    let mut problems = Vec::new();
+    for (key, role, listed) in lists {
+        let (kept, unplanned): (Vec<&str>, Vec<&str>) =
+            listed.into_iter().partition(|id| planned.contains(id));
+        if unplanned.is_empty() || planned.is_empty() || !is_reported(shard) {
+            continue;
+        }
+        let (node, who) = (shard.current().at(key), names(snapshot, unplanned.iter().copied()));
+        let fix = may_edit_report(shard).then(|| {
+            let step = Step::new("remove", format!("{who} from the {key} of {}", shard.name))
+                .set(&node, kept);
+            step.irreversible(
+                "a server that misses writes meanwhile must not count as complete again",
+            )
+        });
+        let cause = format!("Current lists {who} as {role}, but the Plan has no replica there");
+        let problem = Degraded.at(&node, format!("cannot be moved to {who}"), cause);
+        problems.push(problem.of_shard(shard).servers(unplanned).fix(fix));
+    }
+    problems
+}

@@ -1,0 +1,274 @@
+//! Findings, and the problems that they are made of.
+
+use std::collections::BTreeMap;
+
+use agencysh_model::{Collection, Log, Node, Shard, Snapshot};
+use serde::Serialize;
+use serde_json::Value as Json;
+
+use crate::Step;
+use crate::words::{count, listed};
+
+/// Number of collections, logs or jobs that a consequence names.
+const MAX_SUBJECTS: usize = 3;
+
+/// What a finding means for the users of the cluster; the worst comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Impact {
+    /// Requests of clients fail, or give wrong results.
+    Unavailable,
+    /// Clients are served, but the cluster cannot do its own work, such as a failover.
+    Blocked,
+    /// All works, but with less redundancy or safety than intended.
+    Degraded,
+    /// A state that is intended or passes, or a limit of the diagnosis.
+    Note,
+    /// Remains of something that is gone; they do no harm.
+    Leftover,
+}
+
+/// How urgent a finding is; the worst comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Severity {
+    /// Something does not work.
+    Error,
+    /// Something will not work, or is not safe.
+    Warning,
+    /// Nothing needs to be done.
+    Notice,
+}
+
+impl Impact {
+    /// The severity of findings with this impact.
+    pub fn severity(self) -> Severity {
+        match self {
+            Self::Unavailable | Self::Blocked => Severity::Error,
+            Self::Degraded => Severity::Warning,
+            Self::Note | Self::Leftover => Severity::Notice,
+        }
+    }
+
+    /// Its name in a report.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Unavailable => "unavailable",
+            Self::Blocked => "blocked",
+            Self::Degraded => "degraded",
+            Self::Note => "for information",
+            Self::Leftover => "harmless leftover",
+        }
+    }
+
+    /// A problem with this impact, whose evidence is at a node.
+    pub(crate) fn at(
+        self,
+        node: &Node<'_>,
+        consequence: impl Into<String>,
+        cause: impl Into<String>,
+    ) -> Problem {
+        Problem {
+            impact: self,
+            path: node.short_path(),
+            subject: None,
+            consequence: consequence.into(),
+            cause: cause.into(),
+            next_step: None,
+            servers: Vec::new(),
+            fix: None,
+        }
+    }
+}
+
+impl Severity {
+    /// Its name in a report.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Error => "error",
+            Self::Warning => "warning",
+            Self::Notice => "notice",
+        }
+    }
+}
+
+/// All problems of one kind that have the same cause, such as the shards of a failed server.
+#[derive(Clone, Debug, Serialize)]
+pub struct Finding {
+    /// Its kind, such as `lock-stale`; [`explain`](crate::explain) describes it.
+    pub id: &'static str,
+    /// How urgent it is.
+    pub severity: Severity,
+    /// What it means for users.
+    pub impact: Impact,
+    /// What does not work, with short names.
+    pub consequence: String,
+    /// Why.
+    pub cause: String,
+    /// What to do next: a command, where there is one.
+    pub next_step: String,
+    /// Consequence and cause in one sentence, followed by the ids of the servers and shards in them.
+    pub explanation: String,
+    /// The first of `paths`.
+    pub path: String,
+    /// Where the evidence is; relative to `/arango` unless they begin with a slash.
+    pub paths: Vec<String>,
+    /// The fix as the body of a write request; `None` if there is no safe one.
+    pub transaction: Option<Json>,
+}
+
+/// What a check has found about one entry of the tree.
+#[derive(Debug)]
+#[must_use]
+pub(crate) struct Problem {
+    pub(crate) impact: Impact,
+    path: String,
+    subject: Option<Subject>,
+    /// With a subject, the rest of its sentence. It has to suit one subject as well as many: `cannot be read`.
+    pub(crate) consequence: String,
+    pub(crate) cause: String,
+    next_step: Option<String>,
+    /// Ids of the servers that the texts name.
+    servers: Vec<String>,
+    pub(crate) fix: Option<Step>,
+}
+
+/// The collection, log or other thing that a problem affects.
+#[derive(Debug)]
+struct Subject {
+    name: String,
+    is_system_collection: bool,
+    /// The affected shard, and the number of shards of its collection.
+    shard: Option<(String, usize)>,
+}
+
+impl Problem {
+    pub(crate) fn about(self, name: impl Into<String>) -> Self {
+        Self {
+            subject: Some(Subject { name: name.into(), is_system_collection: false, shard: None }),
+            ..self
+        }
+    }
+
+    pub(crate) fn of_collection(self, collection: &Collection<'_>) -> Self {
+        let is_system_collection = collection.name().is_some_and(|name| name.starts_with('_'));
+        Self {
+            subject: Some(Subject {
+                name: collection.full_name(),
+                is_system_collection,
+                shard: None,
+            }),
+            ..self
+        }
+    }
+
+    pub(crate) fn of_shard(self, shard: &Shard<'_>) -> Self {
+        self.of_named_shard(&shard.collection, shard.name)
+    }
+
+    pub(crate) fn of_named_shard(self, collection: &Collection<'_>, shard: &str) -> Self {
+        let shards = collection.plan.at("shards").unrecorded().value();
+        let total = shards.and_then(|shards| shards.as_object()).map_or(0, |shards| shards.len());
+        let mut problem = self.of_collection(collection);
+        if let Some(subject) = &mut problem.subject {
+            subject.shard = Some((shard.to_owned(), total));
+        }
+        problem
+    }
+
+    pub(crate) fn of_log(self, log: &Log<'_>) -> Self {
+        self.about(format!("replicated log {}/{}", log.database, log.id))
+    }
+
+    pub(crate) fn servers<'a>(mut self, ids: impl IntoIterator<Item = &'a str>) -> Self {
+        self.servers.extend(ids.into_iter().map(str::to_owned));
+        self
+    }
+
+    /// Sets what to do if there is no fix.
+    pub(crate) fn next(self, next_step: impl Into<String>) -> Self {
+        Self { next_step: Some(next_step.into()), ..self }
+    }
+
+    /// Sets the fix. It must not lose data: where that cannot be avoided, a person decides, with a command of its own.
+    pub(crate) fn fix(self, fix: impl Into<Option<Step>>) -> Self {
+        Self { fix: fix.into(), ..self }
+    }
+}
+
+impl Finding {
+    /// Merges problems with the same consequence and cause; `first` is one of them.
+    pub(crate) fn new(
+        snapshot: &Snapshot,
+        id: &'static str,
+        first: &Problem,
+        problems: &[&Problem],
+        transaction: Option<Json>,
+    ) -> Self {
+        let subjects: Vec<&Subject> =
+            problems.iter().filter_map(|problem| problem.subject.as_ref()).collect();
+        let consequence = match &subjects[..] {
+            [] => first.consequence.clone(),
+            _ => format!("{} {}", subject_phrase(&subjects), first.consequence),
+        };
+        let next_step = match (&transaction, &first.next_step) {
+            (Some(_), _) => format!("agencysh doctor --fix {id}"),
+            (None, Some(next_step)) => next_step.clone(),
+            (None, None) => format!("agencysh doc {id}"),
+        };
+
+        let named = first.servers.iter().map(|id| snapshot.tree.server(id));
+        let mut ids: Vec<String> = named
+            .filter_map(|server| Some(format!("{} is {}", server.short_name()?, server.id)))
+            .collect();
+        let shards: Vec<&str> =
+            subjects.iter().filter_map(|subject| Some(&*subject.shard.as_ref()?.0)).collect();
+        if !shards.is_empty() {
+            ids.push(format!("{}: {}", count(shards.len(), "shard"), listed(shards)));
+        }
+        let ids = if ids.is_empty() { String::new() } else { format!(" ({})", ids.join("; ")) };
+
+        Self {
+            id,
+            severity: first.impact.severity(),
+            impact: first.impact,
+            explanation: format!("{consequence}: {}{ids}", first.cause),
+            consequence,
+            cause: first.cause.clone(),
+            next_step,
+            path: first.path.clone(),
+            paths: problems.iter().map(|problem| problem.path.clone()).collect(),
+            transaction,
+        }
+    }
+}
+
+/// Such as `shop/orders (2 of 9 shards), shop/users and 8 system collections`.
+fn subject_phrase(subjects: &[&Subject]) -> String {
+    // The users' own collections come first.
+    let mut by_name: BTreeMap<(bool, &str), Vec<&(String, usize)>> = BTreeMap::new();
+    for subject in subjects {
+        by_name
+            .entry((subject.is_system_collection, &subject.name))
+            .or_default()
+            .extend(&subject.shard);
+    }
+    let system = by_name.keys().filter(|(is_system, _)| *is_system).count();
+    let counted_system = if by_name.len() > MAX_SUBJECTS && system > 1 { system } else { 0 };
+    let own = by_name.len() - counted_system;
+
+    let describe = |((_, name), shards): (&(bool, &str), &Vec<&(String, usize)>)| match shards[..] {
+        [(shard, total)] if *total > 1 => format!("{name} (shard {shard})"),
+        [(_, total), ..] if shards.len() < *total => {
+            format!("{name} ({} of {total} shards)", shards.len())
+        }
+        _ => (*name).to_owned(),
+    };
+    let mut parts: Vec<String> = by_name.iter().take(own.min(MAX_SUBJECTS)).map(describe).collect();
+    if own > MAX_SUBJECTS {
+        parts.push(format!("{} more", by_name.len() - MAX_SUBJECTS));
+    } else if counted_system > 0 {
+        parts.push(count(counted_system, "system collection"));
+    }
+    listed(parts)
+}

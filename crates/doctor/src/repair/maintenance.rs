@@ -1,0 +1,121 @@
+//! Maintenance of the supervision, and of single DB-servers.
+
+use std::time::Duration;
+
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Lease, Role, Snapshot, paths};
+use serde_json::json;
+
+use super::server::replicas_on;
+use super::{Decision, find_server, refuse};
+use crate::words::{self, count, names, server_with_state, word};
+use crate::{Refusal, Step};
+
+/// Longest maintenance; one without an end is too easily forgotten.
+pub const MAX_DURATION: Duration = Duration::from_secs(366 * 86_400);
+
+/// The timestamp at which a maintenance ends.
+fn end(snapshot: &Snapshot, duration: Duration) -> Result<String, Refusal> {
+    match snapshot.now {
+        Some(now) if duration <= MAX_DURATION => Ok(timestamp(now + duration)),
+        Some(_) => refuse!("a maintenance may last at most {}", words::duration(MAX_DURATION)),
+        None => refuse!("the present time is unknown"),
+    }
+}
+
+/// Stops the supervision for a time: it monitors no health, lets nothing fail over and runs no job.
+///
+/// # Errors
+/// A hot backup is running, whose end would end this maintenance, too.
+pub fn start(snapshot: &Snapshot, duration: Duration) -> Decision {
+    let tree = &snapshot.tree;
+    if tree.hot_backup_lock(snapshot.now).is_active() {
+        refuse!(
+            "a hot backup is running, whose end would end this maintenance, too; try again afterwards"
+        );
+    }
+    let step = Step::new(
+        "start",
+        format!("the maintenance of the supervision, for {}", words::duration(duration)),
+    );
+    let step = step.set(&tree.node(paths::MAINTENANCE), end(snapshot, duration)?);
+
+    let unhealthy = tree.planned_servers(Role::DbServer).filter(|server| !server.is_good());
+    let unhealthy: Vec<&str> = unhealthy.map(|server| server.id).collect();
+    if unhealthy.is_empty() {
+        return Ok(step);
+    }
+    Ok(step.warn(format!(
+        "not GOOD at present, and without a failover meanwhile: {}",
+        names(snapshot, unhealthy)
+    )))
+}
+
+/// Ends the maintenance of the supervision, and removes the lock that a hot backup has left behind.
+///
+/// # Errors
+/// A hot backup may still be running, and `force` is false.
+pub fn stop(snapshot: &Snapshot, force: bool) -> Decision {
+    let tree = &snapshot.tree;
+    let step = Step::new("end", "the maintenance of the supervision")
+        .delete(&tree.node(paths::MAINTENANCE));
+    let lock = tree.node(paths::HOT_BACKUP_LOCK);
+    match tree.hot_backup_lock(snapshot.now) {
+        Lease::Absent => Ok(step),
+        Lease::Expired { .. } => Ok(step.delete(&lock)),
+        Lease::Active { .. } if force => Ok(step
+            .delete(&lock)
+            .warn("if a hot backup is running, it may fail or be inconsistent")),
+        Lease::Active { .. } => {
+            refuse!(
+                "a hot backup holds its lock and needs the maintenance; wait for its end, or say --force if none runs"
+            )
+        }
+    }
+}
+
+/// Puts a DB-server into maintenance, so that it can be down for a time without a failover.
+///
+/// # Errors
+/// The server is unknown or not `GOOD`.
+pub fn start_for_server(snapshot: &Snapshot, name: &str, duration: Duration) -> Decision {
+    let server = find_server(snapshot, name, Some(Role::DbServer))?;
+    if !server.is_good() || !server.is_planned() {
+        refuse!(
+            "{} is not a running DB-server; a maintenance would keep its shards from failing over",
+            server_with_state(snapshot, server.id)
+        );
+    }
+    let entry = json!({ "Mode": "maintenance", "Until": end(snapshot, duration)? });
+    let step = Step::new(
+        "start",
+        format!("the maintenance of {}, for {}", server.name(), words::duration(duration)),
+    );
+    let step = step.set(&server.entry("Target/MaintenanceDBServers"), entry);
+
+    match replicas_on(&snapshot.tree.without_recording(), server.id, true).len() {
+        0 => Ok(step),
+        led => Ok(step.warn(format!(
+            "it has {}, which cannot be used while it is down; first: agencysh server resign {}",
+            count(led, "leadership"),
+            word(server.name())
+        ))),
+    }
+}
+
+/// Ends the maintenance of a DB-server.
+///
+/// # Errors
+/// The server is unknown.
+pub fn stop_for_server(snapshot: &Snapshot, name: &str) -> Decision {
+    let server = find_server(snapshot, name, Some(Role::DbServer))?;
+    let step = Step::new("end", format!("the maintenance of {}", server.name()));
+
+    // The supervision makes Current follow Target; an entry in Current alone is left over from one that did not run.
+    let request = server.entry("Target/MaintenanceDBServers");
+    Ok(step.delete(&if request.exists() {
+        request
+    } else {
+        server.entry("Current/MaintenanceDBServers")
+    }))
+}

@@ -1,0 +1,44 @@
+//! The changes that an operator asks for. Each function decides on one [`Step`] of a [`Change`](crate::Change).
+//!
+//! Servers are given by id, short name or endpoint.
+
+pub mod collection;
+pub mod job;
+pub mod maintenance;
+pub mod rebalance;
+pub mod server;
+pub mod shard;
+
+use agencysh_model::{Role, Server, Snapshot};
+
+use crate::words::listed;
+use crate::{Refusal, Step};
+
+/// The result of a decision.
+pub type Decision = Result<Step, Refusal>;
+
+/// Returns a [`Refusal::WrongState`] with a formatted message.
+macro_rules! refuse {
+    ($($message:tt)+) => {
+        return Err($crate::Refusal::WrongState(format!($($message)+)))
+    };
+}
+use refuse;
+
+/// Finds a server by any of its names.
+///
+/// # Errors
+/// There is none, or it has another role.
+pub fn find_server<'a>(
+    snapshot: &'a Snapshot,
+    name: &str,
+    role: Option<Role>,
+) -> Result<Server<'a>, Refusal> {
+    let has_role = |server: &Server<'_>| role.is_none() || server.role() == role;
+    snapshot.tree.find_server(name).filter(has_role).ok_or_else(|| {
+        let known =
+            snapshot.tree.known_servers().into_iter().filter(has_role).map(|server| server.name());
+        let kind = if role == Some(Role::DbServer) { "DB-server" } else { "server" };
+        Refusal::UnknownName(format!("unknown {kind} '{name}'; the cluster has {}", listed(known)))
+    })
+}

@@ -1,0 +1,131 @@
+//! Moves that give each DB-server about the same number of replicas.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use agencysh_agency::Value;
+use agencysh_model::{Job, Role, Shard, Snapshot};
+use serde::Serialize;
+
+use super::job::CREATOR;
+use super::shard::describe;
+
+/// A move of a replica, and of those that are distributed like it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Move {
+    /// The name of the shard.
+    pub shard: String,
+    /// The id of the server that has the replica.
+    pub from: String,
+    /// The id of the server that gets it.
+    pub to: String,
+    /// Such as `move s11 of shop/orders from DBServer0001 to DBServer0002`.
+    pub action: String,
+}
+
+/// The moves for a cluster.
+#[derive(Clone, Debug, Default)]
+pub struct Rebalancing {
+    /// The number of replicas on each DB-server that takes part, by id, after the moves that are under way.
+    pub replicas: BTreeMap<String, usize>,
+    /// The ids of the jobs of an earlier rebalancing that have not ended.
+    pub running: Vec<String>,
+    /// The new moves, the most effective first.
+    pub moves: Vec<Move>,
+}
+
+/// A shard of a prototype that can be moved now.
+struct Movable<'a> {
+    shard: Shard<'a>,
+    /// The number of shards that move together.
+    weight: usize,
+}
+
+/// Plans at most `limit` moves. It leaves out servers that cannot take shards or are in maintenance; satellite
+/// collections and those with replicated logs, which the supervision distributes; and shards that are being created or
+/// changed, or are not in sync.
+pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
+    let tree = &snapshot.tree;
+    let servers = tree.planned_servers(Role::DbServer);
+    let servers =
+        servers.filter(|server| server.accepts_shards() && !server.has_maintenance(snapshot.now));
+    let mut loads: BTreeMap<&str, usize> = servers.map(|server| (server.id, 0)).collect();
+
+    let jobs: Vec<Job> = Job::all_open(tree).collect();
+    let job_of: HashMap<&str, &Job> =
+        jobs.iter().filter_map(|job| Some((job.string("shard")?, job))).collect();
+    let mut movable = Vec::new();
+    for shard in tree.shards().filter(takes_part) {
+        let (group, job) = (shard.group(), job_of.get(shard.name).copied());
+        let weight = group.shards().len();
+        for id in servers_after(&shard, job) {
+            loads.entry(id).and_modify(|load| *load += weight);
+        }
+
+        let is_ready = |member: &Shard<'_>| {
+            let planned = member.planned();
+            member.is_led_as_planned()
+                && member.in_sync().len() == planned.len()
+                && member.failover_candidates().iter().all(|id| planned.contains(id))
+        };
+        let is_settled =
+            group.shards().iter().all(is_ready) && group.complete_copies() == shard.planned();
+        let has_leader = shard.leader().is_some_and(|leader| loads.contains_key(leader));
+        if job.is_none() && is_settled && has_leader && group.busy_shard().is_none() {
+            movable.push(Movable { shard, weight });
+        }
+    }
+
+    let replicas = loads.iter().map(|(id, load)| ((*id).to_owned(), *load)).collect();
+    let is_own_move =
+        |job: &&Job| job.kind() == "moveShard" && job.string("creator") == Some(CREATOR);
+    let running = jobs.iter().filter(is_own_move).map(|job| job.id.clone()).collect();
+    let moves = std::iter::from_fn(|| next_move(&mut loads, &mut movable)).take(limit).collect();
+    Rebalancing { replicas, running, moves }
+}
+
+fn takes_part(shard: &Shard<'_>) -> bool {
+    let collection = &shard.collection;
+    collection.distribute_shards_like().is_none()
+        && !collection.is_building()
+        && !collection.has_logs()
+        && !collection.is_satellite()
+}
+
+/// The servers of a shard after the job that is queued or running for it.
+fn servers_after<'a>(shard: &Shard<'a>, job: Option<&'a Job>) -> HashSet<&'a str> {
+    let mut servers: HashSet<&str> = shard.planned().into_iter().collect();
+    if let Some(job) = job.filter(|job| job.kind() == "moveShard") {
+        servers.extend(job.string("toServer"));
+        let remains = job.get("remainsFollower") == Some(&Value::Bool(true));
+        servers.retain(|id| remains || job.string("fromServer") != Some(id));
+    }
+    servers
+}
+
+/// Finds a move from a full server to an empty one, and counts it as done. Each shard moves at most once.
+fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>) -> Option<Move> {
+    let mut by_load: Vec<(&str, usize)> = loads.iter().map(|(id, load)| (*id, *load)).collect();
+    by_load.sort_by_key(|(_, load)| *load);
+
+    // The fullest server may have only shards that the emptiest one has, too.
+    let mut pairs =
+        by_load.iter().rev().flat_map(|from| by_load.iter().map(move |to| (*from, *to)));
+    let (position, from, to) = pairs.find_map(|((from, from_load), (to, to_load))| {
+        let difference = from_load.checked_sub(to_load).filter(|difference| *difference > 1)?;
+        let fits = |one: &Movable<'_>| {
+            2 * one.weight <= difference
+                && one.shard.servers.contains(&from)
+                && !one.shard.servers.contains(&to)
+        };
+        // A follower moves without an interruption.
+        let follower = movable.iter().position(|one| fits(one) && one.shard.leader() != Some(from));
+        Some((follower.or_else(|| movable.iter().position(fits))?, from, to))
+    })?;
+
+    let Movable { shard, weight } = movable.remove(position);
+    loads.entry(from).and_modify(|load| *load -= weight);
+    loads.entry(to).and_modify(|load| *load += weight);
+    let [from_name, to_name] = [from, to].map(|id| shard.tree().server(id).name());
+    let action = format!("move {} from {from_name} to {to_name}", describe(&shard.group()));
+    Some(Move { shard: shard.name.to_owned(), from: from.to_owned(), to: to.to_owned(), action })
+}

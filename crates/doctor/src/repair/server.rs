@@ -1,0 +1,232 @@
+//! Clean-out, resignation and removal of servers.
+
+use agencysh_agency::Value;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Job, Role, Server, Shard, Snapshot, Tree};
+use serde_json::json;
+
+use super::shard::needs_failover;
+use super::{Decision, find_server, job, refuse};
+use crate::words::{count, listed, server_with_state, word};
+use crate::{Refusal, Step};
+
+/// The parents of the entries that a server has in the agency.
+const SERVER_ENTRIES: [&str; 11] = [
+    "Plan/DBServers",
+    "Plan/Coordinators",
+    "Current/DBServers",
+    "Current/Coordinators",
+    "Current/ServersRegistered",
+    "Current/ServersKnown",
+    "Current/MaintenanceDBServers",
+    "Supervision/Health",
+    "Target/MapUniqueToShortID",
+    "Target/FailedServers",
+    "Target/MaintenanceDBServers",
+];
+
+/// The shards and logs that the Plan has on a server, such as `s11 of shop/orders`; or only those that it leads.
+/// Followers of satellite collections do not count: each DB-server has one for as long as it exists.
+pub fn replicas_on(tree: &Tree, id: &str, leaders_only: bool) -> Vec<String> {
+    let is_on = |leader: Option<&str>, all: Vec<&str>| {
+        leader == Some(id) || !leaders_only && all.contains(&id)
+    };
+    let shards = tree.shards().filter(|shard| is_on(shard.leader(), shard.planned()));
+    let shards =
+        shards.filter(|shard| shard.leader() == Some(id) || !shard.collection.is_satellite());
+    let logs = tree.logs().filter(|log| is_on(log.leader(), log.participants()));
+    let shards = shards.map(|shard| format!("{} of {}", shard.name, shard.collection.full_name()));
+    shards.chain(logs.map(|log| format!("replicated log {}/{}", log.database, log.id))).collect()
+}
+
+/// Creates a job for a DB-server after the checks that both types share, or names the one that exists.
+fn server_job(
+    snapshot: &Snapshot,
+    server: &Server<'_>,
+    kind: &str,
+    step: Step,
+    check: impl FnOnce(Step) -> Decision,
+) -> Decision {
+    if let Some(open) =
+        Job::all_open(&snapshot.tree).find(|job| job.string("server") == Some(server.id))
+    {
+        if open.kind() == kind {
+            return Ok(job::resume(step, &open));
+        }
+        refuse!(
+            "job {} is working on {}; wait for its end: agencysh jobs {}",
+            open.id,
+            server.name(),
+            word(&open.id)
+        );
+    }
+    if !server.is_good() || !server.is_planned() {
+        refuse!(
+            "{} is not a running DB-server, and cannot hand over its shards",
+            server_with_state(snapshot, server.id)
+        );
+    }
+    if server.is_cleaned() {
+        refuse!("{} is cleaned out already", server.name());
+    }
+    if server.is_listed_as_failed() {
+        refuse!(
+            "{} is still listed as failed: agencysh doctor --fix server-not-failed",
+            server.name()
+        );
+    }
+    if !server.lock().holders().is_empty() {
+        refuse!(
+            "{} is locked by job {}; see `agencysh doctor`",
+            server.name(),
+            listed(server.lock().holders())
+        );
+    }
+    job::create(snapshot, check(step)?, json!({ "type": kind, "server": server.id }))
+}
+
+/// Moves all shards and logs away from a DB-server, so that it can be removed.
+///
+/// # Errors
+/// The server is unknown, not `GOOD` or busy, or the others cannot take its shards.
+pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
+    let (tree, server) = (&snapshot.tree, find_server(snapshot, name, Some(Role::DbServer))?);
+    let replicas = count(replicas_on(tree, server.id, false).len(), "replica");
+    let step = Step::new("clean", format!("out {} with its {replicas}", server.name()));
+
+    server_job(snapshot, &server, "cleanOutServer", step, |step| {
+        let is_target = |other: &Server<'_>| {
+            other.id != server.id && other.accepts_shards() && !other.has_maintenance(snapshot.now)
+        };
+        let targets = tree.planned_servers(Role::DbServer).filter(is_target).count() as u64;
+        let largest = tree.collections().max_by_key(|collection| collection.replication_factor());
+        if let Some(largest) =
+            largest.filter(|largest| largest.replication_factor() > Some(targets))
+        {
+            let (name, factor) =
+                (largest.full_name(), largest.replication_factor().unwrap_or_default());
+            refuse!(
+                "{name} has replicationFactor {factor}, but {} would remain; add one first",
+                count(targets, "usable DB-server")
+            );
+        }
+        if targets == 0 {
+            refuse!("no other DB-server can take shards; add one first");
+        }
+        let mut own = tree.shards().filter(|shard| shard.planned().contains(&server.id));
+        if let Some(shard) = own.find(needs_failover) {
+            refuse!(
+                "{} has lost its leader, and cannot be moved; see `agencysh doctor`",
+                shard.name
+            );
+        }
+        Ok(step)
+    })
+}
+
+/// Gives the leaderships of a DB-server to followers that are in sync, as before a restart. They return after it.
+///
+/// # Errors
+/// The server is unknown, not `GOOD` or busy.
+pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
+    let (tree, server) = (&snapshot.tree, find_server(snapshot, name, Some(Role::DbServer))?);
+    let step = Step::new("move", format!("the leaderships of {} to its followers", server.name()));
+
+    server_job(snapshot, &server, "resignLeadership", step, |step| {
+        if !tree
+            .planned_servers(Role::DbServer)
+            .any(|other| other.id != server.id && other.is_available())
+        {
+            refuse!("there is no other DB-server");
+        }
+        // The job looks at Current for itself, so that the warning adds no preconditions.
+        let unrecorded = tree.without_recording();
+        let led = unrecorded.shards().filter(|shard| {
+            shard.leader() == Some(server.id) && shard.collection.distribute_shards_like().is_none()
+        });
+        let staying = led.filter(|shard| shard.group().successors().is_empty());
+        let staying: Vec<_> = staying
+            .map(|shard| format!("{} of {}", shard.name, shard.collection.full_name()))
+            .collect();
+        if staying.is_empty() {
+            return Ok(step);
+        }
+        Ok(step
+            .warn(format!("it stays the leader of {}: no follower can take over", listed(staying))))
+    })
+}
+
+/// Removes a `FAILED` DB-server or coordinator that nothing is planned on. If it returns, it registers again.
+///
+/// # Errors
+/// The server is unknown, not `FAILED`, locked, or still planned for a shard or log.
+pub fn remove(snapshot: &Snapshot, name: &str) -> Decision {
+    removal(snapshot, &find_server(snapshot, name, None)?)
+}
+
+pub(crate) fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
+    let (tree, name) = (&snapshot.tree, server.name());
+    if !server.is_failed() {
+        refuse!(
+            "{} is not FAILED; clean it out and stop it first",
+            server_with_state(snapshot, server.id)
+        );
+    }
+    if !server.lock().holders().is_empty() {
+        refuse!(
+            "{name} is locked by job {}; see `agencysh doctor`",
+            listed(server.lock().holders())
+        );
+    }
+    if server.role() != Some(Role::Coordinator) {
+        require_unused(tree, server)?;
+    }
+
+    let databases = tree.node("Current/Databases").unrecorded().children();
+    let reports = databases.map(|(_, reports)| reports.child(server.id));
+    let entries = SERVER_ENTRIES.into_iter().map(|parent| server.entry(parent)).chain(reports);
+    let existing = entries.filter(|entry| entry.unrecorded().exists());
+    let mut step = existing
+        .fold(Step::new("remove", format!("{name} from the cluster")), |step, entry| {
+            step.delete(&entry)
+        });
+    for list in ["Target/CleanedServers", "Target/ToBeCleanedServers"] {
+        step = step.erase(&tree.node(list), &Value::from(server.id));
+    }
+    Ok(match snapshot.now {
+        Some(now) => step.set(&server.entry("Target/RemovedServers"), timestamp(now)),
+        None => step,
+    })
+}
+
+/// Requires that no shard or log may need the data of a `FAILED` DB-server.
+fn require_unused(tree: &Tree, server: &Server<'_>) -> Result<(), Refusal> {
+    if let Some(path) = tree.unreadable_shards() {
+        refuse!(
+            "{path} is missing or invalid, and may name {}; see `agencysh doctor`",
+            server.name()
+        );
+    }
+    let mut uses = replicas_on(tree, server.id, false);
+    for (database, logs) in tree.node("Target/ReplicatedLogs").searched().children() {
+        let requested =
+            logs.children().filter(|(_, log)| log.at("participants").child(server.id).exists());
+        uses.extend(requested.map(|(id, _)| format!("replicated log {database}/{id}")));
+    }
+
+    // Its replica of a satellite collection counts while that has no leader, and so does a shard that nobody has taken
+    // over from it. A FAILED server reports nothing new, so that Current is no precondition.
+    let unrecorded = tree.without_recording();
+    let is_needed = |shard: &Shard<'_>| {
+        shard.planned().contains(&server.id) && needs_failover(shard)
+            || shard.in_sync().first() == Some(&server.id)
+    };
+    uses.extend(unrecorded.shards().filter(is_needed).map(|shard| shard.name.to_owned()));
+    match uses.first() {
+        Some(first) => refuse!(
+            "{} still has shards or logs, such as {first}; see `agencysh doctor`",
+            server.name()
+        ),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,365 @@
+//! Moves, forced failovers, and the replacement of followers.
+
+use agencysh_model::{Job, Role, Server, Shard, ShardGroup, Snapshot, server_id};
+use serde_json::json;
+
+use super::{Decision, find_server, job, refuse};
+use crate::words::{count, listed, names, server_with_state, word};
+use crate::{Refusal, Step};
+
+/// The reason why a change of the leader cannot be undone.
+pub(crate) const LEADER_CHANGE: &str =
+    "the new leader accepts writes at once, which the former one would overwrite";
+
+fn find_shard<'a>(snapshot: &'a Snapshot, name: &'a str) -> Result<Shard<'a>, Refusal> {
+    let unknown =
+        || Refusal::UnknownName(format!("unknown shard '{name}'; its name is like s1234"));
+    snapshot.tree.find_shard(name).ok_or_else(unknown)
+}
+
+/// Such as `s11 of shop/orders and 2 shards that are distributed like it`.
+pub(crate) fn describe(group: &ShardGroup<'_>) -> String {
+    let prototype = group.prototype();
+    let name = format!("{} of {}", prototype.name, prototype.collection.full_name());
+    match group.shards().len() - 1 {
+        0 => name,
+        others => format!("{name} and {} distributed like it", count(others, "shard")),
+    }
+}
+
+/// The group of a shard, unless a coordinator or a job is working on it.
+fn idle_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal> {
+    let group = shard.group();
+    if shard.collection.is_building() || group.prototype().collection.is_building() {
+        refuse!("{} is still being created", shard.collection.full_name());
+    }
+    match group.busy_shard() {
+        None => Ok(group),
+        Some((busy, id)) if Job::find_open(shard.tree(), id).is_some() => {
+            refuse!(
+                "job {id} is working on {}; wait for its end: agencysh jobs {}",
+                busy.name,
+                word(id)
+            )
+        }
+        Some((busy, _)) => {
+            refuse!("{} has a stale lock: agencysh doctor --fix lock-stale", busy.name)
+        }
+    }
+}
+
+/// The group of a shard whose planned servers may be edited.
+pub(crate) fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal> {
+    if shard.collection.has_logs() {
+        refuse!(
+            "{} has a replicated log, whose leader and participants only the supervision changes",
+            shard.name
+        );
+    }
+    let group = idle_group(shard)?;
+    if group.is_chained() {
+        refuse!(
+            "the prototype of {} has a prototype itself: agencysh doc distribute-shards-like-mismatch",
+            shard.name
+        );
+    }
+    Ok(group)
+}
+
+/// Edits the planned servers of each shard in a group: keeps some, each once, and puts a new `leader` first. The former
+/// leader becomes the last follower, as after a failover by the supervision.
+pub(crate) fn replan(
+    step: Step,
+    group: &ShardGroup<'_>,
+    leader: Option<&str>,
+    keeps: impl Fn(&str) -> bool,
+) -> Step {
+    group.shards().iter().fold(step, |step, shard| {
+        let mut entries = shard.servers.clone();
+        if let Some(leader) = leader {
+            let former = Vec::from_iter(shard.leader());
+            entries = [&[leader], entries.get(1..).unwrap_or_default(), &former].concat();
+        }
+
+        let mut servers: Vec<&str> = Vec::new();
+        for entry in entries.into_iter().filter(|entry| keeps(server_id(entry))) {
+            if !servers.iter().any(|kept| server_id(kept) == server_id(entry)) {
+                servers.push(entry);
+            }
+        }
+        step.set(&shard.plan(), servers)
+    })
+}
+
+/// Requires that the planned leader of each shard in a group is `GOOD` and has taken over.
+fn require_working_leader(snapshot: &Snapshot, group: &ShardGroup<'_>) -> Result<(), Refusal> {
+    for shard in group.visible_shards() {
+        let Some(leader) = shard.leader() else { refuse!("{} has no planned server", shard.name) };
+        if !snapshot.tree.server(leader).is_good() {
+            refuse!(
+                "the leader of {} is {}; see `agencysh doctor`",
+                shard.name,
+                server_with_state(snapshot, leader)
+            );
+        }
+        if !shard.is_led_as_planned() || shard.current().at("error").is_true() {
+            refuse!(
+                "the planned leader of {} does not lead it at present; see `agencysh doctor`",
+                shard.name
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Requires that a server can get a shard or a leadership now, and is not about to go down.
+fn require_fit(snapshot: &Snapshot, server: &Server<'_>) -> Result<(), Refusal> {
+    if !server.is_good() || !server.is_planned() {
+        refuse!("{} is not a running DB-server", server_with_state(snapshot, server.id));
+    }
+    if server.has_maintenance(snapshot.now) {
+        refuse!("{} is in maintenance", server.name());
+    }
+    if !server.can_take_over() {
+        refuse!("{} is locked by job {}", server.name(), listed(server.lock().holders()));
+    }
+    Ok(())
+}
+
+/// Moves a replica of a shard, and those that are distributed like it, to another DB-server. If `from` is the leader
+/// and `to` a follower, they change roles. If this move is under way already, the step only names its job.
+///
+/// # Errors
+/// A name is unknown, the shard is busy or has no working leader, or `to` cannot take it.
+pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> Decision {
+    let shard = find_shard(snapshot, shard)?;
+    let [from, to] = [from, to].map(|name| find_server(snapshot, name, Some(Role::DbServer)));
+    let (from, to) = (from?, to?);
+    let prototype = shard.prototype();
+    let step = Step::new(
+        "move",
+        format!("{} from {} to {}", describe(&shard.group()), from.name(), to.name()),
+    );
+
+    if let Some(open) =
+        Job::all_open(&snapshot.tree).find(|job| job.string("shard") == Some(prototype.name))
+    {
+        let servers = ["fromServer", "toServer"].map(|key| open.string(key));
+        if open.kind() == "moveShard" && servers == [Some(from.id), Some(to.id)] {
+            return Ok(job::resume(step, &open));
+        }
+        refuse!(
+            "job {} is working on {}; wait for its end: agencysh jobs {}",
+            open.id,
+            prototype.name,
+            word(&open.id)
+        );
+    }
+    let group = idle_group(&shard)?;
+    require_working_leader(snapshot, &group)?;
+    require_fit(snapshot, &to)?;
+
+    let planned = prototype.planned();
+    let (is_leader, is_swap) = (prototype.leader() == Some(from.id), planned.contains(&to.id));
+    if prototype.collection.distribute_shards_like().is_some() {
+        refuse!(
+            "the prototype of {} is missing or has a prototype itself; see `agencysh doctor`",
+            shard.name
+        );
+    } else if !planned.contains(&from.id) {
+        refuse!("{} is on {}, not on {}", shard.name, names(snapshot, planned), from.name());
+    } else if is_swap && (!is_leader || from.id == to.id) {
+        refuse!("{} has a replica of {} already", to.name(), shard.name);
+    } else if !to.is_available() {
+        refuse!("{} is cleaned out, being cleaned out, or listed as failed", to.name());
+    } else if !is_swap
+        && group.shards().iter().any(|shard| shard.failover_candidates().contains(&to.id))
+    {
+        refuse!(
+            "{} is still a failover candidate: agencysh doctor --fix shard-unplanned-server",
+            to.name()
+        );
+    }
+
+    let job = json!({
+        "type": "moveShard", "database": prototype.collection.database, "collection": prototype.collection.id,
+        "shard": prototype.name, "fromServer": from.id, "toServer": to.id,
+        "isLeader": is_leader, "remainsFollower": is_swap, "tryUndo": false,
+    });
+    job::create(snapshot, step, job)
+}
+
+/// The followers of a shard with replication version 1 that lack writes, while no job is working on it.
+pub fn stale_followers<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
+    if shard.collection.is_building() || shard.collection.has_logs() {
+        return Vec::new();
+    }
+    let complete = shard.complete_copies();
+    let stale: Vec<_> =
+        shard.planned().into_iter().skip(1).filter(|id| !complete.contains(id)).collect();
+    if stale.is_empty() || shard.running_job().is_some() { Vec::new() } else { stale }
+}
+
+/// Takes a follower that stays out of sync from a shard; the supervision then adds one that copies the shard anew.
+///
+/// # Errors
+/// A name is unknown, the shard is busy or has no working leader, or the follower holds every write of a shard.
+pub fn resync(snapshot: &Snapshot, shard: &str, server: &str) -> Decision {
+    let (shard, server) =
+        (find_shard(snapshot, shard)?, find_server(snapshot, server, Some(Role::DbServer))?);
+    let group = changeable_group(&shard)?;
+    if !shard.planned().contains(&server.id)
+        || group.shards().iter().any(|one| one.leader() == Some(server.id))
+    {
+        refuse!("{} is not a follower of {}", server.name(), shard.name);
+    }
+    require_working_leader(snapshot, &group)?;
+    if shard.complete_copies().contains(&server.id) {
+        refuse!(
+            "{} is in sync or a failover candidate, and so holds every write of {}",
+            server.name(),
+            shard.name
+        );
+    }
+    if let Some(other) =
+        group.shards().iter().find(|other| other.complete_copies().contains(&server.id))
+    {
+        refuse!(
+            "{name} would also lose its complete copy of {}, which must have the same servers. A move replaces it only \
+             when another copy is complete: agencysh shard move {} {} OTHER_SERVER",
+            other.name,
+            word(shard.name),
+            word(server.name()),
+            name = server.name(),
+        );
+    }
+
+    let step = Step::new(
+        "remove",
+        format!("the stale follower {} from {}", server.name(), describe(&group)),
+    );
+    let step = replan(step, &group, None, |id| id != server.id);
+    if snapshot.tree.maintenance(snapshot.now).is_active() {
+        return Ok(step.warn(
+            "the supervision is in maintenance, and adds a new follower only after that has ended",
+        ));
+    }
+    Ok(step)
+}
+
+/// Returns whether the leader of a shard with replication version 1 is `FAILED` or has left the cluster.
+pub fn needs_failover(shard: &Shard<'_>) -> bool {
+    shard.leader().is_some_and(|leader| shard.tree().server(leader).is_lost())
+        && !shard.collection.has_logs()
+        && !shard.collection.is_building()
+}
+
+/// Makes a follower the leader of a shard whose leader is lost. Without `server`, it is one that holds every write.
+/// A follower that lacks writes is promoted only if no living server has more, and the step warns of the loss.
+///
+/// # Errors
+/// A name is unknown, the shard is busy, its leader is not lost, or another follower is the better choice.
+pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decision {
+    let (tree, shard) = (&snapshot.tree, find_shard(snapshot, shard)?);
+    let group = changeable_group(&shard)?;
+    let Some(former) = shard.leader() else { refuse!("{} has no planned server", shard.name) };
+    if !needs_failover(&shard) {
+        refuse!(
+            "the leader of {} is {}; `agencysh shard move` changes it safely",
+            shard.name,
+            server_with_state(snapshot, former)
+        );
+    }
+    if let Some(other) = group.shards().iter().find(|other| other.leader() != Some(former)) {
+        refuse!(
+            "{} should have the same leader as {}, but has not; see `agencysh doctor`",
+            other.name,
+            shard.name
+        );
+    }
+
+    let mut followers = shard.planned();
+    followers.retain(|id| *id != former && !tree.server(id).is_lost());
+    let is_fit = |id: &&str| require_fit(snapshot, &tree.server(id)).is_ok();
+    let leader = match (server, group.successors().into_iter().find(is_fit)) {
+        (Some(name), _) => find_server(snapshot, name, Some(Role::DbServer))?,
+        (None, Some(successor)) => tree.server(successor),
+        (None, None) if followers.is_empty() => {
+            refuse!("{} has no living follower; start its leader again", shard.name)
+        }
+        (None, None) => {
+            if let Some(complete) =
+                group.complete_copies().into_iter().find(|id| followers.contains(id))
+            {
+                refuse!(
+                    "{} has all writes, but cannot take over at present; wait for it",
+                    server_with_state(snapshot, complete)
+                );
+            }
+            let followers = names(snapshot, followers);
+            refuse!(
+                "no living follower of {} has all writes; name the one to promote: {followers}",
+                shard.name
+            )
+        }
+    };
+    if !followers.contains(&leader.id) {
+        refuse!(
+            "{} is not a living follower of {}; these are: {}",
+            leader.name(),
+            shard.name,
+            names(snapshot, followers)
+        );
+    }
+    require_fit(snapshot, &leader)?;
+    if let Some(other) = group.visible_shards().find(|other| !other.planned().contains(&leader.id))
+    {
+        refuse!(
+            "{} has no copy of {}, which must have the same leader; see `agencysh doctor`",
+            leader.name(),
+            other.name
+        );
+    }
+
+    let incomplete_on = |id: &str| -> Vec<&str> {
+        group
+            .visible_shards()
+            .filter(|one| !one.complete_copies().contains(&id))
+            .map(|one| one.name)
+            .collect()
+    };
+    let losing = incomplete_on(leader.id);
+    let is_better = |id: &&str| {
+        let theirs = incomplete_on(id);
+        theirs.len() < losing.len() && theirs.iter().all(|name| losing.contains(name))
+    };
+    if let Some(better) = followers.iter().copied().find(is_better) {
+        let better = server_with_state(snapshot, better);
+        refuse!(
+            "{} lacks writes that {better} has; promote that one, when it is ready",
+            leader.name()
+        );
+    }
+
+    let step = Step::new(
+        "promote",
+        format!("{} to the leader of {} in the Plan", leader.name(), describe(&group)),
+    );
+    let step =
+        replan(step, &group, Some(leader.id), |id| !tree.server(id).is_removed(Role::DbServer));
+    let step = step.irreversible(LEADER_CHANGE);
+    if losing.is_empty() {
+        return Ok(step);
+    }
+    let mut holders = group.complete_copies();
+    holders.retain(|id| *id != former);
+    let holders: Vec<&str> =
+        [former].into_iter().chain(holders).map(|id| tree.server(id).name()).collect();
+    Ok(step.warn(format!(
+        "DATA MAY BE LOST: {} is not known to have all writes of {}. Those that it lacks are lost for good. \
+         If you can, start {} instead",
+        leader.name(),
+        listed(losing),
+        holders.join(" or ")
+    )))
+}

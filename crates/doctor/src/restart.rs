@@ -1,0 +1,326 @@
+//! Whether servers can go down together without an outage that outlasts a failover.
+
+use std::collections::{HashMap, HashSet};
+
+use agencysh_model::{Job, JobState, Log, Role, Shard, ShardGroup, Snapshot};
+use serde::Serialize;
+
+use crate::repair::shard::describe;
+use crate::words::{count, listed, names, word};
+
+/// The answer to the question whether servers can restart.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// Every shard and log that they have a part in keeps a leader, or gets a new one, and can be written.
+    Yes,
+    /// There would be an outage.
+    No(Vec<Obstacle>),
+    /// The data does not suffice for an answer, for this reason.
+    Unknown(String),
+}
+
+/// Something that would not work during a restart.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Obstacle {
+    /// The entry in the agency, relative to `/arango` unless it begins with a slash.
+    pub path: String,
+    /// What would not work, and why.
+    pub explanation: String,
+}
+
+/// The cluster while the servers are down.
+struct Outage<'a> {
+    snapshot: &'a Snapshot,
+    restarting: &'a [&'a str],
+    silent: &'a [&'a str],
+    /// By the shard or server that it is about, the id of a job that the supervision may start at any moment.
+    queued_jobs: HashMap<&'a str, &'a str>,
+}
+
+/// Decides whether servers can be down at the same time.
+///
+/// `restarting` has ids of DB-servers, coordinators and agents. `silent` has the ids of servers that did not respond
+/// just now, whatever their health records say: those are some seconds old.
+pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) -> Verdict {
+    let tree = &snapshot.tree;
+    let queued: Vec<Job> = Job::all(tree, JobState::ToDo)
+        .filter(|job| {
+            matches!(
+                job.kind(),
+                "moveShard" | "removeFollower" | "cleanOutServer" | "resignLeadership"
+            )
+        })
+        .collect();
+    let subjects = queued
+        .iter()
+        .filter_map(|job| Some((job.string("shard").or_else(|| job.string("server"))?, &*job.id)));
+    let outage = Outage { snapshot, restarting, silent, queued_jobs: subjects.collect() };
+    let is_agent = |id: &str| snapshot.agents.agents.iter().any(|agent| agent.id == id);
+    let members: Vec<&str> = restarting.iter().copied().filter(|id| !is_agent(id)).collect();
+
+    let mut obstacles = Vec::from_iter(outage.agency_obstacle());
+    if let Some(reason) = lack_of_data(snapshot, &members) {
+        return if obstacles.is_empty() {
+            Verdict::Unknown(reason)
+        } else {
+            Verdict::No(obstacles)
+        };
+    }
+    if members.iter().any(|id| tree.server(id).role() == Some(Role::Coordinator)) {
+        obstacles.extend(outage.coordinator_obstacle());
+    }
+
+    let failover_obstacle = outage.failover_obstacle();
+    let mut seen = HashSet::new();
+    for shard in tree
+        .shards()
+        .filter(|shard| outage.affects(&shard.planned()) || outage.affects(&shard.in_sync()))
+    {
+        if shard.collection.has_logs() {
+            // A shard without its log is not covered below.
+            let is_covered = shard.log().is_some() || shard.collection.is_building();
+            obstacles.extend(
+                (!is_covered)
+                    .then(|| shard_obstacle(&shard.group(), "its replicated log does not exist")),
+            );
+        } else if seen.insert(shard.prototype().name) {
+            let group = shard.group();
+            let reason = outage.reason_for_shards(&group, failover_obstacle.as_deref());
+            obstacles.extend(reason.map(|reason| shard_obstacle(&group, &reason)));
+        }
+    }
+    for log in tree.logs().filter(|log| outage.affects(&log.participants())) {
+        obstacles.extend(outage.reason_for_log(&log).map(|reason| Obstacle {
+            path: log.plan.short_path(),
+            explanation: format!("replicated log {}/{}: {reason}", log.database, log.id),
+        }));
+    }
+    if obstacles.is_empty() { Verdict::Yes } else { Verdict::No(obstacles) }
+}
+
+fn shard_obstacle(group: &ShardGroup<'_>, reason: &str) -> Obstacle {
+    Obstacle {
+        path: group.prototype().plan().short_path(),
+        explanation: format!("{}: {reason}", describe(group)),
+    }
+}
+
+/// The reason why nothing can be said about DB-servers or coordinators.
+fn lack_of_data(snapshot: &Snapshot, members: &[&str]) -> Option<String> {
+    let tree = &snapshot.tree;
+    let missing: Vec<_> =
+        tree.missing_parts().iter().filter(|part| !part.starts_with("Sync")).collect();
+    if members.is_empty() {
+        None
+    } else if !missing.is_empty() {
+        Some(format!("what was read lacks {}", listed(missing)))
+    } else if !tree.node("Plan/Singles").is_empty() {
+        Some("this is an Active Failover deployment".to_owned())
+    } else {
+        let mut parts = ["Current/Collections", "Plan/DBServers", "Supervision/Health"].into_iter();
+        let unreadable = parts.find(|part| !tree.node(*part).is_object()).map(str::to_owned);
+        let unreadable = unreadable.or_else(|| tree.unreadable_shards());
+        unreadable.map(|path| format!("{path} is missing or invalid; see `agencysh doctor`"))
+    }
+}
+
+impl Outage<'_> {
+    fn affects(&self, servers: &[&str]) -> bool {
+        servers.iter().any(|id| self.restarting.contains(id))
+    }
+
+    /// Returns whether a server keeps running.
+    fn is_up(&self, id: &str) -> bool {
+        !self.restarting.contains(&id)
+            && !self.silent.contains(&id)
+            && self.snapshot.tree.server(id).is_serving()
+    }
+
+    fn agency_obstacle(&self) -> Option<Obstacle> {
+        let agents = &self.snapshot.agents;
+        let following = agents
+            .agents
+            .iter()
+            .filter(|agent| agent.reachable && agent.leader_id == agents.leader_id);
+        let left = following.filter(|agent| !self.restarting.contains(&&*agent.id)).count();
+        let (total, majority) = (agents.agents.len(), agents.agents.len() / 2 + 1);
+
+        let is_affected = agents.agents.iter().any(|agent| self.restarting.contains(&&*agent.id));
+        let explanation = if total > 0 && agents.leader_id.is_none() {
+            "the agency has no leader: nothing fails over".to_owned()
+        } else if is_affected && left < majority {
+            format!(
+                "{left} of {total} agents would be left, a majority is {majority}: the cluster could not change"
+            )
+        } else {
+            return None;
+        };
+        Some(Obstacle { path: "/.agency".to_owned(), explanation })
+    }
+
+    fn coordinator_obstacle(&self) -> Option<Obstacle> {
+        let has_other =
+            self.snapshot.tree.planned_servers(Role::Coordinator).any(|other| self.is_up(other.id));
+        let explanation =
+            "no running coordinator would be left: clients could not connect".to_owned();
+        (!has_other).then(|| Obstacle { path: "Plan/Coordinators".to_owned(), explanation })
+    }
+
+    /// The reason why the supervision does nothing at all.
+    fn supervision_obstacle(&self) -> Option<String> {
+        let Snapshot { tree, now, agents } = self.snapshot;
+        if agents.is_supervision_disabled() {
+            return Some("the supervision is disabled".to_owned());
+        }
+        let is_stopped =
+            tree.node("Supervision/State/Mode").string().is_some_and(|mode| mode != "Normal");
+        (is_stopped || tree.maintenance(*now).is_active())
+            .then(|| "the supervision is in maintenance".to_owned())
+    }
+
+    /// The reason why no job can replace a leader.
+    fn failover_obstacle(&self) -> Option<String> {
+        let blocking = || Job::all_open(&self.snapshot.tree).find(Job::blocks_all_jobs);
+        self.supervision_obstacle().or_else(|| {
+            blocking().map(|job| format!("the malformed job {} stops all jobs", job.id))
+        })
+    }
+
+    /// The reason why the failure of a DB-server would start no failover.
+    fn leader_obstacle(&self, id: &str) -> Option<String> {
+        let tree = &self.snapshot.tree;
+        let (server, name) = (tree.server(id), tree.server(id).name());
+        if server.has_maintenance(self.snapshot.now) {
+            Some(format!("{name} is in maintenance; first: agencysh server resign {}", word(name)))
+        } else if server.is_listed_as_failed() || !server.is_alive() || !server.is_planned() {
+            Some(format!("{name} counts as failed already"))
+        } else if !server.lock().holders().is_empty() {
+            Some(format!("{name} is locked by job {}", listed(server.lock().holders())))
+        } else if !server.entry("Target/MapUniqueToShortID").exists()
+            && !tree.node("Target/MapUniqueToShortID").is_empty()
+        {
+            Some(format!("{name} has no short name, so that its failure is not noticed"))
+        } else {
+            None
+        }
+    }
+
+    fn reason_for_shards(
+        &self,
+        group: &ShardGroup<'_>,
+        failover_obstacle: Option<&str>,
+    ) -> Option<String> {
+        if group.visible_shards().next().is_none() {
+            return Some("it is being created, which would fail".to_owned());
+        }
+        if let Some((shard, job)) = group.busy_shard() {
+            return Some(format!(
+                "job {job} is changing or locking {}, so that no failover is certain",
+                shard.name
+            ));
+        }
+        for shard in group.visible_shards() {
+            if shard.complete_copies().is_empty() {
+                return Some(format!("Current does not say who has the data of {}", shard.name));
+            }
+            if let Some(job) = self.queued_jobs.get(shard.name) {
+                return Some(format!(
+                    "job {job} is about to change {}, so that no failover is certain",
+                    shard.name
+                ));
+            }
+            if !shard.is_led_as_planned() || shard.current().at("error").is_true() {
+                return Some(format!("{} has no working leader at present", shard.name));
+            }
+        }
+
+        let leader = group.prototype().leader()?;
+        if let Some(other) = group.visible_shards().find(|shard| shard.leader() != Some(leader)) {
+            return Some(format!(
+                "{} has another leader than its prototype, and would not fail over",
+                other.name
+            ));
+        }
+        if !self.is_up(leader) {
+            let successors = group.successors();
+            let is_ready = |id: &str| {
+                self.is_up(id)
+                    && !self.queued_jobs.contains_key(id)
+                    && !self.snapshot.tree.server(id).has_maintenance(self.snapshot.now)
+            };
+            if !successors.iter().any(|id| is_ready(id)) {
+                return Some(
+                    "no running copy with all writes could take over: reads and writes would fail"
+                        .to_owned(),
+                );
+            }
+            let own = || {
+                (!group.has_failover())
+                    .then(|| "its replicationFactor or prototype allows none".to_owned())
+            };
+            let obstacle = failover_obstacle
+                .map(str::to_owned)
+                .or_else(|| self.leader_obstacle(leader))
+                .or_else(own);
+            if let Some(obstacle) = obstacle {
+                return Some(format!("there would be no failover, as {obstacle}"));
+            }
+        }
+        group
+            .visible_shards()
+            .find_map(|shard| self.write_concern_obstacle(shard, self.is_up(leader)))
+    }
+
+    fn write_concern_obstacle(&self, shard: &Shard<'_>, keeps_leader: bool) -> Option<String> {
+        // After a failover, the other complete copies are in sync again at once.
+        let (mut left, in_sync) = (shard.complete_copies(), shard.in_sync());
+        left.retain(|id| self.is_up(id) && (!keeps_leader || in_sync.contains(id)));
+        let required = shard.collection.write_concern();
+        ((left.len() as u64) < required).then(|| {
+            let (name, left) = (shard.collection.full_name(), count(left.len(), "replica"));
+            format!(
+                "{name} has writeConcern {required}, with {left} left in sync: writes would fail"
+            )
+        })
+    }
+
+    fn reason_for_log(&self, log: &Log<'_>) -> Option<String> {
+        let participants = log.participants();
+        let is_in_quorum =
+            |id: &&&str| self.is_up(id) && log.is_in_sync(id) && log.flags(id).allowed_in_quorum;
+        let (left, required) =
+            (participants.iter().filter(is_in_quorum).count() as u64, log.write_concern());
+        if left < required {
+            return Some(format!(
+                "writeConcern is {required}, with {} left: writes would fail",
+                count(left, "participant")
+            ));
+        }
+        if let Some(forced) = participants.iter().find(|id| log.flags(id).forced && !self.is_up(id))
+        {
+            return Some(format!(
+                "each write needs {}: writes would fail",
+                names(self.snapshot, [*forced])
+            ));
+        }
+        if !log.is_established() || log.has_leader_restarted() {
+            return Some("it has no working leader at present".to_owned());
+        }
+
+        let keeps_leader = log.leader().is_some_and(|leader| self.is_up(leader));
+        let needs_supervision = !keeps_leader || log.effective_write_concern() > Some(left);
+        if let Some(obstacle) = self.supervision_obstacle().filter(|_| needs_supervision) {
+            return Some(format!(
+                "it would get no new leader or lower write concern, as {obstacle}"
+            ));
+        }
+        let (votes, needed) =
+            (log.voters().iter().filter(|id| self.is_up(id)).count() as u64, log.required_votes());
+        (!keeps_leader && (votes < needed || needed == 0)).then(|| {
+            format!(
+                "the election of another leader needs {}, and would get {votes}",
+                count(needed, "vote")
+            )
+        })
+    }
+}

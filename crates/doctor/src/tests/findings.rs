@@ -1,0 +1,395 @@
+//! Each finding is reported for its fault, its fix removes it, and healthy clusters have none.
+
+use std::collections::BTreeSet;
+
+use agencysh_model::{Agents, SECTIONS, Snapshot};
+use serde_json::{Value as Json, json};
+
+use super::{FUTURE, NOW, PAST, TestCluster, ids};
+use crate::{Finding, Impact, diagnose, explain, finding_ids, fix};
+
+const FIXED: bool = true;
+const STAYS: bool = false;
+
+/// Collection 20 is distributed like 10; 30 stands alone.
+fn healthy() -> TestCluster {
+    let mut cluster = TestCluster::new();
+    cluster.collection(10, "AB").clone_of_10(20, "AB").collection(30, "BC").replication2();
+    cluster
+}
+
+fn found(changes: Json) -> Vec<Finding> {
+    diagnose(&healthy().with(changes).snapshot(), &[])
+}
+
+fn job(kind: &str, attributes: Json) -> Json {
+    let mut job = json!({"type": kind, "jobId": "7", "creator": "me", "timeCreated": NOW});
+    job.as_object_mut().unwrap().extend(attributes.as_object().unwrap().clone());
+    job
+}
+
+fn move_of_s11() -> Json {
+    job(
+        "moveShard",
+        json!({"database": "d", "collection": "10", "shard": "s11", "fromServer": "PRMR-B", "toServer": "PRMR-C"}),
+    )
+}
+
+/// A fault for each finding, and whether it has a fix.
+#[rustfmt::skip]
+fn faults() -> Vec<(&'static str, bool, Json)> {
+    let primary = json!({"id": "0", "type": "primary", "fields": ["_key"]});
+    let index = json!({"id": "9", "type": "persistent", "name": "i", "fields": ["a"]});
+    let clean_out = job("cleanOutServer", json!({"server": "PRMR-D"}));
+    let log = "Plan/ReplicatedLogs/r/53";
+    let (target, current) = ("Target/ReplicatedLogs/r/53", "Current/ReplicatedLogs/r/53");
+    let (plan, report) = ("Plan/Collections/d/30", "Current/Collections/d/30/s31");
+    let at = |parent: &str, key: &str, value: Json| json!({format!("{parent}/{key}"): value});
+    vec![
+        ("deployment-unsupported", STAYS, json!({"Plan/Singles/SNGL-1": "none"})),
+        ("active-failover-leader-failed", STAYS,
+            json!({"Plan/AsyncReplication/Leader": "SNGL-1", "Supervision/Health/SNGL-1/Status": "FAILED"})),
+        ("version-unsupported", STAYS, json!({"Current/ServersRegistered/PRMR-A/versionString": "4.0.1"})),
+        ("agency-without-leader", STAYS, json!({"AGNT-1": "refused", "AGNT-2": "refused"})),
+        ("agent-unreachable", STAYS, json!({"AGNT-2": "refused"})),
+        ("agent-astray", STAYS, json!({"AGNT-2/leaderId": ""})),
+        ("agent-lagging", STAYS, json!({"AGNT-2/commitIndex": 1})),
+        ("agent-term-mismatch", STAYS, json!({"AGNT-2/term": 9})),
+        ("agent-log-not-compacted", STAYS, json!({"AGNT-2/nextCompactionAfter": 100})),
+        ("agent-settings-mismatch", STAYS, json!({"AGNT-2/configuration/max ping": 9})),
+        ("agent-pool-mismatch", STAYS, json!({"AGNT-2/configuration/pool/AGNT-3": "tcp://old:1"})),
+        ("agent-timeouts-invalid", STAYS, json!({"AGNT-1/configuration/min ping": 5.5})),
+        ("supervision-disabled", STAYS, json!({"AGNT-1/configuration/supervision": false})),
+        ("shard-on-failed-server", STAYS, json!({"Supervision/Health/PRMR-C/Status": "FAILED"})),
+        ("shard-on-unknown-server", FIXED, at(plan, "shards/s31", json!(ids("BX")))),
+        ("shard-on-cleaned-server", STAYS, json!({"Target/CleanedServers": ids("C")})),
+        ("shard-without-servers", STAYS, at(plan, "shards/s31", json!([]))),
+        ("shard-leader-resigned", FIXED, at(plan, "shards/s31", json!(["_PRMR-B", "PRMR-C"]))),
+        ("shard-server-repeated", FIXED, at(plan, "shards/s31", json!(ids("BCB")))),
+        ("shard-missing-in-current", STAYS, json!({report: null})),
+        ("shard-error", STAYS, at(report, "error", json!(true))),
+        ("shard-leader-mismatch", STAYS, at(report, "servers", json!(ids("CB")))),
+        ("write-concern-unmet", STAYS, json!({"Current/Collections/r/51/s52/servers": ids("A")})),
+        ("shard-follower-not-in-sync", STAYS, at(report, "servers", json!(ids("B")))),
+        ("replication-factor-unmet", STAYS, at(plan, "replicationFactor", json!(3))),
+        ("replication-factor-unmet", STAYS, json!({"Plan/Databases/d/replicationFactor": 5})),
+        ("shard-failover-candidate-missing", FIXED, at(report, "failoverCandidates", json!(ids("B")))),
+        ("shard-unplanned-server", FIXED, at(report, "failoverCandidates", json!(ids("BCD")))),
+        ("log-without-leader", STAYS, at(log, "currentTerm/leader", Json::Null)),
+        ("log-leader-gone", STAYS, json!({"Current/ServersKnown/PRMR-A/rebootId": 2})),
+        ("log-term-not-established", STAYS, at(current, "leader/leadershipEstablished", json!(false))),
+        ("log-cannot-commit", STAYS, at(current, "leader/commitStatus/reason", json!("QuorumSizeNotReached"))),
+        ("log-write-concern-unmet", STAYS, at(log, "participantsConfig/config/effectiveWriteConcern", json!(4))),
+        ("log-leader-invalid", FIXED, at(target, "leader", json!("PRMR-D"))),
+        ("log-leader-mismatch", STAYS, at(current, "leader/serverId", json!("PRMR-B"))),
+        ("log-participant-unknown", STAYS, at(log, "participantsConfig/participants/PRMR-X", json!({}))),
+        ("log-participant-not-ready", STAYS, at(current, "localStatus/PRMR-B/snapshotAvailable", json!(false))),
+        ("log-participants-mismatch", STAYS, at(target, "participants/PRMR-D", json!({}))),
+        ("log-not-converged", STAYS, at(target, "version", json!(2))),
+        ("log-not-planned", STAYS, json!({log: null})),
+        ("log-leftover", FIXED, json!({"Current/ReplicatedLogs/r/54": {}})),
+        ("log-leftover", STAYS, json!({target: null})),
+        ("log-unreadable", STAYS, at(target, "config/replicationFactor", json!(3))),
+        ("server-failed", STAYS, json!({"Supervision/Health/PRMR-D/Status": "FAILED"})),
+        ("server-silent", STAYS, json!({"Supervision/Health/PRMR-D/Status": "BAD"})),
+        ("server-without-health", STAYS, json!({"Supervision/Health/PRMR-D": null})),
+        ("coordinator-zombie", FIXED, json!({"Supervision/Health/CRDN-1/Status": "FAILED"})),
+        ("server-not-planned", FIXED, json!({"Plan/DBServers/PRMR-D": null})),
+        ("server-not-registered", STAYS, json!({"Current/DBServers/PRMR-D": null})),
+        ("server-not-serving", STAYS, json!({"Supervision/Health/PRMR-D/SyncStatus": "STARTUP"})),
+        ("server-without-short-name", FIXED, json!({"Target/MapUniqueToShortID/PRMR-D": null})),
+        ("server-record-mismatch", STAYS, json!({"Supervision/Health/PRMR-D/Endpoint": "tcp://old:1"})),
+        ("server-endpoint-not-unique", STAYS, json!({"Current/ServersRegistered/PRMR-D/endpoint": "tcp://PRMR-A:1"})),
+        ("server-short-name-not-unique", STAYS, json!({"Target/MapUniqueToShortID/PRMR-D/ShortName": "DBServer0001"})),
+        ("server-not-failed", FIXED, json!({"Target/FailedServers/PRMR-D": []})),
+        ("server-cleanout-abandoned", FIXED, json!({"Target/ToBeCleanedServers": ids("CD")})),
+        ("server-number-too-low", FIXED, json!({"Target/NumberOfDBServers": 2})),
+        ("server-version-mismatch", STAYS, json!({"Current/ServersRegistered/PRMR-A/versionString": "3.11.1"})),
+        ("cluster-upgrade-missing", STAYS, json!({"ClusterUpgradeVersion": 31100})),
+        ("cluster-downgraded", STAYS, json!({"ClusterUpgradeVersion": 31300})),
+        ("coordinator-role-vacant", FIXED, json!({"Current/Foxxmaster": "CRDN-9"})),
+        ("clock-skew", STAYS, json!({"Current/ServersRegistered/PRMR-A/timestamp": FUTURE})),
+        ("server-leftover", FIXED, json!({"Current/Databases/d/PRMR-X": {}, "Target/CleanedServers": ids("XY")})),
+        ("cluster-read-only", FIXED, json!({"Readonly": true})),
+        ("cluster-shutdown", FIXED, json!({"Shutdown": true})),
+        ("supervision-maintenance", FIXED, json!({"Supervision/Maintenance": "on"})),
+        ("supervision-stopped", STAYS, json!({"Supervision/State/Mode": "Maintenance"})),
+        ("server-maintenance", FIXED, json!({"Target/MaintenanceDBServers/PRMR-D/Until": FUTURE})),
+        ("lock-stale", FIXED, json!({"Supervision/Shards/s11": "7", "Supervision/DBServers/PRMR-A": ["7", "8"]})),
+        ("lock-stale", FIXED, json!({"Supervision/Shards/s31": "7", "Target/Pending/7": move_of_s11()})),
+        ("lock-held", FIXED, json!({"Plan/Lock": "LOCKED"})),
+        ("hot-backup-lock", FIXED, json!({"Target/HotBackup/Create": PAST})),
+        ("hot-backup-lock", FIXED, json!({"Target/HotBackup/Create": FUTURE})),
+        ("hot-backup-lock", STAYS, json!({"Target/HotBackup/Create": FUTURE, "Supervision/Maintenance": FUTURE})),
+        ("hot-backup-transfer-stale", FIXED, json!({"Target/HotBackup": {"Transfers": {"Upload": {"s3": {"b": "1"}}},
+            "TransferJobs": {"1": {"DBServers": {"PRMR-A": {"Status": "STARTED", "rebootId": 0}}}}}})),
+        ("database-missing", FIXED, json!({"Plan/Databases/d": null})),
+        ("database-creation-stuck", FIXED, json!({"Plan/Databases/e": {"name": "e", "isBuilding": true}})),
+        ("database-creation-stuck", STAYS, json!({"Plan/Databases/d/isBuilding": true})),
+        ("database-without-collections", FIXED, json!({"Plan/Databases/e": {"name": "e"}})),
+        ("system-collection-missing", STAYS, json!({"SystemCollectionsCreated": true})),
+        ("database-missing-on-server", STAYS, json!({"Current/Databases/d/PRMR-A": null})),
+        ("database-error", STAYS, json!({"Current/Databases/d/PRMR-A/error": true})),
+        ("database-leftover", FIXED, json!({"Plan/Analyzers/e": {}, "Current/Databases/e": {}})),
+        ("database-leftover", STAYS, json!({"Plan/Databases/d": null, "Current/Databases/d": null})),
+        ("analyzer-revision-missing", FIXED, json!({"Plan/Analyzers/d": null})),
+        ("analyzer-revision-stuck", FIXED, json!({"Plan/Analyzers/d/buildingRevision": 1})),
+        ("view-without-name", STAYS, json!({"Plan/Views/d/40/id": "40"})),
+        ("view-index-missing", STAYS, json!({"Plan/Views/d/40/indexes": [{"collection": "c10", "index": "i"}]})),
+        ("view-missing", FIXED,
+            at(plan, "indexes", json!([primary, {"id": "8", "type": "arangosearch", "view": "h/4"}]))),
+        ("collection-creation-stuck", FIXED, at(plan, "isBuilding", json!(true))),
+        ("collection-member-missing", STAYS, at(plan, "name", Json::Null)),
+        ("collection-without-shards", FIXED, at(plan, "shards", json!({}))),
+        ("collection-part-missing", STAYS,
+            json!({"Plan/Collections/d/40": {"isSmart": true, "shadowCollections": [41]}})),
+        ("collection-deleted", STAYS, at(plan, "deleted", json!(true))),
+        ("collection-leftover", FIXED, json!({plan: null})),
+        ("shard-leftover", FIXED, json!({"Current/Collections/d/30/s32": {}})),
+        ("number-of-shards-mismatch", STAYS, at(plan, "numberOfShards", json!(2))),
+        ("satellite-replication-factor", FIXED, at(plan, "replicationFactor", json!(0))),
+        ("write-concern-too-high", FIXED, at(plan, "writeConcern", json!(3))),
+        ("write-concern-too-high", FIXED, json!({"Plan/Databases/d/writeConcern": 4})),
+        ("write-concern-mismatch", FIXED, at(plan, "minReplicationFactor", json!(2))),
+        ("distribute-shards-like-mismatch", FIXED, at(plan, "distributeShardsLike", json!("99"))),
+        ("distribute-shards-like-mismatch", STAYS, at(plan, "distributeShardsLike", json!("10"))),
+        ("distribute-shards-like-mismatch", STAYS, at(plan, "distributeShardsLike", json!("20"))),
+        ("primary-index-missing", FIXED, at(plan, "indexes", json!([]))),
+        ("edge-index-broken", FIXED, at(plan, "type", json!(3))),
+        ("collection-type-mismatch", FIXED, at(plan, "indexes", json!([primary, {"id": "1", "type": "edge"}]))),
+        ("index-creation-stuck", FIXED, at(plan, "indexes", json!([primary, {"id": "9", "isBuilding": true}]))),
+        ("index-creation-failed", STAYS, at(report, "indexes", json!([primary, {"id": "9", "error": true}]))),
+        ("index-missing", STAYS, at(plan, "indexes", json!([primary, index]))),
+        ("index-mismatch", STAYS, at(report, "indexes", json!([{"id": "0", "fields": ["other"]}]))),
+        ("index-leftover", STAYS, at(report, "indexes", json!([primary, index]))),
+        ("group-log-missing", STAYS, json!({log: null})),
+        ("group-member-missing", STAYS, json!({"Plan/Collections/r/51/groupId": 49})),
+        ("group-mismatch", STAYS, json!({"Plan/Collections/r/51/shards/s52": ids("BAC")})),
+        ("group-mismatch", STAYS, json!({"Target/CollectionGroups/r/50/version": 2})),
+        ("group-not-planned", STAYS, json!({"Plan/CollectionGroups/r/50": null})),
+        ("collection-not-planned", STAYS, json!({"Target/Collections/r/51/name": "other"})),
+        ("collection-name-mismatch", FIXED, json!({"Target/CollectionNames/r": {"other": {}}})),
+        ("job-malformed", FIXED, json!({"Target/ToDo/7": 17})),
+        ("job-of-unknown-server", FIXED, json!({"Target/ToDo/7": clean_out, "Target/ToDo/7/server": "PRMR-X"})),
+        ("job-of-unknown-server", STAYS,
+            json!({"Target/Pending/7": move_of_s11(), "Target/Pending/7/toServer": "PRMR-X"})),
+        ("job-subject-missing", FIXED, json!({"Target/ToDo/7": move_of_s11(), "Target/ToDo/7/shard": "s9"})),
+        ("job-subject-missing", FIXED, json!({"Target/ReturnLeadership/s9/moveShard/database": "d"})),
+        ("job-in-several-states", STAYS, json!({"Target/ToDo/7": clean_out, "Target/Finished/7": clean_out})),
+        ("job-without-parent", STAYS, json!({"Target/ToDo/6-0": move_of_s11()})),
+        ("job-without-lock", STAYS, json!({"Target/Pending/7": move_of_s11()})),
+        ("job-part-failed", STAYS, json!({"Target/Pending/7": clean_out, "Target/Failed/7-0": move_of_s11()})),
+        ("job-slow", STAYS, json!({"Target/ToDo/7": clean_out, "Target/ToDo/7/timeCreated": PAST})),
+        ("jobs-failed", FIXED, json!({"Target/Failed/7": clean_out})),
+        ("database-missing", FIXED, json!({"Plan/Databases/d": null, "Current/Collections/d": null})),
+        ("collection-creation-stuck", STAYS,
+            json!({"Plan/Collections/d/30/isBuilding": true, "Plan/Collections/d/30/name": "c10"})),
+        ("shard-on-unknown-server", STAYS, json!({"Plan/DBServers/PRMR-C": null, "Current/DBServers/PRMR-C": null})),
+        ("version-missing", FIXED, json!({"Plan/Version": null})),
+        ("key-missing", FIXED, json!({"Target/ToDo": null, "InitDone": false})),
+        ("key-missing", STAYS, json!({"Plan/Collections": null})),
+        ("key-ill-typed", STAYS, at(plan, "shards/s31", json!("PRMR-B"))),
+        ("id-mismatch", FIXED, at(plan, "id", json!("31"))),
+        ("id-not-unique", STAYS, at(plan, "shards/s11", json!(ids("BC")))),
+        ("name-not-unique", STAYS, at(plan, "name", json!("c10"))),
+        ("id-above-latest", FIXED, json!({"Sync/LatestID": 20})),
+        ("short-id-above-latest", FIXED, json!({"Target/LatestDBServerId": 2})),
+    ]
+}
+
+#[test]
+fn each_fault_is_found_and_its_fix_removes_the_finding() {
+    for (id, is_fixed, fault) in faults() {
+        let mut cluster = healthy();
+        let snapshot = cluster.with(fault.clone()).snapshot();
+        assert!(!diagnose(&snapshot, &[id]).is_empty(), "{id} is not found: {fault}");
+
+        let transaction = fix(&snapshot, &[id]).transaction();
+        assert_eq!(transaction.is_some(), is_fixed, "{id}: {fault}");
+        if let Some(transaction) = transaction {
+            assert!(cluster.apply(&transaction) && !cluster.clone().apply(&transaction), "{id}");
+            let left = diagnose(&cluster.snapshot(), &[id]);
+            assert!(left.is_empty(), "{left:?}");
+        }
+    }
+}
+
+#[test]
+fn each_finding_has_a_fault_and_an_explanation() {
+    let tested: BTreeSet<&str> =
+        faults().iter().map(|(id, ..)| *id).chain(["tree-incomplete"]).collect();
+    assert_eq!(Vec::from_iter(tested), finding_ids());
+    assert_eq!(include_str!("../../findings.md").matches("\n### ").count(), finding_ids().len());
+
+    for id in finding_ids() {
+        let text = explain(id).unwrap_or_else(|| panic!("{id} is not explained"));
+        assert!(
+            ["\nUsual causes: ", "\nWhat to do: ", "\nFix: "]
+                .iter()
+                .all(|part| text.contains(part)),
+            "{id}"
+        );
+    }
+    for (id, ..) in faults().iter().filter(|(_, is_fixed, _)| *is_fixed) {
+        assert!(!explain(id).unwrap().ends_with("Fix: None."), "{id}");
+    }
+}
+
+#[test]
+fn states_that_are_intended_or_pass_are_no_problems() {
+    let link = json!({"id": "8", "type": "arangosearch", "view": "h5F4E/77"});
+    let indexes = json!([{"id": "0", "type": "primary", "fields": ["_key"]}, link]);
+    for changes in [
+        json!({}),
+        json!({"Target/Pending/7": move_of_s11(), "Supervision/Shards": {"s11": "7", "s21": "7"},
+            "Supervision/DBServers/PRMR-C": ["7"], "Plan/Collections/d/10/shards/s11": ["_PRMR-A", "PRMR-B", "PRMR-C"],
+            "Plan/Collections/d/20/shards/s21": ["_PRMR-A", "PRMR-B", "PRMR-C"]}),
+        json!({"Plan/Collections/d/40": {"isBuilding": true, "coordinator": "CRDN-1", "coordinatorRebootId": 1}}),
+        json!({"Plan/Views/d/40": {"id": "40", "name": "v", "globallyUniqueId": "h5F4E/77"},
+            "Plan/Collections/d/30/indexes": indexes, "Current/Collections/d/30/s31/indexes": indexes}),
+        json!({"Target/HotBackup": {"Transfers": {"Upload": {"s3": {"b": "1"}}},
+            "TransferJobs": {"1": {"DBServers": {"PRMR-A": {"Status": "STARTED", "rebootId": 1}}}}}}),
+    ] {
+        let findings = found(changes.clone());
+        assert!(findings.is_empty(), "{changes}: {findings:#?}");
+    }
+}
+
+#[test]
+fn the_consequence_comes_first_and_tells_unavailable_from_degraded() {
+    let mut cluster = TestCluster::new();
+    cluster
+        .system_collections()
+        .collection(10, "C")
+        .collection(20, "AC")
+        .collection(30, "CA")
+        .report(30, "C", "C");
+    cluster.health("C", "FAILED").set("Current/Collections/d/40", json!({}));
+
+    let findings =
+        diagnose(&cluster.snapshot(), &["shard-on-failed-server", "collection-leftover"]);
+    let summary: Vec<_> =
+        findings.iter().map(|one| (one.impact, &*one.consequence, &*one.cause)).collect();
+    let no_follower = "the leader is DBServer0003 (FAILED for 4 min), \
+        and no running follower is known to have all writes";
+    let follower = "a follower is planned on DBServer0003 (FAILED for 4 min)";
+    assert_eq!(
+        summary,
+        [
+            (
+                Impact::Unavailable,
+                "d/c10 cannot be read or written",
+                "the only copy is on DBServer0003 (FAILED for 4 min)"
+            ),
+            (Impact::Unavailable, "d/c30 cannot be read or written", no_follower),
+            (Impact::Degraded, "d/c20 can survive one failure less than intended", follower),
+            (
+                Impact::Leftover,
+                "d/40 may still use disk space",
+                "the collection was dropped, but is still reported"
+            ),
+        ]
+    );
+    assert!(findings[1].next_step.ends_with("agencysh shard failover s31"));
+    assert!(findings[0].explanation.ends_with("(DBServer0003 is PRMR-C; 1 shard: s11)"));
+
+    let findings = diagnose(
+        &cluster.health("A", "FAILED").health("C", "GOOD").snapshot(),
+        &["shard-on-failed-server"],
+    );
+    assert_eq!(findings[0].consequence, "d/c20 and 8 system collections cannot be read or written");
+}
+
+#[test]
+fn a_lock_keeps_its_running_holders() {
+    let mut cluster = healthy();
+    cluster.with(
+        json!({"Target/Pending/7": move_of_s11(), "Supervision/DBServers/PRMR-C": ["6", "7"]}),
+    );
+    cluster.apply(&fix(&cluster.snapshot(), &["lock-stale"]).transaction().unwrap());
+    assert_eq!(*cluster.get("Supervision/DBServers/PRMR-C"), json!(["7"]));
+}
+
+#[test]
+fn a_running_hot_backup_and_a_replication_target_are_left_alone() {
+    let soon = "2025-01-01T12:02:00Z";
+    let backup = found(json!({"Target/HotBackup/Create": soon, "Supervision/Maintenance": soon}));
+
+    let mut root = json!({"arango": healthy().set("Readonly", json!(true)).tree});
+    root["arangodb"] =
+        json!({"arangosync": {"synchronizationState": {"incoming": {"state": "running"}}}});
+    let target = diagnose(&Snapshot { tree: root.into(), ..healthy().snapshot() }, &[]);
+
+    for findings in [backup, target] {
+        assert!(
+            matches!(&findings[..], [Finding { impact: Impact::Note, transaction: None, .. }]),
+            "{findings:?}"
+        );
+    }
+}
+
+#[test]
+fn any_part_of_a_healthy_tree_has_no_finding_but_that_it_is_a_part() {
+    let whole = healthy().system_collections().tree.clone();
+    let sections = SECTIONS.map(|(section, _)| section.to_owned());
+    let keys = sections.iter().flat_map(|section| {
+        whole[section].as_object().unwrap().keys().map(move |key| format!("{section}/{key}"))
+    });
+    let parts: Vec<String> =
+        sections.iter().cloned().chain(keys).chain(["Plan/Collections/d/10".to_owned()]).collect();
+
+    let pairs = parts.iter().flat_map(|first| parts.iter().map(move |second| vec![first, second]));
+    let all_but_one =
+        sections.iter().map(|missing| sections.iter().filter(|other| *other != missing).collect());
+    for read in pairs.chain(all_but_one) {
+        let mut part = TestCluster { tree: json!({}), agents: json!({}) };
+        for path in &read {
+            part.set(path, whole.pointer(&format!("/{path}")).unwrap().clone());
+        }
+        let snapshot =
+            Snapshot::of_dump(json!({"arango": part.tree}).into(), None, Agents::default());
+        let found: Vec<_> = diagnose(&snapshot, &[]).iter().map(|finding| finding.id).collect();
+        assert_eq!(found, ["tree-incomplete"], "{read:?}");
+    }
+}
+
+#[test]
+fn a_fault_is_found_in_a_part_of_the_tree_but_gets_no_fix() {
+    let mut cluster = healthy();
+    cluster.with(json!({"Plan/Collections/d/30/writeConcern": 3}));
+    let root = json!({"arango": {"Plan": cluster.tree["Plan"]}});
+    let findings = diagnose(
+        &Snapshot::of_dump(root.into(), None, Agents::default()),
+        &["write-concern-too-high"],
+    );
+    assert!(matches!(&findings[..], [Finding { transaction: None, .. }]), "{findings:?}");
+}
+
+#[test]
+fn no_value_at_any_path_causes_a_panic() {
+    fn paths(prefix: &str, value: &Json, all: &mut Vec<String>) {
+        for (key, child) in value.as_object().into_iter().flatten() {
+            all.push(format!("{prefix}{key}"));
+            paths(&format!("{prefix}{key}/"), child, all);
+        }
+    }
+    let mut cluster = healthy();
+    cluster.with(json!({"Target/Pending/7": move_of_s11(), "Supervision/Shards/s11": "7"}));
+    let mut all = Vec::new();
+    paths("", &cluster.tree, &mut all);
+
+    let rubbish = [
+        Json::Null,
+        json!(u64::MAX),
+        json!(["", "_", 1]),
+        json!({"": {"a/b": []}}),
+        json!([]),
+        json!(""),
+    ];
+    for (path, value) in all.iter().zip(rubbish.iter().cycle()) {
+        let snapshot = cluster.clone().set(path, value.clone()).snapshot();
+        diagnose(&snapshot, &[]);
+        crate::can_restart(&snapshot, &["PRMR-A"], &[]);
+        crate::repair::rebalance::plan(&snapshot, 10);
+    }
+}

@@ -1,0 +1,319 @@
+//! What each repair does, and when it is refused.
+
+use std::time::Duration;
+
+use agencysh_model::Snapshot;
+use serde_json::{Value as Json, json};
+
+use super::{FUTURE, PAST, TestCluster, ids};
+use crate::repair::collection::Settings;
+use crate::repair::{Decision, collection, job, maintenance, rebalance, server, shard};
+use crate::{Change, Step, fix};
+
+/// Applies a repair, and returns its change.
+#[track_caller]
+fn repair(cluster: &mut TestCluster, decide: impl FnOnce(&Snapshot) -> Decision) -> Change {
+    let change = Change::of(&cluster.snapshot(), decide).unwrap();
+    assert!(cluster.apply(&change.transaction().unwrap()));
+    change
+}
+
+#[track_caller]
+fn assert_refused(cluster: &TestCluster, decide: impl FnOnce(&Snapshot) -> Decision, reason: &str) {
+    let refusal = Change::of(&cluster.snapshot(), decide).unwrap_err().to_string();
+    assert!(refusal.contains(reason), "{refusal}");
+}
+
+/// The collections 10 and 20 on A, B and C.
+fn group() -> TestCluster {
+    let mut cluster = TestCluster::new();
+    cluster.collection(10, "ABC").clone_of_10(20, "ABC");
+    cluster
+}
+
+#[test]
+fn a_write_never_brings_back_its_parent() {
+    let mut cluster = group();
+    let add = |snapshot: &Snapshot| {
+        Ok(Step::replacement(&snapshot.tree.node("Plan/Collections/d/10/schema/level"), 1))
+    };
+    let change = Change::of(&cluster.snapshot(), add).unwrap();
+    assert!(
+        !cluster.set("Plan/Collections/d/10", Json::Null).apply(&change.transaction().unwrap())
+    );
+}
+
+#[test]
+fn a_failover_takes_the_follower_with_all_writes_and_cannot_be_undone() {
+    let mut cluster = group();
+    assert_refused(
+        &cluster,
+        |s| shard::failover(s, "s11", None),
+        "the leader of s11 is DBServer0001 (GOOD)",
+    );
+    cluster.health("A", "FAILED").report(20, "A", "AC");
+    assert_refused(
+        &cluster,
+        |s| shard::failover(s, "s11", Some("PRMR-B")),
+        "DBServer0002 lacks writes that DBServer0003",
+    );
+
+    let change = repair(&mut cluster, |s| shard::failover(s, "s11", None));
+    assert_eq!([cluster.planned(10), cluster.planned(20)], ["CBA", "CBA"]);
+    assert!(change.steps()[0].warnings.is_empty() && change.undo().is_err());
+    assert_eq!(*cluster.get("Plan/Version"), 2);
+}
+
+#[test]
+fn a_failover_that_may_lose_writes_needs_a_name_and_warns() {
+    let mut cluster = group();
+    cluster.health("A", "FAILED").report(20, "A", "A");
+    assert_refused(&cluster, |s| shard::failover(s, "s11", None), "name the one to promote");
+    let to_b = |snapshot: &Snapshot| shard::failover(snapshot, "s11", Some("PRMR-B"));
+    assert_refused(cluster.clone().clone_of_10(30, "AC"), to_b, "DBServer0002 has no copy of s31");
+    let chained = json!({"Plan/Collections/d/30/distributeShardsLike": "20"});
+    assert_refused(
+        cluster.clone().collection(30, "ABC").with(chained),
+        to_b,
+        "has a prototype itself",
+    );
+
+    let change = repair(&mut cluster, |s| shard::failover(s, "s11", Some("DBServer0002")));
+    assert!(
+        change.steps()[0].warnings[0]
+            .starts_with("DATA MAY BE LOST: DBServer0002 is not known to have all writes of s21")
+    );
+}
+
+#[test]
+fn a_fix_promotes_only_a_good_follower_with_all_writes() {
+    let leader_after = |status_of_b: &str, candidates: &str| {
+        let mut cluster = TestCluster::new();
+        cluster.collection(10, "XBC").report(10, "X", candidates).health("B", status_of_b);
+        let transaction = fix(&cluster.snapshot(), &["shard-on-unknown-server"]).transaction();
+        assert!(transaction.is_none_or(|transaction| cluster.apply(&transaction)));
+        cluster.planned(10)
+    };
+    assert_eq!(leader_after("GOOD", "XBC"), "BC");
+    assert_eq!(leader_after("FAILED", "XBC"), "CB");
+    assert_eq!(leader_after("FAILED", "XB"), "XBC");
+}
+
+#[test]
+fn a_half_created_collection_is_published_only_with_all_its_shards() {
+    let after_fix = |reports: Json| {
+        let mut cluster = TestCluster::new();
+        cluster.collection(10, "AB").with(json!({"Plan/Collections/d/10/isBuilding": true,
+            "Plan/Collections/d/10/shards/s12": ids("AB"), "Current/Collections/d/10": reports}));
+        let transaction = fix(&cluster.snapshot(), &["collection-creation-stuck"]).transaction();
+        assert!(transaction.is_none_or(|transaction| cluster.apply(&transaction)));
+        (
+            cluster.get("Plan/Collections/d/10").is_object(),
+            cluster.get("Plan/Collections/d/10/isBuilding") == true,
+        )
+    };
+    let report = json!({"servers": ids("AB")});
+    assert_eq!(after_fix(json!({"s11": report, "s12": report})), (true, false));
+    assert_eq!(after_fix(json!({"s11": report})), (true, true));
+    assert_eq!(after_fix(Json::Null), (false, false));
+}
+
+#[test]
+fn a_resync_takes_only_a_follower_that_has_no_complete_copy() {
+    let resync = |snapshot: &Snapshot| shard::resync(snapshot, "s11", "PRMR-C");
+    let mut cluster = group();
+    assert_refused(cluster.report(10, "AB", "ABC"), resync, "holds every write of s11");
+    assert_refused(
+        cluster.report(10, "AB", "AB"),
+        resync,
+        "would also lose its complete copy of s21",
+    );
+    cluster.report(20, "AB", "AB");
+    assert_refused(
+        cluster.clone().health("A", "BAD"),
+        resync,
+        "the leader of s11 is DBServer0001 (BAD for 4 min)",
+    );
+    assert_refused(cluster.clone().set("Supervision/Shards/s21", json!("7")), resync, "stale lock");
+    assert_refused(
+        cluster.clone().set("Target/Pending/7/shard", json!("s11")),
+        resync,
+        "job 7 is working on s11",
+    );
+
+    let change = repair(&mut cluster, resync);
+    assert_eq!([cluster.planned(10), cluster.planned(20)], ["AB", "AB"]);
+    assert!(cluster.apply(&change.undo().unwrap()));
+    assert_eq!((&*cluster.planned(20), cluster.get("Plan/Version")), ("ABC", &json!(3)));
+}
+
+#[test]
+fn a_move_is_a_job_for_the_prototype_and_is_resumed_rather_than_repeated() {
+    let to_d = |snapshot: &Snapshot| shard::move_replica(snapshot, "s21", "PRMR-A", "PRMR-D");
+    let mut cluster = group();
+    assert_refused(
+        cluster.clone().set("Target/MaintenanceDBServers/PRMR-D/Until", json!(FUTURE)),
+        to_d,
+        "in maintenance",
+    );
+    assert_refused(
+        cluster.clone().set("Target/CleanedServers", json!(ids("D"))),
+        to_d,
+        "cleaned out",
+    );
+    assert_refused(cluster.clone().report(20, "ABC", "ABCD"), to_d, "still a failover candidate");
+    assert_refused(
+        &cluster,
+        |s| shard::move_replica(s, "s11", "PRMR-B", "PRMR-C"),
+        "has a replica of s11 already",
+    );
+
+    repair(&mut cluster, to_d);
+    let created = cluster.get("Target/ToDo/10000");
+    assert_eq!((&created["shard"], &created["isLeader"]), (&json!("s11"), &json!(true)));
+    assert_eq!(*cluster.get("Sync/LatestID"), 10_001);
+
+    let again = Change::of(&cluster.snapshot(), to_d).unwrap();
+    assert_eq!((again.transaction(), again.steps()[0].job.as_deref()), (None, Some("10000")));
+    repair(&mut cluster, |snapshot| job::abort(snapshot, "10000"));
+    assert_eq!(*cluster.get("Target/ToDo/10000/abort"), true);
+}
+
+#[test]
+fn a_rebalancing_leaves_out_what_cannot_move_and_counts_moves_under_way() {
+    let mut cluster = TestCluster::new();
+    for id in (10..26).step_by(2) {
+        cluster.collection(id, "A");
+    }
+    cluster.with(json!({"Plan/Collections/d/10/isBuilding": true, "Supervision/Shards/s13": "7",
+        "Current/Collections/d/14": null, "Current/MaintenanceDBServers/PRMR-D": {}}));
+    let moves = rebalance::plan(&cluster.snapshot(), 100).moves;
+    let planned: Vec<_> = moves.iter().map(|one| (&*one.shard, &*one.to)).collect();
+    assert_eq!(
+        planned,
+        [("s17", "PRMR-B"), ("s19", "PRMR-C"), ("s21", "PRMR-B"), ("s23", "PRMR-C")]
+    );
+
+    repair(&mut cluster, |snapshot| shard::move_replica(snapshot, "s17", "PRMR-A", "PRMR-B"));
+    let resumed = rebalance::plan(&cluster.snapshot(), 100);
+    assert_eq!((resumed.running, resumed.moves.len()), (vec!["10000".to_owned()], 3));
+}
+
+#[test]
+fn a_server_is_cleaned_out_only_if_the_others_can_take_its_shards() {
+    let clean_out = |snapshot: &Snapshot| server::clean_out(snapshot, "PRMR-A");
+    assert_refused(
+        group().health("D", "BAD"),
+        clean_out,
+        "replicationFactor 3, but 2 usable DB-servers would remain",
+    );
+    assert_refused(group().health("A", "FAILED"), clean_out, "not a running DB-server");
+    assert_refused(&group(), |s| server::clean_out(s, "CRDN-1"), "unknown DB-server 'CRDN-1'");
+    assert_eq!(repair(&mut group(), clean_out).steps()[0].job.as_deref(), Some("10000"));
+
+    let resignation =
+        repair(group().collection(30, "A"), |snapshot| server::resign(snapshot, "PRMR-A"));
+    assert_eq!(
+        resignation.steps()[0].warnings,
+        ["it stays the leader of s31 of d/c30: no follower can take over"]
+    );
+}
+
+#[test]
+fn a_server_is_removed_with_all_its_entries_when_nothing_is_planned_on_it() {
+    let remove = |snapshot: &Snapshot| server::remove(snapshot, "PRMR-D");
+    let mut cluster = group();
+    assert_refused(&cluster, remove, "is not FAILED");
+    cluster
+        .health("D", "FAILED")
+        .with(json!({"Target/FailedServers/PRMR-D": [], "Target/CleanedServers": ids("D")}));
+    assert_refused(cluster.clone().collection(30, "AD"), remove, "such as s31 of d/c30");
+    assert_refused(cluster.clone().report(10, "D", "D"), remove, "such as s11");
+    assert_refused(
+        cluster.clone().set("Plan/Collections/d/10/shards/s11", json!(["PRMR-D", 1])),
+        remove,
+        "invalid",
+    );
+
+    let change = Change::of(&cluster.snapshot(), remove).unwrap();
+    let planned_meanwhile =
+        json!({"Plan/Collections/d/10/shards/s11": ids("ABD"), "Plan/Version": 2});
+    assert!(!cluster.clone().with(planned_meanwhile).apply(&change.transaction().unwrap()));
+
+    repair(&mut cluster, remove);
+    assert!(
+        !cluster
+            .set("Target/RemovedServers/PRMR-D", Json::Null)
+            .tree
+            .to_string()
+            .contains("PRMR-D")
+    );
+    assert_eq!([cluster.get("Plan/Version"), cluster.get("Current/Version")], [2, 2]);
+}
+
+#[test]
+fn settings_go_to_the_collections_that_they_suit_and_to_the_database() {
+    let mut cluster = group();
+    cluster
+        .system_collections()
+        .replication2()
+        .set("Plan/Collections/d/20/minReplicationFactor", json!(1));
+    let settings =
+        Settings { write_concern: Some(3), wait_for_sync: Some(true), ..Settings::default() };
+
+    let change = repair(&mut cluster, |snapshot| collection::set(snapshot, "d", &settings));
+    let paths = [
+        "Databases/d/writeConcern",
+        "Collections/d/20/minReplicationFactor",
+        "Collections/d/100/writeConcern",
+    ];
+    assert_eq!(paths.map(|path| cluster.get(&format!("Plan/{path}"))), [3, 3, 1]);
+    assert_eq!(
+        [10, 100].map(|id| cluster.get(&format!("Plan/Collections/d/{id}/waitForSync"))),
+        [true, false]
+    );
+    assert!(change.steps()[0].warnings[0].contains("d/_graphs"));
+
+    repair(&mut cluster, |snapshot| collection::set(snapshot, "r", &settings));
+    let group = cluster.get("Target/CollectionGroups/r/50");
+    assert!(
+        group["attributes"]["mutable"]["writeConcern"] == 3 && group["version"].as_u64() > Some(1)
+    );
+
+    let too_high = Settings { write_concern: Some(4), ..Settings::default() };
+    assert_refused(
+        &cluster,
+        |s| collection::set(s, "d", &too_high),
+        "higher than the replicationFactor",
+    );
+    let misspelt = Settings { collections: vec!["c11".to_owned()], ..settings };
+    assert_refused(&cluster, |s| collection::set(s, "d", &misspelt), "no collection 'c11'");
+}
+
+#[test]
+fn the_maintenance_of_a_running_hot_backup_is_not_touched() {
+    let hour = Duration::from_secs(3600);
+    let mut cluster = group();
+    repair(&mut cluster, |snapshot| maintenance::start(snapshot, hour));
+    assert_eq!(cluster.get("Supervision/Maintenance"), "2025-01-01T13:00:00Z");
+
+    cluster.set("Target/HotBackup/Create", json!(FUTURE));
+    assert_refused(
+        &cluster,
+        |snapshot| maintenance::stop(snapshot, false),
+        "a hot backup holds its lock",
+    );
+    assert_refused(
+        &cluster,
+        |snapshot| maintenance::start(snapshot, hour),
+        "a hot backup is running",
+    );
+
+    repair(cluster.set("Target/HotBackup/Create", json!(PAST)), |snapshot| {
+        maintenance::stop(snapshot, false)
+    });
+    assert!(
+        cluster.get("Supervision/Maintenance").is_null()
+            && cluster.get("Target/HotBackup/Create").is_null()
+    );
+}

@@ -1,0 +1,104 @@
+//! States in which a restart is an outage.
+
+use agencysh_model::{Agents, Snapshot};
+use serde_json::{Value as Json, json};
+
+use super::{FUTURE, TestCluster, ids};
+use crate::{Verdict, can_restart};
+
+/// The collections 10 and 20 on A and B, and a log on A, B and C.
+fn cluster(changes: Json) -> Snapshot {
+    TestCluster::new()
+        .collection(10, "AB")
+        .clone_of_10(20, "AB")
+        .replication2()
+        .with(changes)
+        .snapshot()
+}
+
+#[track_caller]
+fn assert_no(verdict: Verdict, reason: &str) {
+    let Verdict::No(obstacles) = &verdict else { panic!("expected '{reason}': {verdict:?}") };
+    let has_reason = obstacles.iter().any(|one| one.explanation.contains(reason));
+    assert!(has_reason, "expected '{reason}': {verdict:?}");
+}
+
+#[test]
+fn a_server_can_restart_if_others_take_over() {
+    for server in ["PRMR-A", "PRMR-B", "PRMR-D", "AGNT-1"] {
+        assert_eq!(can_restart(&cluster(json!({})), &[server], &[]), Verdict::Yes, "{server}");
+    }
+    let candidate = json!({"Current/Collections/d/10/s11/servers": ids("A")});
+    assert_eq!(can_restart(&cluster(candidate), &["PRMR-A", "AGNT-1"], &["PRMR-D"]), Verdict::Yes);
+    let maintenance = json!({"Supervision/Maintenance": FUTURE});
+    assert_eq!(can_restart(&cluster(maintenance), &["PRMR-B"], &[]), Verdict::Yes);
+}
+
+#[test]
+fn a_leader_cannot_restart_unless_the_failover_is_certain() {
+    let (no_copy, no_failover) = ("no running copy with all writes", "there would be no failover");
+    let log = "Current/ReplicatedLogs/r/53";
+    for (changes, reason) in [
+        (json!({"Current/Collections/d/20/s21": {"servers": ids("AC")}}), no_copy),
+        (json!({"Current/Collections/d/20": null}), "Current does not say"),
+        (json!({"Supervision/Health/PRMR-B/Status": "BAD"}), no_copy),
+        (json!({"Target/MaintenanceDBServers/PRMR-B/Until": FUTURE}), no_copy),
+        (json!({"Supervision/DBServers/PRMR-B": "7"}), no_copy),
+        (json!({"Supervision/Shards/s21": "7"}), "locking s21"),
+        (json!({"Plan/Collections/d/10/shards/s11": ["_PRMR-A", "PRMR-B"]}), "no working leader"),
+        (json!({"Plan/Collections/d/20/writeConcern": 2}), "d/c20 has writeConcern 2"),
+        (json!({"Plan/Collections/d/10/replicationFactor": 1}), no_failover),
+        (json!({"Supervision/Maintenance": FUTURE}), no_failover),
+        (json!({"AGNT-1/configuration/supervision": false}), no_failover),
+        (json!({"Current/MaintenanceDBServers/PRMR-A": {}}), no_failover),
+        (json!({"Target/FailedServers/PRMR-A": []}), no_failover),
+        (json!({"Supervision/DBServers/PRMR-A": "7"}), no_failover),
+        (json!({"Target/ToDo/7": 17}), no_failover),
+        (json!({"Supervision/State/Mode": "Maintenance"}), no_failover),
+        (json!({"Supervision/Health/PRMR-B/SyncStatus": "SHUTDOWN"}), no_copy),
+        (
+            json!({"Target/ToDo/7": {"type": "resignLeadership", "jobId": "7", "server": "PRMR-B"}}),
+            no_copy,
+        ),
+        (
+            json!({"Target/ToDo/7": {"type": "moveShard", "jobId": "7", "shard": "s11"}}),
+            "about to change s11",
+        ),
+        (json!({"Current/Collections/d/20/s21/error": true}), "no working leader"),
+        (
+            json!({"Plan/Collections/d/10/shards/s11": ids("B"), "Plan/Collections/d/20": null}),
+            "no working leader",
+        ),
+        (
+            json!({format!("{log}/localStatus/PRMR-C/snapshotAvailable"): false}),
+            "writeConcern is 2, with 1 participant",
+        ),
+        (json!({format!("{log}/safeRebootIds/PRMR-C"): 0}), "needs 2 votes, and would get 1"),
+        (
+            json!({"Plan/ReplicatedLogs/r/53/participantsConfig/participants/PRMR-C/allowedAsLeader": false}),
+            "needs 2 votes",
+        ),
+    ] {
+        assert_no(can_restart(&cluster(changes), &["PRMR-A"], &[]), reason);
+    }
+}
+
+#[test]
+fn the_servers_of_a_machine_and_those_that_do_not_respond_are_down_together() {
+    let healthy = cluster(json!({}));
+    assert_no(can_restart(&healthy, &["PRMR-A", "PRMR-B"], &[]), "no running copy");
+    assert_no(can_restart(&healthy, &["PRMR-A"], &["PRMR-B"]), "no running copy");
+    assert_no(can_restart(&healthy, &["PRMR-B"], &["PRMR-A"]), "no running copy");
+    assert_no(can_restart(&healthy, &["AGNT-1", "AGNT-2"], &[]), "1 of 3 agents would be left");
+    assert_no(can_restart(&healthy, &["CRDN-1"], &[]), "no running coordinator");
+}
+
+#[test]
+fn there_is_no_verdict_on_too_little_data() {
+    let root = json!({"arango": TestCluster::new().set("Current", Json::Null).tree});
+    let part = Snapshot::of_dump(root.into(), None, Agents::default());
+    let invalid = cluster(json!({"Plan/Collections/d/10/shards/s11": "PRMR-A"}));
+    for snapshot in [part, invalid, cluster(json!({"Plan/Collections/d": []}))] {
+        assert!(matches!(can_restart(&snapshot, &["PRMR-A"], &[]), Verdict::Unknown(_)));
+    }
+}

@@ -1,0 +1,108 @@
+//! Numbers, lists and values in messages.
+
+use std::time::Duration;
+
+use agencysh_agency::{Value, json};
+use agencysh_model::{HealthStatus, Role, Snapshot};
+
+/// Number of names in a list before the rest is only counted.
+const MAX_LISTED: usize = 5;
+
+/// Number of characters of a value in a message.
+const MAX_VALUE_CHARS: usize = 60;
+
+/// A duration in its largest unit that gives at least 2, such as `4 min`.
+pub fn duration(duration: Duration) -> String {
+    let seconds = duration.as_secs();
+    let units = [(86_400, "days"), (3600, "h"), (60, "min")];
+    let (length, unit) =
+        units.into_iter().find(|(length, _)| seconds >= 2 * length).unwrap_or((1, "s"));
+    format!("{} {unit}", seconds / length)
+}
+
+/// A number with its noun, such as `1 shard` or `2 shards`.
+pub fn count(number: impl TryInto<u64>, noun: &str) -> String {
+    match number.try_into().unwrap_or_default() {
+        1 => format!("1 {noun}"),
+        number => format!("{number} {noun}s"),
+    }
+}
+
+/// Such as `a, b and c`; of a long list only the beginning.
+pub fn listed<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
+    let mut names: Vec<String> = names.into_iter().map(|name| name.as_ref().to_owned()).collect();
+    if names.len() > MAX_LISTED + 1 {
+        let more = names.split_off(MAX_LISTED).len();
+        names.push(format!("{more} more"));
+    }
+    match names.split_last() {
+        None => "none".to_owned(),
+        Some((only, [])) => only.clone(),
+        Some((last, others)) => format!("{} and {last}", others.join(", ")),
+    }
+}
+
+/// A value as JSON, cut off if it is long; `missing` if there is none.
+pub fn shown(value: Option<&Value>) -> String {
+    let text = value.map_or_else(|| "missing".to_owned(), json::to_string);
+    match text.char_indices().nth(MAX_VALUE_CHARS) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
+}
+
+/// A string without quotes, any other value as by [`shown`].
+pub(crate) fn plain(value: Option<&Value>) -> String {
+    value.and_then(Value::as_str).map_or_else(|| shown(value), str::to_owned)
+}
+
+/// A name from the tree as one word of a command, so that a suggested command can be pasted into a shell.
+pub(crate) fn word(name: &str) -> String {
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "_-./:".contains(letter);
+    if !name.is_empty() && name.chars().all(is_plain) {
+        return name.to_owned();
+    }
+    format!("'{}'", name.replace('\'', r"'\''"))
+}
+
+/// The short names of servers, as by [`listed`].
+pub fn names<'a>(snapshot: &'a Snapshot, ids: impl IntoIterator<Item = &'a str>) -> String {
+    listed(ids.into_iter().map(|id| snapshot.tree.server(id).name()))
+}
+
+/// The short name of a server with its health, such as `DBServer0003 (FAILED for 4 min)`.
+pub fn server_with_state(snapshot: &Snapshot, id: &str) -> String {
+    let server = snapshot.tree.server(id);
+    let since = snapshot.since(server.health().at("Timestamp").unrecorded().time());
+    let state = match (server.status(), since) {
+        _ if server.is_removed(server.role().unwrap_or(Role::DbServer)) => {
+            "not in the cluster".to_owned()
+        }
+        (None, _) => "no health record".to_owned(),
+        (Some(status), Some(since)) if status != HealthStatus::Good => {
+            format!("{status} for {}", duration(since))
+        }
+        (Some(status), _) => status.to_string(),
+    };
+    format!("{} ({state})", server.name())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lists_and_durations_are_short() {
+        assert_eq!([listed(["a"]), listed(["a", "b", "c"])], ["a", "a, b and c"]);
+        assert_eq!(listed("abcdefg".chars().map(String::from)), "a, b, c, d, e and 2 more");
+        assert_eq!(
+            [119, 240, 7300].map(|s| duration(Duration::from_secs(s))),
+            ["119 s", "4 min", "2 h"]
+        );
+    }
+
+    #[test]
+    fn a_name_cannot_add_to_a_command() {
+        assert_eq!([word("s1"), word("a; rm 'b'")], ["s1", r"'a; rm '\''b'\'''"]);
+    }
+}
