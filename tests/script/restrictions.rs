@@ -524,6 +524,7 @@ fn call_of(doc: &NativeDoc) -> String {
             (_, "function") => "|x| x",
             (_, "Cluster") => "cluster::current()",
             (_, "Dump") => "f",
+            (_, "Model") => "model::read(#{})",
             _ => "()",
         })
     });
@@ -535,6 +536,7 @@ fn call_of(doc: &NativeDoc) -> String {
         Some(("cluster", _)) => "cluster::current()",
         Some(("instance", _)) => "cluster::current().find(\"dbserver1\")",
         Some(("dump", _)) => "dump::open(f)",
+        Some(("model", _)) => "model::read(#{})",
         Some((other, _)) => panic!("{}: what is a '{other}'?", doc.signature),
     };
     format!("{receiver}.{}({arguments})", doc.name)

@@ -18,7 +18,23 @@ const CONNECT_OPTIONS: &str = "endpoints jwt_secret jwt_secret_file jwt_token us
 
 /// Applies the permissions of the run to a client, and logs each redirect.
 pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<AgencyClient> {
-    let run = NativeContext::of(ctx)?;
+    Ok(with_permissions(&NativeContext::of(ctx)?, client))
+}
+
+/// Returns the client of the agency that a run was started with, with the permissions of the run.
+///
+/// # Errors
+/// `agency.no_target`; the agency does not start.
+pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
+    let client = run.extension::<AgencyTarget>().client(&run.deadline)?.ok_or_else(|| {
+        let message = "this run has no agency: start it with --endpoint or --embedded, \
+            or use agency::connect(#{ endpoints: [...] })";
+        NativeError::arango("agency.no_target", 2001, message)
+    })?;
+    Ok(with_permissions(run, client))
+}
+
+fn with_permissions(run: &Arc<NativeContext>, client: AgencyClient) -> AgencyClient {
     let may_write = run.require(Permission::AgencyWrites).is_ok();
     let client = if may_write { client } else { client.read_only() };
     // without network access, only the servers of the agency
@@ -27,13 +43,13 @@ pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<
         None => client,
     };
     // the client may outlive the run
-    let run = Arc::downgrade(&run);
-    Ok(client.on_redirect(move |from, leader, path| {
+    let run = Arc::downgrade(run);
+    client.on_redirect(move |from, leader, path| {
         let Some(run) = run.upgrade() else { return };
         let text = format!("{} redirects {path} to {}", from.url(), leader.url());
         // fails for unknown topics only
         let _ = log(&run, LogLevel::Debug, TOPIC, &text.into());
-    }))
+    })
 }
 
 /// Body of `agency::connect`.

@@ -20,7 +20,7 @@ use agencysh_runtime::prelude::*;
 
 pub(super) use connect::apply_run_permissions;
 
-pub use connect::{AgencyConnector, AgencyTarget};
+pub use connect::{AgencyConnector, AgencyTarget, current_client};
 
 /// One string, or an array of strings.
 fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {
@@ -81,13 +81,8 @@ pub mod natives {
     /// a.set("Test/current", 1);
     /// assert_eq(a.get("Test/current"), 1);
     /// ```
-    fn current(ctx: &Call, run: &Run) -> Result<Agency> {
-        let target = run.extension::<AgencyTarget>();
-        let client = target.client(&run.deadline)?.ok_or_else(|| {
-            let message = "this run has no agency: start it with --endpoint or --embedded, or use agency::connect(#{ endpoints: [...] })";
-            NativeError::arango("agency.no_target", 2001, message)
-        });
-        apply_run_permissions(ctx, client?)
+    fn current(ctx: &Call) -> Result<Agency> {
+        current_client(&Run::of(ctx)?)
     }
 
     /// Returns the configuration and Raft status of an agent.

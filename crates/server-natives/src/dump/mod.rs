@@ -28,7 +28,7 @@ fn cancel_check(run: &Run) -> impl Fn() -> ControlFlow<()> {
 }
 
 /// Reads a file of a dump; `read` stops when its argument says so.
-fn read_part<T>(
+pub(crate) fn read_part<T>(
     run: &Run,
     read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>,
 ) -> Result<T> {
@@ -38,8 +38,17 @@ fn read_part<T>(
     })
 }
 
+/// Opens a dump with the permissions of a run; `-` is the standard input.
+///
+/// # Errors
+/// `dump.unreadable`, `dump.malformed`, `permission.files`.
+pub fn open_dump(run: &Run, path: &str) -> Result<agencysh_client::dump::Dump> {
+    let path = if path == "-" { path.into() } else { resolve(run, path)? };
+    read_part(run, |check| agencysh_client::dump::Dump::open(&path, check))
+}
+
 /// Converts a part of a dump for scripts.
-fn script_value(run: &Run, part: &Value) -> Result<Dynamic> {
+pub(crate) fn script_value(run: &Run, part: &Value) -> Result<Dynamic> {
     let strings = JsonParser::new(&run.deadline, usize::MAX);
     Conversion { run, strings, shared: HashMap::new() }.convert(part)
 }
@@ -150,8 +159,7 @@ pub mod natives {
     /// assert_eq(dump::open(fixture_dir + "/state.json").tree().arango.a, 1);
     /// ```
     fn open(run: &Run, path: &str) -> Result<Dump> {
-        let path = if path == "-" { path.into() } else { resolve(run, path)? };
-        read_part(run, |check| Dump::open(&path, check))
+        open_dump(run, path)
     }
 
     /// Returns the differences between the trees of two dumps, sorted by path.

@@ -1,0 +1,52 @@
+//! `doctor`: the findings of `agencysh doctor`, for scripts.
+
+use agencysh_doctor::{diagnose, finding_ids};
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::{argument, nearest};
+use serde_json::json;
+
+use crate::model::Model;
+
+/// Requires that a finding has this id.
+///
+/// # Errors
+/// The message, with the nearest id.
+pub fn check_finding_id(id: &str) -> Result<(), String> {
+    let known: Vec<String> = finding_ids().into_iter().map(str::to_owned).collect();
+    if known.iter().any(|known| known == id) {
+        return Ok(());
+    }
+    let hint = nearest(id, &known).map_or("`agencysh doc findings` lists all".to_owned(), |near| {
+        format!("did you mean '{near}'?")
+    });
+    Err(format!("unknown finding '{id}'; {hint}"))
+}
+
+#[natives("doctor")]
+pub mod natives {
+    /// Finds the problems of a cluster, the worst first, as `agencysh doctor --format json` prints them.
+    ///
+    /// `doctor::findings(model: Model, ids?: array) -> array`
+    ///
+    /// `ids` selects findings; `agencysh doc findings` lists them. Each finding is a map of `id`; `severity` (`error`,
+    /// `warning`, `notice`); `impact` (`unavailable`, `blocked`, `degraded`, `note`, `leftover`); the sentences
+    /// `consequence`, `cause`, `next_step` and `explanation`; `path` and `paths` in the agency; and `transaction`, the
+    /// fix as input for `agency.write`, or `()`. A fix applies only while all that it was decided on is unchanged.
+    /// Errors: `argument.invalid` (number 10) for an unknown id.
+    /// arangosh equivalent: the task `analyze` of ArangoDB's cluster maintenance tools.
+    ///
+    /// ```rhai
+    /// let agency = agency::current();
+    /// agency.set("Supervision/Shards/s17", "9001");
+    /// let finding = doctor::findings(model::read(agency), ["lock-stale"])[0];
+    /// assert_eq(finding.consequence, "s17 can neither move nor fail over");
+    /// assert(agency.write(finding.transaction).applied);
+    /// ```
+    fn findings(model: Model, ids: Option<Array>) -> Result<Dynamic> {
+        let ids = ids.unwrap_or_default().into_iter().map(|id| argument::string(&id, "an id"));
+        let ids = ids.collect::<Result<Vec<_>>>()?;
+        let ids: Vec<&str> = ids.iter().map(ImmutableString::as_str).collect();
+        ids.iter().try_for_each(|id| check_finding_id(id)).map_err(NativeError::bad_parameter)?;
+        Ok(from_json(json!(diagnose(&model.0, &ids))))
+    }
+}

@@ -1,0 +1,251 @@
+//! `model`: the typed view of a cluster, for scripts.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use agencysh_agency::absolute_path;
+use agencysh_client::AgencyClient;
+use agencysh_client::dump::Dump;
+use agencysh_model::{Agents, Server, Snapshot, Tree};
+use agencysh_runtime::argument;
+use agencysh_runtime::prelude::*;
+use serde_json::{Value as Json, json};
+
+use crate::dump::{read_part, script_value};
+
+/// A cluster at one moment.
+#[derive(Clone, Debug)]
+pub struct Model(pub(crate) Arc<Snapshot>);
+
+/// Reads the snapshot of a dump.
+///
+/// # Errors
+/// `dump.missing`, `dump.malformed`.
+pub fn snapshot_of_dump(run: &Run, dump: &Dump) -> Result<Snapshot> {
+    read_part(run, |cancel| dump.snapshot(cancel))
+}
+
+/// By the id of a server, the numbers of shards or logs that it leads and follows.
+type Replicas<'a> = HashMap<&'a str, [u64; 2]>;
+
+fn count_replicas<'a>(all: impl Iterator<Item = (Option<&'a str>, Vec<&'a str>)>) -> Replicas<'a> {
+    let mut counts = Replicas::new();
+    for (leader, servers) in all {
+        for id in servers {
+            counts.entry(id).or_default()[usize::from(leader != Some(id))] += 1;
+        }
+    }
+    counts
+}
+
+fn server_rows(tree: &Tree) -> Json {
+    let shards = count_replicas(tree.shards().map(|shard| (shard.leader(), shard.planned())));
+    let logs = count_replicas(tree.logs().map(|log| (log.leader(), log.participants())));
+    let row = |server: Server<'_>| {
+        let counts = |all: &Replicas<'_>| {
+            let [led, followed] = all.get(server.id).copied().unwrap_or_default();
+            json!({ "led": led, "followed": followed })
+        };
+        let is_registered = server
+            .role()
+            .is_some_and(|role| tree.node("Current").at(role.key()).child(server.id).exists());
+        json!({
+            "id": server.id, "short_name": server.short_name(), "role": server.role(), "status": server.status(),
+            "endpoint": server.endpoint(), "reboot_id": server.reboot_id(), "registered": is_registered,
+            "maintenance": server.entry("Target/MaintenanceDBServers").at("Until").string(),
+            "accepts_shards": server.accepts_shards(), "shards": counts(&shards), "logs": counts(&logs),
+        })
+    };
+    tree.known_servers().into_iter().map(row).collect()
+}
+
+fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
+    // A group may have thousands of shards, so that its answers are computed once.
+    let mut groups: HashMap<&str, (Vec<&str>, bool)> = HashMap::new();
+    let mut rows = Array::new();
+    for shard in tree.shards() {
+        run.deadline.check()?;
+        let (collection, prototype) = (&shard.collection, shard.prototype().name);
+        let (successors, is_locked) = groups.entry(prototype).or_insert_with(|| {
+            let group = shard.group();
+            let successors = match shard.log() {
+                Some(log) => {
+                    log.voters().into_iter().filter(|id| log.leader() != Some(id)).collect()
+                }
+                None => group.successors(),
+            };
+            (successors, group.shards().iter().any(|member| !member.lock().holders().is_empty()))
+        });
+        rows.push(from_json(json!({
+            "name": shard.name, "database": collection.database, "collection": collection.name(),
+            "collection_id": collection.id, "prototype": prototype, "log": shard.log().map(|log| log.id),
+            "leader": shard.leader(), "planned": shard.planned(), "in_sync": shard.in_sync(),
+            "complete_copies": shard.complete_copies(), "successors": successors,
+            "write_concern": collection.write_concern(), "job": shard.running_job(), "locked": is_locked,
+            "building": collection.is_building(), "resigned": shard.is_resigned(),
+        })));
+    }
+    Ok(rows)
+}
+
+#[natives("model")]
+pub mod natives {
+    /// A cluster at one moment.
+    pub type Model = super::Model;
+
+    /// Reads a cluster once, from an agency or a dump, into the model that `doctor` and the repairs use.
+    ///
+    /// `model::read(source: Agency | Dump | map, paths?: array) -> Model`
+    ///
+    /// A map is a tree with `arango` in it, such as the result of `agency.read`. Of an agency, only `paths` are read if
+    /// they are given; while it has no leader, the model has its agents alone.
+    /// Errors: `argument.type` (number 10); those of `agency.health`, `agency.read` and `dump.tree`.
+    ///
+    /// ```rhai
+    /// let cluster = model::read(agency::current());
+    /// assert_eq(cluster.get("Plan/Databases/_system/name"), "_system");
+    /// assert_eq(model::read(agency::current(), ["Plan"]).get("Sync"), ());
+    /// ```
+    fn read(run: &Run, source: Dynamic, paths: Option<Array>) -> Result<Model> {
+        let paths =
+            paths.unwrap_or_default().into_iter().map(|path| argument::string(&path, "a path"));
+        let paths = paths.collect::<Result<Vec<_>>>()?;
+
+        let snapshot = if let Some(agency) = source.read_lock::<AgencyClient>() {
+            agency.snapshot(&paths.iter().map(ImmutableString::as_str).collect::<Vec<_>>())?
+        } else if let Some(dump) = source.read_lock::<Dump>() {
+            snapshot_of_dump(run, &dump)?
+        } else if source.is_map() {
+            Snapshot::of_dump(to_json(&source)?.into(), None, Agents::default())
+        } else {
+            return Err(NativeError::wrong_type("the source must be an Agency, a Dump or a map"));
+        };
+        Ok(super::Model(Arc::new(snapshot)))
+    }
+
+    /// Returns the value at a path of the model's tree, or `()`.
+    ///
+    /// `model.get(path: string) -> any`
+    ///
+    /// `path` is relative to `/arango` unless it begins with `/`.
+    /// Errors: `deadline.run` while a large value is converted.
+    ///
+    /// ```rhai
+    /// assert_eq(model::read(#{ arango: #{ Plan: #{ Version: 7 } } }).get("Plan/Version"), 7);
+    /// ```
+    fn get(run: &Run, model: &mut Model, path: &str) -> Result<Dynamic> {
+        model
+            .0
+            .tree
+            .get(&absolute_path(path))
+            .map_or(Ok(Dynamic::UNIT), |value| script_value(run, value))
+    }
+
+    /// Returns the time of the model in Unix seconds; `()` for a dump that gives no hint.
+    ///
+    /// `model.timestamp() -> float | ()`
+    ///
+    /// For a dump it is the time at which it was taken, or else that of its latest event.
+    ///
+    /// ```rhai
+    /// let state = #{ Timestamp: "1970-01-01T00:01:00Z" };
+    /// assert_eq(model::read(#{ arango: #{ Supervision: #{ State: state } } }).timestamp(), 60.0);
+    /// ```
+    fn timestamp(model: &mut Model) -> Dynamic {
+        let since_epoch =
+            model.0.now.and_then(|now| now.duration_since(SystemTime::UNIX_EPOCH).ok());
+        since_epoch.map_or(Dynamic::UNIT, |time| time.as_secs_f64().into())
+    }
+
+    /// Returns the parts of the tree that the model was not given, such as `Current` or `Plan/Databases`.
+    ///
+    /// `model.missing_parts() -> array`
+    ///
+    /// ```rhai
+    /// assert("Current" in model::read(agency::current(), ["Plan"]).missing_parts());
+    /// assert_eq(model::read(agency::current()).missing_parts(), []);
+    /// ```
+    fn missing_parts(model: &mut Model) -> Array {
+        model.0.tree.missing_parts().iter().cloned().map(Dynamic::from).collect()
+    }
+
+    /// Returns the state of the agents.
+    ///
+    /// `model.agents() -> map`
+    ///
+    /// It has `leader_id` and `agents` as in the result of `agency.health`, and `supervision_disabled`. A dump of the
+    /// tree alone has no agents.
+    ///
+    /// ```rhai
+    /// let state = model::read(agency::current()).agents();
+    /// assert_eq(state.agents.filter(|agent| agent.leading).map(|agent| agent.id), [state.leader_id]);
+    /// ```
+    fn agents(model: &mut Model) -> Dynamic {
+        let mut state = json!(model.0.agents);
+        state["supervision_disabled"] = json!(model.0.agents.is_supervision_disabled());
+        from_json(state)
+    }
+
+    /// Lists the DB-servers and coordinators that are planned, are registered or have a health record.
+    ///
+    /// `model.servers() -> array`
+    ///
+    /// Each is a map of `id`, `short_name`, `role` (`dbserver` or `coordinator`), `status` (`GOOD`, `BAD`, `FAILED`),
+    /// `endpoint`, `reboot_id`, `registered`, `maintenance` (its end), `accepts_shards`, and `shards` and `logs`, the
+    /// numbers `led` and `followed` according to the Plan. What is unknown is `()`.
+    ///
+    /// ```rhai
+    /// let health = #{ "PRMR-1": #{ ShortName: "DBServer0001", Status: "FAILED" } };
+    /// let servers = model::read(#{ arango: #{ Supervision: #{ Health: health } } }).servers();
+    /// assert_eq(servers.filter(|server| server.status == "FAILED").map(|server| server.short_name), ["DBServer0001"]);
+    /// ```
+    fn servers(model: &mut Model) -> Dynamic {
+        from_json(server_rows(&model.0.tree))
+    }
+
+    /// Lists all planned shards, with the servers that hold every write and those that may take over.
+    ///
+    /// `model.shards() -> array`
+    ///
+    /// Each is a map of `name`, `database`, `collection`, `collection_id`, `write_concern`, `log` (its id, or `()`).
+    /// Ids of servers: `leader`; `planned`; `in_sync`; `complete_copies`, which are planned and hold every acknowledged
+    /// write; `successors`, the followers that may lead all shards with the same `prototype` in `distributeShardsLike`.
+    /// Its state: `job` (the id of a running one, or `()`), `locked`, `building`, `resigned`.
+    /// Errors: `deadline.run`, `deadline.script`.
+    ///
+    /// ```rhai
+    /// let report = #{ servers: ["A"], failoverCandidates: ["A", "C"] };
+    /// let shard = model::read(#{ arango: #{
+    ///     Plan: #{ Collections: #{ shop: #{ "7": #{ name: "orders", shards: #{ s8: ["A", "B", "C"] } } } } },
+    ///     Current: #{ Collections: #{ shop: #{ "7": #{ s8: report } } } },
+    /// } }).shards()[0];
+    /// assert_eq([shard.in_sync, shard.complete_copies], [["A"], ["A", "C"]]);
+    /// ```
+    fn shards(run: &Run, model: &mut Model) -> Result<Array> {
+        shard_rows(run, &model.0.tree)
+    }
+
+    /// Lists all planned replicated logs.
+    ///
+    /// `model.logs() -> array`
+    ///
+    /// Each is a map of `database`, `id`, `term`, `leader`, `established`, `participants`, `write_concern`, `voters`
+    /// (the participants that would vote in an election, and may be elected) and `required_votes`.
+    ///
+    /// ```rhai
+    /// let plan = #{ currentTerm: #{ term: 2 }, participantsConfig: #{ participants: #{ A: #{}, B: #{} } } };
+    /// let logs = model::read(#{ arango: #{ Plan: #{ ReplicatedLogs: #{ shop: #{ "12": plan } } } } }).logs();
+    /// assert_eq(logs.filter(|log| log.leader == ()).map(|log| log.id), ["12"]);
+    /// ```
+    fn logs(model: &mut Model) -> Array {
+        let rows = model.0.tree.logs().map(|log| {
+            from_json(json!({
+                "database": log.database, "id": log.id, "term": log.term(), "leader": log.leader(),
+                "established": log.is_established(), "participants": log.participants(),
+                "write_concern": log.write_concern(), "voters": log.voters(), "required_votes": log.required_votes(),
+            }))
+        });
+        rows.collect()
+    }
+}

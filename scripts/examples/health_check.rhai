@@ -1,0 +1,15 @@
+// agencysh run --embedded=1,2,1 scripts/examples/health_check.rhai
+//
+// A check for a monitoring system such as Nagios: one line, and the exit code 0 (OK), 1 (WARNING) or 2 (CRITICAL).
+
+let findings = doctor::findings(model::read(agency::current())).filter(|finding| finding.severity != "notice");
+if findings.is_empty() {
+    print("OK");
+    exit(0);
+}
+
+// the worst finding comes first
+let worst = findings[0];
+let is_critical = worst.impact == "unavailable";
+print(`${if is_critical { "CRITICAL" } else { "WARNING" }}: ${worst.consequence}: ${worst.cause}`);
+exit(if is_critical { 2 } else { 1 });
