@@ -4,7 +4,6 @@
 //!     let version = source::find(source::read("dump.json", ["Plan/Version"]), "Plan/Version").value;
 
 import "agency_keys" as keys;
-import "overview" as overview;
 
 /// Returns whether a command-line argument names a dump, and not a path of the agency or an id.
 ///
@@ -44,25 +43,6 @@ fn split(dump, arguments) {
     #{ dump: dump, arguments: arguments }
 }
 
-/// Opens a dump.
-///
-/// `source::open(file: string) -> Dump`
-///
-/// Errors: `usage.dump` if it cannot be read.
-///
-/// ```rhai
-/// import "assert" as assert;
-/// import "source" as source;
-/// assert::throws(|| source::open("/no/such/file"), "usage.dump");
-/// ```
-fn open(file) {
-    try {
-        return dump::open(file);
-    } catch (error) {
-        throw errors::of_kind("usage.dump", error.message, #{});
-    }
-}
-
 /// Reads paths of a dump, or of the current agency if `dump` is `()`; returns one tree, which may contain more.
 ///
 /// `source::read(dump: string | (), paths: array) -> map`
@@ -74,7 +54,7 @@ fn open(file) {
 /// assert_eq(source::read((), ["Plan/Version"]).arango.Plan.Version, 1);
 /// ```
 fn read(dump, paths) {
-    if dump == () { agency::current().read(paths) } else { open(dump).tree() }
+    if dump == () { agency::current().read(paths) } else { from_dump(|| dump::open(dump).tree()) }
 }
 
 /// Looks up a path in a tree; paths are relative to `/arango` unless they begin with `/`.
@@ -100,28 +80,27 @@ fn find(tree, path) {
     #{ exists: true, value: value }
 }
 
-/// Returns the tree below `/arango` and the state of the agents.
+/// Reads the model of a dump, or of the current agency if `dump` is `()`.
 ///
-/// `source::snapshot(dump: string | (), paths: array) -> map`
+/// `source::read_model(dump: string | (), paths: array) -> Model`
 ///
-/// `paths` are read from the current agency if `dump` is `()`. Returns `tree`, empty without a leader, and `agents`, which is like the result of
-/// `agency.health()`; a dump of the tree alone has none.
-/// Errors: `usage.dump`; those of `agency.health` and `agency.read`.
+/// Of an agency only `paths` are read, or all if there are none.
+/// Errors: `usage.dump`; those of `model::read`.
 ///
 /// ```rhai
 /// import "source" as source;
-/// let found = source::snapshot((), ["Plan/Version"]);
-/// assert_eq([found.tree.Plan.Version, found.agents.agents.len], [1, 1]);
+/// assert_eq(source::read_model((), ["Plan/Version"]).get("Plan/Version"), 1);
 /// ```
-fn snapshot(dump, paths) {
-    if dump != () {
-        // here because it is large, and most commands read a live agency
-        import "diagnosis" as diagnosis;
-        let found = diagnosis::snapshot_of_dump(open(dump));
-        return #{ tree: found.tree, agents: found.agents ?? #{ leader_id: (), agents: [] } };
+fn read_model(dump, paths) {
+    if dump == () { model::read(agency::current(), paths) } else { from_dump(|| model::read(dump::open(dump), [])) }
+}
+
+/// Reads from a dump; a dump that cannot be read is an error of the command line.
+private fn from_dump(read) {
+    try {
+        return read.call();
+    } catch (error) {
+        if !error.kind.starts_with("dump.") { throw error; }
+        throw errors::of_kind("usage.dump", error.message, #{});
     }
-    let agency = agency::current();
-    let health = agency.health();
-    // only a leader serves reads
-    #{ tree: if health.leader_id == () { #{} } else { overview::read(agency, paths) }, agents: health }
 }

@@ -11,13 +11,13 @@ import "options" as options;
 ///
 /// ```rhai
 /// import "transactions" as transactions;
-/// assert_eq(transactions::change_lines([#{ path: "/arango/a", before: 1, after: 2 }]), ["changed  /arango/a: 1 -> 2"]);
+/// assert_eq(transactions::change_lines([#{ path: "/arango/a", before: 1, after: 2 }]), ["would change /arango/a: 1 -> 2"]);
 /// ```
 fn change_lines(changes) {
     changes.map(|change| {
-        if !("after" in change) { `removed  ${change.path}: ${short(change.before)}` }
-        else if !("before" in change) { `added    ${change.path}: ${short(change.after)}` }
-        else { `changed  ${change.path}: ${short(change.before)} -> ${short(change.after)}` }
+        if !("after" in change) { `would remove ${change.path}: ${short(change.before)}` }
+        else if !("before" in change) { `would add ${change.path}: ${short(change.after)}` }
+        else { `would change ${change.path}: ${short(change.before)} -> ${short(change.after)}` }
     })
 }
 
@@ -83,54 +83,14 @@ fn send(agency, transactions, options) {
         return preview;
     }
     check_new(options.undo);
-    save(options.undo, undo(preview.changes));
-    agency.write(transactions)
-}
-
-/// Carries out the steps of a maintenance script, or shows them.
-///
-/// `transactions::carry_out(agency: Agency, steps: array, options: map) -> integer`
-///
-/// Each step is a map of `verb` (such as "remove"), `subject`, and `transaction`, a function that returns `[operations, preconditions]` just before the step.
-/// Options: `apply` (false only prints the steps with their transactions), `undo` (the file for the transactions that undo all steps; by default a new one in the
-/// working directory). Returns the exit code: 0, or 6 if a precondition failed.
-/// Errors: as for `send`.
-///
-/// ```rhai
-/// import "transactions" as transactions;
-/// let a = agency::current();
-/// let step = #{ verb: "replace", subject: "the note", transaction: || [#{ "Test/step": 1 }, #{ "Test/step": #{ oldEmpty: true } }] };
-/// let file = fixture_dir + "/undo_steps.json";
-/// assert_eq(transactions::carry_out(a, [step], #{ apply: true, undo: file }), 0);
-/// assert_eq(a.get("Test/step"), 1);
-/// ```
-fn carry_out(agency, steps, options) {
-    let options = options::checked(options, #{ apply: false, undo: () });
-    let file = options.undo ?? `undo_${(time::now() * 1000).to_int()}.json`;
-    if options.apply { check_new(file); }
-    let done = [];
-    let code = 0;
-    for step in steps {
-        let transaction = step.transaction.call();
-        term::note(json::stringify([transaction]));
-        if !options.apply {
-            print(`would ${step.verb} ${step.subject} (use --apply)`);
-            continue;
-        }
-        let undone = undo(agency.preview([transaction]).changes);
-        // before the step, so that the file is complete whatever happens
-        save(file, undone + done);
-        if agency.write([transaction]).applied {
-            done = undone + done;
-            print(`${step.verb}d ${step.subject}`);
-        } else {
-            term::note(`precondition failed: another client has changed the agency; did not ${step.verb} ${step.subject}`);
-            if done.is_empty() { fs::remove_file(file); } else { save(file, done); }
-            code = 6;
-        }
+    // the file must not apply to another cluster
+    let cluster = agency.get("Cluster");
+    let undone = undo(preview.changes);
+    if !undone.is_empty() && !("/arango/Cluster" in undone[0][1]) && !("/arango" in undone[0][1]) {
+        undone[0][1]["/arango/Cluster"] = if cluster == () { #{ oldEmpty: true } } else { #{ old: cluster } };
     }
-    if !done.is_empty() { term::note(`to undo: agencysh txn ${file}`); }
-    code
+    save(options.undo, undone);
+    agency.write(transactions)
 }
 
 private fn check_new(file) {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use super::{ExitCode, output};
+use agencysh_doctor::{explain, finding_ids};
 use agencysh_script::diagnosis::nearest;
 
 use crate::host::stdlib;
@@ -56,6 +57,7 @@ fn nearest_name(name: &str) -> Option<String> {
     }
     known.extend(language_reference().iter().map(|doc| doc.name.clone()));
     known.extend(arangosh_names::UNMAPPED_NAMES.iter().map(|(name, _)| (*name).to_owned()));
+    known.extend(finding_ids().into_iter().map(str::to_owned));
     nearest(name.trim(), &known).map(str::to_owned)
 }
 
@@ -82,6 +84,9 @@ fn text(name: Option<&str>) -> Option<String> {
     let Some(name) = name.map(str::trim).filter(|name| !name.is_empty()) else {
         return Some(overview(docs));
     };
+    if let Some(text) = finding_text(name) {
+        return Some(text);
+    }
     let all = || docs.iter().chain(language_reference());
     let members: Vec<&NativeDoc> = all().filter(|doc| doc.namespace == name).collect();
     if !members.is_empty() {
@@ -105,6 +110,17 @@ fn text(name: Option<&str>) -> Option<String> {
         [doc] => Some(details(doc)),
         several => Some(summaries(several)),
     }
+}
+
+/// The explanation of a finding of `doctor`; for `findings`, the first paragraph of each.
+fn finding_text(name: &str) -> Option<String> {
+    if name != "findings" {
+        return explain(name).map(|text| format!("{name}\n\n{text}\n"));
+    }
+    let summary = |id: &str| {
+        Some(format!("{id}\n    {}\n", explain(id)?.split("\n\n").next()?.replace('\n', "\n    ")))
+    };
+    Some(finding_ids().into_iter().filter_map(summary).collect())
 }
 
 fn overview(docs: &[NativeDoc]) -> String {

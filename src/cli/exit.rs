@@ -19,6 +19,8 @@ impl ExitCode {
     pub const UNAUTHORIZED: Self = Self(4);
     /// A comparison or health check found something.
     pub const FINDINGS: Self = Self(5);
+    /// A precondition of a write did not hold.
+    pub const PRECONDITION_FAILED: Self = Self(6);
     /// There was no test to run.
     pub const NO_TESTS: Self = Self(7);
     /// The deadline has passed.

@@ -1,5 +1,6 @@
 //! The command line of agencysh: options, commands and their output.
 
+mod admin;
 mod arangod;
 mod argv;
 mod cluster;
@@ -111,6 +112,8 @@ enum Command {
     ///
     /// Prints the address of the page and serves it until Ctrl-C.
     Ui(ui::UiArgs),
+    #[command(flatten)]
+    Admin(admin::AdminCommand),
     /// Servers as processes: start, watch, kill, pause, resume, restart
     #[command(subcommand)]
     Cluster(cluster::ClusterCommand),
@@ -121,9 +124,9 @@ enum Command {
     ///
     /// Writes `FILE.rhai` beside each file, also for the modules that it requires, and lists what could not be translated.
     Port(port::PortOptions),
-    /// Show the reference of the built-in functions and the standard library
+    /// Show the reference of the built-in functions, the standard library and doctor's findings
     Doc {
-        /// A function, a namespace, or a name in arangosh such as SYS_DOWNLOAD
+        /// A function, a namespace, a name in arangosh such as SYS_DOWNLOAD, a finding of doctor, or `findings`
         name: Option<String>,
         /// Print everything as one Markdown page
         #[arg(long, conflicts_with = "name")]
@@ -171,7 +174,9 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
         cli.options = cli.options.with_shortcuts(&matches);
         let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
         Ok(match steps.is_empty() {
-            true => dispatch(cli, selected.transpose()?),
+            true => {
+                dispatch(cli, matches.subcommand_name().unwrap_or_default(), selected.transpose()?)
+            }
             false => run_steps(&cli.options, &steps, &script_args),
         })
     });
@@ -248,7 +253,7 @@ fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[Strin
     ExitCode::OK
 }
 
-fn dispatch(cli: Cli, command: Option<Command>) -> ExitCode {
+fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
     let Cli { options, repl } = cli;
     let result = match command {
         Some(Command::Run { watch: true, file, arguments }) => {
@@ -267,6 +272,7 @@ fn dispatch(cli: Cli, command: Option<Command>) -> ExitCode {
         Some(Command::Dump(dump)) => dump::run(&options, &dump),
         Some(Command::Replay(replay)) => Ok(replay::run(&options, &replay)),
         Some(Command::Ui(ui)) => ui::run(&options, &ui),
+        Some(Command::Admin(command)) => admin::run(&options, name, &command),
         Some(Command::Cluster(command)) => Ok(cluster::run(&options, &command)),
         Some(Command::Arangod) => {
             let message = "`arangod` comes first on the command line, before all options";

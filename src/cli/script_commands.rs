@@ -1,4 +1,4 @@
-//! Commands such as `get` and `doctor`: scripts of the standard library that declare their own options.
+//! Commands such as `get` and `status`: scripts of the standard library that declare their own options.
 
 use std::ffi::OsString;
 
@@ -54,38 +54,56 @@ fn declaration(name: &str) -> CommandLine {
 
 /// Runs a command; the exit code follows from the value that its `main` returns.
 pub(super) fn run(options: &GlobalOptions, name: &str, matches: &ArgMatches) -> CommandResult {
-    let line = declaration(name);
+    let arguments = declaration(name).values(matches);
+    run_in_host(options, name, |host| {
+        let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
+            call(host, name, arguments)
+        });
+        result.map(|outcome| ExitCode::of_integer(&outcome))
+    })
+}
+
+/// Runs a command in a host for the agency of the command line, and reports its error.
+pub(super) fn run_in_host(
+    options: &GlobalOptions,
+    name: &str,
+    command: impl FnOnce(&Host) -> Result<ExitCode, HostError>,
+) -> CommandResult {
     // commands that read a dump need no agency
     let (host, missing) = match options.command_host(name) {
         Ok(host) => (host, None),
         Err(missing) => (options.offline_host()?, Some(missing)),
     };
-    let (handle, reporter) = (host.interrupt_handle(), options.reporter());
-    let arguments = line.values(matches);
-    let result = interrupt::run_script(handle, reporter, || call(&host, name, arguments));
-    match (result, missing) {
+    match (command(&host), missing) {
         (Err(error), Some(missing)) if error.kind() == "agency.no_target" => Err(missing),
-        (result, _) => Ok(exit_code(&options.reporter(), result)),
+        (result, _) => Ok(result.unwrap_or_else(|error| report(&options.reporter(), &error))),
     }
 }
 
-/// Runs a command in a host; `arguments` are separated and quoted as in a shell.
-pub(super) fn run_line(host: &Host, reporter: &Reporter, name: &str, arguments: &str) -> ExitCode {
-    let Some(words) = shlex::split(arguments) else {
-        reporter.message("a quote is not closed", None);
-        return ExitCode::USAGE;
-    };
+/// Runs a command of the REPL; `words` are its arguments.
+pub(super) fn run_words(
+    host: &Host,
+    reporter: &Reporter,
+    name: &str,
+    words: Vec<String>,
+) -> ExitCode {
     let line = declaration(name);
     let usage = format!(":{name}");
     let command = Command::new(usage.clone()).bin_name(&usage).no_binary_name(true);
     match line.add_to(command, &usage).try_get_matches_from(words) {
-        Ok(matches) => exit_code(reporter, call(host, name, line.values(&matches))),
-        Err(error) => {
-            // a closed output is not an error
-            let _ = error.print();
-            if error.use_stderr() { ExitCode::USAGE } else { ExitCode::OK }
-        }
+        Ok(matches) => match call(host, name, line.values(&matches)) {
+            Ok(outcome) => ExitCode::of_integer(&outcome),
+            Err(error) => report(reporter, &error),
+        },
+        Err(error) => report_usage(&error),
     }
+}
+
+/// Prints the help of a command in the REPL, or an error in its arguments, and returns the exit code.
+pub(super) fn report_usage(error: &clap::Error) -> ExitCode {
+    // a closed output is not an error
+    let _ = error.print();
+    if error.use_stderr() { ExitCode::USAGE } else { ExitCode::OK }
 }
 
 fn call(host: &Host, name: &str, arguments: Map) -> RunResult {
@@ -94,20 +112,15 @@ fn call(host: &Host, name: &str, arguments: Map) -> RunResult {
     host.call_in(&stdlib::command_source_name(name), text, "main", arguments)
 }
 
-/// Reports an error, if any, and returns the exit code.
-fn exit_code(reporter: &Reporter, result: RunResult) -> ExitCode {
-    match result {
-        Ok(outcome) => ExitCode::of_integer(&outcome),
-        Err(error) => {
-            match &error {
-                HostError::Script(error) if !is_script_bug(error) => {
-                    reporter.script_error_without_location(error);
-                }
-                error => reporter.host_error(error),
-            }
-            ExitCode::of_error(&error)
+/// Reports the error of a command, and returns the exit code.
+pub(super) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
+    match error {
+        HostError::Script(error) if !is_script_bug(error) => {
+            reporter.script_error_without_location(error)
         }
+        error => reporter.host_error(error),
     }
+    ExitCode::of_error(error)
 }
 
 /// Returns whether the script itself is wrong, so that the location matters to the reader.

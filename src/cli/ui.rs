@@ -6,34 +6,23 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use agencysh_ui::{Feed, HealthReport, Model, ModelError, Server, follow, standalone_page};
 use clap::Args;
-use rhai::Dynamic;
-use serde::Deserialize;
-use serde_json::Value;
+use serde_json::json;
 use tempfile::NamedTempFile;
 
 use super::{CommandResult, ExitCode, Failure, GlobalOptions, interrupt, output};
 use crate::deadline::{Deadline, Stop};
 use crate::host::Host;
-use crate::natives::with_causes;
+use crate::natives::{self, with_causes};
 
 /// Minimum time between two diagnoses of a running agency.
 const DIAGNOSIS_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Diagnoses take at most this part of the time.
 const MAX_DIAGNOSIS_SHARE: u32 = 4;
-
-const DIAGNOSIS_SCRIPT: &str = r#"
-import "diagnosis" as diagnosis;
-
-fn diagnose(file) {
-    let snapshot = if file == () { diagnosis::snapshot(agency::current()) } else { diagnosis::snapshot_of_dump(dump::open(file)) };
-    #{ now: snapshot.now, agents: snapshot.agents, findings: diagnosis::findings(snapshot) }
-}
-"#;
 
 #[derive(Debug, Args)]
 pub(super) struct UiArgs {
@@ -146,29 +135,30 @@ fn seekable(path: &Path) -> io::Result<(PathBuf, Option<NamedTempFile>)> {
     Ok((copy.path().to_owned(), Some(copy)))
 }
 
-/// Result of [`DIAGNOSIS_SCRIPT`].
-#[derive(Deserialize)]
-struct DiagnosisOutput {
-    /// Time of the tree in seconds.
-    now: Option<f64>,
-    agents: Option<Value>,
-    findings: Option<Value>,
-}
-
 /// Runs the checks of `doctor`.
 fn diagnose(host: &Host, dump: Option<&Path>) -> HealthReport {
-    let file = dump.map_or(Dynamic::UNIT, |path| path.to_string_lossy().into_owned().into());
-    let result = host.call_in("ui", DIAGNOSIS_SCRIPT, "diagnose", vec![file]);
-    #[allow(clippy::cast_possible_truncation, reason = "milliseconds since 1970")]
-    let millis = |seconds: f64| (seconds * 1000.0) as i64;
-    match result.and_then(|outcome| outcome.deserialize::<DiagnosisOutput>()) {
-        Ok(DiagnosisOutput { now, agents: agency, findings }) => {
-            let time = now.filter(|now| *now > 0.0).map(millis);
-            HealthReport { time, agency, findings, ..HealthReport::default() }
+    let snapshot = host.run_native(|run| match dump {
+        Some(path) => {
+            natives::snapshot_of_dump(run, &natives::open_dump(run, &path.to_string_lossy())?)
         }
+        None => Ok(natives::agency::current_client(run)?.snapshot(&[])?),
+    });
+    let snapshot = match snapshot {
+        Ok(snapshot) => snapshot,
         Err(error) => {
-            HealthReport { findings_error: Some(error.message()), ..HealthReport::default() }
+            return HealthReport {
+                findings_error: Some(error.message()),
+                ..HealthReport::default()
+            };
         }
+    };
+
+    let since_epoch = snapshot.now.and_then(|now| now.duration_since(SystemTime::UNIX_EPOCH).ok());
+    HealthReport {
+        time: since_epoch.and_then(|time| i64::try_from(time.as_millis()).ok()),
+        agency: (!snapshot.agents.agents.is_empty()).then(|| json!(snapshot.agents)),
+        findings: Some(json!(agencysh_doctor::diagnose(&snapshot, &[]))),
+        ..HealthReport::default()
     }
 }
 

@@ -294,6 +294,17 @@ impl Host {
         }
     }
 
+    /// Runs Rust code like a script: with the agency, the output, the permissions and the deadline of a run.
+    #[cfg(feature = "cli")]
+    pub(crate) fn run_native<T>(
+        &self,
+        work: impl FnOnce(&Arc<crate::natives::NativeContext>) -> Result<T, NativeError>,
+    ) -> Result<T, HostError> {
+        let _running = self.lock_run()?;
+        self.start_run(None, self.timeout);
+        work(&self.context).map_err(|error| self.script_error(error.into()))
+    }
+
     /// As [`Self::call`], with Rhai values.
     ///
     /// # Errors

@@ -14,10 +14,11 @@ fn command() {
 }
 
 fn main(args) {
-    let snapshot = source::snapshot(args.dump ?? args.file, ["Supervision/Health"]);
-    let leader = snapshot.agents.leader_id;
-    let rows = snapshot.agents.agents.map(|agent| agent_row(agent, leader));
-    let records = snapshot.tree.Supervision?.Health ?? #{};
+    let cluster = source::read_model(args.dump ?? args.file, ["Supervision/Health"]);
+    let agency = cluster.agents();
+    let leader = agency.leader_id;
+    let rows = agency.agents.map(|agent| agent_row(agent, leader));
+    let records = cluster.get("Supervision/Health") ?? #{};
     for id in records.keys() {
         rows.push(server_row(id, records[id]));
     }

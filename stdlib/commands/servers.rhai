@@ -18,8 +18,11 @@ fn command() {
 }
 
 fn main(args) {
-    let snapshot = source::snapshot(args.dump ?? args.file, overview::paths_of_servers());
-    let rows = overview::agents(snapshot.agents) + overview::servers(snapshot.tree);
+    let cluster = source::read_model(args.dump ?? args.file, [
+        "Plan", "Target", "Supervision", "Current/DBServers", "Current/Coordinators", "Current/ServersKnown",
+        "Current/ServersRegistered", "Current/MaintenanceDBServers",
+    ]);
+    let rows = overview::agents(cluster.agents()) + cluster.servers();
     if !args.role.is_empty() {
         rows = rows.filter(|row| row.role in args.role);
     }

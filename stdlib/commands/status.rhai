@@ -18,16 +18,17 @@ fn command() {
 
 fn main(args) {
     let dump = args.dump ?? args.file;
-    let snapshot = source::snapshot(dump, ["Supervision/Health", "Supervision/State/Mode", "Plan/Version", "Current/Version"]);
-    let tree = snapshot.tree;
-    let agents = snapshot.agents.agents;
+    let cluster = source::read_model(dump, ["Supervision/Health", "Supervision/State/Mode", "Plan/Version", "Current/Version"]);
+    let agency = cluster.agents();
+    let agents = agency.agents;
     let leader = agents.find(|agent| agent.leading);
-    let status = #{ leader: snapshot.agents.leader_id, term: leader?.term, commit_index: leader?.commit_index, agents: agents };
+    let status = #{ leader: agency.leader_id, term: leader?.term, commit_index: leader?.commit_index, agents: agents };
     if leader != () || dump != () {
-        status.supervision = tree.Supervision?.State?.Mode;
-        status.plan_version = tree.Plan?.Version;
-        status.current_version = tree.Current?.Version;
-        status.servers = status_counts(tree.Supervision?.Health ?? #{});
+        // the tree keeps the last mode of a supervision that does not run
+        status.supervision = if agency.supervision_disabled { "disabled" } else { cluster.get("Supervision/State/Mode") };
+        status.plan_version = cluster.get("Plan/Version");
+        status.current_version = cluster.get("Current/Version");
+        status.servers = status_counts(cluster.get("Supervision/Health") ?? #{});
     }
     let has_failed = (status.servers ?? #{}).values().some(|counts| "FAILED" in counts);
     // a dump of the tree alone has no agents

@@ -79,11 +79,10 @@ fn the_scripts_of_the_project_pass_without_a_warning() {
         "scripts",
         "scripts/bench",
         "scripts/bench/languages",
-        "scripts/maintenance",
+        "scripts/examples",
         "scripts/scenarios",
         "stdlib",
         "stdlib/commands",
-        "stdlib/diagnosis",
         "tests/stdlib",
     ]
     .iter()

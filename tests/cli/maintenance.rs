@@ -1,212 +1,342 @@
-//! The scripts in `scripts/maintenance`, each run by the command in its first line.
+//! The commands that change a cluster: their common protocol, and each on emulated servers.
+
+use std::io::{BufRead, BufReader, Write};
+use std::process::Stdio;
 
 use agencysh::client::ClientOptions;
 use agencysh::deadline::Deadline;
-use agencysh::emulator::{ClusterSize, EmbeddedCluster};
+use agencysh::emulator::{ClusterConfig, ClusterSize, EmbeddedCluster};
 use agencysh::{AgencyClient, http::Endpoint};
 use serde_json::{Value, json};
 
-use crate::support::{Folder, ProgramOutput, agencysh, output_of, program};
+use crate::support::{Folder, ProgramOutput, output_of, program};
+use crate::wait::wait_until;
 
-const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/maintenance");
-
-fn script(name: &str) -> String {
-    format!("{FOLDER}/{name}.rhai")
-}
-
-struct Agency {
+struct Cluster {
     servers: EmbeddedCluster,
     client: AgencyClient,
-    /// For the files that undo changes.
+    /// The working directory, for undo files.
     folder: Folder,
 }
 
-impl Agency {
-    fn start() -> Self {
-        Self::with_servers(0, 0)
-    }
-
-    fn with_servers(dbservers: usize, coordinators: usize) -> Self {
-        let size = ClusterSize { agents: 1, dbservers, coordinators };
-        let servers = EmbeddedCluster::start(size).unwrap();
+impl Cluster {
+    /// Starts a cluster in which no server fails, and waits until it is healthy.
+    fn start(dbservers: usize) -> Self {
+        let mut config = ClusterConfig::default();
+        config.supervision.ok_threshold = 600.0;
+        config.supervision.grace_period = 1200.0;
+        config.supervision.frequency = 0.1;
+        let size = ClusterSize { agents: 1, dbservers, coordinators: dbservers.min(1) };
+        let servers = EmbeddedCluster::start_configured(size, config).unwrap();
         let endpoints = vec![Endpoint::parse(&servers.endpoints()[0]).unwrap()];
         let options = ClientOptions { endpoints, ..ClientOptions::default() };
         let client = AgencyClient::new(options, Deadline::default()).unwrap();
-        Self { servers, client, folder: Folder::new() }
+
+        let cluster = Self { servers, client, folder: Folder::new() };
+        cluster.wait_until_healthy();
+        cluster
     }
 
-    fn run(&self, name: &str, args: &[&str]) -> ProgramOutput {
-        let endpoint = &self.servers.endpoints()[0];
+    /// An agency whose supervision leaves the tree alone, with the shard s11 on A, which is FAILED, and on B.
+    fn with_failed_leader() -> Self {
+        let cluster = Self::start(0);
+        cluster.done("maintenance on --yes");
+        let health = json!({"PRMR-A": {"Status": "FAILED"}, "PRMR-B": {"Status": "GOOD"},
+            "PRMR-C": {"Status": "FAILED"}});
+        let report = json!({"servers": ["PRMR-A"], "failoverCandidates": ["PRMR-A", "PRMR-B"]});
+        cluster.set("Supervision/Health", health);
+        cluster
+            .set("Plan/DBServers", json!({"PRMR-A": "none", "PRMR-B": "none", "PRMR-C": "none"}));
+        cluster.set(
+            "Plan/Collections/d/10",
+            json!({"name": "c", "shards": {"s11": ["PRMR-A", "PRMR-B"]}}),
+        );
+        cluster.set("Current/Collections/d/10/s11", report);
+        cluster
+    }
+
+    fn wait_until_healthy(&self) {
+        wait_until("a healthy cluster", || self.run("doctor").code == Some(0));
+    }
+
+    fn run(&self, words: &str) -> ProgramOutput {
         let mut command = program();
-        command.args(["run", "--endpoint", endpoint, &script(name)]).args(args);
+        command.args(["--endpoint", &self.servers.endpoints()[0]]).args(words.split(' '));
         output_of(command.current_dir(self.folder.path()))
+    }
+
+    /// Runs a command that must succeed, and returns its output.
+    #[track_caller]
+    fn done(&self, words: &str) -> String {
+        let result = self.run(words);
+        assert_eq!(result.code, Some(0), "{words}: {result:?}");
+        result.stdout
+    }
+
+    /// Runs a command, does something while it asks, and answers yes; returns its exit code.
+    fn agree_after(&self, words: &str, meanwhile: impl FnOnce()) -> Option<i32> {
+        let mut command = std::process::Command::new(program().get_program());
+        command.args(["--endpoint", &self.servers.endpoints()[0]]).args(words.split(' '));
+        command
+            .current_dir(self.folder.path())
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(Stdio::piped());
+        let mut child = command.spawn().unwrap();
+        let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
+        assert!(lines.any(|line| line.unwrap() == "Apply this? [y/N]"));
+
+        meanwhile();
+        child.stdin.take().unwrap().write_all(b"y\n").unwrap();
+        child.wait().unwrap().code()
+    }
+
+    fn create_collection(&self, name: &str, shards: u32, factor: u32) {
+        let body = format!(
+            "#{{ name: \"{name}\", numberOfShards: {shards}, replicationFactor: {factor} }}"
+        );
+        let create = format!("arango::check(arango::post(\"/_api/collection\", {body}))");
+        let created = output_of(program().args([
+            "--endpoint",
+            &self.servers.coordinators()[0],
+            "eval",
+            &create,
+        ]));
+        assert_eq!(created.code, Some(0), "{created:?}");
     }
 
     fn get(&self, path: &str) -> Value {
         self.client.get(path).unwrap().unwrap_or_default()
     }
-}
 
-#[test]
-fn each_script_runs_by_the_command_in_its_first_line() {
-    let files = std::fs::read_dir(FOLDER).unwrap().map(|entry| entry.unwrap().path());
-    let mut count = 0;
-    for file in files.filter(|file| file.extension().is_some_and(|extension| extension == "rhai")) {
-        count += 1;
-        let text = std::fs::read_to_string(&file).unwrap();
-        let line = text.lines().next().unwrap().strip_prefix("// agencysh ").unwrap();
-        let args: Vec<&str> = line.split(' ').collect();
-        let result = output_of(program().args(&args).current_dir(env!("CARGO_MANIFEST_DIR")));
-        // `analyze` reports the missing health records of a cluster that has just started
-        assert!(matches!(result.code, Some(0 | 5)), "{line}: {result:?}");
+    fn set(&self, path: &str, value: Value) {
+        self.client.set(path, value).unwrap();
     }
-    assert_eq!(count, 16);
+
+    /// The numbers of shards that each DB-server leads, and has in all, by the numbers in their short names.
+    fn replicas(&self) -> Vec<(u64, u64)> {
+        let mut rows: Vec<Value> =
+            serde_json::from_str(&self.done("servers --role dbserver --json")).unwrap();
+        rows.sort_by_key(|row| row["short_name"].to_string());
+        let count = |row: &Value, key: &str| row["shards"][key].as_u64().unwrap();
+        rows.iter()
+            .map(|row| (count(row, "led"), count(row, "led") + count(row, "followed")))
+            .collect()
+    }
+
+    fn has_file(&self, name: &str) -> bool {
+        self.folder.path().join(name).exists()
+    }
+}
+
+const S11: &str = "Plan/Collections/d/10/shards/s11";
+
+#[test]
+fn nothing_is_written_or_reported_as_done_without_consent() {
+    let cluster = Cluster::with_failed_leader();
+    let before = cluster.get("/arango");
+    std::fs::write(cluster.folder.path().join("taken.json"), "[]").unwrap();
+
+    for (words, code) in [
+        ("server remove PRMR-C --dry-run --undo undo.json", 0),
+        ("server remove PRMR-C --undo undo.json", 1),
+        ("server remove PRMR-C --yes --undo taken.json", 2),
+        ("server remove PRMR-C --yes --undo no/such/folder.json", 2),
+        ("server remove PRMR-C --yes --undo undo.json --read-only", 1),
+        ("server remove PRMR-A --yes", 1),
+        ("server remove PRMR-Z --yes", 2),
+    ] {
+        let result = cluster.run(words);
+        assert_eq!(result.code, Some(code), "{words}: {result:?}");
+        assert!(
+            result.stdout.lines().all(|line| line.starts_with("would ") || line.starts_with(' ')),
+            "{result:?}"
+        );
+        assert!(cluster.get("/arango") == before && !cluster.has_file("undo.json"), "{words}");
+    }
 }
 
 #[test]
-fn the_latest_id_is_increased_above_ids_in_use() {
-    let agency = Agency::start();
-    agency.client.set("Sync/LatestID", json!(5)).unwrap();
-    agency.client.set("Plan/Collections/d/4", json!({"shards": {"s9": []}})).unwrap();
-    let dry = agency.run("increase_latest_id", &[]);
-    assert_eq!(dry.code, Some(0), "{dry:?}");
+fn a_change_is_undone_only_in_its_own_cluster() {
+    let cluster = Cluster::with_failed_leader();
+    let output = cluster.done("server remove PRMR-C --yes --undo undo.json");
+    assert!(output.starts_with("would remove PRMR-C from the cluster\n"), "{output}");
+    assert!(output.ends_with("\nremoved PRMR-C from the cluster\n"), "{output}");
+    cluster.done("set Target/Note 1 --undo note.json");
+
+    let id = cluster.get("Cluster");
+    cluster.set("Cluster", json!("another"));
+    assert_eq!(
+        ["undo", "note"].map(|file| cluster.run(&format!("txn {file}.json")).code),
+        [Some(6), Some(6)]
+    );
+    cluster.set("Cluster", id);
+    cluster.done("txn undo.json");
+    assert_eq!(cluster.get("Plan/DBServers/PRMR-C"), "none");
+}
+
+#[test]
+fn a_follower_that_drops_out_during_the_question_is_not_promoted() {
+    let cluster = Cluster::with_failed_leader();
+    let candidates = "Current/Collections/d/10/s11/failoverCandidates";
+    assert_eq!(
+        cluster.agree_after("shard failover s11", || cluster.set(candidates, json!(["PRMR-A"]))),
+        Some(6)
+    );
+    assert_eq!(cluster.get(S11), json!(["PRMR-A", "PRMR-B"]));
+
+    assert_eq!(
+        cluster.done("shard failover"),
+        "s11 of d/c: leader PRMR-A (FAILED); followers: PRMR-B; with all writes: none\n"
+    );
+    let preview: Value =
+        serde_json::from_str(&cluster.done("shard failover s11 PRMR-B --dry-run --json")).unwrap();
     assert!(
-        dry.stdout.ends_with("would increase Sync/LatestID from 5 to 1000009 (use --apply)\n"),
-        "{dry:?}"
+        preview["applied"] == false
+            && preview["warnings"][0].as_str().unwrap().starts_with("DATA MAY BE LOST")
     );
-    assert_eq!(agency.get("Sync/LatestID"), json!(5));
-    assert_eq!(agency.run("increase_latest_id", &["--apply", "--undo", "undo.json"]).code, Some(0));
-    assert_eq!(agency.get("Sync/LatestID"), json!(1_000_009));
-    let undo = agency.folder.path().join("undo.json");
-    let undo: Value = serde_json::from_slice(&std::fs::read(undo).unwrap()).unwrap();
-    let path = "/arango/Sync/LatestID";
-    assert_eq!(undo, json!([[{path: {"op": "set", "new": 5}}, {path: {"old": 1_000_009}}]]));
-    assert_eq!(agency.run("increase_latest_id", &["--by", "3", "--apply"]).code, Some(0));
-    assert_eq!(agency.get("Sync/LatestID"), json!(1_000_012));
-    assert_eq!(agency.run("increase_latest_id", &["--by", "0"]).code, Some(2));
+
+    assert_eq!(cluster.agree_after("shard failover s11 PRMR-B --undo undo.json", || ()), Some(0));
+    assert!(cluster.get(S11) == json!(["PRMR-B", "PRMR-A"]) && !cluster.has_file("undo.json"));
 }
 
 #[test]
-fn maintenance_mode_ends_only_with_apply() {
-    let agency = Agency::start();
-    let until = json!({"Mode": "maintenance", "Until": "2999-01-01T00:00:00Z"});
-    agency.client.set("Supervision/Maintenance", json!("2999-01-01T00:00:00Z")).unwrap();
-    for id in ["PRMR-1", "PRMR-2"] {
-        agency.client.set(&format!("Target/MaintenanceDBServers/{id}"), until.clone()).unwrap();
-    }
-    assert_eq!(agency.run("clear_maintenance", &[]).stdout.lines().count(), 3);
-    assert!(agency.client.exists("Supervision/Maintenance").unwrap());
-    assert_eq!(agency.run("clear_maintenance", &["--server", "PRMR-1", "--apply"]).code, Some(0));
-    assert_eq!(agency.get("Target/MaintenanceDBServers"), json!({"PRMR-2": until}));
-    assert_eq!(agency.run("clear_maintenance", &["--apply"]).code, Some(0));
-    assert!(!agency.client.exists("Supervision/Maintenance").unwrap());
-    assert_eq!(agency.run("clear_maintenance", &[]).stdout, "maintenance mode is not active\n");
+fn servers_are_emptied_and_filled_again() {
+    let cluster = Cluster::start(3);
+    cluster.create_collection("a", 12, 2);
+
+    assert!(
+        cluster
+            .done("server resign DBServer0001 --yes")
+            .ends_with("moved the leaderships of DBServer0001 to its followers\n")
+    );
+    assert_eq!(cluster.replicas()[0].0, 0);
+    cluster.done("server clean-out DBServer0001 --yes");
+    assert_eq!(cluster.replicas()[0], (0, 0));
+    assert!(
+        cluster
+            .run("server clean-out DBServer0002 --yes")
+            .stderr
+            .contains("1 usable DB-server would remain")
+    );
+
+    cluster.set("Target/CleanedServers", json!([]));
+    cluster.done("shard rebalance --parallel 3 --yes");
+    let mut totals: Vec<u64> = cluster.replicas().iter().map(|(_, all)| *all).collect();
+    totals.sort_unstable();
+    // The nine system collections move as one.
+    assert_eq!(totals, [12, 15, 15]);
+    assert!(
+        cluster
+            .done("shard rebalance")
+            .ends_with("no move that is possible now improves the balance\n")
+    );
 }
 
 #[test]
-fn only_failed_coordinators_are_removed() {
-    let agency = Agency::start();
-    // otherwise the supervision would write health records
-    agency.client.set("Supervision/Maintenance", json!("2999-01-01T00:00:00Z")).unwrap();
-    for (id, status) in [("CRDN-1", "FAILED"), ("CRDN-2", "GOOD"), ("CRDN-3", "FAILED")] {
-        agency.client.set(&format!("Plan/Coordinators/{id}"), json!("none")).unwrap();
-        agency.client.set(&format!("Supervision/Health/{id}"), json!({"Status": status})).unwrap();
-        agency.client.set(&format!("Current/ServersKnown/{id}"), json!({"rebootId": 1})).unwrap();
-    }
-    let dry = agency.run("remove_zombie_coordinators", &[]);
-    assert_eq!(dry.stdout.lines().count(), 2, "{dry:?}");
-    assert!(agency.client.exists("Plan/Coordinators/CRDN-1").unwrap());
-    let done = agency.run("remove_zombie_coordinators", &["--keep", "CRDN-3", "--apply"]);
-    assert_eq!((done.code, done.stdout.as_str()), (Some(0), "removed CRDN-1\n"), "{done:?}");
-    assert_eq!(agency.get("Plan/Coordinators"), json!({"CRDN-2": "none", "CRDN-3": "none"}));
-    assert!(!agency.client.exists("Current/ServersKnown/CRDN-1").unwrap());
-    assert!(agency.client.exists("Target/RemovedServers/CRDN-1").unwrap());
-}
+fn an_interrupted_move_is_resumed_or_aborted() {
+    let cluster = Cluster::start(3);
+    let shard = cluster.done("eval model::read(agency::current()).shards()[0] --json");
+    let shard: Value = serde_json::from_str(&shard).unwrap();
+    let [name, from] = ["name", "leader"].map(|key| shard[key].as_str().unwrap());
+    let servers = cluster.servers.servers().into_iter().filter(|server| server.role == "dbserver");
+    let to = servers
+        .map(|server| server.id)
+        .find(|id| !shard["planned"].as_array().unwrap().contains(&json!(id)))
+        .unwrap();
+    let words = format!("shard move {name} {from} {to} --yes");
 
-#[test]
-fn servers_jobs_and_findings_are_shown() {
-    let agency = Agency::start();
-    let job = json!({"type": "moveShard", "shard": "s1", "timeCreated": "2025-01-02T03:04:05Z"});
-    agency.client.set("Target/Finished/1", job.clone()).unwrap();
-    agency.client.set("Target/Failed/2", job).unwrap();
-    let jobs = agency.run("show_jobs", &[]);
-    assert!(jobs.stdout.contains("Failed") && !jobs.stdout.contains("Finished"), "{jobs:?}");
-    assert!(jobs.stderr.contains("1 jobs shown, 1 finished"), "{jobs:?}");
-    assert!(agency.run("show_jobs", &["--finished"]).stdout.contains("Finished"));
-    assert!(agency.run("show_servers", &[]).stdout.contains("AGNT-"));
-    let found = agency.run("analyze", &[]);
-    assert_eq!(found.code, Some(5), "{found:?}");
-    assert!(found.stdout.contains("jobs-failed"), "{found:?}");
-    let broken = agencysh(&["run", &script("analyze"), "--dump", "/no/such/dump"]);
-    assert_eq!(broken.code, Some(1), "{broken:?}");
-}
-
-#[test]
-fn shards_and_servers_are_moved() {
-    let agency = Agency::with_servers(3, 1);
-    let endpoint = agency.servers.coordinators().remove(0);
-    let create = r#"
-        arango::check(arango::post("/_api/database", #{ name: "d", options: #{ replicationVersion: "1" } }));
-        for name in ["a", "b"] {
-            arango::check(arango::post("/_db/d/_api/collection", #{ name: name, numberOfShards: 3, replicationFactor: 2 }));
-        }
-    "#;
-    let created = output_of(program().args(["--endpoint", &endpoint, "eval", create]));
-    assert_eq!(created.code, Some(0), "{created:?}");
-    let changed = agency.run("change_collections", &["d", "--write-concern", "2", "--apply"]);
-    assert_eq!(changed.code, Some(0), "{changed:?}");
-    let collections = agency.get("Plan/Collections/d");
-    let mut collections = collections.as_object().unwrap().values();
-    assert!(collections.all(|one| one["writeConcern"] == 2 && one["waitForSync"] == false));
-    let health = agency.get("Supervision/Health");
-    let servers = health.as_object().unwrap().keys().filter(|id| id.starts_with("PRMR-"));
-    let server = servers.clone().next().unwrap();
-    assert_eq!(servers.count(), 3);
-    let restart = output_of(program().args([
-        "can-restart",
-        server,
-        "--endpoint",
-        &agency.servers.endpoints()[0],
-    ]));
-    assert_eq!(restart.code, Some(5), "{restart:?}");
-
-    let cleaned = agency.run("clean_out_server", &[server, "--apply"]);
-    assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
-    assert!(!agency.get("Plan/Collections").to_string().contains(server));
-    assert_eq!(agency.get("Target/CleanedServers"), json!([server]));
-    agency.client.set("Target/CleanedServers", json!([])).unwrap();
-    let moved = agency.run("move_shards", &["--apply"]);
-    assert_eq!(moved.code, Some(0), "{moved:?}");
-    assert!(agency.get("Plan/Collections").to_string().contains(server), "{moved:?}");
-}
-
-#[test]
-fn a_lost_leader_is_replaced_by_a_follower() {
-    let agency = Agency::start();
-    // otherwise the supervision would write health records
-    agency.client.set("Supervision/Maintenance", json!("2999-01-01T00:00:00Z")).unwrap();
-    let collections = json!({
-        "7": {"shards": {"s8": ["A", "B", "C"]}},
-        "9": {"distributeShardsLike": "7", "shards": {"s10": ["A", "B", "C"]}},
+    // In maintenance the job stays queued, so that the deadline ends the command.
+    cluster.done("maintenance on --yes");
+    wait_until("a queued job", || {
+        cluster.run(&format!("{words} --deadline 0.5")).stdout.contains("does this already")
     });
-    let health =
-        json!({"A": {"Status": "FAILED"}, "B": {"Status": "GOOD"}, "C": {"Status": "GOOD"}});
-    agency.client.set("Plan/Collections/d", collections.clone()).unwrap();
-    agency.client.set("Supervision/Health", health).unwrap();
-    let done = agency.run("force_failover", &["s10", "C", "--apply", "--undo", "undo.json"]);
-    assert_eq!(
-        (done.code, &*done.stdout),
-        (Some(0), "replaced the leader of s10 by C\n"),
-        "{done:?}"
+    let queued = cluster.get("Target/ToDo");
+    let [job] = &Vec::from_iter(queued.as_object().unwrap().keys())[..] else { panic!("{queued}") };
+
+    wait_until("the request to abort", || {
+        cluster.run(&format!("server clean-out --abort {job} --yes --deadline 0.5"));
+        cluster.get(&format!("Target/ToDo/{job}/abort")) == true
+    });
+    cluster.done("maintenance off --yes");
+    wait_until("the end of the job", || cluster.get(&format!("Target/Failed/{job}")).is_object());
+
+    assert!(cluster.done(&words).contains("\nmoved "));
+    assert!(
+        cluster.done("eval model::read(agency::current()).shards()[0].leader").starts_with(&to)
     );
-    assert_eq!(agency.get("Plan/Collections/d/7/shards/s8"), json!(["C", "B"]));
-    assert_eq!(agency.get("Plan/Collections/d/9/shards/s10"), json!(["C", "B"]));
-    let undo = agency.folder.path().join("undo.json");
-    let endpoint = &agency.servers.endpoints()[0];
-    let undone = output_of(program().args(["txn", "--endpoint", endpoint]).arg(undo));
-    assert_eq!(
-        (undone.code, agency.get("Plan/Collections/d")),
-        (Some(0), collections),
-        "{undone:?}"
+}
+
+#[test]
+fn maintenance_is_reported_as_done_when_the_supervision_has_acted() {
+    let cluster = Cluster::start(2);
+    assert!(cluster.done("can-restart DBServer0001").ends_with("DBServer0001 can restart\n"));
+
+    cluster.done("server maintenance DBServer0001 on --for 600 --yes");
+    assert_eq!(cluster.get("Current/MaintenanceDBServers").as_object().unwrap().len(), 1);
+    assert_eq!(cluster.run("can-restart DBServer0001 DBServer0002").code, Some(5));
+    cluster.done("server maintenance DBServer0001 off --yes");
+    assert_eq!(cluster.get("Current/MaintenanceDBServers"), json!({}));
+
+    cluster.done("maintenance on --yes");
+    assert_eq!(cluster.get("Supervision/State/Mode"), "Maintenance");
+    cluster.done("maintenance off --yes");
+    assert_eq!(cluster.get("Supervision/State/Mode"), "Normal");
+    assert_eq!(cluster.done("maintenance off --yes"), "nothing to change\n");
+}
+
+#[test]
+fn can_restart_asks_the_servers_instead_of_their_health_records() {
+    let cluster = Cluster::start(2);
+    let ids: Vec<_> = cluster
+        .servers
+        .servers()
+        .into_iter()
+        .filter(|one| one.role == "dbserver")
+        .map(|one| one.id)
+        .collect();
+    cluster.servers.suspend(&ids[0]).unwrap();
+    assert_eq!(cluster.get(&format!("Supervision/Health/{}/Status", ids[0])), "GOOD");
+
+    let other = cluster.run(&format!("can-restart {}", ids[1]));
+    assert!(other.code == Some(5) && other.stderr.contains("does not respond"), "{other:?}");
+    let itself = cluster.run(&format!("can-restart {}", ids[0]));
+    assert!(itself.code == Some(5) && itself.stdout.starts_with("no verdict"), "{itself:?}");
+}
+
+#[test]
+fn the_write_concern_reaches_the_collections() {
+    let cluster = Cluster::start(2);
+    cluster.create_collection("a", 1, 2);
+    cluster
+        .done("collection set _system --collection a --write-concern 2 --wait-for-sync true --yes");
+    let collections = cluster.get("Plan/Collections/_system");
+    let changed = collections
+        .as_object()
+        .unwrap()
+        .values()
+        .filter(|one| one["writeConcern"] == 2 && one["waitForSync"] == true);
+    assert_eq!(changed.map(|one| &one["name"]).collect::<Vec<_>>(), ["a"]);
+    assert!(
+        cluster.run("can-restart DBServer0001").stdout.contains("_system/a has writeConcern 2")
     );
+}
+
+#[test]
+fn the_examples_of_the_model_run() {
+    let example =
+        |name: &str| format!("run {}/scripts/examples/{name}.rhai", env!("CARGO_MANIFEST_DIR"));
+    let cluster = Cluster::start(2);
+    assert_eq!(cluster.done(&example("health_check")), "OK\n");
+    assert_eq!(cluster.done(&example("shards_at_risk")), "every shard can fail over\n");
+
+    cluster.create_collection("single", 1, 1);
+    assert!(cluster.done(&example("shards_at_risk")).contains("_system/single"));
+    cluster.set("Readonly", json!(true));
+    let critical = cluster.run(&example("health_check"));
+    assert_eq!(
+        critical.stdout,
+        "CRITICAL: no data can be written: the cluster is in read-only mode\n"
+    );
+    assert_eq!(critical.code, Some(2));
 }

@@ -118,7 +118,7 @@ fn invalid_and_lossy_writes_need_an_option() {
         assert_output(&servers.run(args), 2, "", part);
     }
     let dry = servers.run(&["set", "Test", "7", "--dry-run"]);
-    assert_output(&dry, 0, "changed  /arango/Test: {\"a\":1,\"b\":{\"c\":2}} -> 7\n", "");
+    assert_output(&dry, 0, "would change /arango/Test: {\"a\":1,\"b\":{\"c\":2}} -> 7\n", "");
     // no key is lost
     assert_eq!(servers.run(&["set", "Test", r#"{"a": 1, "b": {"c": 2}, "d": 3}"#]).code, Some(0));
     let removed = servers.run(&["rm", "--force", "Test/b", "Test/d", "--undo", &undo]);
@@ -128,7 +128,7 @@ fn invalid_and_lossy_writes_need_an_option() {
     assert_output(
         &preview,
         0,
-        "added    /arango/Test/b: {\"c\":2}\nadded    /arango/Test/d: 3\n",
+        "would add /arango/Test/b: {\"c\":2}\nwould add /arango/Test/d: 3\n",
         "",
     );
     assert_eq!(servers.run(&["txn", &undo]).code, Some(0));
@@ -270,7 +270,7 @@ fn status_shows_leader_and_unreachable_agents() {
     assert_eq!(health.code, Some(5), "{health:?}");
     let found = servers.run(&["doctor", "--only", "agent-unreachable"]);
     assert_eq!(found.code, Some(5), "{found:?}");
-    assert!(found.stdout.contains(&format!("error: /.agency/pool/{follower}")), "{found:?}");
+    assert!(found.stdout.contains(&format!("at /.agency/pool/{follower}")), "{found:?}");
 
     let last = ids.iter().find(|id| **id != leader && *id != follower).unwrap();
     servers.0.agency().stop_agent(last).unwrap();
@@ -352,12 +352,12 @@ fn suggested_fixes_of_doctor_can_be_applied() {
 
     servers.run(&["set", "Supervision/Shards/s17", "no-such-job"]);
     let asked = servers.run(&["doctor", "--fix", "lock-stale"]);
-    let changes = "removed  /arango/Supervision/Shards/s17: \"no-such-job\"\n";
-    let question = format!("{changes}Apply these changes? [y/N] ");
-    assert_output(&asked, 5, &question, "nothing is changed");
+    let changes = "would remove the lock of job no-such-job on s17\n\
+        would remove Supervision/Shards/s17: \"no-such-job\"\n";
+    assert_output(&asked, 5, changes, "nothing is changed");
     let undo = folder.path().join("undo.json");
     let fix = ["doctor", "--fix", "lock-stale", "--yes", "--undo", undo.to_str().unwrap()];
-    let resolved = format!("{changes}resolved lock-stale at Supervision/Shards/s17\n");
+    let resolved = format!("{changes}removed the lock of job no-such-job on s17\n");
     assert_output(&servers.run(&fix), 0, &resolved, "to undo: agencysh txn");
     assert_output(&servers.run(&["doctor", "--fix", "lock-stale"]), 0, "no problems found\n", "");
     assert_eq!(servers.run(&["txn", undo.to_str().unwrap()]).code, Some(0));
@@ -390,10 +390,10 @@ fn doctor_finds_only_the_edited_entries() {
     assert_eq!(
         found,
         [
-            "distribute-shards-like-mismatch Plan/Collections/_system/10011/replicationFactor 1",
             "job-malformed Target/ToDo/955430 3",
             "replication-factor-unmet Plan/Collections/_system/10011/shards/s10022 1",
-            "jobs-failed Target/Failed/955410 1",
+            "distribute-shards-like-mismatch Plan/Collections/_system/10011/replicationFactor 1",
+            "jobs-failed Target/Failed/955412 1",
         ]
     );
     let Some(file) = recorded("config.json") else { return };
@@ -401,7 +401,7 @@ fn doctor_finds_only_the_edited_entries() {
         &agencysh(&["doctor", "--dump", file.to_str().unwrap()]),
         2,
         "",
-        "no tree in this dump",
+        "no tree of a cluster",
     );
     assert_output(
         &agencysh(&["doctor", "--dump", "/no/such/dump"]),

@@ -25,12 +25,12 @@ fn tree() {
 }
 
 fn row(id) {
-    overview::servers(tree()).find(|row| row.id == id)
+    model::read(#{ arango: tree() }).servers().find(|row| row.id == id)
 }
 
 fn test_servers_are_those_of_plan_current_and_health() {
-    assert::equal(overview::servers(tree()).map(|row| row.id), ["PRMR-a", "PRMR-b", "CRDN-a", "CRDN-old"]);
-    assert::equal(overview::servers(#{}), []);
+    assert::equal(model::read(#{ arango: tree() }).servers().map(|row| row.id), ["PRMR-a", "PRMR-b", "CRDN-a", "CRDN-old"]);
+    assert::equal(model::read(#{}).servers(), []);
 }
 
 fn test_a_row_combines_all_parts_of_the_tree() {

@@ -40,12 +40,15 @@ pub use agencysh_runtime::{
     NativeContextBuilder, NativeError, NativeResult, OutputSink, Permission, PermissionError,
     Permissions, call, causes, check_variable, compact, from_json, pretty, to_json, with_causes,
 };
-pub use agencysh_server_natives::dump::dump_cluster;
+pub use agencysh_server_natives::doctor::check_finding_id;
+pub use agencysh_server_natives::dump::{dump_cluster, open_dump};
+pub use agencysh_server_natives::model::snapshot_of_dump;
 pub use agencysh_server_natives::{agency, arango, cluster};
 pub use json::to_yaml;
 pub use process::{ExitRequest, ForeignProcess, exit, kill_children};
 pub use required_permissions::{RequiredPermissions, required_permissions};
 pub use table::table;
+pub use term::next_line;
 
 use std::any::TypeId;
 use std::sync::{Arc, LazyLock, OnceLock};
@@ -58,7 +61,7 @@ use rhai::{Dynamic, Engine, FLOAT, INT, ImmutableString, Module, Shared};
 
 use agencysh_runtime::dispatch::build_module;
 use agencysh_runtime::printing::format_printed;
-use agencysh_server_natives::dump;
+use agencysh_server_natives::{doctor, dump, model};
 
 /// JavaScript's values, for translated scripts.
 pub mod js {
@@ -81,6 +84,7 @@ pub static NAMESPACES: &[(&str, &ModuleManifest)] = namespaces! {
     "check": check;
     "cluster": cluster, cluster::methods;
     "crypto": crypto;
+    "doctor": doctor;
     "dump": dump, dump::create;
     "env": command_line, env;
     "errors": errors;
@@ -94,6 +98,7 @@ pub static NAMESPACES: &[(&str, &ModuleManifest)] = namespaces! {
     "json": json;
     "jwt": jwt;
     "log": log;
+    "model": model;
     "net": net;
     "process": process, process::argv, process::pipes, process::signals, process::start;
     "random": random;

@@ -29,7 +29,11 @@ fn is_ready(input: &Stdin, timeout: Duration) -> Result<bool> {
     poll_files(&mut watched, timeout).map_err(unreadable)
 }
 
-fn next_line(run: &Run) -> Result<Option<String>> {
+/// Reads a line from the standard input until the deadline of the run; `None` at the end of the input.
+///
+/// # Errors
+/// `term.unreadable`; the deadline has passed.
+pub fn next_line(run: &Run) -> Result<Option<String>> {
     let input = io::stdin();
     let mut bytes = Vec::new();
     loop {

@@ -58,7 +58,7 @@ const Findings = ({ findings, tree, shown }) => findings?.length > 0 && html`<se
 </section>`;
 
 function Finding({ finding, tree, shown }) {
-    const { severity, path, paths, explanation, id, transaction } = finding;
+    const { severity, path, paths, consequence, cause, next_step: nextStep, id, transaction } = finding;
     const [name, href] = subject(tree, path);
     const others = paths.filter(other => other !== path);
     const command = () => `agencysh txn <<< '${JSON.stringify(transaction).replaceAll("'", "'\\''")}'`;
@@ -66,7 +66,8 @@ function Finding({ finding, tree, shown }) {
         <${Icon} name=${severity} />
         <div>
             <h3><span class="visually-hidden">${severity}: </span><a href=${href}><bdi>${plain(name, 150)}</bdi></a><small>${id}</small></h3>
-            <p><bdi>${plain(explanation, 500)}</bdi></p>
+            <p><bdi>${plain(`${consequence}: ${cause}`, 500)}</bdi></p>
+            <p>Next: <bdi>${plain(nextStep, 300)}</bdi></p>
             <div class="details">
                 <${Path} path=${absolute(path)} />
                 ${others.length > 0 && html`<details><summary>${count(others.length, "more path")}</summary><ul>${others.slice(0, MAX_PATHS).map(other => html`<li key=${other}><${Path} path=${absolute(other)} /></li>`)}</ul></details>`}

@@ -69,7 +69,7 @@ pub struct HealthReport {
     pub time: Option<i64>,
     /// Leader and agents, as returned by the script function `agency.health`.
     pub agency: Option<serde_json::Value>,
-    /// Findings of the script function `diagnosis::findings`; `None` until they are known.
+    /// Findings of `doctor`; `None` until they are known.
     pub findings: Option<serde_json::Value>,
     /// Reason why there are no findings.
     pub findings_error: Option<String>,

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::in_home;
 use super::tokens::{TokenKind, tokenize};
+use crate::cli::admin::AdminCommand;
 use crate::cli::output;
 use crate::host::stdlib;
 use agencysh_script::diagnosis::nearest;
@@ -64,16 +65,23 @@ pub(super) fn help_text() -> String {
     let line = |(name, argument, description): &(&str, &str, &str)| {
         format!("  {:<15} {description}\n", format!("{name} {argument}"))
     };
-    let commands: Vec<String> =
-        stdlib::command_names().iter().map(|name| format!(":{name}")).collect();
+    let commands = program_commands();
     let own: String = COMMANDS.iter().map(line).collect();
     format!("{own}Commands of the program, with their arguments:\n  {}\n", commands.join(" "))
 }
 
+/// Names of the commands of the program that work in the REPL, with the colon.
+pub(super) fn program_commands() -> Vec<String> {
+    let scripts = stdlib::command_names().into_iter().map(str::to_owned);
+    let mut names: Vec<String> =
+        scripts.chain(AdminCommand::names()).map(|name| format!(":{name}")).collect();
+    names.sort();
+    names
+}
+
 /// Names of all commands, with the colon.
 fn names() -> Vec<String> {
-    let scripts = stdlib::command_names().into_iter().map(|name| format!(":{name}"));
-    COMMANDS.iter().map(|(name, ..)| (*name).to_owned()).chain(scripts).collect()
+    COMMANDS.iter().map(|(name, ..)| (*name).to_owned()).chain(program_commands()).collect()
 }
 
 /// The most similar command.

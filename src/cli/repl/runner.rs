@@ -12,7 +12,9 @@ use super::command::{self, ReplCommand, expand_path, save_entries};
 use super::completion::REQUEST_TIMEOUT;
 use super::{prompt, show};
 use crate::cli::connection::TargetSummary;
-use crate::cli::{ExitCode, GlobalOptions, Reporter, doc, interrupt, output, script_commands};
+use crate::cli::{
+    ExitCode, GlobalOptions, Reporter, admin, doc, interrupt, output, script_commands,
+};
 use crate::client::truncated;
 use crate::host::{AgencyProbe, RunResult, Session, Target, stdlib};
 use crate::natives::{self, js};
@@ -129,12 +131,8 @@ impl<'o> EntryRunner<'o> {
             },
             (":vars", "") => output::write(&self.variables()),
             (name, arguments) => {
-                let script = &name[1..];
-                if stdlib::command_source(script).is_some() {
-                    interrupt::reset();
-                    let session = self.session.borrow();
-                    let host = session.host();
-                    self.code = script_commands::run_line(host, &self.reporter, script, arguments);
+                if command::program_commands().iter().any(|known| known == name) {
+                    self.code = self.run_program_command(&name[1..], arguments);
                     return ControlFlow::Continue(());
                 }
                 let hint = match command::nearest_command(name) {
@@ -231,6 +229,20 @@ impl<'o> EntryRunner<'o> {
             ..TargetSummary::default()
         };
         Ok(())
+    }
+
+    /// Runs a command of the program; `arguments` are separated and quoted as in a shell.
+    fn run_program_command(&self, name: &str, arguments: &str) -> ExitCode {
+        let Some(words) = shlex::split(arguments) else {
+            self.reporter.message("a quote is not closed", None);
+            return ExitCode::USAGE;
+        };
+        interrupt::reset();
+        let session = self.session.borrow();
+        if stdlib::command_source(name).is_some() {
+            return script_commands::run_words(session.host(), &self.reporter, name, words);
+        }
+        admin::run_words(self.options, session.host(), [vec![name.to_owned()], words].concat())
     }
 
     /// Prints endpoints, leader and term.

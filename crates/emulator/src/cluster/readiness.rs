@@ -52,7 +52,7 @@ impl ReadinessProbe {
     /// Reason why these servers are still expected to create the system collections, or `None`.
     pub(super) fn bootstrap_problem(&self, processes: &[Process]) -> Option<String> {
         let tree = match self.agency.read(&BOOTSTRAP_PATHS) {
-            Ok(tree) => Tree(tree.into()),
+            Ok(tree) => Tree::from(tree),
             Err(error) => return Some(error.to_string()),
         };
 

@@ -12,11 +12,12 @@ use tokio::time::Instant;
 use super::Coordinator;
 use super::collections::{
     FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, find_collection,
-    is_name_taken, system_collection_names,
+    is_name_taken,
 };
 use super::lookup::{SYSTEM_DATABASE, available_db_servers, combined_result, database};
 use crate::web::ApiResult;
 use crate::web::server_info::version_number;
+use agencysh_model::collection::system_collection_names;
 use agencysh_model::{ServerId, Transaction, Tree, paths};
 
 const BOOTSTRAP: &str = "/arango/Bootstrap";

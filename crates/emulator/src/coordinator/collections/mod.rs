@@ -16,9 +16,7 @@ mod replication1;
 mod replication2;
 mod update;
 
-pub(super) use create::system::{
-    FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, system_collection_names,
-};
+pub(super) use create::system::{FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR};
 pub(super) use create_request::ReplicationFactor;
 pub(super) use find::{
     PlannedCollection, PlannedShard, all_collections, find_collection, is_name_taken, properties,

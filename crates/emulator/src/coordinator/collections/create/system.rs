@@ -11,29 +11,14 @@ use crate::coordinator::collections::replication1;
 use crate::coordinator::http_json::{JsonBody, object};
 use crate::coordinator::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::web::ApiResult;
+use agencysh_model::collection::system_collection_names;
 use agencysh_model::{ServerId, Transaction, Tree, paths};
 
 /// All others are distributed like this one; in databases with `sharding: "single"`, so are the
 /// collections of users.
 pub(crate) const FIRST_SYSTEM_COLLECTION: &str = "_graphs";
-/// Those that every database has.
-const SYSTEM_COLLECTIONS: [&str; 8] = [
-    FIRST_SYSTEM_COLLECTION,
-    "_analyzers",
-    "_appbundles",
-    "_apps",
-    "_aqlfunctions",
-    "_frontend",
-    "_jobs",
-    "_queues",
-];
 /// Used if there are enough DB-servers.
 pub(crate) const SYSTEM_REPLICATION_FACTOR: usize = 2;
-
-/// The names of the system collections of a database, [`FIRST_SYSTEM_COLLECTION`] first.
-pub(crate) fn system_collection_names(database: &str) -> impl Iterator<Item = &'static str> {
-    SYSTEM_COLLECTIONS.into_iter().chain((database == SYSTEM_DATABASE).then_some("_users"))
-}
 
 impl Coordinator {
     /// Creates the system collections of a new database.

@@ -1,0 +1,285 @@
+//! The one way to change a cluster: read once, decide, show, ask, write the undo file, send one transaction.
+
+use std::fs::File;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use agencysh_doctor::repair::Decision;
+use agencysh_doctor::words::shown;
+use agencysh_doctor::{Change, Edit, Step};
+use agencysh_model::{Snapshot, Transaction};
+use clap::Args;
+use serde_json::json;
+
+use super::progress::{self, JobEnd};
+use super::{AdminSession, ExitCode, refusal_error, usage_error};
+use crate::client::{AgencyClient, ClientError, Outcome};
+use crate::natives::{self, NativeError, NativeResult, Permission};
+
+/// Number of steps, and of changed paths, that a preview lists.
+const MAX_PREVIEW_LINES: usize = 30;
+
+/// The exit codes of all commands that change a cluster, for their help.
+pub(super) const EXIT_CODES: &str = "Exit codes:
+    0  done, or only shown with --dry-run
+    1  refused as unsafe, declined, or a job has failed
+    2  a name is unknown, or the undo file exists
+    6  the cluster has changed since it was read; nothing is written
+  130  interrupted; running jobs continue, and the same command resumes";
+
+/// Options that mean the same for all changes.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct ChangeOptions {
+    /// Only show what would change
+    #[arg(short = 'n', long, conflicts_with = "yes")]
+    pub(super) dry_run: bool,
+    /// Apply the change without asking
+    #[arg(short, long)]
+    pub(super) yes: bool,
+    /// File that undoes the change with `agencysh txn FILE`, if it can be undone [default: undo_TIME.json]
+    #[arg(long, value_name = "FILE")]
+    pub(super) undo: Option<PathBuf>,
+}
+
+/// How far a change got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ChangeOutcome {
+    /// The cluster is as requested already.
+    Unneeded,
+    /// It was a dry run.
+    Shown,
+    /// The user did not agree.
+    Declined,
+    /// Something that the decision has read has changed.
+    Outdated,
+    /// The agency has applied it; jobs that it creates have only begun.
+    Applied,
+}
+
+impl ChangeOutcome {
+    pub(super) fn exit_code(self) -> ExitCode {
+        match self {
+            Self::Unneeded | Self::Shown | Self::Applied => ExitCode::OK,
+            Self::Declined => ExitCode::FAILED,
+            Self::Outdated => ExitCode::PRECONDITION_FAILED,
+        }
+    }
+}
+
+impl AdminSession<'_> {
+    /// Makes a change of one step, waits for its job if it has one, and reports the result. `confirm` waits for any
+    /// other effect, and returns whether the step counts as done.
+    pub(super) fn change(
+        &self,
+        options: &ChangeOptions,
+        decide: impl FnOnce(&Snapshot) -> Decision,
+        confirm: impl FnOnce(&AgencyClient) -> NativeResult<bool>,
+    ) -> NativeResult<ExitCode> {
+        let client = self.client()?;
+        let change = Change::of(&client.snapshot_of_tree()?, decide).map_err(refusal_error)?;
+        let job = change.steps().iter().find_map(|step| step.job.as_deref());
+
+        let outcome = match job {
+            Some(job) if change.transaction().is_none() => {
+                self.say(&format!("job {job} does this already"));
+                self.emit(
+                    json!({ "applied": false, "actions": [], "jobs": [job], "changes": [] }),
+                )?;
+                if options.dry_run { ChangeOutcome::Shown } else { ChangeOutcome::Applied }
+            }
+            _ => self.apply(&client, &change, options)?,
+        };
+        if outcome != ChangeOutcome::Applied {
+            return Ok(outcome.exit_code());
+        }
+
+        let end = job.map_or(Ok(JobEnd::Finished), |job| progress::follow(self, &client, job))?;
+        if let (Some(job), JobEnd::Failed(reason)) = (job, &end) {
+            self.note(&format!("job {job} has failed: {reason}"));
+        }
+        if !matches!(end, JobEnd::Finished) || !confirm(&client)? {
+            return Ok(ExitCode::FAILED);
+        }
+        self.report_done(&change);
+        Ok(ExitCode::OK)
+    }
+
+    /// Shows a change, asks, and sends it.
+    pub(super) fn apply(
+        &self,
+        client: &AgencyClient,
+        change: &Change,
+        options: &ChangeOptions,
+    ) -> NativeResult<ChangeOutcome> {
+        let Some(transaction) = change.transaction() else {
+            self.say("nothing to change");
+            self.emit(json!({ "applied": false, "actions": [], "changes": [] }))?;
+            return Ok(ChangeOutcome::Unneeded);
+        };
+        let undo = change.undo();
+        let undo_file = undo.is_ok().then(|| self.new_undo_path(options)).transpose()?;
+
+        self.preview(change, undo.as_ref().err().copied());
+        let outcome = match (self.ask(options)?, undo.as_ref().ok().zip(undo_file.as_deref())) {
+            (Some(outcome), _) => outcome,
+            (None, undo) => self.send(client, &transaction, undo)?,
+        };
+
+        let is_applied = outcome == ChangeOutcome::Applied;
+        self.emit(json!({
+            "applied": is_applied,
+            "actions": change.steps().iter().map(Step::action).collect::<Vec<_>>(),
+            "warnings": change.steps().iter().flat_map(|step| &step.warnings).collect::<Vec<_>>(),
+            "jobs": change.steps().iter().filter_map(|step| step.job.as_ref()).collect::<Vec<_>>(),
+            "changes": change.edits(),
+            "transaction": [transaction.to_value()],
+            "irreversible": undo.as_ref().err(),
+            "undo_file": undo_file.filter(|_| is_applied),
+        }))?;
+        Ok(outcome)
+    }
+
+    pub(super) fn report_done(&self, change: &Change) {
+        self.say_some(change.steps().iter().map(Step::result), "done");
+    }
+
+    /// Prints the first lines of a list, and the number of the others.
+    pub(super) fn say_some(&self, lines: impl ExactSizeIterator<Item = String>, rest: &str) {
+        let omitted = lines.len().saturating_sub(MAX_PREVIEW_LINES);
+        for line in lines.take(MAX_PREVIEW_LINES) {
+            self.say_wrapped(&line, 4);
+        }
+        if omitted > 0 {
+            self.say(&format!("… and {omitted} more {rest}; --format json lists all"));
+        }
+    }
+
+    fn preview(&self, change: &Change, irreversible: Option<&str>) {
+        self.say_some(
+            change.steps().iter().map(|step| format!("would {}", step.action())),
+            "steps",
+        );
+        self.say_some(change.edits().iter().map(describe), "paths");
+
+        // Warnings come last, next to the question.
+        let warnings = change
+            .steps()
+            .iter()
+            .flat_map(|step| &step.warnings)
+            .map(|warning| format!("warning: {warning}"));
+        for line in
+            warnings.chain(irreversible.map(|reason| format!("this cannot be undone: {reason}")))
+        {
+            if self.is_text() { self.say_wrapped(&line, 4) } else { self.note(&line) }
+        }
+    }
+
+    /// Returns the outcome if the change ends here, with a dry run or without the user's consent.
+    pub(super) fn ask(&self, options: &ChangeOptions) -> NativeResult<Option<ChangeOutcome>> {
+        if options.dry_run {
+            self.note("dry run: nothing is changed");
+            return Ok(Some(ChangeOutcome::Shown));
+        }
+        self.run.require(Permission::AgencyWrites)?;
+        if options.yes {
+            return Ok(None);
+        }
+
+        self.note("Apply this? [y/N]");
+        let answer = natives::next_line(self.run)?.unwrap_or_default();
+        if matches!(&*answer.trim().to_lowercase(), "y" | "yes") {
+            return Ok(None);
+        }
+        self.note("nothing is changed; --yes applies the change without asking");
+        Ok(Some(ChangeOutcome::Declined))
+    }
+
+    /// The path of the undo file, which must not exist: it may be the only way back from an earlier change.
+    fn new_undo_path(&self, options: &ChangeOptions) -> NativeResult<PathBuf> {
+        let millis = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis();
+        let path = options.undo.clone().unwrap_or_else(|| format!("undo_{millis}.json").into());
+        if !options.dry_run && path.symlink_metadata().is_ok() {
+            return Err(usage_error(
+                "undo",
+                format!(
+                    "nothing is changed: '{}' exists; choose another --undo file",
+                    path.display()
+                ),
+            ));
+        }
+        Ok(path)
+    }
+
+    fn send(
+        &self,
+        client: &AgencyClient,
+        transaction: &Transaction,
+        undo: Option<(&Transaction, &Path)>,
+    ) -> NativeResult<ChangeOutcome> {
+        // The file is written first, so that it exists whatever happens to this process.
+        if let Some((undo, path)) = undo {
+            write_undo_file(path, undo).map_err(|error| {
+                let problem = format!("cannot write '{}': {error}", path.display());
+                usage_error(
+                    "undo",
+                    format!("nothing is changed: {problem}; choose another --undo file"),
+                )
+            })?;
+        }
+        let result = send(client, transaction);
+
+        let may_be_applied = matches!(
+            result,
+            Ok(true) | Err(ClientError::UnknownOutcome { .. } | ClientError::Stopped(_))
+        );
+        match undo {
+            Some((_, path)) if may_be_applied => {
+                self.note(&format!("to undo: agencysh txn {}", path.display()))
+            }
+            // A file that stays does no harm: its preconditions do not hold.
+            Some((_, path)) => drop(std::fs::remove_file(path)),
+            None => {}
+        }
+        if result.map_err(NativeError::from)? {
+            return Ok(ChangeOutcome::Applied);
+        }
+
+        let changed = client
+            .preview(&[transaction.clone().into()])
+            .map(|preview| preview.failed)
+            .unwrap_or_default();
+        let changed =
+            changed.first().map_or("the cluster", |path| path.trim_start_matches("/arango/"));
+        self.note(&format!("precondition failed: {changed} has changed since it was read"));
+        self.note("nothing is changed; run the command again");
+        Ok(ChangeOutcome::Outdated)
+    }
+}
+
+/// Sends a transaction; returns false if a precondition has failed.
+pub(super) fn send(client: &AgencyClient, transaction: &Transaction) -> Result<bool, ClientError> {
+    match client.write(&[transaction.clone().into()])?.outcome(0) {
+        Outcome::Applied { .. } => Ok(true),
+        Outcome::PreconditionFailed => Ok(false),
+        Outcome::Forbidden | Outcome::OperationFailed => Err(ClientError::BadArgument {
+            reason: "the agency has rejected the transaction".to_owned(),
+        }),
+    }
+}
+
+fn write_undo_file(path: &Path, undo: &Transaction) -> std::io::Result<()> {
+    let mut file = File::create_new(path)?;
+    file.write_all(format!("{:#}\n", json!([undo.to_value()])).as_bytes())?;
+    file.sync_all()
+}
+
+fn describe(edit: &Edit) -> String {
+    let path = edit.path.trim_start_matches("/arango/");
+    let [before, after] = [&edit.before, &edit.after].map(|value| shown(value.as_ref()));
+    match (&edit.before, &edit.after) {
+        (None, _) => format!("would add {path}: {after}"),
+        (_, None) => format!("would remove {path}: {before}"),
+        _ => format!("would change {path}: {before} -> {after}"),
+    }
+}

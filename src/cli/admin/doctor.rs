@@ -1,0 +1,177 @@
+//! `doctor`: the findings, and their fixes.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use agencysh_doctor::words::count;
+use agencysh_doctor::{Finding, Severity, diagnose, fix};
+use clap::{Args, ValueEnum};
+use serde_json::json;
+
+use super::change::{ChangeOptions, ChangeOutcome};
+use super::{AdminSession, ExitCode, usage_error};
+use crate::natives::{self, NativeResult};
+
+const AFTER_HELP: &str = "Examples:
+  agencysh doctor --endpoint http://127.0.0.1:8531
+  agencysh doctor dump.json
+  agencysh doctor --only lock-stale --format json
+  agencysh doctor --fix lock-stale
+
+Exit codes:
+    0  no problems found; with --fix: all fixed, or only shown with --dry-run
+    2  the dump cannot be read
+    3  no agent can be reached
+    5  problems found, or not fixed
+    6  the cluster has changed since it was read; nothing is written";
+
+/// Width of `    cause: `.
+const DETAIL_INDENT: usize = 11;
+
+#[derive(Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(in crate::cli) struct DoctorArgs {
+    /// Check this dump instead of a live agency; `-` is stdin
+    #[arg(conflicts_with_all = ["dump", "fix"])]
+    file: Option<PathBuf>,
+    /// The same
+    #[arg(short, long, value_name = "FILE", conflicts_with = "fix")]
+    dump: Option<PathBuf>,
+    /// Minimum severity
+    #[arg(long, value_enum, default_value_t = MinimumSeverity::Notice, conflicts_with = "fix")]
+    severity: MinimumSeverity,
+    /// Only findings with this id
+    #[arg(long, value_name = "ID", value_parser = finding_id, conflicts_with = "fix")]
+    only: Vec<String>,
+    /// Fix the findings with this id in a live agency, after showing the change
+    #[arg(long, value_name = "ID", value_parser = finding_id)]
+    fix: Vec<String>,
+    #[command(flatten)]
+    change: ChangeOptions,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum MinimumSeverity {
+    Error,
+    Warning,
+    Notice,
+}
+
+impl From<MinimumSeverity> for Severity {
+    fn from(severity: MinimumSeverity) -> Self {
+        match severity {
+            MinimumSeverity::Error => Self::Error,
+            MinimumSeverity::Warning => Self::Warning,
+            MinimumSeverity::Notice => Self::Notice,
+        }
+    }
+}
+
+fn finding_id(id: &str) -> Result<String, String> {
+    natives::check_finding_id(id).map(|()| id.to_owned())
+}
+
+fn as_strs(ids: &[String]) -> Vec<&str> {
+    ids.iter().map(String::as_str).collect()
+}
+
+pub(super) fn run(session: &AdminSession<'_>, args: &DoctorArgs) -> NativeResult<ExitCode> {
+    if !args.fix.is_empty() {
+        return run_fix(session, &as_strs(&args.fix), &args.change);
+    }
+    if args.change.yes || args.change.undo.is_some() {
+        return Err(usage_error(
+            "fix",
+            "--yes and --undo need --fix ID; without it, doctor changes nothing",
+        ));
+    }
+
+    let snapshot = session.snapshot(args.dump.as_deref().or(args.file.as_deref()))?;
+    let mut findings = diagnose(&snapshot, &as_strs(&args.only));
+    findings.retain(|finding| finding.severity <= args.severity.into());
+
+    // A filter must not make a tree look healthy that was not read.
+    let is_judged = snapshot.tree.is_whole();
+    if !is_judged && findings.iter().all(|finding| finding.id != "tree-incomplete") {
+        session.note("only a part of the tree could be read; `agencysh doctor --only tree-incomplete` says which");
+    }
+    if session.is_text() {
+        show(session, &findings)
+    } else {
+        session.emit(json!(findings))?
+    }
+    Ok(if findings.is_empty() { ExitCode::OK } else { ExitCode::FINDINGS })
+}
+
+fn show(session: &AdminSession<'_>, findings: &[Finding]) {
+    let mut by_impact = BTreeMap::new();
+    for finding in findings {
+        show_finding(session, finding);
+        session.say("");
+        *by_impact.entry(finding.impact).or_insert(0) += 1;
+    }
+
+    let impacts: Vec<_> =
+        by_impact.iter().map(|(impact, number)| format!("{number} {}", impact.label())).collect();
+    match findings.len() {
+        0 => session.say("no problems found"),
+        all => {
+            session.say_wrapped(&format!("{}: {}", count(all, "finding"), impacts.join(", ")), 4)
+        }
+    }
+}
+
+fn show_finding(session: &AdminSession<'_>, finding: &Finding) {
+    let others = match finding.paths.len() - 1 {
+        0 => String::new(),
+        others => format!(" and {others} more"),
+    };
+    session.say_wrapped(&format!("{}: {}", finding.severity.label(), finding.consequence), 4);
+    session.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
+    session.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
+    session.say_wrapped(
+        &format!("    [{}] {}, at {}{others}", finding.id, finding.impact.label(), finding.path),
+        DETAIL_INDENT,
+    );
+}
+
+fn run_fix(
+    session: &AdminSession<'_>,
+    ids: &[&str],
+    options: &ChangeOptions,
+) -> NativeResult<ExitCode> {
+    let client = session.client()?;
+    let mut snapshot = client.snapshot(&[])?;
+    if !snapshot.tree.is_whole() {
+        // The agents name no leader: wait for one, or fail as any read does.
+        snapshot = client.snapshot_of_tree()?;
+    }
+    let change = fix(&snapshot, ids);
+    let remaining = diagnose(change.result(), ids);
+
+    for finding in &remaining {
+        session.note(&format!(
+            "no safe fix for [{}] {}; next: {}",
+            finding.id, finding.explanation, finding.next_step
+        ));
+    }
+    if change.steps().is_empty() && remaining.is_empty() {
+        session.say("no problems found");
+    }
+    let outcome = if change.steps().is_empty() && session.is_text() {
+        ChangeOutcome::Unneeded
+    } else {
+        session.apply(&client, &change, options)?
+    };
+
+    if outcome == ChangeOutcome::Applied {
+        session.report_done(&change);
+    }
+    Ok(match outcome {
+        ChangeOutcome::Declined => ExitCode::FINDINGS,
+        ChangeOutcome::Applied | ChangeOutcome::Unneeded if !remaining.is_empty() => {
+            ExitCode::FINDINGS
+        }
+        other => other.exit_code(),
+    })
+}

@@ -1,0 +1,118 @@
+//! Follows jobs of the supervision until they end.
+
+use std::time::Duration;
+
+use agencysh_model::{Job, JobState, Tree};
+
+use super::AdminSession;
+use crate::client::{AgencyClient, ChangeSubscription};
+use crate::natives::NativeResult;
+
+/// Longest time between two looks at the jobs; a change ends the wait earlier.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How a job has ended.
+pub(super) enum JobEnd {
+    Finished,
+    /// It has failed or is gone, for this reason.
+    Failed(String),
+    /// It stays queued, as there is no supervision; the user has been told.
+    NotRun,
+}
+
+/// The jobs of an agency, as they change.
+pub(super) struct JobWatch<'a> {
+    client: &'a AgencyClient,
+    changes: ChangeSubscription,
+}
+
+impl<'a> JobWatch<'a> {
+    pub(super) fn new(client: &'a AgencyClient) -> Self {
+        Self { client, changes: client.subscribe(&["Target"]) }
+    }
+
+    /// A tree with all jobs.
+    pub(super) fn read(&self) -> NativeResult<Tree> {
+        let paths = JobState::ALL.map(JobState::path);
+        Ok(Tree::from(self.client.read(&paths.each_ref().map(String::as_str))?))
+    }
+
+    pub(super) fn wait(&self) -> NativeResult<()> {
+        self.changes.wait(POLL_INTERVAL, self.client.deadline())?;
+        Ok(())
+    }
+}
+
+/// `None` while a job is queued or running.
+pub(super) fn job_end(jobs: &Tree, id: &str) -> Option<JobEnd> {
+    let Some(job) = JobState::ALL.into_iter().find_map(|state| Job::find(jobs, state, id)) else {
+        return Some(JobEnd::Failed("it has been removed".to_owned()));
+    };
+    match job.state {
+        JobState::ToDo | JobState::Pending => None,
+        JobState::Finished => Some(JobEnd::Finished),
+        JobState::Failed => {
+            Some(JobEnd::Failed(job.string("reason").unwrap_or("no reason given").to_owned()))
+        }
+    }
+}
+
+/// Returns whether the agency has a supervision, without which nothing is worth waiting for.
+pub(super) fn has_supervision(client: &AgencyClient) -> NativeResult<bool> {
+    Ok(client.config(None)?["configuration"]["supervision"] != false)
+}
+
+/// Tells the user what an interrupt or an error leaves behind.
+pub(super) fn note_if_stopped<T>(
+    session: &AdminSession<'_>,
+    result: NativeResult<T>,
+) -> NativeResult<T> {
+    result.inspect_err(|_| {
+        session.note("stopped; jobs that exist continue, and the same command resumes")
+    })
+}
+
+/// Shows the progress of a job and its parts until it ends.
+pub(super) fn follow(
+    session: &AdminSession<'_>,
+    client: &AgencyClient,
+    id: &str,
+) -> NativeResult<JobEnd> {
+    if !has_supervision(client)? {
+        session.note(&format!("job {id} does not run: the supervision of this agency is disabled"));
+        return Ok(JobEnd::NotRun);
+    }
+    let watch = JobWatch::new(client);
+    let mut shown = String::new();
+    let mut wait_for_end = || loop {
+        let jobs = watch.read()?;
+        if let Some(end) = job_end(&jobs, id) {
+            return Ok(end);
+        }
+        let line = describe(&jobs, id);
+        if line != shown {
+            session.note(&line);
+            shown = line;
+        }
+        watch.wait()?;
+    };
+    note_if_stopped(session, wait_for_end())
+}
+
+/// Such as `job 7 is running: 3 of 8 parts finished`.
+fn describe(jobs: &Tree, id: &str) -> String {
+    if Job::find(jobs, JobState::ToDo, id).is_some() {
+        return format!("job {id} is queued");
+    }
+    let parts = JobState::ALL
+        .map(|state| Job::all(jobs, state).filter(|job| job.parent() == Some(id)).count());
+    match (parts, parts.iter().sum::<usize>()) {
+        (_, 0) => format!("job {id} is running"),
+        ([_, _, finished, 0], all) => {
+            format!("job {id} is running: {finished} of {all} parts finished")
+        }
+        ([_, _, finished, failed], all) => {
+            format!("job {id} is running: {finished} of {all} parts finished, {failed} failed")
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! `server clean-out`, `server resign`, `server remove` and `server maintenance`.
+
+use std::time::Duration;
+
+use agencysh_doctor::Change;
+use agencysh_doctor::repair::{job, maintenance, server};
+use agencysh_doctor::words::{listed, server_with_state};
+use agencysh_model::{Role, Server, Tree};
+use clap::{Subcommand, ValueEnum};
+use serde_json::json;
+
+use super::change::{ChangeOptions, ChangeOutcome, EXIT_CODES};
+use super::progress::{self, JobEnd};
+use super::settings::wait_for_supervision;
+use super::{AdminSession, ExitCode, refusal_error};
+use crate::cli::parse_seconds;
+use crate::client::AgencyClient;
+use crate::natives::NativeResult;
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum ServerCommand {
+    /// Move all shards and logs away from a DB-server, and wait for the end; without a server, list them
+    ///
+    /// Ctrl-C ends only the display; the same command resumes it, and --abort stops the job.
+    #[command(after_help = EXIT_CODES)]
+    CleanOut {
+        /// Id, short name or endpoint of the DB-server
+        server: Option<String>,
+        /// Abort this clean-out or move instead
+        #[arg(long, value_name = "JOB", conflicts_with = "server")]
+        abort: Option<String>,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+    /// Give the leaderships of a DB-server to its followers, as before a restart, and wait for the end
+    ///
+    /// The server keeps its data as a follower, and gets the leaderships back after its restart.
+    #[command(after_help = EXIT_CODES)]
+    Resign {
+        /// Id, short name or endpoint of the DB-server
+        server: String,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+    /// Remove a FAILED DB-server or coordinator that nothing is planned on; without a server, list the FAILED ones
+    ///
+    /// A removed server that returns registers again.
+    #[command(after_help = EXIT_CODES)]
+    Remove {
+        /// Id, short name or endpoint of the server
+        server: Option<String>,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+    /// Let a DB-server be down for a time without a failover, or end that
+    #[command(after_help = EXIT_CODES)]
+    Maintenance {
+        /// Id, short name or endpoint of the DB-server
+        server: String,
+        #[arg(value_enum)]
+        mode: Switch,
+        /// Duration of the maintenance
+        #[arg(long = "for", value_name = "SECONDS", default_value = "3600", value_parser = parse_seconds)]
+        duration: Duration,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(in crate::cli) enum Switch {
+    On,
+    Off,
+}
+
+pub(super) fn run(session: &AdminSession<'_>, command: &ServerCommand) -> NativeResult<ExitCode> {
+    match command {
+        ServerCommand::CleanOut { abort: Some(job), change, .. } => abort(session, job, change),
+        ServerCommand::CleanOut { server: Some(name), change, .. } => session.change(
+            change,
+            |snapshot| server::clean_out(snapshot, name),
+            |client| has_none_left(session, client, name, false),
+        ),
+        ServerCommand::CleanOut { .. } => list(session, "no DB-server can be cleaned out", |one| {
+            one.role() == Some(Role::DbServer) && one.is_good() && !one.is_cleaned()
+        }),
+        ServerCommand::Resign { server: name, change } => session.change(
+            change,
+            |snapshot| server::resign(snapshot, name),
+            |client| has_none_left(session, client, name, true),
+        ),
+        ServerCommand::Remove { server: Some(name), change } => {
+            session.change(change, |snapshot| server::remove(snapshot, name), |_| Ok(true))
+        }
+        ServerCommand::Remove { .. } => list(session, "no server is FAILED", |one| one.is_failed()),
+        ServerCommand::Maintenance { server: name, mode, duration, change } => {
+            let is_in_effect = |tree: &Tree| {
+                tree.find_server(name)
+                    .is_none_or(|one| one.is_in_maintenance() == (*mode == Switch::On))
+            };
+            session.change(
+                change,
+                |snapshot| match mode {
+                    Switch::On => maintenance::start_for_server(snapshot, name, *duration),
+                    Switch::Off => maintenance::stop_for_server(snapshot, name),
+                },
+                |client| {
+                    let paths = [
+                        "Current/MaintenanceDBServers",
+                        "Current/ServersRegistered",
+                        "Supervision/Health",
+                        "Target/MapUniqueToShortID",
+                    ];
+                    wait_for_supervision(session, client, &paths, is_in_effect)
+                },
+            )
+        }
+    }
+}
+
+/// A job also counts as finished if it had to leave some shards or logs where they are.
+fn has_none_left(
+    session: &AdminSession<'_>,
+    client: &AgencyClient,
+    name: &str,
+    leaders_only: bool,
+) -> NativeResult<bool> {
+    let tree = client.snapshot_of_tree()?.tree;
+    let Some(found) = tree.find_server(name) else { return Ok(true) };
+    let left = server::replicas_on(&tree, found.id, leaders_only);
+    if !left.is_empty() {
+        let verb = if leaders_only { "leads" } else { "has" };
+        session.note(&format!(
+            "the job has ended, but {} still {verb} {}",
+            found.name(),
+            listed(&left)
+        ));
+    }
+    Ok(left.is_empty())
+}
+
+fn abort(session: &AdminSession<'_>, id: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
+    let client = session.client()?;
+    let change = Change::of(&client.snapshot_of_tree()?, |snapshot| job::abort(snapshot, id))
+        .map_err(refusal_error)?;
+    match session.apply(&client, &change, options)? {
+        ChangeOutcome::Applied => {}
+        ChangeOutcome::Unneeded if !options.dry_run => {}
+        other => return Ok(other.exit_code()),
+    }
+
+    match progress::follow(session, &client, id)? {
+        JobEnd::Failed(_) => session.report_done(&change),
+        JobEnd::Finished => {
+            session.say(&format!("job {id} has finished before it could be aborted"))
+        }
+        JobEnd::NotRun => return Ok(ExitCode::FAILED),
+    }
+    Ok(ExitCode::OK)
+}
+
+fn list(
+    session: &AdminSession<'_>,
+    none: &str,
+    is_listed: impl Fn(&Server<'_>) -> bool,
+) -> NativeResult<ExitCode> {
+    let snapshot = session.client()?.snapshot_of_tree()?;
+    let mut ids = Vec::new();
+    for server in snapshot.tree.known_servers().into_iter().filter(is_listed) {
+        session.say(&format!("{} {}", server.id, server_with_state(&snapshot, server.id)));
+        ids.push(server.id);
+    }
+    if ids.is_empty() {
+        session.say(none);
+    }
+    session.emit(json!(ids))?;
+    Ok(ExitCode::OK)
+}

@@ -1,0 +1,128 @@
+//! `collection set`, `maintenance on` and `maintenance off`.
+
+use std::time::{Duration, Instant};
+
+use agencysh_doctor::repair::collection::{self, Settings};
+use agencysh_doctor::repair::maintenance;
+use agencysh_model::Tree;
+use clap::{ArgGroup, Args, Subcommand};
+
+use super::change::{ChangeOptions, EXIT_CODES};
+use super::progress::has_supervision;
+use super::{AdminSession, ExitCode};
+use crate::cli::parse_seconds;
+use crate::client::AgencyClient;
+use crate::natives::NativeResult;
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum CollectionCommand {
+    /// Change the write concern, waitForSync or a missing sharding strategy of the collections of a database
+    ///
+    /// With replication version 2, their collection groups are changed, with all their collections.
+    Set(SetArgs),
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = EXIT_CODES, group = ArgGroup::new("settings").required(true).multiple(true))]
+pub(in crate::cli) struct SetArgs {
+    /// The database of the collections
+    #[arg(value_name = "DATABASE")]
+    database_name: String,
+    /// Only this collection; otherwise the write concern also becomes the default of the database
+    #[arg(long, value_name = "NAME")]
+    collection: Vec<String>,
+    /// The number of replicas that must be in sync for a write
+    #[arg(long, value_name = "NUMBER", group = "settings")]
+    write_concern: Option<u64>,
+    /// Whether a write waits for the disk; system collections get it only if they are named
+    #[arg(long, value_name = "BOOLEAN", group = "settings")]
+    wait_for_sync: Option<bool>,
+    /// The strategy of collections that have none: `hash` for those created since version 3.4
+    #[arg(long, value_name = "NAME", group = "settings")]
+    sharding_strategy: Option<String>,
+    #[command(flatten)]
+    change: ChangeOptions,
+}
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum MaintenanceCommand {
+    /// Stop the supervision: no health is monitored, nothing fails over, and no job runs
+    #[command(after_help = EXIT_CODES)]
+    On {
+        /// Duration of the maintenance
+        #[arg(long = "for", value_name = "SECONDS", default_value = "3600", value_parser = parse_seconds)]
+        duration: Duration,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+    /// Let the supervision continue, and remove the expired lock of a hot backup
+    #[command(after_help = EXIT_CODES)]
+    Off {
+        /// Also remove a lock of a hot backup that has not expired
+        #[arg(long)]
+        force: bool,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+}
+
+pub(super) fn set_collections(
+    session: &AdminSession<'_>,
+    args: &SetArgs,
+) -> NativeResult<ExitCode> {
+    let settings = Settings {
+        collections: args.collection.clone(),
+        write_concern: args.write_concern,
+        wait_for_sync: args.wait_for_sync,
+        sharding_strategy: args.sharding_strategy.clone(),
+    };
+    session.change(
+        &args.change,
+        |snapshot| collection::set(snapshot, &args.database_name, &settings),
+        |_| Ok(true),
+    )
+}
+
+pub(super) fn maintenance(
+    session: &AdminSession<'_>,
+    command: &MaintenanceCommand,
+) -> NativeResult<ExitCode> {
+    let wait_for_mode = |client: &AgencyClient, mode: &str| {
+        let is_in_effect =
+            |tree: &Tree| tree.string("/arango/Supervision/State/Mode") == Some(mode);
+        wait_for_supervision(session, client, &["Supervision/State"], is_in_effect)
+    };
+    match command {
+        MaintenanceCommand::On { duration, change } => session.change(
+            change,
+            |snapshot| maintenance::start(snapshot, *duration),
+            |client| wait_for_mode(client, "Maintenance"),
+        ),
+        MaintenanceCommand::Off { force, change } => session.change(
+            change,
+            |snapshot| maintenance::stop(snapshot, *force),
+            |client| wait_for_mode(client, "Normal"),
+        ),
+    }
+}
+
+/// Waits until the supervision has acted on a request, for at most the timeout of an operation; returns whether it has.
+pub(super) fn wait_for_supervision(
+    session: &AdminSession<'_>,
+    client: &AgencyClient,
+    paths: &[&str],
+    is_in_effect: impl Fn(&Tree) -> bool,
+) -> NativeResult<bool> {
+    if !has_supervision(client)? {
+        return Ok(true);
+    }
+    let (changes, start) = (client.subscribe(paths), Instant::now());
+    while !is_in_effect(&Tree::from(client.read(paths)?)) {
+        let Some(left) = client.timeout().checked_sub(start.elapsed()) else {
+            session.note("the request is written, but the supervision has not acted on it; see `agencysh doctor`");
+            return Ok(false);
+        };
+        changes.wait(left, client.deadline())?;
+    }
+    Ok(true)
+}

@@ -1,0 +1,294 @@
+//! `shard move`, `shard rebalance`, `shard resync` and `shard failover`.
+
+use std::collections::VecDeque;
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+
+use agencysh_doctor::Change;
+use agencysh_doctor::repair::rebalance::{self, Move, Rebalancing};
+use agencysh_doctor::repair::shard;
+use agencysh_doctor::words::{count, names, server_with_state};
+use agencysh_model::{Shard, Snapshot};
+use clap::{Args, Subcommand};
+use serde_json::json;
+
+use super::change::{self, ChangeOptions, EXIT_CODES};
+use super::progress::{JobEnd, JobWatch, has_supervision, job_end, note_if_stopped};
+use super::{AdminSession, ExitCode, usage_error};
+use crate::client::AgencyClient;
+use crate::natives::NativeResult;
+
+/// Number of times that moves are decided anew because the cluster has changed, as it does all the time meanwhile.
+const MAX_ATTEMPTS: usize = 20;
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum ShardCommand {
+    /// Move a replica of a shard to another DB-server, and wait for the end
+    ///
+    /// Shards that are distributed like it move along. If FROM is the leader and TO a follower, they change roles.
+    #[command(after_help = EXIT_CODES)]
+    Move {
+        /// A shard, such as s1234
+        shard: String,
+        /// The DB-server that has the replica
+        from: String,
+        /// The DB-server that gets it
+        to: String,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+    /// Move replicas until all DB-servers have about the same number
+    ///
+    /// Leaves out servers in maintenance, and shards that are being created or changed, are not in sync, or have
+    /// replicated logs. Ctrl-C stops: moves that have begun are completed, and the same command resumes.
+    #[command(after_help = EXIT_CODES)]
+    Rebalance(RebalanceArgs),
+    /// Replace a follower that stays out of sync; without arguments, list these
+    ///
+    /// Takes the follower from the shard and from those that are distributed like it. The supervision then adds a
+    /// follower, on the same or another server, that copies the shards anew.
+    #[command(after_help = EXIT_CODES)]
+    Resync {
+        /// A shard, such as s1234
+        #[arg(requires = "server")]
+        shard: Option<String>,
+        /// The follower
+        server: Option<String>,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+    /// Make a follower the leader of a shard whose leader is lost; without arguments, list these shards
+    ///
+    /// Shards that are distributed like it follow. WRITES THAT THE FOLLOWER LACKS ARE LOST; the preview says whether it
+    /// may lack any. A follower is refused while another one has more.
+    #[command(after_help = EXIT_CODES)]
+    Failover {
+        /// A shard, such as s1234
+        shard: Option<String>,
+        /// The new leader [default: a follower that has all writes]
+        server: Option<String>,
+        #[command(flatten)]
+        change: ChangeOptions,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct RebalanceArgs {
+    /// Only show the moves for this dump
+    #[arg(short, long, value_name = "FILE", conflicts_with = "yes")]
+    dump: Option<PathBuf>,
+    /// Maximum number of moves
+    #[arg(long, value_name = "NUMBER", default_value = "100")]
+    max: NonZeroUsize,
+    /// Number of moves at a time
+    #[arg(long, value_name = "NUMBER", default_value = "5")]
+    parallel: NonZeroUsize,
+    #[command(flatten)]
+    change: ChangeOptions,
+}
+
+pub(super) fn run(session: &AdminSession<'_>, command: &ShardCommand) -> NativeResult<ExitCode> {
+    match command {
+        ShardCommand::Move { shard, from, to, change } => session.change(
+            change,
+            |snapshot| shard::move_replica(snapshot, shard, from, to),
+            |_| Ok(true),
+        ),
+        ShardCommand::Rebalance(args) => run_rebalance(session, args),
+        ShardCommand::Resync { shard: Some(shard), server: Some(server), change } => {
+            session.change(change, |snapshot| shard::resync(snapshot, shard, server), |_| Ok(true))
+        }
+        ShardCommand::Resync { .. } => {
+            list(session, "no follower lacks writes", |snapshot, shard| {
+                let stale = shard::stale_followers(shard);
+                (!stale.is_empty()).then(|| format!("not in sync: {}", names(snapshot, stale)))
+            })
+        }
+        ShardCommand::Failover { shard: Some(shard), server, change } => session.change(
+            change,
+            |snapshot| shard::failover(snapshot, shard, server.as_deref()),
+            |_| Ok(true),
+        ),
+        ShardCommand::Failover { .. } => {
+            list(session, "no shard has lost its leader", |snapshot, shard| {
+                let leader = shard.leader().filter(|_| shard::needs_failover(shard))?;
+                let followers = names(snapshot, shard.planned().into_iter().skip(1));
+                let complete =
+                    names(snapshot, shard.complete_copies().into_iter().filter(|id| *id != leader));
+                Some(format!(
+                    "leader {}; followers: {followers}; with all writes: {complete}",
+                    server_with_state(snapshot, leader)
+                ))
+            })
+        }
+    }
+}
+
+/// Lists the shards about which `state` has something to say.
+fn list(
+    session: &AdminSession<'_>,
+    none: &str,
+    state: impl Fn(&Snapshot, &Shard<'_>) -> Option<String>,
+) -> NativeResult<ExitCode> {
+    let snapshot = session.client()?.snapshot_of_tree()?;
+    let mut rows = Vec::new();
+    for shard in snapshot.tree.shards() {
+        let Some(state) = state(&snapshot, &shard) else { continue };
+        let collection = shard.collection.full_name();
+        session.say(&format!("{} of {collection}: {state}", shard.name));
+        rows.push(json!({
+            "shard": shard.name, "collection": collection, "planned": shard.planned(),
+            "complete_copies": shard.complete_copies(),
+        }));
+    }
+    if rows.is_empty() {
+        session.say(none);
+    }
+    session.emit(rows.into())?;
+    Ok(ExitCode::OK)
+}
+
+fn run_rebalance(session: &AdminSession<'_>, args: &RebalanceArgs) -> NativeResult<ExitCode> {
+    let snapshot = match &args.dump {
+        Some(dump) => session.snapshot(Some(dump))?,
+        None => session.client()?.snapshot_of_tree()?,
+    };
+    if !snapshot.tree.is_whole() {
+        return Err(usage_error(
+            "dump",
+            "the dump has only a part of the tree; `agencysh doctor` says which",
+        ));
+    }
+    let Rebalancing { replicas, running, moves } = rebalance::plan(&snapshot, args.max.get());
+
+    for (id, number) in &replicas {
+        session.say(&format!("{} has {}", names(&snapshot, [&**id]), count(*number, "replica")));
+    }
+    if !running.is_empty() {
+        session.say(&format!(
+            "under way since an earlier run, and counted as done: {}",
+            count(running.len(), "move")
+        ));
+    }
+    for planned in &moves {
+        session.say(&format!("would {}", planned.action));
+    }
+    session.emit(json!({ "replicas": replicas, "running": running, "moves": moves }))?;
+
+    if moves.is_empty() {
+        session.say("no move that is possible now improves the balance");
+    } else if args.dump.is_none() {
+        session.say("this cannot be undone: the supervision starts each job at once");
+        if let Some(outcome) = session.ask(&args.change)? {
+            return Ok(outcome.exit_code());
+        }
+    }
+    if args.dump.is_some() || args.change.dry_run || moves.is_empty() && running.is_empty() {
+        return Ok(ExitCode::OK);
+    }
+
+    let client = session.client()?;
+    let cluster_id = snapshot.tree.string("/arango/Cluster").map(str::to_owned);
+    let mut queue = MoveQueue {
+        session,
+        client: &client,
+        cluster_id,
+        waiting: moves.into(),
+        running,
+        moved: 0,
+        failed: 0,
+    };
+    note_if_stopped(session, queue.carry_out(args.parallel.get()))
+}
+
+/// The moves of a rebalancing. Each is decided anew when its turn comes, as a change of its own.
+struct MoveQueue<'a> {
+    session: &'a AdminSession<'a>,
+    client: &'a AgencyClient,
+    /// The cluster that the user has agreed to change.
+    cluster_id: Option<String>,
+    waiting: VecDeque<Move>,
+    /// The ids of the jobs that have not ended.
+    running: Vec<String>,
+    moved: usize,
+    failed: usize,
+}
+
+impl MoveQueue<'_> {
+    fn carry_out(&mut self, parallel: usize) -> NativeResult<ExitCode> {
+        if !has_supervision(self.client)? {
+            self.session.note("nothing is moved: the supervision of this agency is disabled");
+            return Ok(ExitCode::FAILED);
+        }
+        let watch = JobWatch::new(self.client);
+        while !self.waiting.is_empty() || !self.running.is_empty() {
+            let free = parallel.saturating_sub(self.running.len()).min(self.waiting.len());
+            let batch: Vec<Move> = self.waiting.drain(..free).collect();
+            if !batch.is_empty() {
+                self.start(&batch)?;
+            }
+            if !self.collect_ended(&watch)? && !self.running.is_empty() {
+                watch.wait()?;
+            }
+        }
+
+        let failed =
+            if self.failed == 0 { String::new() } else { format!(", {} not", self.failed) };
+        self.session.say(&format!("{} done{failed}", count(self.moved, "move")));
+        Ok(if self.failed == 0 { ExitCode::OK } else { ExitCode::FAILED })
+    }
+
+    fn start(&mut self, batch: &[Move]) -> NativeResult<()> {
+        for _ in 0..MAX_ATTEMPTS {
+            let snapshot = self.client.snapshot_of_tree()?;
+            if snapshot.tree.string("/arango/Cluster") != self.cluster_id.as_deref() {
+                break;
+            }
+            let mut change = Change::new(&snapshot);
+            let refusals = batch.iter().filter_map(|Move { shard, from, to, .. }| {
+                let refusal =
+                    change.add(|snapshot| shard::move_replica(snapshot, shard, from, to)).err()?;
+                Some(format!("{shard} is not moved: {refusal}"))
+            });
+            let refusals: Vec<String> = refusals.collect();
+
+            if change
+                .transaction()
+                .map_or(Ok(true), |transaction| change::send(self.client, &transaction))?
+            {
+                self.running.extend(change.steps().iter().filter_map(|step| step.job.clone()));
+                self.failed += refusals.len();
+                refusals.iter().for_each(|refusal| self.session.note(refusal));
+                return Ok(());
+            }
+        }
+        self.session
+            .note(&format!("{} left out: the cluster keeps changing", count(batch.len(), "move")));
+        self.failed += batch.len();
+        Ok(())
+    }
+
+    /// Counts the jobs that have ended; returns whether there are any.
+    fn collect_ended(&mut self, watch: &JobWatch<'_>) -> NativeResult<bool> {
+        let (jobs, before) = (watch.read()?, self.running.len());
+        for id in std::mem::take(&mut self.running) {
+            match job_end(&jobs, &id) {
+                None | Some(JobEnd::NotRun) => self.running.push(id),
+                Some(JobEnd::Finished) => self.moved += 1,
+                Some(JobEnd::Failed(reason)) => {
+                    self.session.note(&format!("job {id} has failed: {reason}"));
+                    self.failed += 1;
+                }
+            }
+        }
+
+        let (running, waiting) = (self.running.len(), self.waiting.len());
+        if running < before {
+            self.session.note(&format!(
+                "{} moved, {} failed, {running} running, {waiting} waiting",
+                self.moved, self.failed
+            ));
+        }
+        Ok(running < before)
+    }
+}
