@@ -13,5 +13,6 @@ mod partition;
 mod reboots;
 mod recorder;
 mod removal;
+mod restarts;
 mod support;
 mod suspended;
