@@ -38,6 +38,39 @@ pub fn violations(states: &[Value], events: &[Event]) -> Vec<String> {
     found
 }
 
+/// Replaces unknown outcomes by what the longest log says about them.
+///
+/// Each unknown outcome doubles the orders that the check of linearizability may have to try. With the log, hardly any
+/// is left, and the check gets stricter: reads have to agree with the log.
+pub fn with_known_outcomes(states: &[Value], events: &[Event]) -> Vec<Event> {
+    let log = states.iter().map(entries).max_by_key(Vec::len).unwrap_or_default();
+    let first = log.iter().map(|entry| entry.index).find(|index| *index > 0).unwrap_or(0);
+    let logged: HashMap<&str, u64> =
+        log.iter().map(|entry| (&*entry.client_id, entry.index)).collect();
+    // The time at which all entries up to this index are known to be committed.
+    let committed_by = |index: u64| {
+        events.iter().filter(|other| other.index >= Some(index)).map(|other| other.end).min()
+    };
+
+    let resolve = |event: &Event| {
+        let Some(id) = event.id.as_deref().filter(|_| matches!(event.outcome, Outcome::Unknown))
+        else {
+            return event.clone();
+        };
+        let may_be_compacted =
+            first > 1 && committed_by(first).is_none_or(|time| event.begin < time);
+        match logged.get(id) {
+            Some(index) => {
+                let end = committed_by(*index).unwrap_or(u64::MAX).max(event.begin + 1);
+                Event { outcome: Outcome::Applied(None), end, ..event.clone() }
+            }
+            None if may_be_compacted => event.clone(),
+            None => Event { outcome: Outcome::NotApplied, ..event.clone() },
+        }
+    };
+    events.iter().map(resolve).collect()
+}
+
 /// Different entries at the same index.
 fn conflicting_entries(logs: &[Vec<Entry>]) -> Vec<String> {
     let mut known: BTreeMap<u64, &Entry> = BTreeMap::new();

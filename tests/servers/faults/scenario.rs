@@ -122,7 +122,8 @@ impl Scenario {
         let events = self.history.events();
         let mut violations = self.monitor.violations();
         violations.extend(audit::violations(&states, &events));
-        violations.extend(linearizability::violations(&events));
+        violations
+            .extend(linearizability::violations(&audit::with_known_outcomes(&states, &events)));
         assert!(violations.is_empty(), "{}", violations.join("\n"));
     }
 
