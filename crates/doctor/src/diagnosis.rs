@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, HashMap};
 use agencysh_model::Snapshot;
 use serde_json::Value as Json;
 
-use crate::checks::{self, Check, Keys, Subjects};
+use crate::checks::{self, Check, Keys, Scope};
 use crate::finding::Problem;
 use crate::{Change, Finding, Refusal};
 
@@ -80,26 +80,37 @@ pub fn fix(snapshot: &Snapshot, ids: &[&str]) -> Change {
 }
 
 fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<Found> {
-    let subjects = Subjects::of(snapshot);
     // In an excerpt, a problem counts only if its check has found all that it looked for.
     let tree =
         if snapshot.tree.is_whole() { snapshot.tree.clone() } else { snapshot.tree.recording() };
     let watched = Snapshot { tree, ..snapshot.clone() };
+    let was_uncertain = || watched.tree.take_reads().is_uncertain;
+
+    // There may be many thousand entries, so that each is looked up once for all checks of its scope.
+    let mut by_scope: BTreeMap<Scope, Vec<(usize, &Check)>> = BTreeMap::new();
+    for (rank, check) in checks::all().enumerate() {
+        if only.is_empty() || only.contains(&check.id) {
+            by_scope.entry(check.scope).or_default().push((rank, check));
+        }
+    }
 
     let mut found = Vec::new();
-    for check in checks::all().filter(|check| only.is_empty() || only.contains(&check.id)) {
-        for keys in check.subjects(snapshot, &subjects).iter() {
-            let problems = check.run(&watched, keys);
-            if !watched.tree.take_reads().is_uncertain {
-                found.extend(problems.into_iter().map(|problem| Found {
-                    check,
-                    keys: keys.clone(),
-                    problem,
-                }));
+    for (scope, checks) in by_scope {
+        for keys in scope.keys(&snapshot.tree) {
+            let subject = scope.subject(&watched.tree, &keys);
+            let (false, Some(subject)) = (was_uncertain(), subject) else { continue };
+
+            for &(rank, check) in &checks {
+                let problems = (check.examine)(&watched, &subject);
+                if !was_uncertain() {
+                    let one = |problem| (rank, Found { check, keys: keys.clone(), problem });
+                    found.extend(problems.into_iter().map(one));
+                }
             }
         }
     }
-    found
+    found.sort_by_key(|(rank, _)| *rank);
+    found.into_iter().map(|(_, one)| one).collect()
 }
 
 fn add_fixes<'a>(change: &mut Change, found: impl Iterator<Item = &'a Found>) {
@@ -109,8 +120,9 @@ fn add_fixes<'a>(change: &mut Change, found: impl Iterator<Item = &'a Found>) {
             let is_same = |again: &Problem| {
                 again.consequence == problem.consequence && again.cause == problem.cause
             };
-            let fix =
-                check.run(snapshot, keys).into_iter().filter(is_same).find_map(|again| again.fix);
+            let subject = check.scope.subject(&snapshot.tree, keys);
+            let problems = subject.map(|subject| (check.examine)(snapshot, &subject));
+            let fix = problems.into_iter().flatten().filter(is_same).find_map(|again| again.fix);
             fix.ok_or_else(|| Refusal::WrongState("the problem is gone".to_owned()))
         });
     }

@@ -198,8 +198,14 @@ fn compare_reports(
         .flat_map(|all| all.iter());
 
     let mut problems = Vec::new();
-    for (shard, report) in reports.filter(|(_, report)| !indexes(report).is_empty()) {
-        let reported = indexes(report);
+    // The shards of a collection mostly report the same.
+    let mut faultless: &[Value] = &[];
+    for (shard, report) in reports {
+        let (reported, known) = (indexes(report), problems.len());
+        if reported.is_empty() || reported == faultless {
+            continue;
+        }
+
         let find = |all: &[Value], index: &Value| {
             all.iter().position(|other| index_id(other) == index_id(index))
         };
@@ -216,6 +222,9 @@ fn compare_reports(
         {
             let node = collection.current.child(&**shard).at("indexes");
             problems.push(impact.at(&node, consequence, cause).of_named_shard(collection, shard));
+        }
+        if problems.len() == known {
+            faultless = reported;
         }
     }
     problems

@@ -2,15 +2,19 @@
 //!
 //! A check looks at one entry, such as a shard, and returns its problems. `findings.md` explains each finding to users.
 
-/// Builds a table of checks: the id of the finding, its [`Scope`], and a function that returns any number of problems.
+/// Builds a table of checks: the id of the finding, its [`Scope`] with an optional condition, and a function that
+/// returns any number of problems.
 macro_rules! checks {
-    ($($id:literal: $scope:ident $([$($parent:expr),+])? => $function:ident;)*) => {
+    ($($id:literal: $scope:ident $([$($parent:expr),+])? $(if $condition:ident)? => $function:ident;)*) => {
         pub(super) const CHECKS: &[super::Check] = &[$(super::Check {
             id: $id,
-            scope: super::Scope::$scope(
-                $(&[$($parent),+],)?
-                |snapshot, subject| $function(snapshot, subject).into_iter().collect(),
-            ),
+            scope: super::Scope::$scope $((&[$($parent),+]))?,
+            examine: |snapshot, subject| match subject {
+                super::Subject::$scope(subject) $(if $condition(subject))? => {
+                    $function(snapshot, subject).into_iter().collect()
+                }
+                _ => Vec::new(),
+            },
         }),*];
     };
 }
@@ -27,8 +31,6 @@ mod locks;
 mod logs;
 mod servers;
 mod shards;
-
-use std::borrow::Cow;
 
 use agencysh_model::{Collection, Job, JobState, Log, Node, Role, Server, Shard, Snapshot, Tree};
 
@@ -57,35 +59,49 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Check> {
 pub(crate) struct Check {
     /// The id of its finding.
     pub(crate) id: &'static str,
-    scope: Scope,
+    pub(crate) scope: Scope,
+    /// The problems of a subject of its scope.
+    pub(crate) examine: fn(&Snapshot, &Subject<'_>) -> Vec<Problem>,
 }
 
 /// What a check looks at, one at a time.
-enum Scope {
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Scope {
     /// The cluster as a whole.
-    Cluster(fn(&Snapshot, &Tree) -> Vec<Problem>),
+    Cluster,
     /// The children of these paths.
-    Entries(&'static [&'static str], fn(&Snapshot, &Entry<'_>) -> Vec<Problem>),
+    Entries(&'static [&'static str]),
     /// The entries of each database below these paths.
-    DatabaseEntries(&'static [&'static str], fn(&Snapshot, &Entry<'_>) -> Vec<Problem>),
+    DatabaseEntries(&'static [&'static str]),
     /// DB-servers and coordinators in the Plan.
-    Servers(fn(&Snapshot, &Server<'_>) -> Vec<Problem>),
+    Servers,
     /// Databases that are not being created.
-    Databases(fn(&Snapshot, &Entry<'_>) -> Vec<Problem>),
+    Databases,
     /// Collections that are not being created.
-    Collections(fn(&Snapshot, &Collection<'_>) -> Vec<Problem>),
-    /// Their shards.
-    Shards(fn(&Snapshot, &Shard<'_>) -> Vec<Problem>),
-    /// Their shards, unless a job is changing them.
-    IdleShards(fn(&Snapshot, &Shard<'_>) -> Vec<Problem>),
+    Collections,
+    /// Those of their shards that may have a problem.
+    Shards,
     /// Replicated logs in the Plan.
-    Logs(fn(&Snapshot, &Log<'_>) -> Vec<Problem>),
+    Logs,
     /// Jobs in `ToDo` and `Pending`.
-    OpenJobs(fn(&Snapshot, &Job) -> Vec<Problem>),
+    OpenJobs,
+}
+
+/// One entry of the [`Scope`] with the same name.
+pub(crate) enum Subject<'a> {
+    Cluster(&'a Tree),
+    Entries(Entry<'a>),
+    DatabaseEntries(Entry<'a>),
+    Servers(Server<'a>),
+    Databases(Entry<'a>),
+    Collections(Collection<'a>),
+    Shards(Shard<'a>),
+    Logs(Log<'a>),
+    OpenJobs(Box<Job>),
 }
 
 /// A child of a path.
-struct Entry<'a> {
+pub(crate) struct Entry<'a> {
     /// The path that the check has asked for.
     parent: &'a str,
     /// The name of the database, for [`Scope::DatabaseEntries`].
@@ -101,102 +117,73 @@ fn keys(first: &str, second: &str, third: &str) -> Keys {
     [first, second, third].map(str::to_owned)
 }
 
-/// The entries of which there may be many thousands, listed once for all checks.
-pub(crate) struct Subjects {
-    collections: Vec<Keys>,
-    /// Only those that may have a problem.
-    shards: Vec<Keys>,
-    logs: Vec<Keys>,
-}
-
-impl Subjects {
-    pub(crate) fn of(snapshot: &Snapshot) -> Self {
-        let tree = &snapshot.tree;
-        let shards = shards::suspects(tree);
-        Self {
-            collections: tree.collections().map(|one| keys(one.database, one.id, "")).collect(),
-            shards: shards
-                .map(|one| keys(one.collection.database, one.collection.id, one.name))
-                .collect(),
-            logs: tree.logs().map(|log| keys(log.database, &log.id, "")).collect(),
-        }
-    }
-}
-
-impl Check {
-    /// The entries to run this check for.
-    pub(crate) fn subjects<'a>(
-        &self,
-        snapshot: &Snapshot,
-        listed: &'a Subjects,
-    ) -> Cow<'a, [Keys]> {
-        let tree = &snapshot.tree;
+impl Scope {
+    /// The keys of all entries that may be in this scope.
+    pub(crate) fn keys(self, tree: &Tree) -> Vec<Keys> {
         let children = |parents: &[&'static str]| -> Vec<Keys> {
             let of = |parent: &'static str| {
                 tree.node(parent).keys().into_iter().map(move |key| keys(parent, key, ""))
             };
             parents.iter().copied().flat_map(of).collect()
         };
-        match self.scope {
-            Scope::Cluster(_) => vec![Keys::default()].into(),
-            Scope::Entries(parents, _) => children(parents).into(),
-            Scope::DatabaseEntries(parents, _) => {
-                let mut entries = Vec::new();
-                for [parent, database, _] in &children(parents) {
-                    let ids = tree.node(parent).child(database).keys();
-                    entries.extend(ids.into_iter().map(|id| keys(parent, database, id)));
-                }
-                entries.into()
+        let of_databases = |parents: &[&'static str]| {
+            let mut entries = Vec::new();
+            for [parent, database, _] in &children(parents) {
+                let ids = tree.node(parent).child(database).keys();
+                entries.extend(ids.into_iter().map(|id| keys(parent, database, id)));
             }
-            Scope::Servers(_) => children(&["Plan/DBServers", "Plan/Coordinators"]).into(),
-            Scope::Databases(_) => children(&["Plan/Databases"]).into(),
-            Scope::Collections(_) => listed.collections.as_slice().into(),
-            Scope::Shards(_) | Scope::IdleShards(_) => listed.shards.as_slice().into(),
-            Scope::Logs(_) => listed.logs.as_slice().into(),
-            Scope::OpenJobs(_) => children(&["Target/ToDo", "Target/Pending"]).into(),
+            entries
+        };
+        match self {
+            Self::Cluster => vec![Keys::default()],
+            Self::Entries(parents) => children(parents),
+            Self::DatabaseEntries(parents) => of_databases(parents),
+            Self::Servers => children(&["Plan/DBServers", "Plan/Coordinators"]),
+            Self::Databases => children(&["Plan/Databases"]),
+            Self::Collections => of_databases(&["Plan/Collections"]),
+            Self::Shards => shards::suspects(tree)
+                .map(|shard| keys(shard.collection.database, shard.collection.id, shard.name))
+                .collect(),
+            Self::Logs => tree.logs().map(|log| keys(log.database, &log.id, "")).collect(),
+            Self::OpenJobs => children(&["Target/ToDo", "Target/Pending"]),
         }
     }
 
-    /// The problems of an entry; none if it does not exist any more.
-    pub(crate) fn run(&self, snapshot: &Snapshot, [first, second, third]: &Keys) -> Vec<Problem> {
-        let tree = &snapshot.tree;
+    /// The entry with these keys, if it exists and is in this scope.
+    pub(crate) fn subject<'a>(
+        self,
+        tree: &'a Tree,
+        [first, second, third]: &'a Keys,
+    ) -> Option<Subject<'a>> {
         let entry = || {
             let node = tree.node(first).child(second);
             node.exists().then_some(Entry { parent: first, database: second, key: second, node })
         };
-        let collection = || tree.collection(first, second).filter(|found| !found.is_building());
-        let shard = || collection()?.shard(third);
+        let collection =
+            |database, id| tree.collection(database, id).filter(|found| !found.is_building());
+        let shard = || collection(first, second)?.shard(third);
 
-        let problems = match self.scope {
-            Scope::Cluster(check) => Some(check(snapshot, tree)),
-            Scope::Entries(_, check) => entry().map(|entry| check(snapshot, &entry)),
-            Scope::DatabaseEntries(_, check) => {
+        match self {
+            Self::Cluster => Some(Subject::Cluster(tree)),
+            Self::Entries(_) => entry().map(Subject::Entries),
+            Self::DatabaseEntries(_) => {
                 let node = tree.node(first).child(second).child(third);
                 let entry = Entry { parent: first, database: second, key: third, node };
-                entry.node.exists().then(|| check(snapshot, &entry))
+                entry.node.exists().then_some(Subject::DatabaseEntries(entry))
             }
-            Scope::Servers(check) => entry().map(|entry| check(snapshot, &tree.server(entry.key))),
-            Scope::Databases(check) => {
-                let is_complete = |entry: &Entry<'_>| {
-                    entry.node.is_object() && !entry.node.at("isBuilding").is_true()
-                };
-                entry().filter(is_complete).map(|entry| check(snapshot, &entry))
-            }
-            Scope::Collections(check) => {
-                collection().map(|collection| check(snapshot, &collection))
-            }
-            Scope::Shards(check) => shard().map(|shard| check(snapshot, &shard)),
-            Scope::IdleShards(check) => shard()
-                .filter(|shard| shard.running_job().is_none())
-                .map(|shard| check(snapshot, &shard)),
-            Scope::Logs(check) => tree.log(first, second.into()).map(|log| check(snapshot, &log)),
-            Scope::OpenJobs(check) => {
+            Self::Servers => entry().map(|entry| Subject::Servers(tree.server(entry.key))),
+            Self::Databases => entry()
+                .filter(|entry| entry.node.is_object() && !entry.node.at("isBuilding").is_true())
+                .map(Subject::Databases),
+            Self::Collections => collection(second, third).map(Subject::Collections),
+            Self::Shards => shard().map(Subject::Shards),
+            Self::Logs => tree.log(first, second.into()).map(Subject::Logs),
+            Self::OpenJobs => {
                 let state =
                     if first.ends_with("ToDo") { JobState::ToDo } else { JobState::Pending };
-                Job::find(tree, state, second).map(|job| check(snapshot, &job))
+                Job::find(tree, state, second).map(|job| Subject::OpenJobs(Box::new(job)))
             }
-        };
-        problems.unwrap_or_default()
+        }
     }
 }
 

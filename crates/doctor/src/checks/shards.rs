@@ -14,18 +14,18 @@ use crate::words::{count, names, plain, server_with_state, word};
 checks! {
     "shard-on-failed-server": Shards => on_failed_server;
     "shard-on-unknown-server": Shards => on_unknown_server;
-    "shard-on-cleaned-server": IdleShards => on_cleaned_server;
+    "shard-on-cleaned-server": Shards if is_idle => on_cleaned_server;
     "shard-without-servers": Shards => without_servers;
-    "shard-leader-resigned": IdleShards => leader_resigned;
-    "shard-server-repeated": IdleShards => server_repeated;
-    "shard-missing-in-current": IdleShards => missing_in_current;
+    "shard-leader-resigned": Shards if is_idle => leader_resigned;
+    "shard-server-repeated": Shards if is_idle => server_repeated;
+    "shard-missing-in-current": Shards if is_idle => missing_in_current;
     "shard-error": Shards => error;
-    "shard-leader-mismatch": IdleShards => leader_mismatch;
-    "write-concern-unmet": IdleShards => write_concern_unmet;
-    "shard-follower-not-in-sync": IdleShards => follower_not_in_sync;
-    "replication-factor-unmet": IdleShards => replication_factor_unmet;
-    "shard-failover-candidate-missing": IdleShards => failover_candidate_missing;
-    "shard-unplanned-server": IdleShards => unplanned_server;
+    "shard-leader-mismatch": Shards if is_idle => leader_mismatch;
+    "write-concern-unmet": Shards if is_idle => write_concern_unmet;
+    "shard-follower-not-in-sync": Shards if is_idle => follower_not_in_sync;
+    "replication-factor-unmet": Shards if is_idle => replication_factor_unmet;
+    "shard-failover-candidate-missing": Shards if is_idle => failover_candidate_missing;
+    "shard-unplanned-server": Shards if is_idle => unplanned_server;
 }
 
 /// The shards that may have a problem: all but those that are exactly as planned, on servers that are `GOOD`.
@@ -49,6 +49,11 @@ pub(super) fn suspects(tree: &Tree) -> impl Iterator<Item = Shard<'_>> {
             && shard.collection.write_concern().max(1) <= servers.len() as u64;
         !is_as_planned
     })
+}
+
+/// Returns whether no job is changing the shard.
+fn is_idle(shard: &Shard<'_>) -> bool {
+    shard.running_job().is_none()
 }
 
 /// Returns whether the leader has reported the shard without an error.
