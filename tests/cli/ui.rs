@@ -98,7 +98,7 @@ fn each_view_shows_a_dump_at_any_time_and_names_are_text() {
         ("overview?at=1", vec!["2 / 2\nShards in sync"]),
         ("shards", vec![MARKUP, "Follower not in sync on DBServer0001", "\\u202eDBServer0002"]),
         ("shards?at=1&trouble=1", vec!["0 of 2 shards"]),
-        ("shards?q=s2", vec!["1 of 2 shards", "PRMR-1 is planned, but not in sync"]),
+        ("shards?q=s2", vec!["1 of 2 shards", "DBServer0001 is planned, but not in sync"]),
         ("tree?path=/arango/Plan/__proto__", vec!["</script><b>", "2023-11-14 22:13:20"]),
         ("tree?q=dbserver0001", vec!["1 found", "/arango/Supervision/Health/PRMR-1/ShortName"]),
         (
