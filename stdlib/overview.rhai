@@ -7,7 +7,8 @@
 ///
 /// `overview::agents(health: map) -> array`
 ///
-/// `health` is the result of `agency.health()`. Rows have the same members as those of `model.servers()`; `logs` and `shards` are `()`.
+/// `health` is the result of `agency.health()`. Rows have the same members as those of `model.servers()`;
+/// `logs` and `shards` are `()`.
 ///
 /// ```rhai
 /// import "overview" as overview;

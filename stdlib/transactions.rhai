@@ -11,7 +11,8 @@ import "options" as options;
 ///
 /// ```rhai
 /// import "transactions" as transactions;
-/// assert_eq(transactions::change_lines([#{ path: "/arango/a", before: 1, after: 2 }]), ["would change /arango/a: 1 -> 2"]);
+/// let changes = [#{ path: "/arango/a", before: 1, after: 2 }];
+/// assert_eq(transactions::change_lines(changes), ["would change /arango/a: 1 -> 2"]);
 /// ```
 fn change_lines(changes) {
     changes.map(|change| {

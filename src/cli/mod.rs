@@ -173,12 +173,10 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
         let mut cli = Cli::from_arg_matches(&matches)?;
         cli.options = cli.options.with_shortcuts(&matches);
         let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
-        Ok(match steps.is_empty() {
-            true => {
-                dispatch(cli, matches.subcommand_name().unwrap_or_default(), selected.transpose()?)
-            }
-            false => run_steps(&cli.options, &steps, &script_args),
-        })
+        if !steps.is_empty() {
+            return Ok(run_steps(&cli.options, &steps, &script_args));
+        }
+        Ok(dispatch(cli, matches.subcommand_name().unwrap_or_default(), selected.transpose()?))
     });
     let code = result.unwrap_or_else(|error| {
         let error = error.format(&mut command);

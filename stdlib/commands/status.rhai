@@ -18,14 +18,16 @@ fn command() {
 
 fn main(args) {
     let dump = args.dump ?? args.file;
-    let cluster = source::read_model(dump, ["Supervision/Health", "Supervision/State/Mode", "Plan/Version", "Current/Version"]);
+    let paths = ["Supervision/Health", "Supervision/State/Mode", "Plan/Version", "Current/Version"];
+    let cluster = source::read_model(dump, paths);
     let agency = cluster.agents();
     let agents = agency.agents;
     let leader = agents.find(|agent| agent.leading);
     let status = #{ leader: agency.leader_id, term: leader?.term, commit_index: leader?.commit_index, agents: agents };
     if leader != () || dump != () {
         // the tree keeps the last mode of a supervision that does not run
-        status.supervision = if agency.supervision_disabled { "disabled" } else { cluster.get("Supervision/State/Mode") };
+        let mode = cluster.get("Supervision/State/Mode");
+        status.supervision = if agency.supervision_disabled { "disabled" } else { mode };
         status.plan_version = cluster.get("Plan/Version");
         status.current_version = cluster.get("Current/Version");
         status.servers = status_counts(cluster.get("Supervision/Health") ?? #{});

@@ -29,7 +29,8 @@ fn row(id) {
 }
 
 fn test_servers_are_those_of_plan_current_and_health() {
-    assert::equal(model::read(#{ arango: tree() }).servers().map(|row| row.id), ["PRMR-a", "PRMR-b", "CRDN-a", "CRDN-old"]);
+    let ids = model::read(#{ arango: tree() }).servers().map(|row| row.id);
+    assert::equal(ids, ["PRMR-a", "PRMR-b", "CRDN-a", "CRDN-old"]);
     assert::equal(model::read(#{}).servers(), []);
 }
 

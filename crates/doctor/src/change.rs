@@ -35,7 +35,7 @@ pub struct Step {
     verb: &'static str,
     object: String,
     edits: Transaction,
-    /// What the user has to know before agreeing, above all a loss of data.
+    /// Warnings that are shown before the question, above all of a loss of data.
     pub warnings: Vec<String>,
     /// The reason why it cannot be undone.
     pub irreversible: Option<&'static str>,

@@ -12,7 +12,7 @@ use crate::words::{count, listed};
 /// Number of collections, logs or jobs that a consequence names.
 const MAX_SUBJECTS: usize = 3;
 
-/// What a finding means for the users of the cluster; the worst comes first.
+/// The impact of a finding on the users of the cluster; the worst comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Impact {
@@ -99,13 +99,13 @@ pub struct Finding {
     pub id: &'static str,
     /// How urgent it is.
     pub severity: Severity,
-    /// What it means for users.
+    /// Its impact on users.
     pub impact: Impact,
-    /// What does not work, with short names.
+    /// The consequence, with short names.
     pub consequence: String,
     /// Why.
     pub cause: String,
-    /// What to do next: a command, where there is one.
+    /// The next step: a command, where there is one.
     pub next_step: String,
     /// Consequence and cause in one sentence, followed by the ids of the servers and shards in them.
     pub explanation: String,
@@ -117,7 +117,7 @@ pub struct Finding {
     pub transaction: Option<Json>,
 }
 
-/// What a check has found about one entry of the tree.
+/// A problem of one entry of the tree.
 #[derive(Debug)]
 #[must_use]
 pub(crate) struct Problem {

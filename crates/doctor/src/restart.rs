@@ -24,7 +24,7 @@ pub enum Verdict {
 pub struct Obstacle {
     /// The entry in the agency, relative to `/arango` unless it begins with a slash.
     pub path: String,
-    /// What would not work, and why.
+    /// The consequence of the restart, and its cause.
     pub explanation: String,
 }
 

@@ -30,7 +30,7 @@ pub const SECTIONS: [(&str, &[&str]); 5] = [
 const KEYS_OF_A_WHOLE_READ: [&str; 4] =
     ["Agency", "Bootstrap", "ClusterUpgradeVersion", "InitDone"];
 
-/// What a tree was not given. A key that is missing there may well exist in the agency.
+/// The parts that a tree was not given. A key that is missing there may well exist in the agency.
 #[derive(Debug, Default)]
 pub(crate) struct MissingParts {
     /// Sections such as `Current`, and standard keys such as `Plan/Databases`.

@@ -38,7 +38,7 @@ pub struct Agents {
     pub agents: Vec<AgentState>,
 }
 
-/// What an agent says about itself.
+/// The state that an agent reports.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct AgentState {
     /// Such as `AGNT-` and a UUID.

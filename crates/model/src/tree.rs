@@ -39,7 +39,7 @@ pub enum Read {
     Value,
 }
 
-/// What was read from a [recording](Tree::recording) tree.
+/// The read set of a [recording](Tree::recording) tree.
 #[derive(Clone, Debug, Default)]
 pub struct Reads {
     /// By absolute path.

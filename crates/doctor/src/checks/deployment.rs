@@ -1,4 +1,4 @@
-//! What the diagnosis cannot judge.
+//! Limits of the diagnosis: incomplete trees, and unsupported deployments and versions.
 
 use std::ops::RangeInclusive;
 

@@ -64,7 +64,7 @@ pub(crate) struct Check {
     pub(crate) examine: fn(&Snapshot, &Subject<'_>) -> Vec<Problem>,
 }
 
-/// What a check looks at, one at a time.
+/// The entries that a check examines, one at a time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Scope {
     /// The cluster as a whole.

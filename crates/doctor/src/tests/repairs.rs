@@ -1,4 +1,4 @@
-//! What each repair does, and when it is refused.
+//! Effects and refusals of the repairs.
 
 use std::time::Duration;
 
