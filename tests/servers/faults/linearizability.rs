@@ -6,7 +6,10 @@ use std::fmt::Write;
 use todc_utils::{Action, History as Actions, WGLChecker};
 
 use crate::faults::history::{Event, Key, Outcome};
-use crate::faults::model::KeyModel;
+use crate::faults::model::{KeyModel, with_step_limit};
+
+/// Operations that the search may try for one key. Each can take a few hundred bytes.
+const MAX_STEPS: u64 = 500_000;
 
 /// Returns the keys whose history is not linearizable. Each key can be checked on its own.
 pub fn violations(events: &[Event]) -> Vec<String> {
@@ -14,8 +17,14 @@ pub fn violations(events: &[Event]) -> Vec<String> {
     for event in events.iter().filter(|event| has_effect(event)) {
         keys.entry(event.key).or_default().push(event);
     }
-    let broken = keys.into_iter().filter(|(_, events)| !is_linearizable(events));
-    broken.map(|(key, events)| describe(key, &events)).collect()
+    let violation = |(key, events): (Key, Vec<&Event>)| {
+        let (is_linearizable, is_exhausted) =
+            with_step_limit(MAX_STEPS, || is_linearizable(&events));
+        let problem =
+            if is_exhausted { "has too many possible orders" } else { "is not linearizable" };
+        (!is_linearizable).then(|| describe(key, problem, &events))
+    };
+    keys.into_iter().filter_map(violation).collect()
 }
 
 /// Writes that were not applied have no effect on the history.
@@ -40,8 +49,8 @@ fn is_linearizable(events: &[&Event]) -> bool {
     WGLChecker::<KeyModel>::is_linearizable(Actions::from_actions(actions))
 }
 
-fn describe(key: Key, events: &[&Event]) -> String {
-    let mut text = format!("the history of {key:?} is not linearizable:\n");
+fn describe(key: Key, problem: &str, events: &[&Event]) -> String {
+    let mut text = format!("the history of {key:?} {problem}:\n");
     for event in events {
         let _ = writeln!(text, "  {event}");
     }
@@ -82,6 +91,15 @@ mod tests {
         assert!(is_linearizable_history(&[unknown.clone(), read(0, 2, 3), read(1, 4, 5)]));
         assert!(!is_linearizable_history(&[unknown.clone(), read(1, 2, 3), read(0, 4, 5)]));
         assert!(!is_linearizable_history(&[unknown, read(2, 2, 3)]));
+    }
+
+    /// Any subset of the unknown writes could explain the read, and none does.
+    #[test]
+    fn the_search_is_bounded() {
+        let mut events: Vec<Event> =
+            (1..=40).map(|n| event(Operation::Set(n), Outcome::Unknown, n, n)).collect();
+        events.push(read(99, 50, 51));
+        assert!(violations(&events)[0].contains("has too many possible orders"));
     }
 
     #[test]

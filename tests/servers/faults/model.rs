@@ -1,8 +1,21 @@
 //! Sequential specification of a key for the linearizability checker.
 
+use std::cell::Cell;
+
 use todc_utils::Specification;
 
 use crate::faults::history::{Content, Event, Operation, Outcome};
+
+thread_local! {
+    /// The checker has no limit and no state of its caller. Without steps, each operation is invalid, so it gives up.
+    static STEPS_LEFT: Cell<u64> = const { Cell::new(0) };
+}
+
+/// Runs a check that tries at most `steps` operations. Also returns whether it has used them up.
+pub fn with_step_limit<T>(steps: u64, check: impl FnOnce() -> T) -> (T, bool) {
+    STEPS_LEFT.set(steps);
+    (check(), STEPS_LEFT.get() == 0)
+}
 
 pub struct KeyModel;
 
@@ -16,6 +29,9 @@ impl Specification for KeyModel {
 
     /// An operation with unknown outcome is always valid. If it was never applied, the checker can put it last.
     fn apply(event: &Event, before: &Content) -> (bool, Content) {
+        let Some(steps) = STEPS_LEFT.get().checked_sub(1) else { return (false, before.clone()) };
+        STEPS_LEFT.set(steps);
+
         let after = after(&event.operation, before);
         match &event.outcome {
             Outcome::Unknown => (true, after.unwrap_or_else(|| before.clone())),
