@@ -383,34 +383,6 @@ fn a_503_of_a_proxy_is_reported_with_its_body() {
 // transact and transient
 
 #[test]
-fn a_lost_transact_is_retried_only_if_nothing_was_applied() {
-    let lost = |inquiry: &'static str| {
-        let request_count = AtomicUsize::new(0);
-        MockServer::start(move |request| match request.target.ends_with("/inquire") {
-            true => json(404, inquiry),
-            false if request_count.fetch_add(1, Ordering::SeqCst) == 0 => broken(),
-            false => json(200, r#"[11,12]"#),
-        })
-    };
-    let writes = [value!([{"/a": 1}]), value!([{"/b": 1}])];
-    let server = lost(r#"{"results":[0,0]}"#);
-    assert_eq!(client(&server).transact(&writes).unwrap(), (200, vec![value!(11), value!(12)]));
-    let requests = server.requests();
-    assert_eq!(requests[0].body, requests[2].body, "with the same client ids");
-
-    let server = lost(r#"{"results":[3,4]}"#);
-    assert_eq!(client(&server).transact(&writes).unwrap(), (200, vec![value!(3), value!(4)]));
-
-    for (items, inquiry) in [
-        (writes.to_vec(), r#"{"results":[3,0]}"#),
-        (vec![value!([{"/a": 1}]), value!(["/a"])], r#"{"results":[3]}"#),
-    ] {
-        let error = client(&lost(inquiry)).transact(&items).unwrap_err();
-        assert!(matches!(error, ClientError::UnknownOutcome { .. }), "{error:?}");
-    }
-}
-
-#[test]
 fn read_only_transacts_and_transients_are_retried_without_inquiry() {
     let again: [fn(&AgencyClient) -> usize; 2] = [
         |one| one.transact(&[value!(["/a"])]).unwrap().1.len(),

@@ -154,39 +154,6 @@ fn a_write_with_a_lost_response_is_inquired_and_not_repeated() {
     assert_eq!(targets, ["/_api/agency/write", "/_api/agency/inquire"]);
 }
 
-#[test]
-fn a_write_that_was_not_applied_is_repeated_with_the_same_id() {
-    let request_count = AtomicUsize::new(0);
-    let server =
-        MockServer::start(move |request| match request_count.fetch_add(1, Ordering::SeqCst) {
-            0 => json(500, ""),
-            _ => leader_response(request),
-        });
-    assert_eq!(client(&[&server.url]).set("x", value!(1)).unwrap(), 7);
-    let requests = server.requests();
-    let targets: Vec<_> = requests.iter().map(|request| request.target.as_str()).collect();
-    assert_eq!(targets, ["/_api/agency/write", "/_api/agency/inquire", "/_api/agency/write"]);
-    assert_eq!(id_of(&requests[0]), id_of(&requests[2]));
-}
-
-#[test]
-fn only_transactions_that_were_not_applied_are_repeated() {
-    let request_count = AtomicUsize::new(0);
-    let server = MockServer::start(move |request| match request.target.as_str() {
-        "/_api/agency/inquire" => json(404, r#"{"results":[3,0],"inquired":true}"#),
-        _ if request_count.fetch_add(1, Ordering::SeqCst) == 0 => {
-            MockResponse::RawClose(Vec::new())
-        }
-        _ => json(200, r#"{"results":[9]}"#),
-    });
-    let outcome = client(&[&server.url])
-        .write(&[Transaction::single("/a", value!(1)), Transaction::single("/b", value!(2))])
-        .unwrap();
-    assert_eq!(outcome.results, [3, 9]);
-    let again: serde_json::Value = serde_json::from_str(&server.requests()[2].body).unwrap();
-    assert_eq!(again[0][0], value!({"/b": 2}));
-}
-
 /// A resumed agent may handle the inquiry before the write.
 #[test]
 fn a_write_is_inquired_twice_after_a_timeout() {

@@ -6,6 +6,7 @@
 mod client_hostile;
 mod client_operations;
 mod client_retries;
+mod client_writes;
 #[cfg(feature = "emulator")]
 mod cluster;
 #[cfg(all(feature = "emulator", target_os = "linux"))]

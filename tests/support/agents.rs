@@ -37,6 +37,8 @@ pub(crate) fn client_with(
     let mut options = ClientOptions {
         endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
         timeout: Duration::from_secs(20),
+        // most mock agents know no terms
+        fence_writes: false,
         ..ClientOptions::default()
     };
     configure(&mut options);

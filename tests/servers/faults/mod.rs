@@ -1,4 +1,5 @@
-//! Agents in their own processes that are killed, suspended, partitioned and slowed down while clients write.
+//! Agents in their own processes that are killed, suspended, partitioned and slowed down while clients write;
+//! and gateways in front of them that delay and lose requests.
 //!
 //! Each scenario records the results of all clients and checks them at the end:
 //!
@@ -16,6 +17,7 @@ mod audit;
 mod clients;
 mod cluster;
 mod disk;
+mod gateway;
 mod history;
 mod journal;
 mod linearizability;
@@ -27,6 +29,7 @@ mod scenario;
 mod seeds;
 
 mod killed;
+mod network;
 mod partition;
 mod slow_disk;
 mod suspended;

@@ -30,7 +30,7 @@ pub enum ClientError {
     /// No response in time.
     #[error("timeout after {} s; tried {endpoints}", .after.as_secs_f64())]
     Timeout { after: Duration, endpoints: String, source: Option<HttpError> },
-    /// A write may have been applied; the inquiry failed, too. `client_ids` can be given to `inquire`.
+    /// A write may have been applied, or may still be. `client_ids` can be given to `inquire`.
     #[error("unknown outcome of a write; its client ids are {}", .client_ids.join(", "))]
     UnknownOutcome { client_ids: Vec<String>, source: Box<ClientError> },
     /// An operator failed, such as an increment with an invalid step.

@@ -7,7 +7,7 @@
 //! * `retry`: sends a request with retries, within timeout and backoff of one operation
 //! * `response`: classifies responses
 //! * `endpoints`: known agents, the likely leader first
-//! * `write`: transactions with client ids, and inquiries after lost responses
+//! * `write`: transactions with client ids; `once`: applies each at most once, also after a lost response
 //! * `operations`: a method for each everyday operation
 //! * `deserialize`: reads of large values into a type of the caller
 //! * `watch`: poll, watch, wait
@@ -19,6 +19,7 @@ mod changes;
 mod deserialize;
 mod endpoints;
 mod error;
+mod once;
 mod operations;
 mod options;
 mod preview;
@@ -27,8 +28,6 @@ mod response;
 mod retry;
 mod snapshot;
 mod status;
-#[cfg(test)]
-mod tests;
 mod watch;
 mod write;
 
@@ -36,7 +35,7 @@ use operations::WRONG_RESULT_COUNT;
 use response::classify;
 use watch::{IMMEDIATE_RESPONSE_TIME, MAX_POLL_TIMEOUT, may_have_changed};
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions};
@@ -76,6 +75,8 @@ type RedirectListener = Arc<dyn Fn(&Endpoint, &Endpoint, &str) + Send + Sync>;
 struct ClientInner {
     options: ClientOptions,
     endpoints: Endpoints,
+    /// `None` before the first write.
+    fence: Mutex<Option<once::Fence>>,
     deadline: Deadline,
     /// A forked child must not use the connections.
     owner: OwnerProcess,
@@ -103,7 +104,13 @@ impl AgencyClient {
             reachability: options.reachability.clone(),
         })?;
         let endpoints = Endpoints::new(options.endpoints.clone());
-        let inner = ClientInner { options, endpoints, deadline, owner: OwnerProcess::default() };
+        let inner = ClientInner {
+            options,
+            endpoints,
+            fence: Mutex::default(),
+            deadline,
+            owner: OwnerProcess::default(),
+        };
         let inner = Arc::new(inner);
         Ok(Self { http, inner, read_only: false, timeout: None, redirect_listener: None })
     }
@@ -165,7 +172,13 @@ impl AgencyClient {
     fn with_options(&self, options: ClientOptions, deadline: Deadline) -> Self {
         let endpoints = Endpoints::new(self.inner.endpoints.all());
         Self {
-            inner: Arc::new(ClientInner { options, endpoints, deadline, owner: self.inner.owner }),
+            inner: Arc::new(ClientInner {
+                options,
+                endpoints,
+                fence: Mutex::default(),
+                deadline,
+                owner: self.inner.owner,
+            }),
             redirect_listener: None,
             ..self.clone()
         }

@@ -82,6 +82,9 @@ pub struct ClientOptions {
     pub tls: TlsOptions,
     /// True if redirects may lead to agents outside `endpoints`.
     pub learn_leaders: bool,
+    /// True if writes get a precondition on the agency's term, so that they can be sent again after a failover.
+    /// Otherwise they are sent unchanged, and one that is lost has an unknown outcome.
+    pub fence_writes: bool,
     /// Servers that may be contacted, also after redirects; `None` means all.
     pub hosts: Option<Arc<AllowedHosts>>,
     /// Simulated network partitions; `None` means no partitions.
@@ -97,6 +100,7 @@ impl Default for ClientOptions {
             connect_timeout: Duration::from_secs(5),
             tls: TlsOptions::default(),
             learn_leaders: true,
+            fence_writes: true,
             hosts: None,
             reachability: None,
         }

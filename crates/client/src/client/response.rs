@@ -113,7 +113,10 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
             Attempt::Rejected(ClientError::Unauthorized { endpoint, reason })
         }
         404 | 501 => Attempt::Rejected(ClientError::NotAnAgent { endpoint, status }),
-        503 if response.has("message") => Attempt::Retry(AttemptError::NoLeader(None)),
+        // a gateway may send another message after it has passed the request on
+        503 if response.error_object()["message"] == "No leader" => {
+            Attempt::Retry(AttemptError::NoLeader(None))
+        }
         408 | 500 | 502..=599 => Attempt::MaybeExecuted(match response.rejection() {
             // an agent that is starting, or has lost its leadership
             ClientError::Rejected { error_num: Some(503), .. } => AttemptError::NoLeader(None),

@@ -8,7 +8,6 @@ use serde_json::Value;
 
 use super::write::unknown_outcome;
 use super::{AgencyClient, ClientError, Result, classify};
-use crate::clock::Clock;
 use crate::http::{Endpoint, HttpError, Request, Response};
 use crate::{Deadline, Stop};
 
@@ -303,8 +302,6 @@ fn no_response(error: AttemptError, budget: &RetryBudget<'_>, endpoints: String)
 
 /// First delay.
 const MIN_RETRY_DELAY: Duration = Duration::from_millis(10);
-/// Time for an agent to read a request that it received earlier: after a suspension it may respond to a later one first.
-const SETTLE_DELAY: Duration = Duration::from_millis(250);
 /// Maximum delay: an election takes about a second.
 const MAX_RETRY_DELAY: Duration = Duration::from_millis(250);
 
@@ -314,7 +311,6 @@ const MAX_RETRY_DELAY: Duration = Duration::from_millis(250);
 #[derive(Debug)]
 pub(super) struct RetryBudget<'a> {
     deadline: &'a Deadline,
-    clock: Clock,
     start: Instant,
     operation_timeout: Duration,
     retries: Cell<u32>,
@@ -322,19 +318,16 @@ pub(super) struct RetryBudget<'a> {
 
 impl<'a> RetryBudget<'a> {
     pub(super) fn new(deadline: &'a Deadline, operation_timeout: Duration) -> Self {
-        Self::with_clock(Clock::default(), deadline, operation_timeout)
+        Self { deadline, start: Instant::now(), operation_timeout, retries: Cell::default() }
     }
 
-    pub(super) fn with_clock(
-        clock: Clock,
-        deadline: &'a Deadline,
-        operation_timeout: Duration,
-    ) -> Self {
-        Self { deadline, start: clock.now(), clock, operation_timeout, retries: Cell::default() }
+    /// Returns a budget with the remaining time of this one, but at least `least`.
+    pub(super) fn extended_to(&self, least: Duration) -> Self {
+        Self::new(self.deadline, self.remaining().max(least))
     }
 
     pub(super) fn elapsed(&self) -> Duration {
-        self.clock.now() - self.start
+        self.start.elapsed()
     }
 
     pub(super) fn remaining(&self) -> Duration {
@@ -349,14 +342,6 @@ impl<'a> RetryBudget<'a> {
         let retries = self.retries.get();
         self.retries.set(retries.saturating_add(1));
         self.wait(retry_delay(retries, rand::random::<f64>()))
-    }
-
-    /// Waits until agents should have read earlier requests; returns false when there is not enough time left.
-    ///
-    /// # Errors
-    /// When the run must end.
-    pub(super) fn wait_for_pending_requests(&self) -> Result<bool, Stop> {
-        self.wait(SETTLE_DELAY)
     }
 
     fn wait(&self, delay: Duration) -> Result<bool, Stop> {

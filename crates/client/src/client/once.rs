@@ -1,0 +1,279 @@
+//! Sends a request with writes so that each is applied at most once, and in the order of the request.
+//!
+//! Agents do not detect a repeated transaction, and a request whose response is missing may only be late. So each write
+//! gets a *fence*: the precondition that the agency is still in the term in which it was sent. Once the agency is in a
+//! later term, that request cannot apply any more, an inquiry about it is final, and the rest can be sent again.
+
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use super::retry::{ApiCall, MIN_ATTEMPT_TIMEOUT, to_json};
+use super::write::{log_indices, results, unknown_outcome};
+use super::{AgencyClient, ClientError, Result, RetryBudget};
+use crate::http::Response;
+use crate::lock;
+
+/// Each leader sets this key before it serves requests (protocol §9.2).
+const TERM_PATH: &str = "/.agency/term";
+
+/// Time for a late request to arrive, or for the term to change; then its outcome is unknown.
+const LATE_REQUEST_WAIT: Duration = Duration::from_secs(2);
+
+/// The latest knowledge of a client about the agency's log.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Fence {
+    /// `None` if the agency does not tell its term.
+    term: Option<u64>,
+    /// A committed index: all later writes of the client have higher ones.
+    index: u64,
+}
+
+/// The two calls that write.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum WriteCall {
+    Write,
+    Transact,
+}
+
+/// The final results of the first items of a request.
+struct Progress {
+    status: u16,
+    results: Vec<Value>,
+}
+
+/// The client id of `[operations, preconditions, id]`; `None` for a read.
+fn client_id(item: &Value) -> Option<&str> {
+    item.get(0)?.as_object()?;
+    item.get(2)?.as_str()
+}
+
+fn is_applied(result: &Value) -> bool {
+    result.as_u64().is_some_and(|index| index > 0)
+}
+
+/// The number of results up to the last applied write: the agency has decided on all of them.
+fn decided(results: &[Value]) -> usize {
+    results.iter().rposition(is_applied).map_or(0, |last| last + 1)
+}
+
+/// Adds the fence to all writes; `None` if one of them cannot have it.
+fn fenced(items: &[Value], term: u64) -> Option<Vec<Value>> {
+    let mut items = items.to_vec();
+    for item in items.iter_mut().filter(|item| client_id(item).is_some()) {
+        let own = item[1].as_object_mut()?.insert(TERM_PATH.to_owned(), json!({ "old": term }));
+        if own.is_some() {
+            return None;
+        }
+    }
+    Some(items)
+}
+
+impl AgencyClient {
+    /// Returns the status and one result for each item. All writes among the items must have client ids.
+    pub(super) fn send_once(
+        &self,
+        call: WriteCall,
+        items: &[Value],
+        budget: &RetryBudget<'_>,
+    ) -> Result<(u16, Vec<Value>)> {
+        let ids = || items.iter().filter_map(client_id).map(str::to_owned).collect();
+        let mut done = Progress { status: 200, results: Vec::new() };
+
+        loop {
+            let step = match self.attempt_once(call, &items[done.results.len()..], budget) {
+                Ok(step) => step,
+                Err(ClientError::UnknownOutcome { source, .. }) => {
+                    return Err(unknown_outcome(ids(), *source));
+                }
+                Err(error) if done.results.is_empty() => return Err(error),
+                Err(error) => return Err(unknown_outcome(ids(), error)),
+            };
+
+            if done.status == 200 {
+                done.status = step.status;
+            }
+            done.results.extend(step.results);
+            if done.results.len() == items.len() {
+                return Ok((done.status, done.results));
+            }
+        }
+    }
+
+    /// Sends the items once. Those without a result have certainly not been applied, and never will be.
+    fn attempt_once(
+        &self,
+        call: WriteCall,
+        items: &[Value],
+        budget: &RetryBudget<'_>,
+    ) -> Result<Progress> {
+        let mut fence = self.fence(budget)?;
+        let with_fence = fence.term.and_then(|term| fenced(items, term));
+        if with_fence.is_none() {
+            fence.term = None;
+        }
+
+        let body = to_json(with_fence.as_deref().unwrap_or(items))?;
+        let target = match call {
+            WriteCall::Write => "/_api/agency/write",
+            WriteCall::Transact => "/_api/agency/transact",
+        };
+        let request = ApiCall { is_idempotent: false, ..ApiCall::post(target, &body) };
+
+        let cause = match self.request(&request, budget) {
+            Ok(response) => match parse(call, &response, items.len()) {
+                Ok(received) => return self.without_refused(items, received, fence, budget),
+                Err(error @ ClientError::InvalidResponse { .. }) => error,
+                Err(error) => return Err(error),
+            },
+            Err(ClientError::UnknownOutcome { source, .. }) => *source,
+            Err(error) => return Err(error),
+        };
+
+        match self.after_loss(call, items, fence, &cause, budget) {
+            Ok(Some(found)) if found.results.len() == items.len() || budget.backoff()? => Ok(found),
+            Ok(Some(found)) if found.results.is_empty() => Err(cause),
+            Err(stop @ ClientError::Stopped(_)) => Err(stop),
+            _ => Err(unknown_outcome(Vec::new(), cause)),
+        }
+    }
+
+    /// Drops the results of writes that may have failed because of their fence alone.
+    fn without_refused(
+        &self,
+        items: &[Value],
+        mut received: Progress,
+        fence: Fence,
+        budget: &RetryBudget<'_>,
+    ) -> Result<Progress> {
+        let highest = received.results.iter().filter_map(Value::as_u64).max();
+        self.update_fence(|fence| fence.index = fence.index.max(highest.unwrap_or(0)));
+
+        let decided = decided(&received.results);
+        let last_write_failed = items[decided..].iter().any(|item| client_id(item).is_some());
+        if received.status == 200 || !last_write_failed || fence.term.is_none() {
+            return Ok(received);
+        }
+
+        let term = match self.read_term(budget) {
+            Err(error) if decided > 0 => return Err(unknown_outcome(Vec::new(), error)),
+            term => term?,
+        };
+        if term != fence.term {
+            received.results.truncate(decided);
+            if !has_failed_write(items, &received.results) {
+                received.status = 200;
+            }
+        }
+        Ok(received)
+    }
+
+    /// Inquires about a request without a response; `None` if its outcome cannot be known.
+    fn after_loss(
+        &self,
+        call: WriteCall,
+        items: &[Value],
+        fence: Fence,
+        cause: &ClientError,
+        budget: &RetryBudget<'_>,
+    ) -> Result<Option<Progress>> {
+        let ids: Vec<String> = items.iter().filter_map(client_id).map(str::to_owned).collect();
+        // an error object comes from the agent itself, which is done with the request then
+        let is_answered = matches!(
+            cause,
+            ClientError::NoLeader { .. } | ClientError::Rejected { error_num: Some(_), .. }
+        );
+
+        // unless the agent was silent, also when the operation has no time left: its outcome would rarely be known
+        let is_silent = matches!(cause, ClientError::Timeout { .. });
+        let least =
+            if is_silent { Duration::ZERO } else { MIN_ATTEMPT_TIMEOUT.min(self.timeout()) };
+        let budget = budget.extended_to(least);
+        let mut waits_since = None;
+
+        loop {
+            // before the inquiry, which is final only if the request could no longer apply when it was made
+            let is_dead =
+                is_answered || fence.term.is_some() && self.read_term(&budget)? > fence.term;
+            let indices = self.inquire_with_budget(&ids, &budget)?;
+            if !is_unambiguous(&ids, &indices) {
+                return Ok(None);
+            }
+
+            let mut results: Vec<Value> = indices.into_iter().map(Value::from).collect();
+            results.truncate(decided(&results));
+            let has_failed = !results.iter().all(is_applied);
+            // `transact` would have returned trees for its reads and for its failed writes
+            if call == WriteCall::Transact
+                && !results.is_empty()
+                && (has_failed || ids.len() < items.len())
+            {
+                return Ok(None);
+            }
+
+            let is_complete = results.len() == ids.len();
+            if is_complete || is_dead {
+                let is_certain =
+                    is_complete && !has_failed || self.retains(fence.index, &budget)?;
+                let status = if has_failed { 412 } else { 200 };
+                return Ok(is_certain.then_some(Progress { status, results }));
+            }
+
+            let waited = waits_since.get_or_insert_with(Instant::now).elapsed();
+            if waited >= LATE_REQUEST_WAIT || !budget.backoff()? {
+                return Ok(None);
+            }
+        }
+    }
+
+    /// Returns whether the leader has its log from an index on: it knows the client ids of no earlier entries.
+    fn retains(&self, index: u64, budget: &RetryBudget<'_>) -> Result<bool> {
+        let poll =
+            self.clone().with_timeout(budget.remaining()).poll(index.max(1), Duration::ZERO)?;
+        Ok(poll.snapshot.is_none())
+    }
+
+    /// Returns the fence for the next write; before the first one, any agent is asked for it.
+    fn fence(&self, budget: &RetryBudget<'_>) -> Result<Fence> {
+        if !self.inner.options.fence_writes {
+            return Ok(Fence::default());
+        }
+        if let Some(fence) = *lock(&self.inner.fence) {
+            return Ok(fence);
+        }
+
+        // a wrong term only makes the write fail once
+        let config = self.get_json("/_api/agency/config", budget)?;
+        let index = config["commitIndex"].as_u64().unwrap_or(0);
+        Ok(*lock(&self.inner.fence).insert(Fence { term: config["term"].as_u64(), index }))
+    }
+
+    fn update_fence(&self, update: impl FnOnce(&mut Fence)) {
+        lock(&self.inner.fence).as_mut().map(update);
+    }
+
+    /// Reads the term that fences are compared with, and keeps it for later writes.
+    fn read_term(&self, budget: &RetryBudget<'_>) -> Result<Option<u64>> {
+        let term = self.get_with_budget(TERM_PATH, budget)?.and_then(|term| term.as_u64());
+        self.update_fence(|fence| fence.term = term);
+        Ok(term)
+    }
+}
+
+fn parse(call: WriteCall, response: &Response, count: usize) -> Result<Progress> {
+    let results = match call {
+        WriteCall::Write => log_indices(response, count)?.into_iter().map(Value::from).collect(),
+        WriteCall::Transact => results(response, count)?,
+    };
+    Ok(Progress { status: response.status, results })
+}
+
+fn has_failed_write(items: &[Value], results: &[Value]) -> bool {
+    items.iter().zip(results).any(|(item, result)| client_id(item).is_some() && !is_applied(result))
+}
+
+/// Returns whether the indices identify each applied transaction: those with the same id share one index.
+fn is_unambiguous(client_ids: &[String], indices: &[u64]) -> bool {
+    let is_duplicate = |at: usize| client_ids[..at].contains(&client_ids[at]);
+    (0..client_ids.len()).all(|at| indices[at] == 0 || !is_duplicate(at))
+}
