@@ -67,7 +67,9 @@ impl ExitCode {
     pub fn of_stop(stop: &Stop) -> Self {
         match stop {
             Stop::Interrupted => Self::INTERRUPTED,
-            Stop::TooMuchOutput { .. } | Stop::TooManyOperations { .. } => Self::FAILED,
+            Stop::TooMuchOutput { .. }
+            | Stop::TooManyOperations { .. }
+            | Stop::TooMuchMemory { .. } => Self::FAILED,
             _ => Self::DEADLINE,
         }
     }

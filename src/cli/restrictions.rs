@@ -54,7 +54,7 @@ pub(super) struct Restrictions {
     /// Maximum size of output and log in bytes
     #[arg(long, value_name = "BYTES", env = "AGENCYSH_MAX_OUTPUT")]
     max_output: Option<u64>,
-    /// Memory of the process above which scripts with large variables fail; 0 means unlimited
+    /// Maximum memory of a script or test file in bytes; 0 means unlimited
     /// [default: a quarter of the available memory, at most 4 GiB]
     #[arg(long, value_name = "BYTES", env = "AGENCYSH_MAX_MEMORY")]
     max_memory: Option<u64>,

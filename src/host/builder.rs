@@ -21,7 +21,9 @@ use crate::deadline::Deadline;
 use crate::natives::env::HostOptions;
 use crate::natives::fs::TempDirectory;
 use crate::natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
-use crate::natives::{MessageAdapter, NAMESPACES, NativeContextBuilder, NativeResult, Permissions};
+use crate::natives::{
+    MessageAdapter, NAMESPACES, NativeContext, NativeContextBuilder, NativeResult, Permissions,
+};
 
 /// Called with the warnings for scripts, before they run.
 #[derive(Clone)]
@@ -129,6 +131,13 @@ impl HostBuilder {
     pub fn permissions(mut self, permissions: Permissions) -> Self {
         self.context.permissions = Some(permissions);
         self
+    }
+
+    /// A context for checking permissions before there is a host.
+    pub(crate) fn restrictions(&self) -> Arc<NativeContext> {
+        let permissions = self.context.permissions.clone().unwrap_or_else(Permissions::none);
+        let temporary = self.temp_dir.clone().map(TempDirectory::persistent).unwrap_or_default();
+        NativeContext::builder().permissions(permissions).extension(Arc::new(temporary)).build()
     }
 
     /// Limits of scripts; none by default.

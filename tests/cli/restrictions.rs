@@ -1,6 +1,6 @@
 //! Options that restrict scripts.
 
-use crate::support::{Folder, agencysh, output_of, program, with_enough_time};
+use crate::support::{Folder, ProgramOutput, agencysh, output_of, program, test, with_enough_time};
 
 #[test]
 fn everything_is_allowed_by_default() {
@@ -111,4 +111,185 @@ fn modules_are_imported_from_the_script_folder_or_permitted_folders() {
     let rejected = run(root, &far);
     assert!(rejected.stderr.contains("error[permission.files]"), "{}", rejected.stderr);
     assert_eq!(run(other.path().to_str().unwrap(), &far).stdout, "2\n");
+}
+
+/// Runs a script without a target in a folder.
+fn eval_in(folder: &Folder, args: &[&str], code: &str) -> ProgramOutput {
+    let mut command = program();
+    output_of(command.current_dir(folder.path()).args(args).args([
+        "--endpoint",
+        "none",
+        "-e",
+        code,
+    ]))
+}
+
+#[cfg(feature = "emulator")]
+#[test]
+fn the_cluster_of_a_test_file_has_the_restrictions_of_the_run() {
+    let (folder, outside) = (Folder::new(), Folder::new());
+    let secret = outside.file("secret", "hidden");
+    let run = |args: &[&str], options: &str| {
+        let text = format!("fn cluster() {{ #{{ agents: 1, {options} }} }} fn test_it() {{}}");
+        folder.file("a_test.rhai", text);
+        test(&folder, args)
+    };
+    let assert_denied = |args: &[&str], options: &str, kind: &str| {
+        let result = run(args, options);
+        assert_eq!(result.code, Some(1), "{options}: {}", result.stdout);
+        assert!(result.stdout.contains(kind), "{options}: {}", result.stdout);
+    };
+
+    let commands =
+        [r#"arangod: "false""#, r#"program: "false""#, r#"arguments: #{ agent: ["-x"] }"#];
+    for options in commands.into_iter().chain([r#"root: "data""#]) {
+        assert_denied(&["--no-exec"], options, "permission.processes");
+        assert_denied(&["--no-exec", "--backend", "processes"], options, "permission.processes");
+    }
+    for options in [r#"backend: "processes""#, "tls: true"] {
+        assert_denied(&["--no-exec"], options, "permission.processes");
+    }
+    for key in ["root", "jwt_secret_file", "output_directory"] {
+        let options = format!("backend: \"processes\", {key}: {secret:?}");
+        assert_denied(&["--fs-root", "."], &options, "permission.files");
+    }
+
+    // the user's own choice of the backend is not restricted
+    for args in [&["--no-exec"][..], &["--no-exec", "--backend", "processes"]] {
+        let result = run(args, "dbservers: 0");
+        assert_eq!(result.code, Some(0), "{}", result.stdout);
+    }
+}
+
+#[cfg(feature = "emulator")]
+#[test]
+fn the_runner_does_not_write_through_links_of_a_test() {
+    let (folder, outside) = (Folder::new(), Folder::new());
+    let file = outside.file("file", "unchanged");
+    for links in [
+        format!(r#"fs::create_dir("out"); fs::symlink({file:?}, "out/last-failed.json")"#),
+        format!(r#"fs::remove_dir_all("out", true); fs::symlink({:?}, "out")"#, outside.path()),
+        format!(r#"fs::remove_file("r.xml"); fs::symlink({file:?}, "r.xml")"#),
+    ] {
+        let body = format!("{links}; throw \"planted\";");
+        folder.file("a_test.rhai", format!("{}fn test_it() {{ {body} }}", crate::support::AGENT));
+        let result = test(&folder, &["--fs-root", ".", "--report", "junit=r.xml", "a_test.rhai"]);
+
+        assert!(result.stdout.contains("]: planted"), "{}", result.stdout);
+        assert_eq!(std::fs::read_to_string(&file).unwrap(), "unchanged", "{links}");
+        assert_eq!(std::fs::read_dir(outside.path()).unwrap().count(), 1, "{links}");
+    }
+}
+
+#[test]
+fn links_in_a_dump_folder_do_not_leave_the_root() {
+    let outside = Folder::new();
+    let file = outside.file("private.json", r#"{"key": "OUTSIDE"}"#);
+    let link = |name: &str| format!("fs::symlink({file:?}, \"d/{name}\");");
+    let plan = r#"fs::write("d/agencyPlan_1.json", "{}");"#;
+    let open = r#"let d = dump::open("d");"#;
+    for steps in [
+        format!("{} {open}", link("agencyPlan_1.json")),
+        format!("{} {open}", link("manifest.json")),
+        format!("{} {open}", link("only.json.gz")),
+        format!(
+            r#"{plan} {open} fs::remove_file("d/agencyPlan_1.json"); {}"#,
+            link("agencyPlan_1.json")
+        ),
+    ] {
+        let code = format!("fs::create_dir(\"d\"); {steps} d.tree()");
+        let result = eval_in(&Folder::new(), &["--fs-root", "."], &code);
+        assert!(result.stderr.contains("error[permission.files]"), "{steps}: {}", result.stderr);
+    }
+
+    let folder = Folder::new();
+    folder.file("plan.json", r#"{"key": "INSIDE"}"#);
+    let code = format!(
+        r#"fs::create_dir("d"); fs::symlink("../plan.json", "d/agencyPlan_1.json"); {open} d.tree()"#
+    );
+    let result = eval_in(&folder, &["--fs-root", "."], &code);
+    assert!(result.stdout.contains("INSIDE"), "{}", result.stderr);
+}
+
+#[cfg(feature = "emulator")]
+#[test]
+fn the_log_of_a_server_cannot_be_replaced_by_a_link() {
+    let outside = Folder::new();
+    let code = format!(
+        r#"let agent = cluster::launch(#{{ agents: 1, root: "data" }}).find("agent1");
+        let log = fs::list_tree("data").find(|path| path.ends_with("log") && fs::is_file("data/" + path));
+        print(type_of(agent.log_tail(1)));
+        fs::remove_file("data/" + log); fs::symlink({:?}, "data/" + log);
+        agent.log_tail(1)"#,
+        outside.file("private", "OUTSIDE")
+    );
+    let result = eval_in(&Folder::new(), &["--fs-root", "."], &code);
+    assert_eq!(result.stdout, "string\n", "{}", result.stderr);
+    assert!(result.stderr.contains("error[permission.files]"), "{}", result.stderr);
+}
+
+#[cfg(target_os = "linux")]
+const MAX_MEMORY: [&str; 2] = ["--max-memory", "40000000"];
+
+#[cfg(target_os = "linux")]
+#[test]
+fn memory_counts_wherever_it_is_held() {
+    use std::io::Write;
+
+    let folder = Folder::new();
+    let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    gzip.write_all(&vec![b' '; 1 << 20]).unwrap();
+    folder.file("bomb.json.gz", gzip.finish().unwrap().repeat(400));
+
+    for code in [
+        "let l = js::list([]); for i in 0..400 { l.push(s + i); }",
+        "let f = || 0; for i in 0..400 { let g = f; let t = s + i; f = || [g, t]; }",
+        "let l = js::list([]); for i in 0..400 { try { l.push(s + i); } catch {} }",
+        "[s].query(\"[range(400) as $i | .[0] + ($i | tostring)] | length\");",
+        "dump::open(\"bomb.json.gz\");",
+        "fs::read_gzip(\"bomb.json.gz\");",
+        "blob(400000000, 1);",
+    ] {
+        let result =
+            eval_in(&folder, &MAX_MEMORY, &format!("let s = \"x\".repeat(1000000); {code}"));
+        assert!(result.stderr.contains("error[limit.memory]"), "{code}: {}", result.stderr);
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn freed_memory_does_not_count() {
+    let code = r#"let s = "x".repeat(1000000);
+        for round in 0..20 { let l = js::list([]); for i in 0..25 { l.push(s + i); } }"#;
+    let result = eval_in(&Folder::new(), &MAX_MEMORY, code);
+    assert_eq!(result.code, Some(0), "{}", result.stderr);
+}
+
+#[cfg(all(feature = "emulator", target_os = "linux"))]
+#[test]
+fn a_test_that_runs_out_of_memory_fails_alone() {
+    let folder = Folder::new();
+    let start = format!(
+        "{}import \"wait\" as wait;
+        fn fill(count) {{
+            let s = \"x\".repeat(100000); let l = js::list([]); for i in 0..count {{ l.push(s + i); }} l
+        }}
+        fn meet(own, other) {{ fs::write(own, \"\"); wait::wait_for(|| fs::exists(other)); }}",
+        crate::support::AGENT
+    );
+    let runaway = r#"fn test_grows() {
+            meet("a", "b");
+            let s = "x".repeat(100000); let l = js::list([]);
+            try { for i in 0..4000 { l.push(s + i); } } catch (error) { meet("full", "done"); throw error; }
+        }
+        fn test_later() { fill(50); }"#;
+    let modest = r#"fn test_meanwhile() {
+            let held = fill(120); meet("b", "full"); let more = fill(50); fs::write("done", "");
+        }"#;
+    folder.file("a_test.rhai", format!("{start}{runaway}"));
+    folder.file("b_test.rhai", format!("{start}{modest}"));
+
+    let result = test(&folder, &[&MAX_MEMORY[..], &["--jobs", "2", "--no-dump"]].concat());
+    assert!(result.stdout.contains("error[limit.memory]"), "{}", result.stdout);
+    assert!(result.stdout.contains("2 passed, 1 failed"), "{}", result.stdout);
 }

@@ -13,6 +13,7 @@ mod leaks;
 mod natives;
 mod panics;
 mod process_state;
+mod resources;
 mod run;
 mod settings;
 mod shared;

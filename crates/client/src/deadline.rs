@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use crate::clock::Clock;
 use crate::detached::run_detached;
 use crate::lock;
+use crate::memory::MemoryMeter;
 
 /// Maximum time between two checks of the deadline in a blocking call.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -34,6 +35,9 @@ pub enum Stop {
     /// The run has reached its maximum output; scripts cannot catch this.
     #[error("the run has reached its limit of {max} bytes of output")]
     TooMuchOutput { max: u64 },
+    /// The run has gone on growing after it reached its memory limit; scripts cannot catch this.
+    #[error("out of memory: the run has exceeded its limit of {max} bytes")]
+    TooMuchMemory { max: u64 },
     /// The deadline that the script set for itself has passed; scripts can catch this. `reason` is that of `time::deadline_reason`.
     #[error("{reason}")]
     ScriptDeadline { reason: String },
@@ -47,6 +51,7 @@ impl Stop {
             Self::Interrupted => "run.interrupted",
             Self::TooManyOperations { .. } => "limit.operations",
             Self::TooMuchOutput { .. } => "limit.output",
+            Self::TooMuchMemory { .. } => "limit.memory",
             Self::ScriptDeadline { .. } => "deadline.script",
         }
     }
@@ -102,7 +107,7 @@ impl DeadlineState {
     }
 }
 
-/// Cancellation token of a run: deadline, interrupts and operation limit. Clones share the state.
+/// Cancellation token of a run: deadline, interrupts, limits of operations and memory. Clones share the state.
 #[derive(Clone, Default, derive_more::Debug)]
 #[debug("Deadline({:?})", self.remaining())]
 pub struct Deadline {
@@ -119,6 +124,7 @@ struct DeadlineInner {
     /// Operations of the script and of its queries in this run.
     operations: AtomicU64,
     max_operations: OnceLock<u64>,
+    memory: OnceLock<MemoryMeter>,
     wait_hook: OnceLock<Arc<dyn Fn() + Send + Sync>>,
 }
 
@@ -154,6 +160,32 @@ impl Deadline {
         self.inner.max_operations.get_or_init(|| max);
     }
 
+    /// Limits the bytes that threads take while they check this deadline; a second limit is ignored.
+    pub fn limit_memory(&self, max: u64) {
+        self.inner.memory.get_or_init(|| MemoryMeter::new(max));
+    }
+
+    /// Counts the memory that this thread has taken. A thread that works for the run calls this before it ends.
+    pub fn count_memory(&self) {
+        self.measure_memory(MemoryMeter::measure);
+    }
+
+    /// Bytes that count towards the memory limit; at least the limit while an excess is to be reported.
+    pub fn memory_in_use(&self) -> u64 {
+        self.inner.memory.get().map_or(0, MemoryMeter::in_use)
+    }
+
+    /// Returns true once after the memory limit has been exceeded. If the run goes on growing, it is stopped.
+    pub fn take_memory_excess(&self) -> bool {
+        self.inner.memory.get().is_some_and(MemoryMeter::take_excess)
+    }
+
+    fn measure_memory(&self, measure: fn(&MemoryMeter) -> Result<(), u64>) {
+        if let Some(Err(max)) = self.inner.memory.get().map(measure) {
+            self.stop_run(Stop::TooMuchMemory { max });
+        }
+    }
+
     /// Counts one operation and returns their number; stops the run above the limit.
     pub fn count_operation(&self) -> u64 {
         // one thread of a run computes at a time: no need for an atomic addition
@@ -183,6 +215,9 @@ impl Deadline {
     pub fn start_run(&self, timeout: Option<Duration>) {
         let run_end = self.deadline_after(timeout);
         self.inner.operations.store(0, Ordering::Relaxed);
+        if let Some(memory) = self.inner.memory.get() {
+            memory.start_run();
+        }
         self.update(|state| {
             *state = DeadlineState { run_end, ..DeadlineState::default() };
         });
@@ -268,6 +303,7 @@ impl Deadline {
     /// Fails when the run or the script's current call must end.
     pub fn check(&self) -> Result<(), Stop> {
         self.run_wait_hook();
+        self.measure_memory(MemoryMeter::measure_if_due);
         self.check_state(&mut lock(&self.inner.state), self.now())
     }
 
@@ -354,6 +390,12 @@ impl Deadline {
     ) -> Result<T, Stop> {
         self.check()?;
         let remaining = || self.check().map(|()| POLL_INTERVAL);
+        let deadline = self.clone();
+        let work = move || {
+            let result = work();
+            deadline.count_memory();
+            result
+        };
         // the panicking thread has reported the panic
         run_detached("agencysh-detached", work, remaining, |_| Stop::Interrupted)
     }

@@ -9,6 +9,7 @@ pub mod detached;
 pub mod dump;
 pub mod http;
 pub mod log_levels;
+mod memory;
 pub mod owner;
 pub mod proc_stat;
 pub mod process_identity;

@@ -11,6 +11,7 @@
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
 //! * all other modules: functions of the namespace
 
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
 
 mod array_methods;

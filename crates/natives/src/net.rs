@@ -107,7 +107,7 @@ pub(super) mod natives {
         };
         let path = run.permitted_path(path.as_ref(), FinalSymlink::Keep)?;
         // fails if the file exists, which may belong to a running server
-        Ok(UnixListener::bind(&path).is_ok() && std::fs::remove_file(path).is_ok())
+        Ok(UnixListener::bind(&path).is_ok() && path.remove_file().is_ok())
     }
 
     /// Returns whether a UDP socket could be bound to an address.

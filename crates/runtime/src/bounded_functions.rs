@@ -26,12 +26,33 @@ pub(crate) fn too_large(subject: &str, limit: usize) -> NativeError {
 
 pub(super) fn check_string(run: &Run, bytes: usize) -> Result<()> {
     let limit = run.limits.string_size.unwrap_or(MAX_VALUE_BYTES);
-    if bytes > limit { Err(too_large("a string", limit)) } else { Ok(()) }
+    if bytes > limit { Err(too_large("a string", limit)) } else { check_memory(run, bytes) }
 }
 
 pub(super) fn check_array(run: &Run, elements: usize) -> Result<()> {
     let limit = run.limits.array_size.unwrap_or(MAX_VALUE_BYTES / size_of::<Dynamic>());
-    if elements > limit { Err(too_large("an array", limit)) } else { Ok(()) }
+    if elements > limit {
+        Err(too_large("an array", limit))
+    } else {
+        check_memory(run, elements.saturating_mul(size_of::<Dynamic>()))
+    }
+}
+
+fn check_blob(run: &Run, bytes: usize) -> Result<()> {
+    match run.limits.array_size {
+        Some(limit) if bytes > limit => Err(too_large("an array", limit)),
+        _ => check_memory(run, bytes),
+    }
+}
+
+/// Rejects a value that alone exceeds the memory limit, which is otherwise measured after the allocation.
+fn check_memory(run: &Run, bytes: usize) -> Result<()> {
+    let limit = run.limits.memory;
+    if limit == 0 || bytes as u64 <= limit {
+        return Ok(());
+    }
+    let message = format!("out of memory: a value would take more than {limit} bytes");
+    Err(NativeError::without_number("limit.memory", ErrorName::Error, message))
 }
 
 /// Checks a requested length for elements of `size` bytes; negative lengths count as 0.
@@ -109,7 +130,7 @@ fn low_byte(value: INT) -> u8 {
 fn blob(ctx: &Call, length: INT, value: INT) -> EngineResult<Blob> {
     call(ctx, "blob", |run| {
         let length = checked_length(length, 1)?;
-        run.limits.array_size.map_or(Ok(()), |_| check_array(run, length))?;
+        check_blob(run, length)?;
         Ok(vec![low_byte(value); length])
     })
 }
@@ -137,7 +158,7 @@ fn pad_array(ctx: Call, array: &mut Array, length: INT, item: Dynamic) -> Engine
 fn pad_blob(ctx: Call, blob: &mut Blob, length: INT, value: INT) -> EngineResult<()> {
     call(&ctx, "pad", |run| {
         let length = checked_length(length, 1)?;
-        run.limits.array_size.map_or(Ok(()), |_| check_array(run, length))?;
+        check_blob(run, length)?;
         if length > blob.len() {
             blob.resize(length, low_byte(value));
         }

@@ -11,6 +11,7 @@
 //! | [`link`], [`tree`] | lexical scope across modules; read-only views of large JSON |
 //! | `data_handle`, [`cluster`], `query` | values that refer to shared data, handles of clusters, jq |
 
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
 
 // for the paths that `#[natives]` generates
@@ -82,8 +83,8 @@ pub use json_parser::JsonParser;
 pub use limits::{Limits, MAX_CALL_DEPTH};
 pub use options::{CallOptions, DeclaredOptions, check_keys};
 pub use permissions::{
-    FinalSymlink, Permission, PermissionError, Permissions, TempDirectory, check_variable, resolve,
-    resolve_no_follow, temp_directory,
+    FinalSymlink, Permission, PermissionError, Permissions, PermittedPath, TempDirectory,
+    check_variable, resolve, resolve_no_follow, temp_directory,
 };
 pub use printing::{compact, pretty};
 pub use query::query;

@@ -27,8 +27,8 @@ pub struct Limits {
     pub call_depth: usize,
     /// Bytes of output and log messages per run.
     pub output: Option<u64>,
-    /// Bytes of memory of the process above which a script with large variables fails. By default a quarter of the available memory, at most
-    /// 4 GiB; 0 means unlimited.
+    /// Bytes of memory that the scripts of a host take, wherever they hold them; measured on Linux only. By default a
+    /// quarter of the available memory, at most 4 GiB; 0 means unlimited.
     pub memory: u64,
 }
 

@@ -5,9 +5,10 @@ use std::io::Write;
 
 use serde_json::{Value, json};
 
-use super::report::ReportOption;
+use super::report::{ReportOption, checked_path};
 use crate::cli::output;
 use crate::host::testing::{Event, Observer, TestRun};
+use crate::natives::NativeContext;
 
 /// Writes events to a file or stdout.
 pub(super) struct JsonLines {
@@ -17,10 +18,15 @@ pub(super) struct JsonLines {
 
 impl JsonLines {
     /// Creates the file of the option, or returns a message for the user.
-    pub(super) fn open(option: &ReportOption) -> Result<Self, String> {
+    pub(super) fn open(
+        option: &ReportOption,
+        restrictions: &NativeContext,
+    ) -> Result<Self, String> {
         let Some(path) = &option.file else { return Ok(Self { file: None }) };
-        let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-        let file = folder.and_then(|()| File::create(path));
+        let file = checked_path(path, restrictions).and_then(|path| {
+            path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
+            File::create(path)
+        });
         let file = file.map_err(|error| format!("'{}': {error}", path.display()))?;
         Ok(Self { file: Some(file) })
     }

@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
-use super::report::write_file;
+use super::report::{checked_path, write_file};
 use crate::host::testing::{TestRun, Verdict};
+use crate::natives::NativeContext;
 
 fn path(folder: &Path) -> PathBuf {
     folder.join("last-failed.json")
@@ -31,7 +32,9 @@ pub(super) fn read(folder: &Path) -> Result<BTreeSet<String>, String> {
 }
 
 /// Records the results of this run; other tests keep their state.
-pub(super) fn update(folder: &Path, run: &TestRun) -> io::Result<()> {
+pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext) -> io::Result<()> {
+    checked_path(&path(folder), restrictions)?;
+
     let last = load(folder);
     let existed = last.is_ok();
     let mut failed = last.unwrap_or_default();
@@ -57,6 +60,8 @@ pub(super) fn update(folder: &Path, run: &TestRun) -> io::Result<()> {
     match failed.is_empty() {
         true if existed => std::fs::remove_file(path(folder)),
         true => Ok(()),
-        false => write_file(&path(folder), &format!("{:#}\n", json!({"failed": failed}))),
+        false => {
+            write_file(&path(folder), &format!("{:#}\n", json!({"failed": failed})), restrictions)
+        }
     }
 }

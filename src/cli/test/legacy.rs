@@ -11,21 +11,27 @@ use super::report::write_file;
 use crate::cli::output;
 use crate::cli::test::report::failure_text;
 use crate::host::testing::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
+use crate::natives::NativeContext;
 
 /// Name of the test suite with all files.
 const SUITE: &str = "agencysh";
 
 /// Writes files that report a crash; they remain if the run does not finish.
-pub(super) fn write_initial(folder: &Path, options: &str) -> io::Result<()> {
-    write_file(&folder.join("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), "false\n")?;
-    write_file(&folder.join("UNITTEST_RESULT_CRASHED.json"), "true\n")?;
+pub(super) fn write_initial(
+    folder: &Path,
+    options: &str,
+    restrictions: &NativeContext,
+) -> io::Result<()> {
+    let save = |name: &str, text: &str| write_file(&folder.join(name), text, restrictions);
+    save("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json", "false\n")?;
+    save("UNITTEST_RESULT_CRASHED.json", "true\n")?;
     let failures = format!("incomplete test run with: {options}\n");
-    write_file(&folder.join("testfailures.txt"), &failures)
+    save("testfailures.txt", &failures)
 }
 
 /// Writes the results.
-pub(super) fn write(folder: &Path, run: &TestRun) -> io::Result<()> {
-    let save = |name: &str, text: String| write_file(&folder.join(name), &text);
+pub(super) fn write(folder: &Path, run: &TestRun, restrictions: &NativeContext) -> io::Result<()> {
+    let save = |name: &str, text: String| write_file(&folder.join(name), &text, restrictions);
     let tree = result_tree(run);
     save("UNITTEST_RESULT.json", format!("{tree:#}\n"))?;
     save("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json", format!("{}\n", run.succeeded()))?;

@@ -74,14 +74,16 @@ fn run_files(
     files: &[PathBuf],
     selection: &Selection,
 ) -> CommandResult {
+    let restrictions = &builder.restrictions();
     let runner = TestRunner::new(builder, servers, args.settings(options));
     if let Some(folder) = &args.legacy_reports {
         let argv: Vec<String> = std::env::args().skip(1).collect();
-        legacy::write_initial(folder, &argv.join(" "))
+        legacy::write_initial(folder, &argv.join(" "), restrictions)
             .map_err(|error| format!("--legacy-reports: '{}': {error}", folder.display()))?;
     }
     let jsonl = args.report.iter().filter(|report| report.format == ReportFormat::Jsonl);
-    let jsonl: Result<Vec<JsonLines>, String> = jsonl.map(JsonLines::open).collect();
+    let jsonl: Result<Vec<JsonLines>, String> =
+        jsonl.map(|report| JsonLines::open(report, restrictions)).collect();
     let jsonl = jsonl.map_err(|problem| format!("--report: {problem}"))?;
     // a report on stdout must not be mixed with readable text
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
@@ -96,10 +98,13 @@ fn run_files(
     let run = runner.run(files, selection, &reports);
     reports.jsonl.iter().for_each(|report| report.end(&run));
     let mut problems: Vec<String> =
-        args.report.iter().filter_map(|report| report.write(&run).err()).collect();
-    let legacy = args.legacy_reports.iter().filter_map(|folder| legacy::write(folder, &run).err());
+        args.report.iter().filter_map(|report| report.write(&run, restrictions).err()).collect();
+    let legacy = args
+        .legacy_reports
+        .iter()
+        .filter_map(|folder| legacy::write(folder, &run, restrictions).err());
     problems.extend(legacy.map(|error| error.to_string()));
-    let updated = last_failed::update(&args.output_directory, &run);
+    let updated = last_failed::update(&args.output_directory, &run, restrictions);
     reports.text.summary(&run);
     for problem in &problems {
         output::eprintln(&format!("error: cannot write a report: {problem}"));

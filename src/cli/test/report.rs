@@ -9,6 +9,7 @@ use clap::ValueEnum;
 use super::{github, junit, tap};
 use crate::cli::{Reporter, output};
 use crate::host::testing::{Failure, TestRun};
+use crate::natives::NativeContext;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum ReportFormat {
@@ -47,7 +48,7 @@ impl FromStr for ReportOption {
 
 impl ReportOption {
     /// Writes the report of a finished run, or returns a message for the user.
-    pub(super) fn write(&self, run: &TestRun) -> Result<(), String> {
+    pub(super) fn write(&self, run: &TestRun, restrictions: &NativeContext) -> Result<(), String> {
         let text = match self.format {
             ReportFormat::Junit => junit::report(run)?,
             ReportFormat::Tap => tap::report(run),
@@ -58,7 +59,8 @@ impl ReportOption {
             output::write(&text);
             return Ok(());
         };
-        write_file(file, &text).map_err(|error| format!("'{}': {error}", file.display()))
+        write_file(file, &text, restrictions)
+            .map_err(|error| format!("'{}': {error}", file.display()))
     }
 }
 
@@ -67,8 +69,15 @@ pub(super) fn failure_text(failure: &Failure) -> String {
     format!("in {}: {}", failure.phase, Reporter::new(false).render(&failure.error))
 }
 
-/// Writes a file; creates missing folders.
-pub(super) fn write_file(file: &Path, text: &str) -> io::Result<()> {
+/// Returns the path to use for a file of the runner.
+pub(super) fn checked_path(file: &Path, restrictions: &NativeContext) -> io::Result<PathBuf> {
+    let checked = restrictions.permitted_host_path(file);
+    checked.map(PathBuf::from).map_err(|error| io::Error::other(error.message().to_owned()))
+}
+
+/// Writes a file; creates missing folders. Fails if a restricted test has put a link to elsewhere in its place.
+pub(super) fn write_file(file: &Path, text: &str, restrictions: &NativeContext) -> io::Result<()> {
+    let file = checked_path(file, restrictions)?;
     if let Some(folder) = file.parent() {
         std::fs::create_dir_all(folder)?;
     }

@@ -97,7 +97,10 @@ impl AttachedCluster {
         if let Some(run) = run {
             check_servers(run, instances.iter().map(|instance| instance.url.as_str()))?;
             for file in [&mut secret_file, &mut tls.ca_file].into_iter().flatten() {
-                *file = run.permitted_path(file, FinalSymlink::Follow)?;
+                *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
+            }
+            for log in instances.iter().filter_map(|instance| instance.log_file.as_ref()) {
+                run.permitted_path(log, FinalSymlink::Follow)?;
             }
         }
         let auth = secret_auth(secret_file.map(|file| JwtSecret::from_file(&file)))?;

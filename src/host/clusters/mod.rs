@@ -30,7 +30,8 @@ use crate::natives::cluster::{
     InstanceState, InstanceStatus, ServerAccess,
 };
 use crate::natives::{
-    NativeContext, NativeContextBuilder, NativeError, NativeResult, Permission, with_causes,
+    FinalSymlink, NativeContext, NativeContextBuilder, NativeError, NativeResult, Permission,
+    with_causes,
 };
 
 pub(super) use attached::AttachedCluster;
@@ -60,9 +61,7 @@ impl ClusterLauncher for SharedTargetSettings {
             let number = if matches!(error, LaunchError::Unsupported { .. }) { 9 } else { 10 };
             NativeError::arango(error.kind(), number, with_causes(&error))
         })?;
-        let names = std::env::vars_os().map(|(name, _)| name);
-        options.hidden_variables =
-            names.filter(|name| !run.can_read_variable(&name.to_string_lossy())).collect();
+        restrict_launch(run, &mut options)?;
         Ok(self.create_cluster(options))
     }
 
@@ -78,6 +77,59 @@ impl ClusterLauncher for SharedTargetSettings {
             source => Arc::new(AttachedCluster::new(Some(run), source, self.operation_timeout)?),
         })
     }
+}
+
+/// Applies the restrictions of a run to options that a script has chosen, by `cluster::launch` or in a test file.
+pub(super) fn restrict_launch(
+    run: &NativeContext,
+    options: &mut LaunchOptions,
+) -> NativeResult<()> {
+    // without `..`: whoever adds an option has to decide whether it needs a permission
+    let LaunchOptions {
+        backend,
+        arangod,
+        program,
+        arguments,
+        jwt_secret_file,
+        root,
+        output_directory,
+        hidden_variables,
+        agents: _,
+        dbservers: _,
+        coordinators: _,
+        supervision: _,
+        supervision_grace_period: _,
+        supervision_ok_threshold: _,
+        supervision_frequency: _,
+        wait_for_sync: _,
+        tls: _,
+        name: _,
+        ports: _,
+        dump_agency_on_error: _,
+        dump_agency_on_shutdown: _,
+        cleanup: _,
+        on_crash: _,
+        memory: _,
+    } = options;
+
+    // the servers read and write these paths, and follow any link in them
+    let has_paths = jwt_secret_file.is_some() || root.is_some();
+    let has_command = arangod.is_some() || program.is_some() || !arguments.is_empty();
+    if *backend == Backend::Embedded && !has_command && !has_paths {
+        return Ok(());
+    }
+    run.require(Permission::Processes)?;
+
+    let has_output = *output_directory != LaunchOptions::default().output_directory;
+    let paths = [jwt_secret_file.as_ref(), root.as_ref(), has_output.then_some(&*output_directory)];
+    for path in paths.into_iter().flatten() {
+        run.permitted_path(path, FinalSymlink::Follow)?;
+    }
+
+    let names = std::env::vars_os().map(|(name, _)| name);
+    *hidden_variables =
+        names.filter(|name| !run.can_read_variable(&name.to_string_lossy())).collect();
+    Ok(())
 }
 
 fn cluster_error(error: ProcessClusterError) -> NativeError {

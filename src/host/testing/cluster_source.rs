@@ -4,6 +4,7 @@
 use super::launch_overrides::LaunchOverrides;
 use super::requirements::ClusterRequirements;
 use crate::host::{Host, Target};
+use crate::natives::{NativeContext, NativeResult};
 
 /// The clusters that test files use.
 #[derive(Debug, Clone)]
@@ -37,10 +38,14 @@ impl TestTarget {
 
     /// Target for a file with these requirements, or the reason why it cannot run.
     #[cfg_attr(not(feature = "emulator"), expect(unused_variables, reason = "no launched servers"))]
-    pub(super) fn target(&self, requirements: &ClusterRequirements) -> Result<Target, String> {
+    pub(super) fn target(
+        &self,
+        requirements: &ClusterRequirements,
+        run: &NativeContext,
+    ) -> NativeResult<Target> {
         match self {
             #[cfg(feature = "emulator")]
-            Self::Launched(overrides) => overrides.target(requirements),
+            Self::Launched(overrides) => overrides.target(requirements, run),
             Self::Existing(target) => Ok(target.clone()),
         }
     }

@@ -17,10 +17,14 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Dumps the agency. Returns a note with the path or the error; `None` without an agency.
 pub(super) fn dump(host: &TestHost, folder: &Path, test: &str, limit: Duration) -> Option<String> {
     let client = host.probe_agency(limit)?;
+    let folder = match host.host.context.permitted_host_path(folder) {
+        Ok(folder) => folder,
+        Err(error) => return Some(format!("cannot dump the agency: {}", error.message())),
+    };
     let cluster = host.cluster();
     let number = cluster.as_ref().and_then(|cluster| u64::try_from(cluster.number()).ok());
     let destination = DumpDestination::Folder {
-        folder: folder.to_owned(),
+        folder: folder.into(),
         stem: cluster_dump_stem(number.unwrap_or(1)),
     };
     let options = DumpOptions {

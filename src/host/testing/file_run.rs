@@ -184,7 +184,16 @@ impl<'a> FileRun<'a> {
         let settings = &self.runner.settings;
         let limit = settings.time_limit_from_now();
         let requirements = &script.requirements;
-        let target = self.runner.target.target(requirements).map_err(skipped)?;
+        let restrictions = self.runner.builder.restrictions();
+        let target = self.runner.target.target(requirements, &restrictions).map_err(|error| {
+            let mut rejected = ScriptError::new(error.kind(), error.message());
+            if rejected.kind != SKIPPED_KIND {
+                rejected.error_num = error.error_num();
+                rejected.hint =
+                    Some("fn cluster() has the restrictions of cluster::launch".to_owned());
+            }
+            failed(Phase::Cluster)(rejected.into())
+        })?;
         let builder = self.runner.builder.clone().target(target);
         let host = TestHost::build(builder, &self.runner.cancel).map_err(failed(Phase::Cluster))?;
         host.connect(limit.duration).map_err(failed(Phase::Cluster))?;

@@ -7,7 +7,10 @@ use agencysh_client::lock;
 
 use super::requirements::ClusterRequirements;
 use crate::cluster::{Backend, LaunchOptions, OnCrash};
+use crate::host::clusters::restrict_launch;
 use crate::host::{Cluster, Host, Target};
+use crate::natives::test::SKIPPED_KIND;
+use crate::natives::{NativeContext, NativeError, NativeResult};
 
 /// Maximum number of idle clusters.
 const MAX_IDLE_CLUSTERS: usize = 8;
@@ -47,8 +50,12 @@ impl LaunchOverrides {
         }
     }
 
-    pub(super) fn target(&self, requirements: &ClusterRequirements) -> Result<Target, String> {
-        let options = self.options(requirements)?;
+    pub(super) fn target(
+        &self,
+        requirements: &ClusterRequirements,
+        run: &NativeContext,
+    ) -> NativeResult<Target> {
+        let options = self.options(requirements, run)?;
         let idle = self.idle_clusters.as_ref().and_then(|idle| idle.take(&options));
         Ok(idle.map_or_else(|| Target::Launched(Box::new(options)), Target::Shared))
     }
@@ -56,7 +63,7 @@ impl LaunchOverrides {
     /// Keeps the cluster of a file with these requirements for others, if all its servers run.
     pub(super) fn keep_cluster(&self, requirements: &ClusterRequirements, host: &Host) {
         if let Some(idle) = &self.idle_clusters
-            && let Ok(options) = self.options(requirements)
+            && let Ok(options) = self.options(requirements, &host.context)
             // a crash would end the script of the first host
             && options.on_crash == OnCrash::Report
             && let Ok(cluster) = host.cluster()
@@ -66,17 +73,34 @@ impl LaunchOverrides {
         }
     }
 
-    fn options(&self, requirements: &ClusterRequirements) -> Result<LaunchOptions, String> {
-        let mut options = requirements.options().map_err(|error| error.message().to_owned())?;
-        options.arangod = self.arangod.clone().or(options.arangod);
-        options.program = self.program.clone().or(options.program);
-        options.backend = match self.backend {
-            Some(backend) => backend,
-            None if requirements.has_backend() => options.backend,
-            None if options.unsupported_when_embedded().is_some() => Backend::Processes,
-            None => Backend::Embedded,
+    /// The choices of the file are subject to the restrictions of `run`, the overrides are not.
+    fn options(
+        &self,
+        requirements: &ClusterRequirements,
+        run: &NativeContext,
+    ) -> NativeResult<LaunchOptions> {
+        let mut chosen = requirements.options()?;
+        chosen.arangod.take_if(|_| self.arangod.is_some());
+        chosen.program.take_if(|_| self.program.is_some());
+        if !requirements.has_backend() && chosen.unsupported_when_embedded().is_none() {
+            chosen.backend = Backend::Embedded;
+        }
+
+        let needs_processes = self.arangod.is_some() && !requirements.has_backend();
+        let backend = if needs_processes { Backend::Processes } else { chosen.backend };
+        let mut options = LaunchOptions {
+            backend: self.backend.unwrap_or(backend),
+            arangod: self.arangod.clone().or(chosen.arangod.clone()),
+            program: self.program.clone().or(chosen.program.clone()),
+            ..chosen.clone()
         };
-        options.check().map_err(|error| error.to_string())?;
+        options.check().map_err(|error| NativeError::internal(SKIPPED_KIND, error.to_string()))?;
+
+        if self.backend.is_some() {
+            chosen.backend = Backend::Embedded;
+        }
+        restrict_launch(run, &mut chosen)?;
+        options.hidden_variables = chosen.hidden_variables;
         Ok(options)
     }
 }

@@ -22,6 +22,9 @@ pub enum DumpError {
     /// The file does not exist or cannot be read.
     #[error("cannot read the dump '{}'", .path.display())]
     Unreadable { path: PathBuf, source: std::io::Error },
+    /// The caller does not permit reading this file of the dump.
+    #[error("reading '{}' is not allowed", .path.display())]
+    Forbidden { path: PathBuf },
     /// The file is not a dump.
     #[error("'{}' is not an agency dump: {reason}", .path.display())]
     NotADump { path: PathBuf, reason: String },
@@ -46,6 +49,7 @@ impl DumpError {
             Self::Client(error) => error.kind(),
             Self::UnknownAgent { .. } => "agency.unknown_agent",
             Self::Unwritable { .. } | Self::Exists { .. } => "dump.failed",
+            Self::Forbidden { .. } => "permission.files",
             Self::Unreadable { .. } => "dump.unreadable",
             Self::NotADump { .. } | Self::Malformed { .. } => "dump.malformed",
             Self::Missing { .. } => "dump.missing",

@@ -102,6 +102,9 @@ pub fn stop_error(stop: Stop) -> ScriptError {
                 "is there an infinite loop? --max-operations, or the limits of the host, can be raised",
             ),
         ),
+        Stop::TooMuchMemory { .. } => {
+            ("limit.memory", Some("--max-memory, or the limits of the host, can be raised"))
+        }
         Stop::TooMuchOutput { .. } => {
             ("limit.output", Some("print less, or raise --max-output or the limits of the host"))
         }

@@ -73,7 +73,8 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
     let endpoints: Result<Vec<_>, _> = endpoints.iter().map(|text| Endpoint::parse(text)).collect();
     let endpoints =
         endpoints.map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
-    let ca_file = options.string("ca_file")?.map(|path| resolve(run, &path)).transpose()?;
+    let ca_file =
+        options.string("ca_file")?.map(|path| resolve(run, &path)).transpose()?.map(Into::into);
     let defaults = ClientOptions::default();
     let client = ClientOptions {
         endpoints,
@@ -88,6 +89,10 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
     Ok(AgencyClient::new(client, run.deadline.clone())?)
 }
 
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the path is checked, and links in a folder are skipped"
+)]
 fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
     let invalid =
         |error: JwtSecretError| NativeError::arango(error.kind(), 10, with_causes(&error));

@@ -154,7 +154,7 @@ pub mod natives {
     /// ```
     fn log_tail(run: &Run, instance: &mut Instance, max_lines: INT) -> Result<String> {
         let Some(path) = instance.status(&run.deadline)?.log_file else { return Ok(String::new()) };
-        let log = std::fs::read(&path).map_err(|error| {
+        let log = run.permitted_host_path(&path)?.read().map_err(|error| {
             let message = format!("cannot read the log of {}: {error}", instance.name());
             NativeError::arango("cluster.no_log", 2, message)
         })?;

@@ -121,7 +121,7 @@ pub mod natives {
         run.require(Permission::Network)?;
         let source = if source.is_string() {
             let path = source.to_string();
-            ClusterSource::File(run.permitted_path(path.as_ref(), FinalSymlink::Follow)?)
+            ClusterSource::File(run.permitted_path(path.as_ref(), FinalSymlink::Follow)?.into())
         } else {
             match to_json(&source)? {
                 Value::Object(map) => ClusterSource::Map(map),

@@ -91,7 +91,7 @@ fn dump_options(
     };
     let of_cluster = source.options();
     let output = of_cluster.get("output_directory").and_then(Value::as_str).unwrap_or("out");
-    let folder = resolve(run, options.string("output")?.as_deref().unwrap_or(output))?;
+    let folder = resolve(run, options.string("output")?.as_deref().unwrap_or(output))?.into();
     let destination = DumpDestination::Folder { folder, stem: cluster_dump_stem(number) };
     let mut dump = DumpOptions { format, number: Some(number), ..DumpOptions::new(destination) };
     dump.request_timeout = options.duration("request_timeout")?.unwrap_or(dump.request_timeout);

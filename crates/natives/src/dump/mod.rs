@@ -3,6 +3,9 @@
 #[doc(hidden)]
 pub mod create;
 
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
 use rhai::serde::to_dynamic;
 
 use agencysh_agency::{CancelCheck, LenientParseError};
@@ -24,6 +27,9 @@ pub(crate) fn read_part<T>(
 ) -> Result<T> {
     read(&cancel_check(&run.deadline)).map_err(|error| match error {
         DumpError::Malformed { source: LenientParseError::Cancelled, .. } => stop_error(run),
+        DumpError::Forbidden { ref path } => {
+            run.permitted_path(path, FinalSymlink::Follow).err().unwrap_or_else(|| error.into())
+        }
         other => other.into(),
     })
 }
@@ -32,9 +38,17 @@ pub(crate) fn read_part<T>(
 ///
 /// # Errors
 /// `dump.unreadable`, `dump.malformed`, `permission.files`.
+#[expect(clippy::disallowed_methods, reason = "the dump checks each file that it reads")]
 pub fn open_dump(run: &Run, path: &str) -> Result<agencysh_client::dump::Dump> {
-    let path = if path == "-" { path.into() } else { resolve(run, path)? };
-    read_part(run, |check| agencysh_client::dump::Dump::open(&path, check))
+    run.require(Permission::Files)?;
+    let path = if path == "-" { PathBuf::from(path) } else { resolve(run, path)?.into() };
+
+    // the dump outlives this call
+    let run_permissions = run.with_same_permissions();
+    let may_read = Arc::new(move |path: &Path| {
+        path == "-" || run_permissions.permitted_path(path, FinalSymlink::Follow).is_ok()
+    });
+    read_part(run, |check| agencysh_client::dump::Dump::open_restricted(&path, may_read, check))
 }
 
 #[natives("dump")]

@@ -7,13 +7,13 @@ use std::path::Path;
 
 use super::files::{open_non_blocking, parent_directory, run_until_deadline};
 use super::metadata::entry_names;
-use super::{CHUNK_BYTES, fs_error, io_error, paths, resolve, resolve_no_follow};
+use super::{CHUNK_BYTES, entry, fs_error, io_error, paths, resolve, resolve_no_follow};
 use agencysh_client::{Deadline, Stop};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::temp_directory;
 
 /// Copies a regular file with its mode and modification time.
-fn copy_file(from: &Path, to: &Path, deadline: &Deadline) -> Result<()> {
+fn copy_file(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
     let failed = |error: io::Error| match error.get_ref().and_then(|inner| inner.downcast_ref()) {
         Some(stop) => Stop::clone(stop).into(),
         None => fs_error("failed", 10, "copying", from, &error.to_string()),
@@ -22,16 +22,19 @@ fn copy_file(from: &Path, to: &Path, deadline: &Deadline) -> Result<()> {
     if !source.metadata().map_err(failed)?.is_file() {
         return Err(fs_error("not_file", 10, "copying", from, "not a regular file"));
     }
-    let target =
-        if to.is_dir() { to.join(from.file_name().unwrap_or_default()) } else { to.to_owned() };
-    let created = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&target);
+    let target = if to.is_dir() {
+        entry(run, to, from.file_name().unwrap_or_default())?
+    } else {
+        to.clone()
+    };
+    let created = target.open(OpenOptions::new().write(true).create_new(true).mode(0o600));
     let copy = created.map_err(|error| match error.kind() {
         ErrorKind::AlreadyExists => fs_error("exists", 10, "copying to", &target, "already exists"),
         _ => failed(error),
     })?;
-    copy_content(&source, &copy, deadline).map_err(|error| {
+    copy_content(&source, &copy, &run.deadline).map_err(|error| {
         // a partial file could be mistaken for a complete one
-        let _ = fs::remove_file(&target);
+        let _ = target.remove_file();
         failed(error)
     })
 }
@@ -49,7 +52,7 @@ fn copy_content(source: &File, mut copy: &File, deadline: &Deadline) -> io::Resu
 }
 
 /// Copies a file, or a directory recursively; the target must not exist.
-fn copy_dir(from: &Path, to: &Path, run: &Run) -> Result<()> {
+fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
     run.deadline.check_run()?;
     let metadata = fs::symlink_metadata(from).map_err(io_error("copying", from))?;
     if to.symlink_metadata().is_ok() {
@@ -57,21 +60,20 @@ fn copy_dir(from: &Path, to: &Path, run: &Run) -> Result<()> {
     }
     if metadata.is_symlink() {
         let target = fs::read_link(from).map_err(io_error("copying", from))?;
-        return std::os::unix::fs::symlink(target, to).map_err(io_error("linking", to));
+        return to.create_symlink(target).map_err(io_error("linking", to));
     }
     if !metadata.is_dir() {
-        run.check_environ_access(from, FinalSymlink::Keep)?;
-        return copy_file(from, to, &run.deadline);
+        return copy_file(from, to, run);
     }
     let real = parent_directory(to).canonicalize().ok().zip(from.canonicalize().ok());
     if real.is_some_and(|(parent, from)| parent.starts_with(from)) {
         return Err(fs_error("exists", 10, "copying to", to, "lies inside the directory to copy"));
     }
-    fs::create_dir(to).map_err(io_error("creating directory", to))?;
+    to.create_dir().map_err(io_error("creating directory", to))?;
     for name in entry_names(from, &run.deadline)? {
-        copy_dir(&from.join(&name), &to.join(&name), run)?;
+        copy_dir(&entry(run, from, &name)?, &entry(run, to, &name)?, run)?;
     }
-    fs::set_permissions(to, metadata.permissions()).map_err(io_error("copying to", to))
+    to.set_permissions(metadata.permissions()).map_err(io_error("copying to", to))
 }
 
 /// A shorter path of the temporary directory, such as `/`, would allow to remove too much.
@@ -80,15 +82,15 @@ const MIN_TEMP_PATH_BYTES: usize = 6;
 const REMOVING_DIRECTORY: &str = "removing directory";
 
 /// Removes a file or link.
-fn remove_file(path: &Path) -> Result<()> {
+fn remove_file(path: &PermittedPath) -> Result<()> {
     if fs::symlink_metadata(path).is_ok_and(|metadata| metadata.is_dir()) {
         return Err(fs_error("failed", 2, "removing", path, "is a directory"));
     }
-    fs::remove_file(path).map_err(io_error("removing", path))
+    path.remove_file().map_err(io_error("removing", path))
 }
 
 /// Removes a directory recursively; with `within`, only strictly below that directory.
-fn remove_dir_all(path: &Path, within: Option<&Path>, deadline: &Deadline) -> Result<()> {
+fn remove_dir_all(path: &Path, within: Option<&Path>, run: &Run) -> Result<()> {
     check_is_directory(path)?;
     let failed = io_error(REMOVING_DIRECTORY, path);
     let real = path.canonicalize().map_err(&failed)?;
@@ -96,7 +98,8 @@ fn remove_dir_all(path: &Path, within: Option<&Path>, deadline: &Deadline) -> Re
         let message = "not below the temporary directory and not forced";
         return Err(fs_error("outside_temp", 10, REMOVING_DIRECTORY, path, message));
     }
-    run_until_deadline(deadline, "fs-remove", move || fs::remove_dir_all(real)).map_err(failed)
+    let real = run.permitted_path(&real, FinalSymlink::Keep)?;
+    run_until_deadline(&run.deadline, "fs-remove", move || real.remove_dir_all()).map_err(failed)
 }
 
 /// # Errors
@@ -147,19 +150,20 @@ pub(crate) mod natives {
         if to.is_dir() {
             return Err(fs_error("exists", 10, "moving to", to, "is a directory"));
         }
-        match fs::rename(from, to) {
+        match from.rename(to) {
             Err(error) if error.kind() == ErrorKind::CrossesDevices => {}
             result => return result.map_err(io_error("moving", from)),
         }
         // an existing file at `to` stays until the copy is complete
+        #[expect(clippy::disallowed_methods, reason = "the directory lies beside a permitted file")]
         let staging = tempfile::Builder::new()
             .tempdir_in(parent_directory(to))
             .map_err(io_error("moving to", to))?;
-        let copy = staging.path().join("moved");
+        let copy = entry(run, staging.path(), "moved")?;
         super::copy_dir(from, &copy, run)?;
-        fs::rename(&copy, to).map_err(io_error("moving to", to))?;
+        copy.rename(to).map_err(io_error("moving to", to))?;
         if metadata.is_dir() {
-            super::remove_dir_all(from, None, &run.deadline)
+            super::remove_dir_all(from, None, run)
         } else {
             super::remove_file(from)
         }
@@ -179,7 +183,7 @@ pub(crate) mod natives {
     /// assert_eq(fs::read(fixture_dir + "/b.txt"), "hello");
     /// ```
     fn copy_file(run: &Run, from: &str, to: &str) -> Result<()> {
-        super::copy_file(&resolve(run, from)?, &resolve(run, to)?, &run.deadline)
+        super::copy_file(&resolve(run, from)?, &resolve(run, to)?, run)
     }
 
     /// Copies a file, or a directory recursively.
@@ -216,7 +220,7 @@ pub(crate) mod natives {
     /// ```
     fn symlink(run: &Run, target: &str, link: &str) -> Result<()> {
         let link = &resolve_no_follow(run, link)?;
-        std::os::unix::fs::symlink(target, link).map_err(io_error("linking", link))
+        link.create_symlink(target).map_err(io_error("linking", link))
     }
 
     /// Sets the permission bits of a file.
@@ -235,7 +239,7 @@ pub(crate) mod natives {
     fn set_mode(run: &Run, path: &str, mode: Dynamic) -> Result<()> {
         let path = &resolve(run, path)?;
         let permissions = fs::Permissions::from_mode(paths::parse_mode(&mode)?);
-        fs::set_permissions(path, permissions).map_err(io_error("setting the mode of", path))
+        path.set_permissions(permissions).map_err(io_error("setting the mode of", path))
     }
 
     /// Creates a directory in an existing one.
@@ -251,7 +255,7 @@ pub(crate) mod natives {
     /// ```
     fn create_dir(run: &Run, path: &str) -> Result<()> {
         let path = &resolve(run, path)?;
-        fs::create_dir(path).map_err(io_error("creating directory", path))
+        path.create_dir().map_err(io_error("creating directory", path))
     }
 
     /// Creates a directory and its missing parents; it may already exist.
@@ -268,7 +272,7 @@ pub(crate) mod natives {
     /// ```
     fn create_dir_all(run: &Run, path: &str) -> Result<()> {
         let path = &resolve(run, path)?;
-        fs::create_dir_all(path).map_err(io_error("creating directory", path))
+        path.create_dir_all().map_err(io_error("creating directory", path))
     }
 
     /// Removes an empty directory.
@@ -286,7 +290,7 @@ pub(crate) mod natives {
     fn remove_dir(run: &Run, path: &str) -> Result<()> {
         let path = &resolve_no_follow(run, path)?;
         check_is_directory(path)?;
-        fs::remove_dir(path).map_err(io_error(REMOVING_DIRECTORY, path))
+        path.remove_dir().map_err(io_error(REMOVING_DIRECTORY, path))
     }
 
     /// Removes a directory recursively; symbolic links are removed, not followed.
@@ -311,6 +315,6 @@ pub(crate) mod natives {
             return Err(NativeError::arango("fs.outside_temp", 10, message)
                 .with_context("path", path.to_owned()));
         }
-        super::remove_dir_all(&target, within.as_deref(), &run.deadline)
+        super::remove_dir_all(&target, within.as_deref(), run)
     }
 }

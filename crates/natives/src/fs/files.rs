@@ -54,8 +54,8 @@ pub(super) fn run_until_deadline(
 }
 
 /// Opens a file for reading; does not wait for the writer of a named pipe.
-pub(crate) fn open_non_blocking(path: &Path) -> io::Result<File> {
-    OpenOptions::new().read(true).custom_flags(nix::libc::O_NONBLOCK).open(path)
+pub(crate) fn open_non_blocking(path: &PermittedPath) -> io::Result<File> {
+    path.open(OpenOptions::new().read(true).custom_flags(nix::libc::O_NONBLOCK))
 }
 
 /// Reads files of any type; waits for the data of pipes and devices until a deadline.
@@ -66,7 +66,7 @@ pub(crate) struct DeadlineFile<'d> {
 }
 
 impl<'d> DeadlineFile<'d> {
-    pub(crate) fn open(path: &Path, deadline: &'d Deadline) -> Result<Self> {
+    pub(crate) fn open(path: &PermittedPath, deadline: &'d Deadline) -> Result<Self> {
         let failed = io_error("reading", path);
         let file = open_non_blocking(path).map_err(&failed)?;
         let metadata = file.metadata().map_err(&failed)?;
@@ -114,11 +114,15 @@ pub(super) fn is_named_pipe(path: &Path) -> bool {
 }
 
 /// Waits for a reader and until it has taken all bytes.
-pub(super) fn write_to_pipe(path: &Path, content: &[u8], deadline: &Deadline) -> Result<()> {
+pub(super) fn write_to_pipe(
+    path: &PermittedPath,
+    content: &[u8],
+    deadline: &Deadline,
+) -> Result<()> {
     let failed = io_error("writing", path);
     let mut pipe = loop {
         deadline.check()?;
-        match OpenOptions::new().write(true).custom_flags(nix::libc::O_NONBLOCK).open(path) {
+        match path.open(OpenOptions::new().write(true).custom_flags(nix::libc::O_NONBLOCK)) {
             // no reader yet
             Err(error) if error.raw_os_error() == Some(Errno::ENXIO as i32) => {
                 std::thread::sleep(POLL_INTERVAL);
@@ -146,8 +150,9 @@ pub(crate) struct StagedFile {
 
 impl StagedFile {
     /// Links are followed. The mode of an existing target is kept.
-    pub(crate) fn create_for(target: &Path) -> io::Result<Self> {
-        let target = target.canonicalize().unwrap_or_else(|_| target.to_owned());
+    #[expect(clippy::disallowed_methods, reason = "the file lies beside a permitted one")]
+    pub(crate) fn create_for(target: &PermittedPath) -> io::Result<Self> {
+        let target = target.canonicalize().unwrap_or_else(|_| target.to_path_buf());
         let existing = fs::metadata(&target).ok();
         if existing.as_ref().is_some_and(|metadata| !metadata.is_file()) {
             // a device, for example, must not be replaced
@@ -189,8 +194,9 @@ impl StagedFile {
         })
     }
 
-    pub(super) fn directory(&self) -> PathBuf {
-        parent_directory(&self.target).to_owned()
+    #[expect(clippy::disallowed_methods, reason = "the directory of a permitted file")]
+    pub(super) fn open_directory(&self) -> io::Result<File> {
+        File::open(parent_directory(&self.target))
     }
 }
 

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::fs;
 use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::SystemTime;
 
 use super::{fs_error, io_error, resolve, resolve_no_follow};
@@ -11,8 +11,8 @@ use agencysh_client::Deadline;
 use agencysh_runtime::prelude::*;
 
 /// The sorted names in a directory.
-pub(super) fn entry_names(path: &Path, deadline: &Deadline) -> Result<Vec<OsString>> {
-    let entries = fs::read_dir(path).map_err(|error| match error.kind() {
+pub(super) fn entry_names(path: &PermittedPath, deadline: &Deadline) -> Result<Vec<OsString>> {
+    let entries = path.read_dir().map_err(|error| match error.kind() {
         ErrorKind::NotADirectory => {
             fs_error("not_directory", 10, "listing", path, "not a directory")
         }
@@ -168,7 +168,8 @@ pub(crate) mod natives {
         let root = &resolve(run, path)?;
         let (mut paths, mut pending) = (Vec::new(), vec![PathBuf::new()]);
         while let Some(directory) = pending.pop() {
-            for name in entry_names(&root.join(&directory), &run.deadline)? {
+            let listed = run.permitted_path(&root.join(&directory), FinalSymlink::Follow)?;
+            for name in entry_names(&listed, &run.deadline)? {
                 let path = directory.join(name);
                 paths.push(path.to_string_lossy().into_owned());
                 if fs::symlink_metadata(root.join(&path)).is_ok_and(|metadata| metadata.is_dir()) {

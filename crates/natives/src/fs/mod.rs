@@ -66,3 +66,8 @@ pub(crate) fn with_errno(native: NativeError, error: &io::Error) -> NativeError 
         None => native,
     }
 }
+
+/// Checks an entry of a directory; if it is a link, that is not followed.
+fn entry(run: &Run, directory: &Path, name: impl AsRef<Path>) -> Result<PermittedPath> {
+    run.permitted_path(&directory.join(name), FinalSymlink::Keep)
+}

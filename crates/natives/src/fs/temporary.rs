@@ -1,5 +1,6 @@
 //! Built-in functions for the directories of the run: temporary, home and working directory.
 
+use std::fs::OpenOptions;
 use std::path::Path;
 
 use super::{paths, resolve};
@@ -47,11 +48,13 @@ pub(crate) mod natives {
         let subdirectory = subdirectory.unwrap_or_default();
         let directory = paths::natives::safe_join(&to_string(&temp_directory(run)?), subdirectory)?;
         let directory = resolve(run, &directory)?;
-        std::fs::create_dir_all(&directory).map_err(io_error("creating directory", &directory))?;
+        directory.create_dir_all().map_err(io_error("creating directory", &directory))?;
         let random = hex::encode(secure_bytes(8)?);
         let path = directory.join(format!("tmp-{}-{random}", std::process::id()));
         if create.unwrap_or_default() {
-            std::fs::write(&path, b"").map_err(io_error("writing", &path))?;
+            let file = run.permitted_path(&path, FinalSymlink::Follow)?;
+            file.open(OpenOptions::new().write(true).create_new(true))
+                .map_err(io_error("writing", &path))?;
         }
         Ok(to_string(&path))
     }

@@ -2,7 +2,6 @@
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
 
 use super::files::{StagedFile, is_named_pipe, run_until_deadline, write_to_pipe};
 use super::{CHUNK_BYTES, io_error, resolve};
@@ -11,7 +10,7 @@ use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 
 /// Resolves a path, which must not be empty.
-fn resolve_non_empty(run: &Run, path: &str) -> Result<PathBuf> {
+fn resolve_non_empty(run: &Run, path: &str) -> Result<PermittedPath> {
     if path.is_empty() {
         return Err(NativeError::without_number(
             "argument.type",
@@ -22,12 +21,17 @@ fn resolve_non_empty(run: &Run, path: &str) -> Result<PathBuf> {
     resolve(run, path)
 }
 
-fn write_staged(path: &Path, content: &[u8], sync: bool, deadline: &Deadline) -> io::Result<()> {
+fn write_staged(
+    path: &PermittedPath,
+    content: &[u8],
+    sync: bool,
+    deadline: &Deadline,
+) -> io::Result<()> {
     let mut staged = StagedFile::create_for(path)?;
     write_to(staged.file(), content, sync, deadline)?;
-    let directory = staged.directory();
+    let directory = sync.then(|| staged.open_directory()).transpose()?;
     staged.persist()?;
-    if sync { sync_to_disk(File::open(directory)?, deadline) } else { Ok(()) }
+    directory.map_or(Ok(()), |directory| sync_to_disk(directory, deadline))
 }
 
 fn write_to(mut file: &File, content: &[u8], sync: bool, deadline: &Deadline) -> io::Result<()> {
@@ -68,9 +72,11 @@ pub(crate) mod natives {
         if is_named_pipe(path) {
             return write_to_pipe(path, content, deadline);
         }
-        let written = match atomic {
-            true => write_staged(path, content, sync, deadline),
-            false => File::create(path).and_then(|file| write_to(&file, content, sync, deadline)),
+        let written = if atomic {
+            write_staged(path, content, sync, deadline)
+        } else {
+            let file = path.open(OpenOptions::new().write(true).create(true).truncate(true));
+            file.and_then(|file| write_to(&file, content, sync, deadline))
         };
         written.map_err(io_error("writing", path))
     }
@@ -94,7 +100,7 @@ pub(crate) mod natives {
         if is_named_pipe(path) {
             return write_to_pipe(path, content, &run.deadline);
         }
-        let file = OpenOptions::new().append(true).create(true).open(path);
+        let file = path.open(OpenOptions::new().append(true).create(true));
         file.and_then(|file| write_to(&file, content, false, &run.deadline))
             .map_err(io_error("appending to", path))
     }

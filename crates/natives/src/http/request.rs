@@ -116,7 +116,7 @@ fn resolve_ca_file(run: &Run, file: &str) -> Result<PathBuf> {
             NativeError::arango("http.ca_file", 10, message).with_context("path", file.to_owned())
         );
     }
-    Ok(path)
+    Ok(path.into())
 }
 
 /// Validates a URL and removes its credentials.

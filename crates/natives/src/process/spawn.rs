@@ -45,8 +45,10 @@ impl SpawnRequest {
     /// Starts the program and returns its pid.
     ///
     /// # Errors
-    /// `process.not_found`, `process.not_started`, and `argument.invalid` for a NUL character.
-    pub(super) fn spawn(&self) -> Result<i32> {
+    /// `permission.processes`, `process.not_found`, `process.not_started`, and `argument.invalid` for a NUL character.
+    pub(super) fn spawn(&self, run: &Run) -> Result<i32> {
+        run.require(Permission::Processes)?;
+
         let arguments = &self.c_strings().map_err(|_| {
             let message =
                 "programs, arguments and environment variables cannot contain NUL characters";
@@ -135,6 +137,7 @@ impl SpawnRequest {
         Ok((argv, self.environment.iter().map(variable).collect::<Result<_, _>>()?))
     }
 
+    #[expect(clippy::disallowed_methods, reason = "`spawn` has checked the permission")]
     fn posix_spawn(
         &self,
         path: &Path,
@@ -160,6 +163,7 @@ impl SpawnRequest {
     }
 
     /// Must run on a thread of its own, as it changes the signal mask.
+    #[expect(clippy::disallowed_methods, reason = "`spawn` has checked the permission")]
     fn std_spawn(&self, directory: &Path, path: &Path) -> io::Result<i32> {
         SigSet::empty().thread_set_mask()?;
         let mut command = Command::new(path);

@@ -6,7 +6,6 @@ use std::fs::OpenOptions;
 use std::io::{self, PipeReader, PipeWriter};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use super::spawn::SpawnRequest;
@@ -45,7 +44,11 @@ fn spawn(
         program: program.to_owned(),
         arguments: argument_strings(arguments)?,
         environment: environment(run, options)?,
-        directory: options.string("cwd")?.map(|cwd| resolve(run, &cwd)).transpose()?,
+        directory: options
+            .string("cwd")?
+            .map(|cwd| resolve(run, &cwd))
+            .transpose()?
+            .map(Into::into),
         stdio: [None, None, None],
         new_group: options.bool("new_group", false)?,
     };
@@ -53,7 +56,7 @@ fn spawn(
     children.start_watcher()?;
     let mut pipes = StdioPipes::open(run, stdio, separate_stderr)?;
     request.stdio = std::mem::take(&mut pipes.child);
-    let pid = request.spawn()?;
+    let pid = request.spawn(run)?;
     let argv = std::iter::once(request.program).chain(request.arguments).collect();
     children.insert(Child { pid, argv, ..Child::default() });
     Ok((pid.into(), pipes))
@@ -154,14 +157,14 @@ impl StdioTarget {
 
     /// Opens a file or `/dev/null`; `None` for other targets.
     fn open(&self, run: &Run, options: &mut OpenOptions) -> Result<Option<OwnedFd>> {
-        let path: PathBuf = match self {
+        let path = match self {
             Self::File { path, .. } => resolve(run, path)?,
-            Self::Null => "/dev/null".into(),
+            Self::Null => PermittedPath::null_device(),
             Self::Inherit | Self::Pipe => return Ok(None),
         };
         let failed = io_error("opening", &path);
         // without the flag, opening a named pipe would wait for its other end; the child expects a blocking file
-        let file = options.custom_flags(nix::libc::O_NONBLOCK).open(&path).map_err(&failed)?;
+        let file = path.open(options.custom_flags(nix::libc::O_NONBLOCK)).map_err(&failed)?;
         rustix::io::ioctl_fionbio(&file, false).map_err(|errno| failed(errno.into()))?;
         Ok(Some(file.into()))
     }

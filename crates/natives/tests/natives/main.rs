@@ -1,6 +1,7 @@
 //! The numbered statements about built-in functions, tested with scripts. Those that need servers are in `tests/script`.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+#![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 
 mod arguments;
 mod crypto;

@@ -128,7 +128,7 @@ mod tests {
         symlink("sub", tree.path("root/alias")).unwrap();
         let found = tree.run.permitted_path(&tree.path("root/alias/file"), FinalSymlink::Follow);
         assert_eq!(
-            found.unwrap(),
+            *found.unwrap(),
             tree.path("root/sub/file")
                 .canonicalize()
                 .unwrap_or(tree.folder.path().canonicalize().unwrap().join("root/sub/file"))

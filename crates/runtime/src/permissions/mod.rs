@@ -4,6 +4,7 @@
 //! grant the permission.
 
 mod directories;
+mod permitted_path;
 mod temp_directory;
 
 use std::collections::BTreeSet;
@@ -19,6 +20,7 @@ use agencysh_client::http::{AllowedHosts, HostPattern};
 use agencysh_client::is_read_only_request;
 
 pub use directories::FinalSymlink;
+pub use permitted_path::PermittedPath;
 pub use temp_directory::{TempDirectory, temp_directory};
 
 /// A permission of scripts; computation and requests to the target need none.
@@ -239,10 +241,31 @@ impl NativeContext {
     ///
     /// # Errors
     /// Number 11 without the permission.
-    pub fn permitted_path(&self, path: &Path, last: FinalSymlink) -> Result<PathBuf> {
+    pub fn permitted_path(&self, path: &Path, last: FinalSymlink) -> Result<PermittedPath> {
         let usable = self.path_in_roots(path, last)?;
         self.check_environ_access(&usable, last)?;
-        Ok(usable)
+        Ok(PermittedPath::new(usable))
+    }
+
+    /// Like [`Self::permitted_path`] for a file that the host has named, such as the log of a server. It needs no
+    /// permission, unless scripts could have replaced it, or a folder above it, by a link.
+    ///
+    /// # Errors
+    /// Number 11 for a link to a file that the run may not read.
+    pub fn permitted_host_path(&self, path: &Path) -> Result<PermittedPath> {
+        let is_replaceable = |path: &Path| {
+            path.file_name().is_some() && self.path_in_roots(path, FinalSymlink::Keep).is_ok()
+        };
+        if path.ancestors().any(is_replaceable) {
+            return self.permitted_path(path, FinalSymlink::Follow);
+        }
+        Ok(PermittedPath::new(path.to_owned()))
+    }
+
+    /// Returns a context that is only good for checking permissions, for values that do so after the current call.
+    pub fn with_same_permissions(&self) -> Arc<Self> {
+        let temporary = self.extension::<TempDirectory>();
+        Self::builder().permissions(self.permissions.clone()).extension(temporary).build()
     }
 
     fn path_in_roots(&self, path: &Path, last: FinalSymlink) -> Result<PathBuf> {
@@ -264,8 +287,7 @@ impl NativeContext {
     }
 
     /// Fails with number 11 for `/proc/PID/environ` if access to the environment is restricted.
-    #[doc(hidden)]
-    pub fn check_environ_access(&self, path: &Path, last: FinalSymlink) -> Result<()> {
+    fn check_environ_access(&self, path: &Path, last: FinalSymlink) -> Result<()> {
         let is_restricted = self.require(Permission::Environment).is_err()
             || self.permissions.environment.is_some();
         if !is_restricted || !resolve_symlinks(path, last).is_ok_and(|real| is_environ(&real)) {
@@ -351,12 +373,12 @@ impl NativeContext {
 ///
 /// # Errors
 /// `permission.files`
-pub fn resolve(run: &Run, path: &str) -> Result<PathBuf> {
+pub fn resolve(run: &Run, path: &str) -> Result<PermittedPath> {
     run.permitted_path(Path::new(path), FinalSymlink::Follow)
 }
 
 /// Like [`resolve`], but a link in the last segment is not followed: it is itself inspected, moved or removed.
-pub fn resolve_no_follow(run: &Run, path: &str) -> Result<PathBuf> {
+pub fn resolve_no_follow(run: &Run, path: &str) -> Result<PermittedPath> {
     run.permitted_path(Path::new(path), FinalSymlink::Keep)
 }
 

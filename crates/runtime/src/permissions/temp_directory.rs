@@ -1,5 +1,7 @@
 //! The directory for temporary files, which scripts may use whatever their root folders are.
 
+#![allow(clippy::disallowed_methods, reason = "scripts do not choose these paths")]
+
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, Once, PoisonError};
 

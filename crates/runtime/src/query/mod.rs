@@ -39,7 +39,9 @@ pub fn query(run: &NativeContext, value: &Dynamic, program: &str) -> NativeResul
         let thread = std::thread::Builder::new().name("query".to_owned()).stack_size(STACK_BYTES);
         let thread = thread.spawn_scoped(scope, || {
             budget::begin(&run.limits, &run.deadline);
-            program::run(value, program)
+            let results = program::run(value, program);
+            run.deadline.count_memory();
+            results
         });
         let thread = thread.map_err(|error| failed(error.to_string()))?;
         thread.join().unwrap_or_else(|_| Err(failed("the interpreter failed")))

@@ -79,6 +79,9 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
     if let Some(max) = context.limits.operations {
         context.deadline.limit_operations(max);
     }
+    if context.limits.memory > 0 {
+        context.deadline.limit_memory(context.limits.memory);
+    }
     let exit = ExitRequest::clone(&context.extension());
     let checks = RuntimeChecks::new(context.deadline.clone(), exit, &context.limits);
     register_run_hooks(&mut engine, Arc::new(checks), Arc::clone(&resolver.linker));

@@ -230,6 +230,7 @@ impl Resolver {
         self.context.permitted_path(file, FinalSymlink::Follow).map(drop)
     }
 
+    #[expect(clippy::disallowed_methods, reason = "`locate` has checked the file")]
     fn read(module: &ModuleSource) -> Result<String, NativeError> {
         if let Some(text) = &module.text {
             return Ok(text.to_string());

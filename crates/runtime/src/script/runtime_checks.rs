@@ -6,12 +6,10 @@
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::time::Duration;
 
-use nix::sys::resource::{UsageWho, getrusage};
 use nix::time::{ClockId, clock_gettime};
-use rhai::{Array, Blob, Dynamic, EvalAltResult, EvalContext, Map, Position};
+use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
 
 use agencysh_client::deadline::{Deadline, Stop};
-use agencysh_client::proc_stat::ProcessStat;
 
 use super::ExitRequest;
 use crate::{ErrorName, NativeError};
@@ -24,11 +22,8 @@ const GRACE_PERIOD: Duration = Duration::from_millis(250);
 /// Milliseconds between two checks of deadline and memory.
 const TICK_MS: u64 = 4;
 
-/// A string may take the memory limit divided by this; it is checked when the process takes twice as much.
+/// A string may take the memory limit divided by this; it is checked when the script holds twice as much.
 const STRING_MEMORY_DIVISOR: u64 = 8;
-
-/// Any other variable may take the limit divided by this, once the process has reached the limit.
-const VARIABLE_MEMORY_DIVISOR: u64 = 4;
 
 /// Operations between two readings of the clock, which takes about a third as long as a short operation.
 const OPERATIONS_BETWEEN_READINGS: u32 = 8;
@@ -150,12 +145,9 @@ impl RuntimeChecks {
         Some(Duration::from_millis(now.saturating_sub(start)))
     }
 
+    /// Asks for a check of the variables once the script holds a considerable part of its limit.
     fn check_memory(&self) {
-        let checked_above = self.memory_limit / STRING_MEMORY_DIVISOR * 2;
-        if self.memory_limit > 0
-            && peak_memory() > checked_above
-            && resident_memory() > checked_above
-        {
+        if self.deadline.memory_in_use() > self.memory_limit / STRING_MEMORY_DIVISOR * 2 {
             self.is_due.store(true, Ordering::Relaxed);
         }
     }
@@ -168,59 +160,34 @@ impl RuntimeChecks {
             let stop = Stop::ScriptDeadline { reason: self.deadline.reason() };
             return Err(NativeError::from(stop).into_engine_error(Position::NONE));
         }
-        if self.memory_limit == 0 {
-            return Ok(());
+        if self.deadline.take_memory_excess() {
+            return Err(out_of_memory(format!(
+                "the script takes more than {} bytes",
+                self.memory_limit
+            )));
         }
-        let is_exceeded = resident_memory() > self.memory_limit;
-        for (name, _, value) in context.scope().iter_raw() {
-            let is_string = value.is_string();
-            let largest = self.memory_limit
-                / if is_string { STRING_MEMORY_DIVISOR } else { VARIABLE_MEMORY_DIVISOR };
-            // a string that doubles stops at the limit, not behind it
-            if (is_string || is_exceeded) && !fits(value, &mut (largest - 1)) {
-                let message =
-                    format!("out of memory: '{name}' takes {} MiB or more", largest >> 20);
-                let error = NativeError::without_number("limit.memory", ErrorName::Error, message);
-                return Err(error.into_engine_error(Position::NONE));
-            }
+
+        // a string that doubles stops at the limit, not behind it
+        let largest = self.memory_limit / STRING_MEMORY_DIVISOR;
+        let is_too_long = |value: &Dynamic| {
+            value.read_lock::<ImmutableString>().is_some_and(|text| text.len() as u64 >= largest)
+        };
+        if self.memory_limit > 0
+            && let Some((name, ..)) =
+                context.scope().iter_raw().find(|(.., value)| is_too_long(value))
+        {
+            return Err(out_of_memory(format!("'{name}' takes {} MiB or more", largest >> 20)));
         }
         Ok(())
     }
 }
 
+fn out_of_memory(reason: String) -> Box<EvalAltResult> {
+    let message = format!("out of memory: {reason}");
+    NativeError::without_number("limit.memory", ErrorName::Error, message)
+        .into_engine_error(Position::NONE)
+}
+
 fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
-}
-
-/// The most memory that the process has had: much quicker to read than the present amount.
-fn peak_memory() -> u64 {
-    let kilobytes = getrusage(UsageWho::RUSAGE_SELF).map_or(i64::MAX, |usage| usage.max_rss());
-    u64::try_from(kilobytes).unwrap_or_default().saturating_mul(1024)
-}
-
-fn resident_memory() -> u64 {
-    ProcessStat::current().map_or(0, |stat| stat.resident_size)
-}
-
-/// Subtracts the bytes of a value from `left`; returns false if they are more.
-fn fits(value: &Dynamic, left: &mut u64) -> bool {
-    let mut take = |bytes: usize| match left.checked_sub(bytes as u64) {
-        Some(rest) => {
-            *left = rest;
-            true
-        }
-        None => false,
-    };
-    if let Some(text) = value.read_lock::<rhai::ImmutableString>() {
-        take(text.len())
-    } else if let Some(bytes) = value.read_lock::<Blob>() {
-        take(bytes.len())
-    } else if let Some(items) = value.read_lock::<Array>() {
-        take(items.len() * size_of::<Dynamic>()) && items.iter().all(|item| fits(item, left))
-    } else if let Some(members) = value.read_lock::<Map>() {
-        take(members.len() * 2 * size_of::<Dynamic>())
-            && members.values().all(|member| fits(member, left))
-    } else {
-        true
-    }
 }

@@ -39,6 +39,10 @@ impl ScriptFileError {
 ///
 /// # Errors
 /// [`ScriptFileError`].
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the host names the file, or the resolver has checked it"
+)]
 pub fn read(path: &Path) -> Result<String, ScriptFileError> {
     let file = File::open(path).map_err(|source| match source.kind() {
         io::ErrorKind::NotFound => ScriptFileError::Missing { path: path.to_owned() },

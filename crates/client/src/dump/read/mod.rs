@@ -11,6 +11,7 @@ mod snapshot;
 mod source;
 
 use std::path::Path;
+use std::sync::Arc;
 
 pub use difference::{TreeChange, diff_trees};
 use log::extract_log;
@@ -21,6 +22,9 @@ use source::DumpSource;
 use super::manifest::{self, AgentRecord, FileRecord, Manifest};
 use super::{DumpError, Result};
 use agencysh_agency::{CancelCheck, Value};
+
+/// Returns whether a file or folder may be read.
+type PathCheck = Arc<dyn Fn(&Path) -> bool + Send + Sync>;
 
 /// An opened dump; its files are read on demand.
 #[derive(Debug, Clone)]
@@ -36,9 +40,21 @@ impl Dump {
     /// # Errors
     /// [`DumpError::Unreadable`], [`DumpError::NotADump`], [`DumpError::Malformed`].
     pub fn open(path: &Path, cancel: CancelCheck<'_>) -> Result<Self> {
-        let source = DumpSource::open(path, cancel)?;
+        Self::open_restricted(path, Arc::new(|_| true), cancel)
+    }
+
+    /// Like [`Dump::open`], but now and later reads only the files and folders that `may_read` accepts.
+    ///
+    /// # Errors
+    /// Those of [`Dump::open`]; [`DumpError::Forbidden`].
+    pub fn open_restricted(
+        path: &Path,
+        may_read: PathCheck,
+        cancel: CancelCheck<'_>,
+    ) -> Result<Self> {
+        let source = DumpSource::open(path, may_read, cancel)?;
         let mut dump = Self { source, manifest: None, agents: Vec::new() };
-        if let Some(text) = dump.source.text(manifest::MANIFEST_FILE)? {
+        if let Some(text) = dump.source.text(manifest::MANIFEST_FILE, cancel)? {
             let manifest: Manifest =
                 serde_json::from_slice(&text).map_err(|error| DumpError::NotADump {
                     path: path.to_owned(),

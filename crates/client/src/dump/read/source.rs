@@ -9,6 +9,7 @@ use flate2::read::MultiGzDecoder;
 use zip::ZipArchive;
 
 use super::super::{DumpError, Result, manifest};
+use super::PathCheck;
 use agencysh_agency::{CancelCheck, LenientParseError, Value, json};
 
 /// Maximum size of a dump, and of a file in it.
@@ -16,13 +17,19 @@ const MAX_FILE_BYTES: u64 = u32::MAX as u64;
 
 const NO_DUMP_FILES: &str = "it contains no dump files";
 
+/// Bytes that are read or decompressed between two checks for cancellation.
+const CHUNK_BYTES: u64 = 1 << 20;
+
 /// An opened dump.
-#[derive(Debug, Clone)]
+#[derive(derive_more::Debug, Clone)]
 pub(super) struct DumpSource {
     pub(super) path: PathBuf,
     /// File names; empty for a recorded response.
     pub(super) names: Vec<String>,
     content: SourceContent,
+    /// Asked before each access: the files of a folder are read on demand, and may have become links by then.
+    #[debug(skip)]
+    may_read: PathCheck,
 }
 
 /// A zip archive in memory; a clone is cheap.
@@ -40,16 +47,16 @@ enum SourceContent {
 }
 
 impl DumpSource {
-    pub(super) fn open(path: &Path, cancel: CancelCheck<'_>) -> Result<Self> {
-        if path.is_dir() {
-            return Self::open_folder(path, cancel);
+    pub(super) fn open(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
+        if may_read(path) && path.is_dir() {
+            return Self::open_folder(path, may_read, cancel);
         }
-        let content = read_path(path)?;
+        let content = read_path(path, &may_read, cancel)?;
         let is_zip = [b"PK\x03\x04", b"PK\x05\x06"].iter().any(|head| content.starts_with(*head));
         let (names, content) = if is_zip {
             zip_content(path, content, cancel)?
         } else {
-            let parsed = parse(path, "content", decode(path, content)?, cancel);
+            let parsed = parse(path, "content", decode(path, content, cancel)?, cancel);
             json_content(parsed.map_err(|error| match error {
                 DumpError::Malformed { source: LenientParseError::Malformed(error), .. } => {
                     not_a_dump(path)(error)
@@ -62,10 +69,10 @@ impl DumpSource {
         {
             return Err(not_a_dump(path)(NO_DUMP_FILES));
         }
-        Ok(Self { path: path.to_owned(), names, content })
+        Ok(Self { path: path.to_owned(), names, content, may_read })
     }
 
-    fn open_folder(path: &Path, cancel: CancelCheck<'_>) -> Result<Self> {
+    fn open_folder(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
         let entries = std::fs::read_dir(path).map_err(unreadable(path))?;
         let name = |entry: io::Result<std::fs::DirEntry>| {
             entry.map(|entry| entry.file_name().to_string_lossy().into_owned())
@@ -74,11 +81,16 @@ impl DumpSource {
         let mut names = names.map_err(unreadable(path))?;
         names.sort_unstable();
         if names.iter().any(|name| is_dump_file(name)) {
-            return Ok(Self { path: path.to_owned(), names, content: SourceContent::Folder });
+            return Ok(Self {
+                path: path.to_owned(),
+                names,
+                content: SourceContent::Folder,
+                may_read,
+            });
         }
         match &find_dumps(path, &names)[..] {
             [] => Err(not_a_dump(path)(NO_DUMP_FILES)),
-            [one] => Self::open(&path.join(one), cancel),
+            [one] => Self::open(&path.join(one), may_read, cancel),
             several => Err(not_a_dump(path)(format!(
                 "it is a folder of {} dumps; name one of them: {}",
                 several.len(),
@@ -96,17 +108,17 @@ impl DumpSource {
     }
 
     /// Content of a file; `None` if it does not exist.
-    pub(super) fn text(&self, name: &str) -> Result<Option<Vec<u8>>> {
+    pub(super) fn text(&self, name: &str, cancel: CancelCheck<'_>) -> Result<Option<Vec<u8>>> {
         if !self.names.iter().any(|found| found == name) {
             return Ok(None);
         }
         Ok(match &self.content {
             SourceContent::Zip(archive, folder) => {
-                Some(zip_member(&self.path, archive, &format!("{folder}{name}"))?)
+                Some(zip_member(&self.path, archive, &format!("{folder}{name}"), cancel)?)
             }
             SourceContent::Folder => {
                 let path = self.path.join(name);
-                Some(decode(&path, read_path(&path)?)?)
+                Some(decode(&path, read_path(&path, &self.may_read, cancel)?, cancel)?)
             }
             SourceContent::Members(members) => {
                 members.get(name).map(|part| serde_json::to_vec(part).unwrap_or_default())
@@ -120,7 +132,7 @@ impl DumpSource {
         if let SourceContent::Members(members) = &self.content {
             return Ok(members.get(name).cloned());
         }
-        self.text(name)?.map(|text| parse(&self.path, name, text, cancel)).transpose()
+        self.text(name, cancel)?.map(|text| parse(&self.path, name, text, cancel)).transpose()
     }
 }
 
@@ -148,7 +160,7 @@ fn zip_content(
     let mut texts = names.iter().filter(is_json);
     match (texts.next(), texts.next()) {
         (Some(only), None) => {
-            let text = zip_member(path, &archive, only)?;
+            let text = zip_member(path, &archive, only, cancel)?;
             Ok(json_content(parse(path, only, text, cancel)?))
         }
         _ => Err(not_a_dump(path)(NO_DUMP_FILES)),
@@ -188,47 +200,65 @@ fn not_a_dump<E: ToString>(path: &Path) -> impl Fn(E) -> DumpError {
     move |reason| DumpError::NotADump { path: path.to_owned(), reason: reason.to_string() }
 }
 
-fn zip_member(path: &Path, archive: &Archive, name: &str) -> Result<Vec<u8>> {
+fn zip_member(
+    path: &Path,
+    archive: &Archive,
+    name: &str,
+    cancel: CancelCheck<'_>,
+) -> Result<Vec<u8>> {
     let mut archive = archive.clone();
     let file = archive.by_name(name).map_err(not_a_dump(path))?;
-    decode(path, read_all(path, file)?)
+    decode(path, read_all(path, file, cancel)?, cancel)
 }
 
 /// Reads a file, a pipe, or the standard input for `-`.
-fn read_path(path: &Path) -> Result<Vec<u8>> {
+fn read_path(path: &Path, may_read: &PathCheck, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
+    if !may_read(path) {
+        return Err(DumpError::Forbidden { path: path.to_owned() });
+    }
+
     // the standard input may be a socket, which cannot be opened by its path
     if path != Path::new("-") && path != Path::new("/dev/stdin") {
-        return read_all(path, File::open(path).map_err(unreadable(path))?);
+        return read_all(path, File::open(path).map_err(unreadable(path))?, cancel);
     }
     let stdin = io::stdin();
     if stdin.is_terminal() {
         let error = io::Error::other("the standard input is a terminal, not a dump");
         return Err(unreadable(path)(error));
     }
-    read_all(path, stdin.lock())
+    read_all(path, stdin.lock(), cancel)
 }
 
 /// Decompresses a file if necessary, and converts it to UTF-8.
-fn decode(path: &Path, content: Vec<u8>) -> Result<Vec<u8>> {
+fn decode(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
     let is_gzip = content.starts_with(b"\x1f\x8b");
-    let text = if is_gzip { read_all(path, MultiGzDecoder::new(&*content))? } else { content };
+    let text =
+        if is_gzip { read_all(path, MultiGzDecoder::new(&*content), cancel)? } else { content };
     Ok(json::utf16_to_utf8(text))
 }
 
 /// Reads an input of unknown size.
-fn read_all(path: &Path, from: impl Read) -> Result<Vec<u8>> {
-    let mut text = Vec::new();
-    let length = from.take(MAX_FILE_BYTES + 1).read_to_end(&mut text);
-    let length = length.map_err(|source| match source.kind() {
+fn read_all(path: &Path, mut from: impl Read, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
+    let failed = |source: io::Error| match source.kind() {
         ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::UnexpectedEof => {
             not_a_dump(path)(source)
         }
         _ => unreadable(path)(source),
-    })?;
-    match length as u64 > MAX_FILE_BYTES {
-        true => Err(not_a_dump(path)(format!("a file is larger than {MAX_FILE_BYTES} bytes"))),
-        false => Ok(text),
+    };
+
+    let mut text = Vec::new();
+    while from.by_ref().take(CHUNK_BYTES).read_to_end(&mut text).map_err(failed)? as u64
+        == CHUNK_BYTES
+    {
+        if text.len() as u64 > MAX_FILE_BYTES {
+            return Err(not_a_dump(path)(format!("a file is larger than {MAX_FILE_BYTES} bytes")));
+        }
+        if cancel().is_break() {
+            let (path, part) = (path.to_owned(), "content".to_owned());
+            return Err(DumpError::Malformed { path, part, source: LenientParseError::Cancelled });
+        }
     }
+    Ok(text)
 }
 
 fn parse(path: &Path, part: &str, text: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Value> {

@@ -25,7 +25,7 @@ fn add(
     writer: &mut ZipWriter<ArchiveOutput<'_>>,
     archive: &Path,
     name: &str,
-    path: &Path,
+    path: &PermittedPath,
     password: Option<&str>,
 ) -> Result<()> {
     run.deadline.check_run()?;

@@ -1,7 +1,7 @@
 //! Unpacks zip archives.
 
 use std::collections::HashSet;
-use std::fs::{self, File, Permissions};
+use std::fs::{File, Permissions};
 use std::io::{self, BufReader, ErrorKind, Read};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -99,7 +99,7 @@ fn check_free_space(members: &[ArchiveMember], target: &Path) -> Result<()> {
 }
 
 /// Creates the directories of a member; no segment of its path may be a link.
-fn create_directories(target: &Path, member: &ArchiveMember) -> Result<()> {
+fn create_directories(run: &Run, target: &Path, member: &ArchiveMember) -> Result<()> {
     let mut segments: Vec<&str> = member.path.split('/').collect();
     let file_name = if member.is_directory { None } else { segments.pop() };
     let mut path = target.to_owned();
@@ -107,7 +107,8 @@ fn create_directories(target: &Path, member: &ArchiveMember) -> Result<()> {
         path.push(segment);
         match path.symlink_metadata() {
             Err(error) if error.kind() == ErrorKind::NotFound => {
-                fs::create_dir(&path).map_err(cannot_write(UNPACKING, &path))?;
+                let directory = run.permitted_path(&path, FinalSymlink::Keep)?;
+                directory.create_dir().map_err(cannot_write(UNPACKING, &path))?;
             }
             Err(error) => return Err(cannot_write(UNPACKING, &path)(error)),
             Ok(metadata) if metadata.is_symlink() => return Err(is_link(&path)),
@@ -131,7 +132,7 @@ fn unpack_file(
     archive: &mut Archive<'_>,
     source: &Path,
     member: &ArchiveMember,
-    path: &Path,
+    path: &PermittedPath,
     password: Option<&str>,
     overwrite: bool,
 ) -> Result<()> {
@@ -213,11 +214,11 @@ pub(crate) mod natives {
                 return Err(exists(UNPACKING, &path));
             }
         }
-        fs::create_dir_all(target).map_err(io_error("creating directory", target))?;
+        target.create_dir_all().map_err(io_error("creating directory", target))?;
         for member in &members {
             run.deadline.check_run()?;
             let path = &resolve(run, &format!("{out_dir}/{}", member.path))?;
-            create_directories(target, member)?;
+            create_directories(run, target, member)?;
             if !member.is_directory {
                 let password = password.as_deref();
                 unpack_file(run, &mut archive, source, member, path, password, overwrite)?;

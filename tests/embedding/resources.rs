@@ -1,0 +1,74 @@
+//! The places where the host opens files and starts programs. In the crates below it clippy guards them; the host
+//! shares its settings of clippy with the program, which opens whatever its user names.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+const CALLS: [&str; 11] = [
+    "std::fs",
+    "File::open",
+    "process::Command",
+    "Dump::open",
+    "::from_file(",
+    "::from_folder(",
+    "Topology::read(",
+    "read_script(",
+    "dump_agency(",
+    "create_cluster(",
+    "WatchedCluster::start(",
+];
+
+/// File, number of such calls, and why a script cannot use them to get around its restrictions.
+const REVIEWED: &[(&str, usize, &str)] = &[
+    ("cluster.rs", 1, "options of the embedding program"),
+    ("clusters/attached.rs", 2, "`adopt` checks the topology and the files that it names"),
+    ("clusters/mod.rs", 2, "`restrict_launch`"),
+    ("clusters/processes.rs", 3, "options of the host, or after `restrict_launch`"),
+    ("run.rs", 2, "the host names the script"),
+    ("session.rs", 1, "the host names the script"),
+    ("settings/mod.rs", 2, "settings of the host"),
+    ("target.rs", 1, "options of the host, or after `restrict_launch`"),
+    ("testing/discovery.rs", 3, "the user names the tests"),
+    ("testing/failure_dump.rs", 1, "`permitted_host_path`"),
+    ("testing/script.rs", 1, "the user names the tests"),
+];
+
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+#[test]
+fn the_host_takes_resources_in_reviewed_places_only() {
+    let host = root().join("src/host");
+    let (mut pending, mut found) = (vec![host.clone()], BTreeMap::new());
+    while let Some(path) = pending.pop() {
+        if path.is_dir() {
+            pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
+            continue;
+        }
+        let text = std::fs::read_to_string(&path).unwrap();
+        let code = text.lines().take_while(|line| *line != "mod tests {");
+        let code = code.filter(|line| !line.trim_start().starts_with("//"));
+        let count = code.filter(|line| CALLS.iter().any(|call| line.contains(call))).count();
+        if count > 0 {
+            found.insert(path.strip_prefix(&host).unwrap().display().to_string(), count);
+        }
+    }
+
+    let reviewed = REVIEWED.iter().map(|(file, count, _)| ((*file).to_owned(), *count)).collect();
+    assert_eq!(found, reviewed, "check the permissions of the run, then update REVIEWED");
+}
+
+#[test]
+fn the_crates_that_serve_scripts_keep_the_lints_of_the_workspace() {
+    let read = |file: &str| std::fs::read_to_string(root().join(file)).unwrap();
+    let workspace = read(".clippy.toml");
+    for name in ["runtime", "natives", "js"] {
+        let own = read(&format!("crates/{name}/clippy.toml"));
+        for line in
+            workspace.lines().filter(|line| !line.starts_with('#') && !line.contains("pyo3"))
+        {
+            assert!(own.contains(line), "{name} lacks {line}");
+        }
+    }
+}
