@@ -52,6 +52,10 @@ def pytest_configure(config: pytest.Config) -> None:
     given.target()
     given.deadline()
 
+    variable = options.PluginOptions(config).target_variable()
+    if variable is not None and not hasattr(config, "workerinput"):
+        print(f"note: agencysh is using {variable}", file=sys.stderr)
+
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     if item.get_closest_marker("agency") is not None or item.get_closest_marker("agency_cluster") is not None:

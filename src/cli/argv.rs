@@ -68,6 +68,8 @@ pub(super) struct RewrittenArgs {
     pub(super) steps: Vec<ScriptAction>,
     /// Arguments of these scripts.
     pub(super) script_args: Vec<String>,
+    /// Whether any option has arangosh's spelling.
+    pub(super) has_arangosh_options: bool,
 }
 
 /// Rewrites everything before the first command or script; their own arguments stay as they are.
@@ -75,6 +77,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Rewritten
     let mut rest = VecDeque::from(argv);
     let mut result = RewrittenArgs::default();
     result.args.extend(rest.pop_front());
+    let mut script_tail = 0;
     while let Some(arg) = rest.pop_front() {
         let text = arg.to_str().unwrap_or_default();
         let has_steps = !result.steps.is_empty();
@@ -82,13 +85,16 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Rewritten
             "--" if has_steps => result.script_args.extend(rest.drain(..).map(lossy)),
             "-c" | "--configuration" if rest.front().is_some_and(|file| file == "none") => {
                 rest.pop_front();
+                result.has_arangosh_options = true;
             }
             "-e" if !has_steps => {
                 result.args.push("eval".into());
                 break;
             }
             _ if text.len() > 1 && text.starts_with('-') && text != "--" => {
-                if !translate_option(text, &mut rest, &mut result) {
+                if translate_option(text, &mut rest, &mut result) {
+                    result.has_arangosh_options = true;
+                } else {
                     let value = takes_value(text, command).then(|| rest.pop_front()).flatten();
                     result.args.push(arg);
                     result.args.extend(value);
@@ -108,12 +114,20 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Rewritten
                     if next.is_some_and(|next| is_known_option(next, command)) {
                         result.args.push("--".into());
                     }
+                    script_tail = rest.len();
                 }
                 break;
             }
         }
     }
     result.args.extend(rest);
+
+    // clap does not tell which alias it has matched; only those of arangosh have dots
+    let ours = &result.args[..result.args.len() - script_tail];
+    let ours = ours.iter().filter_map(|arg| arg.to_str()).take_while(|arg| *arg != "--");
+    let mut names = ours.map(|arg| arg.split_once('=').map_or(arg, |(name, _)| name));
+    let has_alias = names.any(|name| name.contains('.') && is_known_option(name, command));
+    result.has_arangosh_options |= has_alias;
     result
 }
 
@@ -293,6 +307,23 @@ mod tests {
             ("a -c some.conf", "a -c run some.conf"),
         ] {
             assert_eq!(args(line), ours, "{line}");
+        }
+    }
+
+    #[test]
+    fn options_of_arangosh_are_noticed_except_among_the_arguments_of_a_script() {
+        for (line, expected) in [
+            ("a --quiet", true),
+            ("a -c none x.rhai", true),
+            ("a --javascript.execute x.rhai", true),
+            ("a --server.password=x x.rhai", true),
+            ("a run --server.database d x.rhai", true),
+            ("a eval 1 --ssl.cafile x", true),
+            ("a --database d --ca-file=x.pem x.rhai", false),
+            ("a x.rhai --server.database d", false),
+            ("a x.rhai first --server.database d", false),
+        ] {
+            assert_eq!(rewritten(line).has_arangosh_options, expected, "{line}");
         }
     }
 

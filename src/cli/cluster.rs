@@ -161,7 +161,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
     let is_expired = || deadline.check() == Err(Stop::Deadline);
     // a temporary folder is removed at the end
     let (data, _temporary) = launch.create_root().map_err(failure)?;
-    let topology = options.connection.topology_file();
+    let topology = options.connection.announced_topology_file();
     let topology = absolute_path(&topology.unwrap_or_else(|| data.join("topology.json")));
     let cluster_options = ClusterOptions {
         port_base,
@@ -202,7 +202,7 @@ fn control(
     action: ControlCommand,
     names: &[String],
 ) -> Result<ExitCode, Failure> {
-    let topology = options.connection.topology_file().ok_or_else(|| {
+    let topology = options.connection.announced_topology_file().ok_or_else(|| {
         ("--topology FILE is needed; `cluster up` prints it".to_owned(), ExitCode::USAGE)
     })?;
     let request = ControlRequest { action, names: names.to_vec() };

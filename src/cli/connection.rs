@@ -2,19 +2,22 @@
 
 use std::io::{BufRead, BufReader, IsTerminal, Write};
 use std::path::PathBuf;
-use std::sync::OnceLock;
+use std::sync::{Once, OnceLock};
 use std::time::Duration;
 
 use clap::Args;
 use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
 
-use super::CommandResult;
 use super::options::parse_seconds;
+use super::{CommandResult, output};
 use crate::cluster::{Backend, LaunchOptions, Topology};
 use crate::emulator::ClusterSize;
 use crate::host::{HostSettings, SettingsError, Target};
 use crate::http::Endpoint;
 use crate::natives::with_causes;
+
+/// The server that arangosh connects to without `--server.endpoint`.
+const ARANGOSH_ENDPOINT: &str = "tcp://127.0.0.1:8529";
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Connection")]
@@ -79,6 +82,11 @@ pub(super) struct ConnectionArgs {
     #[arg(long, value_name = "SECONDS", env = "AGENCYSH_TIMEOUT", value_parser = parse_seconds)]
     #[arg(alias = "server.request-timeout", allow_negative_numbers = true)]
     pub(super) timeout: Option<Duration>,
+    /// Whether the command line was written for arangosh, and so expects its default endpoint
+    #[arg(skip)]
+    pub(super) has_arangosh_options: bool,
+    #[arg(skip = Once::new())]
+    announced: Once,
 }
 
 /// Description of the target for the prompt and `:target`.
@@ -105,8 +113,39 @@ impl TargetSummary {
 
 impl ConnectionArgs {
     /// The topology file, from the command line or the environment.
-    pub(super) fn topology_file(&self) -> Option<PathBuf> {
+    fn topology_file(&self) -> Option<PathBuf> {
         self.topology.clone().or_else(|| variable("AGENCYSH_TOPOLOGY").map(PathBuf::from))
+    }
+
+    /// The topology file of `cluster`, which ignores endpoints; one from the environment is named on stderr.
+    pub(super) fn announced_topology_file(&self) -> Option<PathBuf> {
+        let file = self.topology_file()?;
+        if self.topology.is_none() {
+            announce(&format!("AGENCYSH_TOPOLOGY={}", file.display()));
+        }
+        Some(file)
+    }
+
+    /// Returns whether an option selects the servers, so that the environment does not.
+    pub(super) fn is_explicit(&self) -> bool {
+        !self.endpoint.is_empty()
+            || self.topology.is_some()
+            || self.backend().is_some()
+            || self.arangod.is_some()
+    }
+
+    /// The variable that selects the servers, as `NAME=VALUE`.
+    pub(super) fn target_variable(&self) -> Option<String> {
+        let assignment = |name| Some(format!("{name}={}", variable(name)?));
+        let found = ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"].into_iter().find_map(assignment);
+        found.filter(|_| !self.is_explicit())
+    }
+
+    /// Names a target from the environment on stderr, once: an `export` is easily forgotten.
+    pub(super) fn announce_target(&self) {
+        if let Some(assignment) = self.target_variable() {
+            self.announced.call_once(|| announce(&assignment));
+        }
     }
 
     /// The backend selected by --processes or --embedded.
@@ -148,8 +187,13 @@ impl ConnectionArgs {
         if !self.endpoint.is_empty() {
             return Some(("--endpoint", self.endpoint.clone()));
         }
-        let endpoints = variable("AGENCYSH_ENDPOINT").filter(|_| self.topology.is_none())?;
-        Some(("AGENCYSH_ENDPOINT", endpoints.split(',').map(str::to_owned).collect()))
+        if let Some(endpoints) = variable("AGENCYSH_ENDPOINT").filter(|_| self.topology.is_none()) {
+            return Some(("AGENCYSH_ENDPOINT", endpoints.split(',').map(str::to_owned).collect()));
+        }
+
+        // a health check written for arangosh must not pass against an agency of our own
+        let has_default = self.has_arangosh_options && self.topology_file().is_none();
+        has_default.then(|| ("--server.endpoint", vec![ARANGOSH_ENDPOINT.to_owned()]))
     }
 
     /// The servers that options or environment select.
@@ -290,6 +334,11 @@ impl ConnectionArgs {
             _ => format!("--ca-file: {}", with_causes(&error)),
         })
     }
+}
+
+/// Tells the user that an environment variable has selected the servers.
+pub(super) fn announce(assignment: &str) {
+    output::eprintln(&format!("note: using {assignment}"));
 }
 
 /// Asks for the password of a user; `None` without a terminal.

@@ -164,14 +164,17 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
     }
     let command = script_commands::add_mentioned_commands(base_command(), &argv);
     let mut command = without_empty_variables(options::add_format_shortcuts(command));
-    let argv::RewrittenArgs { args, steps, script_args } = argv::rewrite(argv, &command);
+    let argv::RewrittenArgs { args, steps, script_args, has_arangosh_options } =
+        argv::rewrite(argv, &command);
     let result = parse(&mut command, &args).and_then(|matches| {
         if let Some((name, arguments)) = script_commands::selected_command(&matches) {
-            let options = GlobalOptions::from_arg_matches(&matches)?.with_shortcuts(&matches);
+            let mut options = GlobalOptions::from_arg_matches(&matches)?.with_shortcuts(&matches);
+            options.connection.has_arangosh_options = has_arangosh_options;
             return Ok(usage_error(&options, script_commands::run(&options, name, arguments)));
         }
         let mut cli = Cli::from_arg_matches(&matches)?;
         cli.options = cli.options.with_shortcuts(&matches);
+        cli.options.connection.has_arangosh_options = has_arangosh_options;
         let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
         if !steps.is_empty() {
             return Ok(run_steps(&cli.options, &steps, &script_args));

@@ -8,7 +8,7 @@ use clap::{Arg, ArgAction, ArgMatches, Args, ColorChoice, Command, ValueEnum, va
 use rhai::Dynamic;
 
 use super::CommandResult;
-use super::connection::ConnectionArgs;
+use super::connection::{ConnectionArgs, announce};
 use super::exit::ExitCode;
 use super::output::{self, LogOutput};
 use super::report::Reporter;
@@ -138,6 +138,7 @@ impl GlobalOptions {
     /// The builder of [`Self::script_host`]: logs a note on a terminal when the host starts an agency of its own.
     pub(super) fn script_builder(&self) -> CommandResult<HostBuilder> {
         let builder = self.host_builder(self.connection.target()?)?;
+        self.connection.announce_target();
         if self.connection.selected_target()?.is_none() && std::io::stderr().is_terminal() {
             return Ok(builder.on_start(|| {
                 output::eprintln(
@@ -152,7 +153,10 @@ impl GlobalOptions {
     pub(super) fn command_host(&self, command: &str) -> CommandResult<Host> {
         match self.connection.selected_target()? {
             Some(target) if !matches!(target, Target::None) => {
-                build(self.host_builder(target)?.output(output::write_data))
+                // named on first use, as the command may read a dump instead
+                let variable = self.connection.target_variable();
+                let on_start = move || variable.iter().for_each(|assignment| announce(assignment));
+                build(self.host_builder(target)?.output(output::write_data).on_start(on_start))
             }
             _ => Err(format!(
                 "`{command}` needs an agency: --endpoint URL or --topology FILE, also as AGENCYSH_ENDPOINT or AGENCYSH_TOPOLOGY; --embedded starts an empty one for this command alone"

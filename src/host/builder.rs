@@ -100,7 +100,7 @@ impl HostBuilder {
         self
     }
 
-    /// Called when the embedded servers of the target are started, which happens on first use.
+    /// Called on first use of the target: when embedded servers are started, or the client of running agents is created.
     #[cfg(feature = "emulator")]
     pub fn on_start(mut self, hook: impl Fn() + Send + Sync + 'static) -> Self {
         self.target_settings.on_start = Some(Arc::new(hook));

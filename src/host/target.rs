@@ -61,7 +61,7 @@ pub(super) struct SharedTargetSettings {
     pub(super) operation_timeout: Option<Duration>,
     /// Program of server processes, unless their options name one.
     pub(super) server_program: Option<PathBuf>,
-    /// Called when embedded servers are started.
+    /// Called when embedded servers are started, or the client of running agents is created.
     pub(super) on_start: Option<Arc<dyn Fn() + Send + Sync>>,
     /// Initial database of `arango`.
     pub(super) database: Option<String>,
@@ -176,7 +176,13 @@ fn register_running(
         }
         None => ArangoTarget::none(shared),
     };
-    let connector =
-        move |deadline: &Deadline| Ok(AgencyClient::new(options.clone(), deadline.clone())?);
+
+    let on_start = settings.on_start.clone();
+    let connector = move |deadline: &Deadline| {
+        if let Some(on_start) = &on_start {
+            on_start();
+        }
+        Ok(AgencyClient::new(options.clone(), deadline.clone())?)
+    };
     context.extension(Arc::new(AgencyTarget::lazy(Arc::new(connector)))).extension(Arc::new(arango))
 }

@@ -54,6 +54,20 @@ fn executed_strings_set_the_exit_code_and_print_nothing() {
 }
 
 #[test]
+fn options_of_arangosh_select_its_default_endpoint() {
+    let code = "print(arango::endpoint())";
+    for (args, endpoint) in [
+        (&["--javascript.execute-string", code][..], "8529"),
+        (&["--server.password", "word", "-e", code], "8529"),
+        (&["eval", "--server.database", "shop", code], "8529"),
+        (&["--quiet", "--endpoint", "tcp://127.0.0.1:1", "-e", code], "1"),
+    ] {
+        let result = agencysh(args);
+        assert_eq!(result.stdout, format!("http+tcp://127.0.0.1:{endpoint}\n"), "{result:?}");
+    }
+}
+
+#[test]
 fn syntax_is_checked_without_running() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "print(1); fs::raed(\"x\");");

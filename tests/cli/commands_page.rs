@@ -78,7 +78,9 @@ fn run_examples(page: &str, folder: &Path, endpoint: Option<&str>) {
         if let Some(endpoint) = endpoint {
             shell.env("AGENCYSH_ENDPOINT", endpoint);
         }
-        let found = output_of(&mut shell).stdout;
+        // the pages say that they omit this line
+        let note = format!("note: using AGENCYSH_ENDPOINT={}\n", endpoint.unwrap_or_default());
+        let found = output_of(&mut shell).stdout.replace(&note, "");
         assert!(fits(&found, &output), "{line}\n{found}\nexpected:\n{output}");
     }
 }

@@ -139,6 +139,46 @@ fn invalid_and_lossy_writes_need_an_option() {
 }
 
 #[test]
+fn a_target_from_the_environment_is_named_and_not_used_by_tests() {
+    let servers = Servers::start(1, 0, 0);
+    let folder = Folder::new();
+    let endpoint = &servers.0.endpoints()[0];
+    let run = |args: &[&str]| {
+        output_of(
+            program().current_dir(folder.path()).env("AGENCYSH_ENDPOINT", endpoint).args(args),
+        )
+    };
+
+    let note = format!("note: using AGENCYSH_ENDPOINT={endpoint}\n");
+    let step = "--javascript.execute-string";
+    let dump = folder.file("tree.json", r#"{"arango": {"a": 1}}"#);
+    for (args, count) in [
+        (&["set", "a", "1"][..], 1),
+        (&["doctor"], 1),
+        (&["maintenance", "on", "--dry-run"], 1),
+        (&["dump", "--output", "dump.zip"], 1),
+        (&[step, "0", step, "0"], 1),
+        (&["get", &dump, "a"], 0),
+        (&["get", "a", "--endpoint", endpoint], 0),
+        (&["eval", "--embedded=1", "1"], 0),
+    ] {
+        let result = run(args);
+        assert_eq!(result.stderr.matches(&note).count(), count, "{args:?} {result:?}");
+    }
+
+    let test =
+        r#"fn cluster() { #{ agents: 1 } } fn test_it() { agency::current().set("Shop", 1); }"#;
+    let file = folder.file("a_test.rhai", test);
+    let result = run(&["test", &file]);
+    assert!(
+        result.code == Some(0) && result.stderr.contains("ignore AGENCYSH_ENDPOINT"),
+        "{result:?}"
+    );
+    assert_output(&run(&["--server.password", "x", "test", &file]), 2, "", "--embedded");
+    assert_output(&servers.run(&["get", "Shop"]), 1, "", "key not found");
+}
+
+#[test]
 fn dumps_are_read_from_files_and_pipes() {
     let folder = Folder::new();
     let tree = json!({"arango": {

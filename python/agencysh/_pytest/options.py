@@ -186,6 +186,14 @@ class PluginOptions:
             return Target("embedded", True, _agents(source.name(option), value), access=access)
         return Target("processes", True, arangod=arangod, access=access)
 
+    def target_variable(self) -> Optional[str]:
+        """The environment variable that selects the agency, as ``NAME=VALUE``."""
+        source, kind = self._chosen()
+        if source is None or kind is None or source.value is not _variable:
+            return None
+        name = source.name(_BY_NAME[kind])
+        return f"{name}={os.environ[name]}"
+
     def deadline(self) -> Optional[float]:
         """Timeout for scripts and agency operations of one test, in seconds."""
         found = self._first("deadline")

@@ -37,7 +37,8 @@ def test_precedence_is_command_line_environment_file(suite, cluster, monkeypatch
         suite.ini(f"agencysh_endpoint = {url(third)}")
         assert used(suite.passes("-rA", passed=1), third)
         monkeypatch.setenv("AGENCYSH_ENDPOINT", url(other))
-        assert used(suite.passes("-rA", passed=1), other)
+        result = suite.passes("-rA", passed=1)
+        assert used(result, other) and f"using AGENCYSH_ENDPOINT={url(other)}" in result.stderr.str()
         result = suite.passes("-rA", "--agencysh-endpoint", url(cluster), passed=1)
         assert used(result, cluster) and not used(result, other)
 

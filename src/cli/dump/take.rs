@@ -24,6 +24,8 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
             return Err(problem.to_owned());
         }
     };
+    options.connection.announce_target();
+
     let dump_options = dump_options(options, args);
     let deadline = Deadline::default();
     let handle = deadline.clone();

@@ -51,6 +51,7 @@ pub(super) struct ReplArgs {
 /// Reads and runs entries until the user exits.
 pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
+    options.connection.announce_target();
     let session = Session::new(options.host()?);
     interrupt::on_ctrl_c(session.interrupt_handle());
     let probe = session.agency_probe(target.exists);

@@ -104,17 +104,29 @@ fn parse_check(name: &str) -> Result<String, String> {
 impl TestArgs {
     /// The servers for the tests: existing ones, or new ones for each file.
     pub(super) fn servers(&self, options: &GlobalOptions) -> CommandResult<TestTarget> {
-        if let Some(target) = options.connection.existing_target()? {
+        let connection = &options.connection;
+        if !connection.is_explicit() {
+            // tests write and remove keys, so only the command line selects running servers
+            if connection.has_arangosh_options && self.backend.is_none() {
+                let remedy = "--server.endpoint URL, or --embedded for servers of their own";
+                return Err(format!("with options of arangosh, tests need {remedy}"));
+            }
+            if let Some(assignment) = connection.target_variable() {
+                let remedy = "--endpoint or --topology runs them on running servers";
+                crate::cli::output::eprintln(&format!("note: tests ignore {assignment}; {remedy}"));
+            }
+        } else if let Some(target) = connection.existing_target()? {
             return match self.backend {
                 None => Ok(TestTarget::Existing(target)),
                 Some(_) => Err("--backend cannot be used with an existing target".to_owned()),
             };
         }
-        let arangod = options.connection.arangod.clone();
+
+        let arangod = connection.arangod.clone();
         let backend = match self.backend {
             Some(BackendChoice::Embedded) => Some(Backend::Embedded),
             Some(BackendChoice::Processes) => Some(Backend::Processes),
-            None => options.connection.backend(),
+            None => connection.backend(),
         };
         if arangod.is_some() && backend == Some(Backend::Embedded) {
             return Err("--arangod needs --backend processes".to_owned());
