@@ -53,7 +53,7 @@ fn typed_strictly(text) {
     let start = text.sub_string(0, 1);
     if !(start in ["{", "[", "\""]) { return typed(text); }
     try {
-        return json::parse(text);
+        return parse_exactly(text);
     } catch (error) {
         throw errors::of_kind("usage.value", `the value looks like JSON, but is broken: ${error.message}; --string takes it as text`, #{});
     }
@@ -63,6 +63,8 @@ fn typed_strictly(text) {
 ///
 /// `output::typed(text: string) -> any`
 ///
+/// Large integers stay exact: objects and arrays are trees, as from `json::tree`; see also `json::get_exact`.
+///
 /// ```rhai
 /// import "output" as output;
 /// assert_eq(output::typed("[1, true]"), [1, true]);
@@ -70,8 +72,13 @@ fn typed_strictly(text) {
 /// ```
 fn typed(text) {
     try {
-        return json::parse(text);
+        return parse_exactly(text);
     } catch {
         return text;
     }
+}
+
+private fn parse_exactly(text) {
+    let value = json::tree(text);
+    if type_of(value) == "f64" { json::get_exact(json::tree(`[${text}]`), [0]) } else { value }
 }

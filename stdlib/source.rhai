@@ -61,7 +61,7 @@ fn read(dump, paths) {
 ///
 /// `source::find(tree: map, path: string) -> map`
 ///
-/// Returns `exists` and `value`.
+/// Returns `exists` and `value`, as from `json::get_exact`.
 ///
 /// ```rhai
 /// import "source" as source;
@@ -75,7 +75,7 @@ fn find(tree, path) {
         if type_of(value) != "map" || !(key in value) {
             return #{ exists: false, value: () };
         }
-        value = value[key];
+        value = json::get_exact(value, [key]);
     }
     #{ exists: true, value: value }
 }

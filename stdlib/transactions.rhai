@@ -1,4 +1,4 @@
-//! Previews transactions, and writes the transactions that undo them.
+//! Previews transactions, guards against lost data, and writes the transactions that undo them.
 //!
 //!     import "transactions" as transactions;
 //!     transactions::send(agency::current(), [[#{ "Target/Note": 1 }]], #{ undo: "undo.json" });
@@ -9,6 +9,8 @@ import "options" as options;
 ///
 /// `transactions::change_lines(changes: array) -> array`
 ///
+/// Long new values are shortened; old ones never are, as they would be gone.
+///
 /// ```rhai
 /// import "transactions" as transactions;
 /// let changes = [#{ path: "/arango/a", before: 1, after: 2 }];
@@ -16,46 +18,45 @@ import "options" as options;
 /// ```
 fn change_lines(changes) {
     changes.map(|change| {
-        if !("after" in change) { `would remove ${change.path}: ${short(change.before)}` }
-        else if !("before" in change) { `would add ${change.path}: ${short(change.after)}` }
-        else { `would change ${change.path}: ${short(change.before)} -> ${short(change.after)}` }
+        let before = json::stringify(json::get_exact(change, "before"));
+        let after = json::stringify(json::get_exact(change, "after"));
+        if after.len > 200 { after = after.sub_string(0, 200) + "…"; }
+
+        if !("after" in change) { `would remove ${change.path}: ${before}` }
+        else if !("before" in change) { `would add ${change.path}: ${after}` }
+        else { `would change ${change.path}: ${before} -> ${after}` }
     })
 }
 
-/// Returns the transactions that undo changes, as input for `agencysh txn`.
+/// Rejects a path that an unset shell variable may have shortened, so that it names a parent of the intended key.
 ///
-/// `transactions::undo(changes: array) -> array`
+/// `transactions::check_path(path: string) -> ()`
 ///
-/// `changes` are those of `agency.preview`. The transaction has no effect if one of the paths has been changed again. Versions are incremented, not restored,
-/// because servers compare them.
+/// Errors: `usage.path` if the path is empty, ends with a slash, or contains two in a row.
 ///
 /// ```rhai
+/// import "assert" as assert;
 /// import "transactions" as transactions;
-/// let undo = transactions::undo([#{ path: "/arango/a", after: 2 }]);
-/// assert_eq(undo, [[#{ "/arango/a": #{ "op": "delete" } }, #{ "/arango/a": #{ old: 2 } }]]);
+/// transactions::check_path("Target/ToDo/1");
+/// assert::throws(|| transactions::check_path("Target/ToDo/"), "usage.path");
 /// ```
-fn undo(changes) {
-    let operations = #{};
-    let preconditions = #{};
-    for change in changes {
-        let path = change.path;
-        if path in ["/arango/Plan/Version", "/arango/Current/Version"] {
-            operations[path] = #{ "op": "increment" };
-            continue;
-        }
-        operations[path] = if "before" in change { #{ "op": "set", "new": change.before } } else { #{ "op": "delete" } };
-        preconditions[path] = if "after" in change { #{ old: change.after } } else { #{ oldEmpty: true } };
+fn check_path(path) {
+    if path == "" || path.ends_with("/") || path.contains("//") {
+        let message = `the path '${path}' has an empty segment: name each key; is a variable unset?`;
+        throw errors::of_kind("usage.path", message, #{ path: path });
     }
-    if preconditions.is_empty() { [] } else { [[operations, preconditions]] }
 }
 
-/// Sends transactions, or shows what they would change.
+/// Sends transactions unless data would be lost, or shows what they would change.
 ///
 /// `transactions::send(agency: Agency, transactions: array, options?: map) -> map`
 ///
-/// Options: `dry_run` (false; true prints the changes and writes nothing), `undo` (a new file for the transactions that undo the changes). Returns the
-/// result of `agency.write`, or with `dry_run` a map of `applied`, `failed` and `changes`.
-/// Errors: `usage.undo` if the file exists; those of `agency.write` and `agency.preview`.
+/// Options: `dry_run` (false; true prints the changes and writes nothing), `force` (false; true accepts the losses that
+/// `agency.preview` finds), `undo` (a new file for the transaction that undoes the changes). A single transaction is
+/// only applied to the values that were examined; if another client changes them, they are examined again.
+/// Returns `applied`, and without `dry_run` also `results` and `client_ids` as `agency.write` does.
+/// Errors: `usage.path`; `usage.force`; `usage.undo` if the file exists; `agency.operation_failed` if a single
+/// transaction is rejected; those of `agency.write` and `agency.preview`.
 ///
 /// ```rhai
 /// import "transactions" as transactions;
@@ -66,45 +67,74 @@ fn undo(changes) {
 /// assert(!a.exists("Test/send"));
 /// ```
 fn send(agency, transactions) {
-    agency.write(transactions)
+    send(agency, transactions, #{})
 }
 
 fn send(agency, transactions, options) {
-    let options = options::checked(options, #{ dry_run: false, undo: () });
-    if !options.dry_run && options.undo == () { return agency.write(transactions); }
-    let preview = agency.preview(transactions);
-    if options.dry_run {
-        let lines = change_lines(preview.changes) + preview.failed.map(|path| `precondition failed: ${path}`);
-        if env::options().format in ["json", "yaml"] {
-            print(if env::options().format == "json" { json::stringify(preview, 2) } else { json::to_yaml(preview) });
-        } else {
-            print(if lines.is_empty() { "nothing would change" } else { lines.join("\n") });
+    const MAX_ATTEMPTS = 100;
+
+    let options = options::checked(options, #{ dry_run: false, force: false, undo: () });
+    for transaction in transactions {
+        for part in transaction.filter(|part| type_of(part) == "map") {
+            for path in part.keys() { check_path(path); }
         }
-        preview.applied = preview.applied.all(|applied| applied);
-        return preview;
     }
-    check_new(options.undo);
-    // the file must not apply to another cluster
-    let cluster = agency.get("Cluster");
-    let undone = undo(preview.changes);
-    if !undone.is_empty() && !("/arango/Cluster" in undone[0][1]) && !("/arango" in undone[0][1]) {
-        undone[0][1]["/arango/Cluster"] = if cluster == () { #{ oldEmpty: true } } else { #{ old: cluster } };
+    if options.dry_run { return show(agency.preview(transactions)); }
+    if options.undo != () && fs::exists(options.undo) {
+        throw errors::of_kind("usage.undo", `'${options.undo}' exists already`, #{ path: options.undo });
     }
-    save(options.undo, undone);
-    agency.write(transactions)
+
+    let result = ();
+    for attempt in 0..MAX_ATTEMPTS {
+        let preview = agency.preview(transactions);
+        if !options.force { check_losses(preview.lost); }
+
+        // of several transactions, a failed guard would leave some applied
+        if transactions.len() > 1 { return write(agency, transactions, preview.undo, options.undo); }
+        if !preview.failed.is_empty() {
+            return #{ applied: false, results: [0], client_ids: [transactions[0].get(2)] };
+        }
+
+        result = write(agency, [preview.guarded], preview.undo, options.undo);
+        if result.applied { break; }
+        if !preview.rejected.is_empty() {
+            let message = `the agency has rejected the transaction: ${preview.rejected[0]}`;
+            throw errors::of_kind("agency.operation_failed", message, #{});
+        }
+    }
+    result
 }
 
-private fn check_new(file) {
-    if fs::exists(file) {
-        throw errors::of_kind("usage.undo", `'${file}' exists already`, #{ path: file });
+private fn show(preview) {
+    let lines = change_lines(preview.changes)
+        + preview.failed.map(|path| `precondition failed: ${path}`)
+        + preview.rejected.map(|reason| `would be rejected: ${reason}`);
+    let shown = #{};
+    for key in ["applied", "failed", "rejected", "changes", "lost"] { shown[key] = preview[key]; }
+
+    switch env::options().format {
+        "json" => print(json::stringify(shown, 2)),
+        "yaml" => print(json::to_yaml(shown)),
+        _ => print(if lines.is_empty() { "nothing would change" } else { lines.join("\n") })
     }
+    #{ applied: preview.applied.all(|applied| applied) }
 }
 
-private fn save(file, transactions) {
-    fs::write(file, json::stringify(transactions, 2) + "\n");
+private fn check_losses(lost) {
+    if lost.is_empty() { return; }
+
+    let more = if lost.len() > 5 { ` and ${lost.len() - 5} more` } else { "" };
+    let message = `data would be lost: ${lost.extract(0, 5).join(", ")}${more}; --dry-run shows it, --force accepts it`;
+    throw errors::of_kind("usage.force", message, #{});
 }
 
-private fn short(value) {
-    let text = json::stringify(value);
-    if text.len > 200 { text.sub_string(0, 200) + "…" } else { text }
+/// Saves the undo file first, so that it also exists if the outcome is unknown.
+private fn write(agency, transactions, undo, file) {
+    let has_file = file != () && undo != ();
+    if has_file { fs::write(file, json::stringify([undo], 2) + "\n"); }
+
+    let result = agency.write(transactions);
+    if has_file && result.results.all(|index| index == 0) { fs::remove_file(file); }
+    if file != () && !has_file && result.applied { term::note(`nothing has changed, so '${file}' is not written`); }
+    result
 }

@@ -100,7 +100,7 @@ impl HostBuilder {
         self
     }
 
-    /// Called on first use of the target: when embedded servers are started, or the client of running agents is created.
+    /// Called on first use of the target: when its servers are started, or the agency client is created.
     #[cfg(feature = "emulator")]
     pub fn on_start(mut self, hook: impl Fn() + Send + Sync + 'static) -> Self {
         self.target_settings.on_start = Some(Arc::new(hook));

@@ -1,6 +1,8 @@
 //! agencysh cas: compare and swap.
 
 import "output" as output;
+import "source" as source;
+import "transactions" as transactions;
 
 fn command() {
     #{
@@ -13,9 +15,15 @@ fn command() {
         options: [
             #{ name: "string", short: "s", help: "Both values are strings, even if they are or look like JSON" },
             #{ name: "text", help: "The same as --string" },
+            #{ name: "force", short: "f", help: "Write although a value on the way to the path is lost" },
+            #{ name: "dry_run", short: "n", help: "Only show what would change" },
         ],
         examples: ["Target/Leader null me", "Target/Leader me you", "Target/NumberOfDBServers 3 4"],
-        exit_codes: #{ "0": "the value is replaced", "6": "precondition failed: the key has another value" },
+        exit_codes: #{
+            "0": "the value is replaced",
+            "2": "invalid path or JSON, or data would be lost",
+            "6": "precondition failed: the key has another value",
+        },
     }
 }
 
@@ -24,11 +32,21 @@ fn main(args) {
     let is_string = args.string || args.text;
     let old = if is_string { args.old } else { output::typed_strictly(args.old) };
     let replacement = if is_string { args["new"] } else { output::typed_strictly(args["new"]) };
-    if agency.cas(args.path, old, replacement) {
+    let operations = #{};
+    operations[args.path] = #{ "op": "set", "new": replacement };
+    let preconditions = #{};
+    // the agency finds a missing key equal to `{}`
+    preconditions[args.path] = if type_of(old) == "()" { #{ oldEmpty: true } } else { #{ old: old, oldEmpty: false } };
+
+    let options = #{ dry_run: args.dry_run, force: args.force };
+    let result = transactions::send(agency, [[operations, preconditions]], options);
+    if args.dry_run { return if result.applied { 0 } else { 6 }; }
+    if result.applied {
         output::show(#{ path: args.path, applied: true }, `${args.path} is replaced`);
         return 0;
     }
-    let present = agency.get(args.path);
+
+    let present = source::find(agency.read_tree(args.path), args.path).value;
     output::show(#{ path: args.path, applied: false, present: present }, "");
     term::note(`precondition failed: '${args.path}' is ${json::stringify(present)}, expected ${json::stringify(old)}`);
     6

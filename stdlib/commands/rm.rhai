@@ -6,36 +6,38 @@ import "transactions" as transactions;
 fn command() {
     #{
         about: "Remove keys from the agency",
-        details: "A key with further keys below it is only removed with --force.",
+        details: "An object or an array that is not empty is only removed with --force.",
         arguments: [#{ name: "path", help: "Path such as Target/Note; relative to /arango unless it begins with `/`", required: true, repeated: true }],
         options: [
-            #{ name: "force", short: "f", help: "Remove keys that have keys below them" },
+            #{ name: "force", short: "f", help: "Remove objects and arrays with their contents" },
             #{ name: "dry_run", short: "n", help: "Only show what would be removed" },
             #{ name: "undo", help: "Write a file that undoes the removal: `agencysh txn FILE`", value: "FILE" },
         ],
         examples: ["Target/Note", "--force --undo undo.json Target/Failed", "--dry-run Supervision/Maintenance"],
-        exit_codes: #{ "0": "removed", "1": "a key was not found; nothing is removed", "2": "a key has keys below it", "6": "another client has changed a value" },
+        exit_codes: #{
+            "0": "removed",
+            "1": "a key was not found; nothing is removed",
+            "2": "invalid path, or --force is needed",
+            "6": "another client has changed a value",
+        },
     }
 }
 
 fn main(args) {
     let agency = agency::current();
     let operations = #{};
-    let preconditions = #{};
     for path in args.path {
-        let value = agency.get(path);
-        if value == () && !agency.exists(path) {
+        transactions::check_path(path);
+        if !agency.exists(path) {
             term::note(`key not found: '${path}'`);
             return 1;
         }
-        if type_of(value) == "map" && value.len() > 0 && !args.force && !args.dry_run {
-            throw errors::of_kind("usage.force", `'${path}' has ${value.len()} keys below it; --force removes them, --dry-run shows them`, #{});
-        }
         operations[path] = #{ "op": "delete" };
-        preconditions[path] = #{ old: value };
     }
-    let result = transactions::send(agency, [[operations, preconditions]], #{ dry_run: args.dry_run, undo: args.undo });
-    if args.dry_run { return 0; }
+
+    let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };
+    let result = transactions::send(agency, [[operations]], options);
+    if args.dry_run { return if result.applied { 0 } else { 1 }; }
     if !result.applied {
         term::note("precondition failed: another client has changed a value; nothing is removed");
         return 6;

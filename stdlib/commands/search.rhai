@@ -37,14 +37,16 @@ fn below(path, value, text) {
     if type_of(value) == "map" {
         for key in value.keys() {
             let inner = `${path}/${key}`;
+            let item = json::get_exact(value, [key]);
             if key.to_lower().contains(text) {
-                found.push(#{ path: inner, value: value[key] });
-            } else if may_contain(value[key], text) {
-                found += below(inner, value[key], text);
+                found.push(#{ path: inner, value: item });
+            } else if may_contain(item, text) {
+                found += below(inner, item, text);
             }
         }
     } else if type_of(value) == "array" {
-        for (item, index) in value {
+        for index in 0..value.len() {
+            let item = json::get_exact(value, [index]);
             if may_contain(item, text) { found += below(`${path}/${index}`, item, text); }
         }
     } else if `${value}`.to_lower().contains(text) {

@@ -6,7 +6,7 @@ import "transactions" as transactions;
 fn command() {
     #{
         about: "Replace the value at a path in the agency",
-        details: "An object is only replaced with --force if keys would be lost.",
+        details: "--force is needed if keys or elements would be lost, or a value on the way to the path.",
         arguments: [
             #{ name: "path", help: "Path such as Target/Note; relative to /arango unless it begins with `/`", required: true },
             #{ name: "value", help: "JSON; anything else is a string, unless it looks like broken JSON", required: true },
@@ -14,12 +14,16 @@ fn command() {
         options: [
             #{ name: "string", short: "s", help: "The value is a string, even if it is or looks like JSON" },
             #{ name: "text", help: "The same as --string" },
-            #{ name: "force", short: "f", help: "Replace an object although keys are lost" },
+            #{ name: "force", short: "f", help: "Write although data is lost" },
             #{ name: "dry_run", short: "n", help: "Only show what would change" },
             #{ name: "undo", help: "Write a file that undoes the change: `agencysh txn FILE`", value: "FILE" },
         ],
         examples: ["Target/Note hello", "Target/NumberOfDBServers 3", "Target/Version --string 3", `Target/ToDo/1 '{"type":"resignLeadership","server":"PRMR-1","jobId":"1","creator":"me"}'`],
-        exit_codes: #{ "0": "written", "2": "the value is broken JSON, or keys would be lost", "6": "another client has changed the value" },
+        exit_codes: #{
+            "0": "written",
+            "2": "invalid path or JSON, or data would be lost",
+            "6": "another client has changed the value",
+        },
     }
 }
 
@@ -28,18 +32,10 @@ fn main(args) {
     let value = if args.string || args.text { args.value } else { output::typed_strictly(args.value) };
     let operations = #{};
     operations[args.path] = #{ "op": "set", "new": value };
-    let preconditions = #{};
-    if !args.force && !args.dry_run {
-        let present = agency.get(args.path);
-        let lost = if type_of(present) != "map" { [] } else if type_of(value) != "map" { present.keys() } else { present.keys().filter(|key| !(key in value)) };
-        if !lost.is_empty() {
-            let shown = if lost.len > 5 { `${lost.extract(0, 5).join(", ")} and ${lost.len - 5} more` } else { lost.join(", ") };
-            throw errors::of_kind("usage.force", `'${args.path}' is an object, and these keys would be lost: ${shown}; --force replaces it, --dry-run shows the changes`, #{});
-        }
-        if type_of(present) == "map" { preconditions[args.path] = #{ old: present }; }
-    }
-    let result = transactions::send(agency, [[operations, preconditions]], #{ dry_run: args.dry_run, undo: args.undo });
-    if args.dry_run { return 0; }
+
+    let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };
+    let result = transactions::send(agency, [[operations]], options);
+    if args.dry_run { return if result.applied { 0 } else { 1 }; }
     if !result.applied {
         term::note(`precondition failed: '${args.path}' was changed by another client`);
         return 6;

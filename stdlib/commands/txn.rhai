@@ -10,11 +10,12 @@ fn command() {
 `agencysh doctor` suggests such transactions.",
         arguments: [#{ name: "file", help: "File with the transactions, `-` for stdin [default: -]" }],
         options: [
+            #{ name: "force", short: "f", help: "Write although data is lost that no precondition states" },
             #{ name: "dry_run", short: "n", help: "Only show what would change" },
             #{ name: "undo", help: "Write a file that undoes the changes: `agencysh txn FILE`", value: "FILE" },
         ],
         examples: ["fix.json", "--dry-run fix.json", "--undo undo.json fix.json", `- <<< '[[{"Target/Leader":"me"},{"Target/Leader":{"oldEmpty":true}}]]'`],
-        exit_codes: #{ "0": "all applied", "2": "the input is not an array of transactions", "6": "a precondition failed" },
+        exit_codes: #{ "0": "all applied", "2": "invalid input, or data would be lost", "6": "a precondition failed" },
     }
 }
 
@@ -23,14 +24,17 @@ fn main(args) {
     let text = if args.file in [(), "-"] { read_stdin() } else { fs::read(args.file) };
     let transactions = ();
     try {
-        transactions = json::parse(text);
+        transactions = json::tree(text);
     } catch (error) {
         throw errors::of_kind("usage.transactions", `the input is not JSON: ${error.message}`, #{});
     }
     if type_of(transactions) != "array" || transactions.is_empty() || !transactions.all(|transaction| type_of(transaction) == "array") {
         throw errors::of_kind("usage.transactions", "expected an array of transactions, each an array: [[{\"a\": 1}, {\"a\": {\"oldEmpty\": true}}]]", #{});
     }
-    let response = transactions::send(agency, transactions, #{ dry_run: args.dry_run, undo: args.undo });
+
+    let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };
+    // each transaction stays a tree, which keeps large integers exact
+    let response = transactions::send(agency, [] + transactions, options);
     if args.dry_run { return if response.applied { 0 } else { 6 }; }
     let rows = [];
     for (index, position) in response.results {

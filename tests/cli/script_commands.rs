@@ -112,7 +112,7 @@ fn invalid_and_lossy_writes_need_an_option() {
     for (args, part) in [
         (&["set", "Test/a", "{x: 1}"][..], "--string"),
         (&["set", "Test/a", "\"open"], "--string"),
-        (&["set", "Test", r#"{"b": 1}"#], "would be lost: a"),
+        (&["set", "Test", r#"{"b": 1}"#], "would be lost: /arango/Test/a, /arango/Test/b/c;"),
         (&["rm", "Test/b"], "--force"),
     ] {
         assert_output(&servers.run(args), 2, "", part);
@@ -136,6 +136,138 @@ fn invalid_and_lossy_writes_need_an_option() {
     assert_eq!(servers.run(&["txn", "--dry-run", &undo]).code, Some(6));
     assert_output(&servers.run(&["rm", "Test/none"]), 1, "", "key not found: 'Test/none'");
     assert_output(&servers.run(&["search", "C", "Test"]), 0, "/arango/Test/b/c: 2\n", "");
+}
+
+#[test]
+fn every_loss_is_shown_needs_force_and_is_undone() {
+    let servers = Servers::start(1, 0, 0);
+    let folder = Folder::new();
+    let tree = json!({
+        "list": ["A", "B"], "text": "word", "deep": {"a": {"b": 1, "c": "gone"}}, "indexes": [{"id": "7", "x": 1}],
+        "secret": {".hidden": "unseen"}, "odd": {"": "nameless", "k": 1}, "long": {"a": "x".repeat(300), "z": "last"},
+    });
+    servers.run(&["set", "T", &tree.to_string()]);
+    let state = || servers.json(&["get", "T", "T/secret/.hidden"])["T"].clone();
+    assert_eq!(state(), tree);
+
+    let push = folder.file("push.json", r#"[[{"T/text": {"op": "push", "new": 1}}]]"#);
+    let second = folder.file("second.json", r#"[[{"T/new": 1}], [{"T/list/0/x": 1}]]"#);
+    let cases = [
+        (&["set", "T/list/0", "C"][..], r#"["A","B"]"#),
+        (&["set", "T/list", r#"["A"]"#], r#"["A","B"]"#),
+        (&["set", "T/text/a/b", "1"], "word"),
+        (&["set", "T/deep", r#"{"a": {"b": 1}}"#], "gone"),
+        (&["set", "T/indexes", r#"[{"x": 1}]"#], r#""7""#),
+        (&["set", "T/odd", r#"{"k": 1}"#], "nameless"),
+        (&["rm", "T/secret"], "unseen"),
+        (&["rm", "T/long"], "last"),
+        (&["rm", "T/list"], r#"["A","B"]"#),
+        (&["txn", &push], "word"),
+        (&["txn", &second], r#"["A","B"]"#),
+    ];
+    for (number, (args, lost)) in cases.into_iter().enumerate() {
+        let preview = servers.run(&[args, &["--dry-run"]].concat());
+        assert!(preview.stdout.contains(lost), "{args:?} {preview:?}");
+        assert_output(&servers.run(args), 2, "", "--force");
+
+        let undo = folder.path().join(format!("{number}.json")).to_str().unwrap().to_owned();
+        let forced = servers.run(&[args, &["--force", "--undo", &undo]].concat());
+        assert_eq!(forced.code, Some(0), "{args:?} {forced:?}");
+        assert_ne!(state(), tree, "{args:?}");
+        let undone = servers.run(&["txn", &undo]);
+        assert_eq!(state(), tree, "{args:?} {undone:?}");
+    }
+
+    assert_output(&servers.run(&["cas", "T/list/0", "null", "C"]), 2, "", "--force");
+    assert_output(&servers.run(&["set", "T/text", r#"{"a/b": 1}"#]), 1, "", "rejected");
+    for args in [
+        &["set", "T/list", r#"["C", "B"]"#][..],
+        &["set", "T/deep/a/d/e", "1"],
+        &["cas", "T/list", r#"["C", "B"]"#, "1"],
+        &["cas", "--force", "T/text/a", "null", "1"],
+    ] {
+        assert_eq!(servers.run(args).code, Some(0), "{args:?}");
+    }
+}
+
+#[test]
+fn a_guarded_transaction_fails_after_a_change_of_what_it_replaces() {
+    let code = r#"let a = agency::current();
+        a.set("T", #{ a: 1 });
+        for path in ["T", "New/below"] {
+            let operations = #{};
+            operations[path] = #{ a: 2 };
+            let guarded = a.preview([[operations]]).guarded;
+            a.set(if path == "T" { "T/b" } else { "New" }, [1]);
+            print(a.write([guarded]).applied, a.write([a.preview([[operations]]).guarded]).applied);
+        }"#;
+    assert_output(&agencysh(&["--embedded=1", "eval", code]), 0, "false true\nfalse true\n", "");
+}
+
+#[test]
+fn paths_with_an_empty_segment_are_not_written_to() {
+    let servers = Servers::start(1, 0, 0);
+    let folder = Folder::new();
+    for path in ["", "/", "Plan/", "Plan//Version"] {
+        let file = folder.file("txn.json", json!([[{ path: {"op": "delete"} }]]).to_string());
+        for args in
+            [&["rm", path][..], &["set", path, "2"], &["cas", path, "1", "2"], &["txn", &file]]
+        {
+            assert_output(&servers.run(&[args, &["--force"]].concat()), 2, "", "usage.path");
+        }
+    }
+    assert_output(&servers.run(&["get", "Plan/Version"]), 0, "1\n", "");
+}
+
+#[test]
+fn large_integers_stay_exact() {
+    let servers = Servers::start(1, 0, 0);
+    let folder = Folder::new();
+    let undo = folder.path().join("undo.json").to_str().unwrap().to_owned();
+    let [max, less] = [u64::MAX, u64::MAX - 1].map(|number| number.to_string());
+
+    servers.run(&["set", "T/n", &less]);
+    assert_output(
+        &servers.run(&["cas", "T/n", &max, "1"]),
+        6,
+        "",
+        &format!("is {less}, expected {max}"),
+    );
+    servers.run(&["cas", "T/n", &less, &max]);
+    servers.run(&["set", "T/set", &format!("[{max}]")]);
+    servers.run(&["txn", &folder.file("txn.json", format!(r#"[[{{"T/txn": {max}}}]]"#))]);
+    assert_output(&servers.run(&["rm", "T/n", "--undo", &undo]), 0, "removed T/n\n", "");
+    servers.run(&["txn", &undo]);
+
+    assert_eq!(
+        servers.json(&["get", "T"]),
+        json!({"n": u64::MAX, "set": [u64::MAX], "txn": u64::MAX})
+    );
+    for args in [
+        &["get", "T/n"][..],
+        &["get", "T/n", "T/txn", "--format", "yaml"],
+        &["get", "T/set"],
+        &["ls", "-l", "T/n"],
+        &["search", &max, "T/set"],
+        &["rm", "T/n", "--dry-run"],
+    ] {
+        let result = servers.run(args);
+        assert!(result.stdout.contains(&max), "{args:?} {result:?}");
+    }
+}
+
+#[test]
+fn a_version_that_was_changed_alone_is_restored() {
+    let servers = Servers::start(1, 0, 0);
+    let folder = Folder::new();
+    let both =
+        folder.file("both.json", r#"[[{"Plan/x": 1, "Plan/Version": {"op": "increment"}}]]"#);
+    for (args, version) in [(&["rm", "Plan/Version"][..], "1\n"), (&["txn", &both], "3\n")] {
+        let undo = folder.path().join(args[0]).to_str().unwrap().to_owned();
+        servers.run(&[args, &["--undo", &undo]].concat());
+        servers.run(&["txn", &undo]);
+        assert_output(&servers.run(&["get", "Plan/Version"]), 0, version, "");
+    }
 }
 
 #[test]

@@ -11,7 +11,7 @@ use agencysh_runtime::JsonParser;
 use agencysh_runtime::convert::AsJson;
 use agencysh_runtime::json_path::{path_segments, value_at};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::tree::{open_tree, to_tree};
+use agencysh_runtime::tree::{open_tree, round_large_integer, to_tree};
 use agencysh_runtime::{cancel_check, stop_error};
 
 /// Maximum nesting depth of JSON strings.
@@ -240,6 +240,22 @@ pub(super) mod natives {
     /// assert_eq(json::get(#{}, ["x", "y"]), ());
     /// ```
     fn get(value: Dynamic, path: Dynamic) -> Result<Dynamic> {
+        value_at(&value, &path).map(round_large_integer)
+    }
+
+    /// Returns the part of a tree at a path, without rounding a large integer.
+    ///
+    /// `json::get_exact(value: any, path: array | string) -> any`
+    ///
+    /// As `json::get`, but an integer above 9223372036854775807 is a `LargeInteger` and not a float. It can be printed,
+    /// converted to JSON and written to the agency, but not calculated with.
+    /// Errors: as for `json::get`.
+    ///
+    /// ```rhai
+    /// let id = json::get_exact(json::tree(`{"id": 18446744073709551615}`), "id");
+    /// assert_eq(json::stringify([id]), "[18446744073709551615]");
+    /// ```
+    fn get_exact(value: Dynamic, path: Dynamic) -> Result<Dynamic> {
         value_at(&value, &path)
     }
 

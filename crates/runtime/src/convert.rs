@@ -6,7 +6,7 @@ use serde::ser::Error;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
-use super::tree::of_tree;
+use super::tree::{LargeInteger, of_tree};
 use super::{DataHandle, HandleContent};
 use crate::prelude::*;
 
@@ -106,6 +106,8 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
         blob.iter().copied().collect()
     } else if let Some(json) = of_tree(value) {
         json.into()
+    } else if let Some(number) = value.read_lock::<LargeInteger>() {
+        number.0.into()
     } else if let Some(handle) = DataHandle::of(value) {
         match handle.data() {
             HandleContent::Text(text) => text.as_str().into(),

@@ -1,7 +1,7 @@
 //! Paths of members in JSON values: `a/b/0`, or an array of keys and indexes.
 
 use crate::prelude::*;
-use crate::tree::{of_tree, to_tree};
+use crate::tree::{of_tree, to_exact};
 
 /// Splits a path into keys and indexes.
 pub fn path_segments(path: &Dynamic) -> Result<Vec<ImmutableString>> {
@@ -19,7 +19,7 @@ pub fn path_segments(path: &Dynamic) -> Result<Vec<ImmutableString>> {
     items.iter().map(segment).collect()
 }
 
-/// Returns the value at a path, or `()`.
+/// Returns the value at a path, or `()`; large integers of a tree are not rounded.
 pub fn value_at(value: &Dynamic, path: &Dynamic) -> Result<Dynamic> {
     Ok(part_at(value, &path_segments(path)?).unwrap_or_default())
 }
@@ -38,5 +38,5 @@ fn part_at(value: &Dynamic, segments: &[ImmutableString]) -> Option<Dynamic> {
         Some(elements) => elements.get(segment.parse::<usize>().ok()?),
         None => part.get(segment),
     });
-    part.map(to_tree)
+    part.map(to_exact)
 }

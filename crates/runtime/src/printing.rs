@@ -7,7 +7,7 @@ use std::sync::Mutex;
 use super::cluster::{Cluster, Instance};
 use super::error::{format_error, is_error_map};
 use super::link::written_name;
-use super::tree::{of_tree, top_level};
+use super::tree::{LargeInteger, of_tree, top_level};
 use super::{DataHandle, HandleContent};
 use crate::prelude::*;
 use agencysh_client::deadline::Deadline;
@@ -116,6 +116,8 @@ impl<'d> Printer<'d> {
             self.list(items, ['{', '}'], depth, out);
         } else if let Some(json) = of_tree(value) {
             self.write(&top_level(&json), depth, out);
+        } else if let Some(number) = value.read_lock::<LargeInteger>() {
+            out.push_str(&number.0.to_string());
         } else if let Some(cluster) = value.read_lock::<Cluster>() {
             out.push_str(&format!("[{cluster:?}]"));
         } else if let Some(instance) = value.read_lock::<Instance>() {

@@ -69,6 +69,24 @@ pub fn to_tree(value: &Value) -> Dynamic {
     }
 }
 
+/// An integer above `i64::MAX`, which scripts can only print and convert to JSON.
+#[derive(Clone, Copy)]
+pub(crate) struct LargeInteger(pub(crate) u64);
+
+/// Like [`to_tree`], but does not round an integer above `i64::MAX` to a float.
+pub(crate) fn to_exact(value: &Value) -> Dynamic {
+    match value {
+        Value::UInt(number) => Dynamic::from(LargeInteger(*number)),
+        other => to_tree(other),
+    }
+}
+
+/// Converts an integer above `i64::MAX` to a float; returns other values as they are.
+pub fn round_large_integer(value: Dynamic) -> Dynamic {
+    let number = value.read_lock::<LargeInteger>().map(|number| number.0);
+    number.map_or(value, |number| to_tree(&Value::UInt(number)))
+}
+
 /// Returns the JSON of a tree, in constant time; `None` for other values.
 pub fn of_tree(value: &Dynamic) -> Option<Value> {
     if let Some(tree) = value.read_lock::<MapTree>() {
@@ -103,6 +121,13 @@ pub(crate) fn top_level(value: &Value) -> Dynamic {
 /// Converts a tree to a map or an array of trees; returns other values as they are.
 pub fn open_tree(value: Dynamic) -> Dynamic {
     of_tree(&value).map_or(value, |json| top_level(&json))
+}
+
+/// Like [`open_tree`], but keeps large integers, so that a built-in function can convert them to JSON again.
+pub(crate) fn open_tree_exactly(value: Dynamic) -> Dynamic {
+    let Some(json) = of_tree(&value) else { return value };
+    let Ok(level) = convert_level::<Infallible>(&json, |part| Ok(to_exact(part)));
+    level
 }
 
 /// Converts JSON to maps and arrays. `check` is called for each of these, and can stop the conversion.
@@ -186,6 +211,11 @@ fn reject_change(old: &Dynamic, new: &Dynamic) -> EngineResult<()> {
 
 /// Adds the types and the functions of trees.
 pub(crate) fn register(module: &mut Module) {
+    module.set_custom_type::<LargeInteger>("LargeInteger");
+    for name in ["to_string", "to_debug"] {
+        module.set_native_fn(name, |number: LargeInteger| Ok(number.0.to_string()));
+    }
+
     add_map_functions(module);
     add_array_functions(module);
     for (tree, copy) in

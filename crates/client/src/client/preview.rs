@@ -1,23 +1,42 @@
 //! The effect of transactions, without writing them.
 
-use std::ops::ControlFlow;
+use std::collections::BTreeSet;
+use std::mem::discriminant;
 
 use agencysh_agency::store::transaction::{TransactionOutcome, apply};
 use agencysh_agency::{Store, Value};
 use serde::Serialize;
+use serde_json::{Value as Json, json};
 
 use super::{AgencyClient, Result, Transaction};
-use crate::dump::{TreeChange, diff_trees};
+use crate::dump::TreeChange;
+
+const CLUSTER_ID: &str = "/arango/Cluster";
+
+/// Counters that servers compare, so that they must not go back.
+const VERSIONS: [&str; 2] = ["/arango/Plan/Version", "/arango/Current/Version"];
+
+/// A query returns hidden keys only if one of its paths is hidden; this one need not exist.
+const HIDDEN_PATH: &str = "/.hidden";
 
 /// Preview of transactions against the current tree.
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize)]
 pub struct Preview {
     /// For each transaction whether it would be applied.
     pub applied: Vec<bool>,
     /// Paths whose preconditions fail.
     pub failed: Vec<String>,
+    /// Reasons why transactions would be rejected although their preconditions hold.
+    pub rejected: Vec<String>,
     /// Changes by all transactions together, sorted by path.
     pub changes: Vec<TreeChange>,
+    /// Paths of data that would be lost although no precondition states it: the contents of objects and arrays, values
+    /// on the way to a path, and values of another type than an operator needs.
+    pub lost: Vec<String>,
+    /// The first transaction, with further preconditions that hold while the values that it replaces are unchanged.
+    pub guarded: Option<Json>,
+    /// The transaction that restores the values, in this cluster and while they are unchanged; `None` without changes.
+    pub undo: Option<Json>,
 }
 
 impl AgencyClient {
@@ -26,22 +45,214 @@ impl AgencyClient {
     /// # Errors
     /// As for [`AgencyClient::read`].
     pub fn preview(&self, transactions: &[Transaction]) -> Result<Preview> {
-        let objects = transactions.iter().flat_map(|one| [&one.operations, &one.preconditions]);
-        let keys = objects.filter_map(|object| object.as_object()).flat_map(|object| object.keys());
-        let paths: Vec<&str> = keys.map(String::as_str).collect();
-        let before = Value::from(self.read(&paths)?);
-        let mut store = Store::from_value(before.clone());
-        let mut preview = Preview { applied: Vec::new(), failed: Vec::new(), changes: Vec::new() };
-        for one in transactions {
-            let outcome = apply(&mut store, &Value::from(one.envelope("")));
+        let before = self.read_affected(transactions)?;
+        let mut preview = Preview::default();
+
+        let mut store = before.clone();
+        for transaction in transactions {
+            let previous = store.clone();
+            let envelope = json!([transaction.operations, transaction.preconditions]);
+            let outcome = apply(&mut store, &Value::from(envelope));
             preview.applied.push(matches!(outcome, TransactionOutcome::Applied { .. }));
-            if let TransactionOutcome::PreconditionFailed { paths } = outcome {
-                preview.failed.extend(paths);
+            match outcome {
+                TransactionOutcome::Applied { .. } => {
+                    preview.lost.extend(lost_paths(transaction, &previous, &store));
+                }
+                TransactionOutcome::PreconditionFailed { paths } => preview.failed.extend(paths),
+                TransactionOutcome::Forbidden => preview.rejected.push("reserved path".into()),
+                TransactionOutcome::OperationFailed => {
+                    preview.rejected.push("an operator is unknown or has failed".into());
+                }
+                TransactionOutcome::Structural { message }
+                | TransactionOutcome::Malformed { message } => preview.rejected.push(message),
             }
         }
-        // an error is impossible, as nothing stops the comparison
-        let changes = diff_trees(&before, store.root(), &|| ControlFlow::Continue(()));
-        preview.changes = changes.unwrap_or_default();
+
+        exact_changes("", Some(before.root()), Some(store.root()), &mut preview.changes);
+        preview.guarded = transactions.first().map(|first| guarded(first, &before));
+        preview.undo = undo(&preview.changes, &store);
         Ok(preview)
     }
+
+    /// Reads all values that transactions depend on or replace, from one state of the agency.
+    fn read_affected(&self, transactions: &[Transaction]) -> Result<Store> {
+        let written = || transactions.iter().flat_map(|one| members(&one.operations));
+        let checked = transactions.iter().flat_map(|one| members(&one.preconditions));
+        let mut paths: BTreeSet<String> =
+            written().chain(checked).map(|(path, _)| path.clone()).collect();
+        paths.extend([CLUSTER_ID, HIDDEN_PATH].map(str::to_owned));
+
+        loop {
+            let is_covered = |path: &str| parents(path).any(|parent| paths.contains(parent));
+            let query: Vec<&str> =
+                paths.iter().map(String::as_str).filter(|path| !is_covered(path)).collect();
+            let store = Store::from_value(Value::from(self.read(&query)?));
+
+            // The agency returns `{}` for the last level that exists of a missing path, also for an array or a string.
+            let is_unknown = |parent: &&str| {
+                let is_empty = store
+                    .get(parent)
+                    .and_then(Value::as_object)
+                    .is_some_and(|keys| keys.is_empty());
+                is_empty && !paths.contains(*parent) && !is_covered(parent)
+            };
+            let unknown = written().flat_map(|(path, _)| parents(path)).filter(is_unknown);
+            let unknown: Vec<String> = unknown.map(str::to_owned).collect();
+            if unknown.is_empty() {
+                return Ok(store);
+            }
+            paths.extend(unknown);
+        }
+    }
+}
+
+fn members(object: &Json) -> impl Iterator<Item = (&String, &Json)> {
+    object.as_object().into_iter().flatten()
+}
+
+/// The paths above an absolute path, from the top, without the root.
+fn parents(path: &str) -> impl Iterator<Item = &str> {
+    path.match_indices('/').map(|(end, _)| &path[..end]).filter(|parent| !parent.is_empty())
+}
+
+/// The node that a write to `path` replaces: the first on the way that is missing or no object, else its own.
+fn replaced_node<'a>(store: &Store, path: &'a str) -> &'a str {
+    parents(path)
+        .find(|parent| store.get(parent).and_then(Value::as_object).is_none())
+        .unwrap_or(path)
+}
+
+/// Unlike `diff_trees`, distinguishes `1` from `1.0`, and returns only paths that can be written to.
+fn exact_changes(
+    path: &str,
+    before: Option<&Value>,
+    after: Option<&Value>,
+    changes: &mut Vec<TreeChange>,
+) {
+    match (before, after) {
+        // no path leads to an empty key
+        (Some(Value::Object(before)), Some(Value::Object(after)))
+            if before.get("") == after.get("") =>
+        {
+            for (key, before, after) in before.diff(after) {
+                exact_changes(&format!("{path}/{key}"), before, after, changes);
+            }
+        }
+        _ if before == after => {}
+        _ => changes.push(TreeChange {
+            path: if path.is_empty() { "/" } else { path }.to_owned(),
+            before: before.cloned(),
+            after: after.cloned(),
+        }),
+    }
+}
+
+fn lost_paths(transaction: &Transaction, before: &Store, after: &Store) -> BTreeSet<String> {
+    let mut lost = BTreeSet::new();
+    for (path, operation) in members(&transaction.operations) {
+        let node = replaced_node(before, path);
+        let (Some(old), new) = (before.get(node), after.get(node)) else { continue };
+        let is_replacement =
+            operation.get("op").is_none_or(|name| name == "set" || name == "delete");
+        if node == path && is_replacement {
+            add_lost_contents(node, old, new, &mut lost);
+        } else if new.is_some_and(|new| discriminant(old) != discriminant(new)) {
+            lost.insert(node.to_owned());
+        }
+    }
+
+    // whoever states the old value knows it
+    let is_stated = |path: &str| {
+        let condition = transaction.preconditions.get(path);
+        condition.is_some_and(|condition| !condition.is_object() || condition.get("old").is_some())
+    };
+    lost.retain(|path| !is_stated(path) && !parents(path).any(is_stated));
+    lost
+}
+
+/// Adds the keys and arrays whose contents `new` has no place for. A changed scalar is no loss.
+fn add_lost_contents(path: &str, old: &Value, new: Option<&Value>, lost: &mut BTreeSet<String>) {
+    if let Some(children) = old.as_object() {
+        for (key, child) in children.iter() {
+            let path = format!("{path}/{key}");
+            match new.and_then(Value::as_object).and_then(|new| new.get(key)) {
+                Some(new) => add_lost_contents(&path, child, Some(new), lost),
+                None => drop(lost.insert(path)),
+            }
+        }
+    } else if let Some(old) = old.as_array() {
+        let new = new.and_then(Value::as_array).unwrap_or_default();
+        let loses_contents = |(old, replacement): (&Value, &Value)| {
+            let mut inner = BTreeSet::new();
+            add_lost_contents("", old, Some(replacement), &mut inner);
+            !inner.is_empty() && !new.contains(old)
+        };
+        if new.len() < old.len() || old.iter().zip(new).any(loses_contents) {
+            lost.insert(path.to_owned());
+        }
+    }
+}
+
+/// The precondition that a node has this value.
+fn unchanged(node: Option<&Value>) -> Json {
+    // The agency compares without hidden keys, as a query returns them, and finds a missing key equal to `{}`.
+    match node.map(|node| Store::from_value(node.clone()).read(&["/"])) {
+        None => json!({ "oldEmpty": true }),
+        Some(Value::Object(keys)) if keys.is_empty() => json!({ "old": {}, "oldEmpty": false }),
+        Some(visible) => json!({ "old": visible }),
+    }
+}
+
+/// Returns whether an operation only raises a version, which other clients do all the time.
+fn raises_version(path: &str, operation: &Json) -> bool {
+    VERSIONS.contains(&path) && operation["op"] == "increment"
+}
+
+fn guarded(transaction: &Transaction, before: &Store) -> Json {
+    let mut preconditions = transaction.preconditions.as_object().cloned().unwrap_or_default();
+    for (path, operation) in members(&transaction.operations) {
+        if raises_version(path, operation) {
+            continue;
+        }
+        let node = replaced_node(before, path);
+        // a condition that is no object states the value already
+        if let Json::Object(condition) = preconditions.entry(node).or_insert_with(|| json!({})) {
+            for (operator, argument) in members(&unchanged(before.get(node))) {
+                condition.entry(operator.clone()).or_insert_with(|| argument.clone());
+            }
+        }
+    }
+    json!([
+        transaction.operations,
+        preconditions,
+        transaction.client_id.as_deref().unwrap_or_default()
+    ])
+}
+
+fn undo(changes: &[TreeChange], after: &Store) -> Option<Json> {
+    let is_raised = |change: &TreeChange| match (&change.before, &change.after) {
+        (Some(Value::Int(old)), Some(Value::Int(new))) => {
+            old < new && VERSIONS.contains(&&*change.path)
+        }
+        _ => false,
+    };
+    // a version that announces other changes has to announce their reversal as well
+    let has_other_changes = !changes.iter().all(is_raised);
+
+    let (mut operations, mut preconditions) = (serde_json::Map::new(), serde_json::Map::new());
+    for change in changes {
+        if has_other_changes && is_raised(change) {
+            operations.insert(change.path.clone(), json!({ "op": "increment" }));
+            continue;
+        }
+        let operation = match &change.before {
+            Some(value) => json!({ "op": "set", "new": value }),
+            None => json!({ "op": "delete" }),
+        };
+        operations.insert(change.path.clone(), operation);
+        preconditions.insert(change.path.clone(), unchanged(change.after.as_ref()));
+    }
+
+    preconditions.insert(CLUSTER_ID.to_owned(), unchanged(after.get(CLUSTER_ID)));
+    (!changes.is_empty()).then(|| json!([operations, preconditions]))
 }

@@ -3,6 +3,7 @@
 use super::{call_with, strings, to_int};
 use agencysh_client::{AgencyClient, Transaction};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::tree::to_tree;
 use serde_json::{Value, json};
 
 fn parse_transactions(transactions: &Array) -> Result<Vec<Transaction>> {
@@ -52,8 +53,11 @@ pub mod natives {
     ///
     /// `agency.preview(transactions: array) -> map`
     ///
-    /// `transactions` are as for `write`. Returns `applied` (a boolean for each), `failed` (the paths of failed preconditions) and `changes`:
-    /// maps of `path`, `before` and `after`, sorted by path; one of the values is missing where there is none.
+    /// `transactions` are as for `write`. Returns a tree of `applied` (a boolean for each), `failed` (the paths of
+    /// failed preconditions), `rejected` (the reasons of other failures) and `changes`: maps of `path`, `before` and
+    /// `after`, sorted by path; one of the values is missing where there is none. `lost` has the paths of data that
+    /// would be lost and that no `old` states; `guarded` is the first transaction with preconditions for the values
+    /// that it replaces; `undo` is a transaction, or `()` without changes.
     /// Errors: `argument.invalid` (10), and as for `get`.
     ///
     /// ```rhai
@@ -65,7 +69,8 @@ pub mod natives {
     /// assert_eq(a.get("Test/preview"), 7);
     /// ```
     fn preview(agency: &mut AgencyClient, transactions: Array) -> Result<Dynamic> {
-        Ok(rhai::serde::to_dynamic(agency.preview(&parse_transactions(&transactions)?)?)?)
+        let preview = agency.preview(&parse_transactions(&transactions)?)?;
+        Ok(to_tree(&json!(preview).into()))
     }
 
     /// Runs reads and writes in one request on the leader's latest state.
