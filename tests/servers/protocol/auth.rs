@@ -176,3 +176,34 @@ fn without_a_secret_all_tokens_are_rejected() {
         try_send("GET", &format!("{url}/_api/version"), &[("authorization", &authorization)], b"");
     response.unwrap().assert_error(401, 11);
 }
+
+#[test]
+fn foreign_web_pages_cannot_write_without_authentication() {
+    let agency = Agency::start(1);
+    let url = agency.leader();
+    let increment = |headers: &[(&str, &str)]| {
+        let body = br#"[[{"/count": {"op": "increment"}}]]"#;
+        let headers = [headers, &[("content-type", "text/plain")]].concat();
+        send("POST", &format!("{url}/_api/agency/write"), &headers, body)
+    };
+
+    for headers in [
+        &[("origin", "https://evil.example")][..],
+        &[("origin", "null")],
+        &[("origin", "http://localhost.evil.example")],
+        &[("origin", "http://evil.example"), ("x-arango-async", "true")],
+        &[("origin", "http://evil.example:8531"), ("host", "evil.example:8531")],
+        &[("sec-fetch-site", "cross-site")],
+    ] {
+        increment(headers).assert_error(403, 403);
+    }
+    for headers in [
+        &[][..],
+        &[("host", "agent.internal")],
+        &[("origin", "http://localhost:3000"), ("sec-fetch-site", "cross-site")],
+        &[("origin", "http://[::1]:3000")],
+    ] {
+        assert_eq!(increment(headers).status, 200, "{headers:?}");
+    }
+    assert_eq!(agency.post("read", &json!([["/count"]])).json(), json!([{"count": 4}]));
+}

@@ -324,7 +324,7 @@ fn a_member_supports_async_jobs() {
 }
 
 #[test]
-fn web_pages_of_all_origins_may_send_requests() {
+fn web_pages_of_all_origins_may_read_but_not_write() {
     let test = TestCluster::start(0, 1);
     let url = test.url("coordinator1") + "/_api/version";
     let http = HttpClient::new(HttpOptions::default()).unwrap();
@@ -333,7 +333,12 @@ fn web_pages_of_all_origins_may_send_requests() {
         let response = http.send(request, &Deadline::default()).unwrap();
         assert_eq!(response.header("access-control-allow-origin"), Some("http://page"));
         assert_eq!(response.header("access-control-max-age"), max_age);
+        assert_eq!(response.status, 200);
     }
+
+    let shutdown = Request::new("DELETE", test.url("coordinator1") + "/_admin/shutdown");
+    let response = http.send(shutdown.header("origin", "http://page"), &Deadline::default());
+    assert_eq!(response.unwrap().status, 403);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use axum::http::{HeaderName, HeaderValue, Method, header};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 
-use super::{ApiError, ApiResult, RequestPath};
+use super::{ApiError, ApiResult, RequestPath, cors};
 use agencysh_client::{JwtSecret, TokenSource, auth};
 
 static OMIT_AUTHENTICATE: HeaderName = HeaderName::from_static("x-omit-www-authenticate");
@@ -71,7 +71,17 @@ pub(crate) fn authenticate(
     users: Option<&dyn UserDirectory>,
     head: &Parts,
 ) -> ApiResult<Access> {
-    let Some(JwtSecrets { secrets, .. }) = authentication else { return Ok(Access::Superuser) };
+    let Some(JwtSecrets { secrets, .. }) = authentication else {
+        // the loopback interface keeps other machines out, but not their pages in the user's browser
+        if cors::is_foreign_write(head) {
+            return Err(ApiError::forbidden(
+                "a server without authentication accepts no writes from web pages of other machines; \
+                 start it with a JWT secret, or serve the page from localhost",
+            ));
+        }
+        return Ok(Access::Superuser);
+    };
+
     let header = head.headers.get(header::AUTHORIZATION);
     if let Some(user) = header.and_then(|header| authenticate_user(header, secrets, users?)) {
         return Ok(Access::User(user.into()));

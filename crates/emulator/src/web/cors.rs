@@ -1,8 +1,10 @@
 //! Cross-origin requests of web pages (CORS).
 
 use axum::extract::Request;
+use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, header};
 use axum::response::Response;
+use url::{Host, Url};
 
 /// Response headers that web pages may read.
 const EXPOSED_HEADERS: &str = "content-length, location, x-arango-async-id";
@@ -33,4 +35,28 @@ pub(crate) async fn allow_origin<F: Future<Output = Response>>(
     }
     headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
     response
+}
+
+/// Returns whether a browser sends this request for a page of another machine, with a method that may write.
+///
+/// Browsers send `Origin` with all such methods, also where they need no preflight request. It is not compared with
+/// `Host`: both have the name of the page if that name has been rebound to this machine's address.
+pub(super) fn is_foreign_write(head: &Parts) -> bool {
+    if matches!(head.method, Method::GET | Method::HEAD | Method::OPTIONS) {
+        return false;
+    }
+    match head.headers.get(header::ORIGIN) {
+        Some(origin) => !is_loopback(origin),
+        None => head.headers.get("sec-fetch-site").is_some_and(|site| site != "none"),
+    }
+}
+
+fn is_loopback(origin: &HeaderValue) -> bool {
+    let url = origin.to_str().ok().and_then(|origin| Url::parse(origin).ok());
+    match url.as_ref().and_then(Url::host) {
+        Some(Host::Domain(name)) => name == "localhost",
+        Some(Host::Ipv4(address)) => address.is_loopback(),
+        Some(Host::Ipv6(address)) => address.is_loopback(),
+        None => false,
+    }
 }
