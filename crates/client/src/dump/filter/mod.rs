@@ -83,6 +83,8 @@ struct Masker {
     open: Vec<u8>,
     /// Depth of the outermost secret container.
     secret_depth: Option<usize>,
+    /// Depth of the object whose current member holds the licence or users.
+    credentials_depth: Option<usize>,
     /// The next value belongs to a member with a secret name.
     is_secret_next: bool,
     /// The next value belongs to a member `op`.
@@ -242,6 +244,9 @@ impl Masker {
             self.copy_until(chunk, chunk.at);
             self.in_member = false;
         }
+        if self.credentials_depth == Some(self.open.len()) {
+            self.credentials_depth = None;
+        }
         self.expected = if self.open.is_empty() { Expected::End } else { Expected::CommaOrEnd };
         Ok(true)
     }
@@ -309,15 +314,22 @@ impl Masker {
         if self.open.len() == 1 && self.member.is_some_and(|member| member.as_bytes() == content) {
             self.in_member = !self.has_member;
         }
-        if self.secret_depth.is_none() {
-            self.is_secret_next = match content.contains(&b'\\') {
-                true => {
-                    let name: String = serde_json::from_slice(&quoted(content)).unwrap_or_default();
-                    names::is_secret(name.as_bytes())
-                }
-                false => names::is_secret(content),
-            };
+        if self.secret_depth.is_some() {
+            return;
         }
+
+        let unescaped: String;
+        let name = if content.contains(&b'\\') {
+            unescaped = serde_json::from_slice(&quoted(content)).unwrap_or_default();
+            unescaped.as_bytes()
+        } else {
+            content
+        };
+        if names::holds_credentials(name) {
+            self.credentials_depth.get_or_insert(self.open.len());
+        }
+        self.is_secret_next = names::is_secret(name)
+            || self.credentials_depth.is_some() && names::is_credential(name);
     }
 
     /// Processes text that is not JSON, up to a possible partial secret; returns its length.

@@ -21,6 +21,20 @@ pub(super) fn is_secret(name: &[u8]) -> bool {
     SECRET_NAME.is_match(name)
 }
 
+/// Returns whether a member holds the licence or users: the emulator's, or documents of ArangoDB's `_users`.
+pub(super) fn holds_credentials(name: &[u8]) -> bool {
+    segments(name).any(|segment| matches!(segment, b".license" | b"Users" | b"authData"))
+}
+
+/// Returns whether a member is secret within such a holder. Elsewhere these are ordinary names, such as of a database.
+pub(super) fn is_credential(name: &[u8]) -> bool {
+    segments(name).next_back().is_some_and(|last| matches!(last, b"license" | b"hash" | b"salt"))
+}
+
+fn segments(name: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
+    name.split(|byte| *byte == b'/').filter(|segment| !segment.is_empty())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

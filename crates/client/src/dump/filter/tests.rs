@@ -57,6 +57,21 @@ fn m13_in_a_log_the_operation_stays_and_its_values_are_masked() {
 }
 
 #[test]
+fn the_licence_key_and_password_hashes_are_masked_in_trees_and_logs() {
+    for text in [
+        r#"{"arango":{".license":{"features":{"expires":5},"license":"HIDE","hash":"HIDE","version":1}}}"#,
+        r#"{"arango/.license":{"op":"set","new":{"license":"HIDE","version":1}}}"#,
+        r#"{"\/arango\/.license\/license\/":{"op":"set","new":"HIDE"},"/arango/license":"seen"}"#,
+        r#"{"agencysh":{"Users":{"a":{"hash":"HIDE","salt":"HIDE","user":"a"},"b":{"hash":"HIDE"}}}}"#,
+        r#"{"/agencysh/Users/root":{"op":"set","new":{"salt":"HIDE","hash":"HIDE"}}}"#,
+        r#"[{"authData":{"simple":{"hash":"HIDE","method":"sha256"}}},[[{"hash":"seen"}]]]"#,
+        r#"{".license":1,"Databases":{"hash":{"id":"1"}},"license":"community"}"#,
+    ] {
+        assert_eq!(masked(text, &[]), text.replace("HIDE", "***"));
+    }
+}
+
+#[test]
 fn m13_private_keys_are_masked_under_any_name() {
     let before = r#"{"key":"-----BEGIN EC PRIVATE KEY-----\nMIH\n-----END EC PRIVATE KEY-----\n","cert":"-----BEGIN CERTIFICATE-----"}"#;
     let after = r#"{"key":"***","cert":"-----BEGIN CERTIFICATE-----"}"#;
