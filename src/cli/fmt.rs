@@ -3,9 +3,11 @@
 use std::io::{self, stdin};
 use std::path::{Path, PathBuf};
 
+use agencysh_runtime::script::read_script_bytes;
 use clap::Args;
 
 use super::{ExitCode, GlobalOptions, output};
+use crate::natives::with_causes;
 
 #[derive(Debug, Args)]
 pub(super) struct FmtArgs {
@@ -41,7 +43,7 @@ pub(super) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
     if is_failed { ExitCode::FAILED } else { ExitCode::OK }
 }
 
-/// A file, or the files with this extension in a folder and below, sorted.
+/// A file, or the regular files with this extension in a folder and below, sorted: a device or a pipe may never end.
 pub(super) fn files_below(path: &Path, extension: &str) -> io::Result<Vec<PathBuf>> {
     if !path.is_dir() {
         std::fs::metadata(path)?;
@@ -55,7 +57,7 @@ pub(super) fn files_below(path: &Path, extension: &str) -> io::Result<Vec<PathBu
         // links to folders may form a cycle
         if entry.is_dir() && !entry.is_symlink() {
             files.extend(files_below(&entry, extension)?);
-        } else if !entry.is_dir() && entry.extension().is_some_and(|found| found == extension) {
+        } else if entry.is_file() && entry.extension().is_some_and(|found| found == extension) {
             files.push(entry);
         }
     }
@@ -66,7 +68,12 @@ pub(super) fn files_below(path: &Path, extension: &str) -> io::Result<Vec<PathBu
 fn format_file(file: &Path, is_check: bool) -> Result<bool, String> {
     let is_stdin = file == Path::new("-");
     let name = if is_stdin { "<stdin>".into() } else { file.to_string_lossy() };
-    let text = if is_stdin { io::read_to_string(stdin()) } else { std::fs::read_to_string(file) };
+    let text = if is_stdin {
+        io::read_to_string(stdin())
+    } else {
+        let bytes = read_script_bytes(file).map_err(|error| with_causes(&error))?;
+        String::from_utf8(bytes).map_err(io::Error::other)
+    };
     let text = text.map_err(|error| format!("cannot read '{name}': {error}"))?;
     let formatted = agencysh_syntax::format(&text).map_err(|error| format!("{name}: {error}"))?;
     let is_changed = formatted != text;

@@ -5,11 +5,13 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 
 use agencysh_port::UntranslatedConstruct;
+use agencysh_runtime::script::read_script_bytes;
 use clap::Args;
 use serde_json::json;
 
 use super::fmt::files_below;
 use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
+use crate::natives::with_causes;
 
 #[derive(Debug, Args)]
 pub(super) struct PortOptions {
@@ -72,8 +74,9 @@ pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
         let mut outcome = FileTranslation { source: job.source, ..FileTranslation::default() };
         outcome.error = outcome.translate(args, &job.target).err();
         for name in &outcome.requires {
-            let source = outcome.source.with_file_name(format!("{name}.js"));
-            if source.is_file() && seen.insert(normalized(&source)) {
+            if let Some(source) = module_file(&outcome.source, name)
+                && seen.insert(normalized(&source))
+            {
                 let target = job.target.with_file_name(format!("{name}.rhai"));
                 jobs.push_back(TranslationJob { source, target, required: true });
             }
@@ -89,11 +92,18 @@ pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
 impl FileTranslation {
     /// Translates the source and writes the script.
     fn translate(&mut self, args: &PortOptions, target: &Path) -> Result<(), String> {
-        let text = fs::read(&self.source).map_err(|error| error.to_string())?;
+        let target = match &args.output {
+            Some(folder) => &confined(target, folder)?,
+            None => target,
+        };
+
+        let text = read_script_bytes(&self.source).map_err(|error| with_causes(&error))?;
         let text = String::from_utf8_lossy(&text);
         self.lines = text.lines().count();
-        let module = |name: &str| self.source.with_file_name(format!("{name}.js"));
-        let load = |name: &str| fs::read_to_string(module(name)).ok();
+        let load = |name: &str| {
+            let file = module_file(&self.source, name)?;
+            String::from_utf8(read_script_bytes(&file).ok()?).ok()
+        };
         let translation = agencysh_port::translate(&text, &load).map_err(|error| {
             let line = text[..error.offset.min(text.len())].lines().count().max(1);
             format!("line {line} is not valid JavaScript")
@@ -122,6 +132,35 @@ fn target(source: &Path, base: &Path, output: Option<&Path>) -> PathBuf {
         Some(folder) => folder.join(script.strip_prefix(base).unwrap_or(&script)),
         None => script,
     }
+}
+
+/// The file of a required module, if it is a regular one: a device or a pipe may never end.
+fn module_file(importer: &Path, name: &str) -> Option<PathBuf> {
+    Some(importer.with_file_name(format!("{name}.js"))).filter(|file| file.is_file())
+}
+
+/// The path of `target` without `..`, if it is below `folder`; the names of modules come from the sources.
+fn confined(target: &Path, folder: &Path) -> Result<PathBuf, String> {
+    let relative = target.strip_prefix(folder).map(normalized).ok();
+    let Some(relative) = relative.filter(|path| path.is_relative() && !path.starts_with(".."))
+    else {
+        return Err(format!(
+            "'{}' is outside of --output; name a folder that contains this module, too",
+            target.display()
+        ));
+    };
+
+    let mut path = folder.to_owned();
+    for name in &relative {
+        path.push(name);
+        if path.is_symlink() {
+            return Err(format!(
+                "'{}' is a symbolic link, which may lead out of --output; remove it",
+                path.display()
+            ));
+        }
+    }
+    Ok(path)
 }
 
 /// Removes `.` and `..` from a path, without access to the file system.

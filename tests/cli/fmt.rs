@@ -32,3 +32,26 @@ fn scripts_of_this_repository_are_formatted() {
     let result = agencysh(&["fmt", "--check", &folders[0], &folders[1], &folders[2]]);
     assert_eq!((result.code, &*result.stderr), (Some(0), ""));
 }
+
+#[test]
+fn devices_and_pipes_in_a_folder_are_not_read() {
+    let folder = Folder::new();
+    folder.file("a.js", "require('./zero').f();\nrequire('./pipe').f();\n");
+    for extension in ["rhai", "js"] {
+        let path = |name: &str| folder.path().join(format!("{name}.{extension}"));
+        std::os::unix::fs::symlink("/dev/zero", path("zero")).unwrap();
+        nix::unistd::mkfifo(&path("pipe"), nix::sys::stat::Mode::S_IRWXU).unwrap();
+    }
+    let run = |args: &[&str]| output_of(program().current_dir(folder.path()).args(args));
+
+    assert_eq!(run(&["fmt", "--check", "."]).code, Some(0));
+    assert_eq!(run(&["test", "."]).code, Some(7));
+    let ported = run(&["port", "."]);
+    assert!(ported.stdout.contains("1 file with 2 lines"), "{}", ported.stdout);
+
+    // files that the user names are read, up to the size limit of scripts
+    let piped = output_of(program().args(["fmt", "--check", "/dev/stdin"]).write_stdin("f( 1 )"));
+    assert!(piped.stderr.contains("is not formatted"), "{}", piped.stderr);
+    let endless = run(&["fmt", "zero.rhai"]);
+    assert!(endless.stderr.contains("is longer than"), "{}", endless.stderr);
+}

@@ -170,6 +170,8 @@ fn an_editor_gets_responses_about_a_script() {
         editor.request("textDocument/definition", after(&main, &text, "import \"wait")).unwrap();
     let library = library[0]["uri"].as_str().unwrap().strip_prefix("file://").unwrap().to_owned();
     assert!(std::fs::read_to_string(library).unwrap().contains("fn wait_for("));
+    // the search for references must not wait for a pipe
+    nix::unistd::mkfifo(&folder.path().join("pipe.rhai"), nix::sys::stat::Mode::S_IRWXU).unwrap();
     let mut rename = at.clone();
     rename["newName"] = json!("double");
     let changes = editor.request("textDocument/rename", rename.clone()).unwrap()["changes"].clone();

@@ -181,3 +181,27 @@ fn folders_are_translated_to_another_folder_with_a_report_as_json() {
     assert_eq!(report["summary"]["complete"], 2);
     assert_eq!(agencysh(&["run", &format!("{to}/b/c.rhai")]).stdout, "1\n");
 }
+
+#[test]
+fn nothing_is_written_outside_of_the_output_folder() {
+    let folder = Folder::new();
+    let at = |name: &str| folder.path().join(name);
+    let absolute = folder.file("lib/absolute.js", "exports.f = () => 1;\n");
+    folder.file("lib/above.js", "exports.f = () => 1;\n");
+    folder.file("in/a.js", format!("require('../lib/above').f();\nrequire('{absolute}').f();\n"));
+    folder.file("in/linked/b.js", "print(1);\n");
+    folder.file("in/c.js", "print(1);\n");
+    std::fs::create_dir_all(at("work/out")).unwrap();
+    std::os::unix::fs::symlink(at("lib"), at("work/out/linked")).unwrap();
+    std::os::unix::fs::symlink(at("lib/c.rhai"), at("work/out/c.rhai")).unwrap();
+
+    let [from, to] = ["in", "work/out"].map(|name| at(name).display().to_string());
+    let output = agencysh(&["port", "--force", "--output", &to, &from]);
+    assert_eq!(output.code, Some(1));
+    for problem in ["is outside of --output", "is a symbolic link"] {
+        assert_eq!(output.stdout.matches(problem).count(), 2, "{}", output.stdout);
+    }
+    assert!(at("work/out/a.rhai").is_file());
+    let entries = ["lib", "work"].map(|name| at(name).read_dir().unwrap().count());
+    assert_eq!(entries, [2, 1]);
+}

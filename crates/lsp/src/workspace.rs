@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use agencysh_runtime::script::stdlib;
+use agencysh_runtime::script::{read_script_bytes, stdlib};
 use agencysh_syntax::index::{DeclarationKind, NameUse, ScriptIndex, Target};
 use url::Url;
 
@@ -155,7 +155,7 @@ impl Workspace {
         self.folders.iter().for_each(|folder| collect_scripts(folder, &mut files));
         let is_closed = |path: &PathBuf| self.documents().all(|document| document.path != *path);
         let closed = files.into_iter().filter(is_closed).filter_map(|path| {
-            let content = std::fs::read_to_string(&path).ok()?;
+            let content = String::from_utf8(read_script_bytes(&path).ok()?).ok()?;
             let uri = uri_of(&path).filter(|_| content.contains(text))?;
             Some(Document { uri, path, version: 0, index: Arc::new(ScriptIndex::new(content)) })
         });
@@ -164,7 +164,8 @@ impl Workspace {
     }
 }
 
-/// Adds the scripts below a folder, without hidden folders and build results.
+/// Adds the scripts below a folder, without hidden folders and build results. Devices and pipes, which never end, are
+/// no scripts.
 fn collect_scripts(folder: &Path, files: &mut Vec<PathBuf>) {
     for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
         let name = entry.file_name();
@@ -177,7 +178,7 @@ fn collect_scripts(folder: &Path, files: &mut Vec<PathBuf>) {
         // links to folders may form a cycle
         if entry.file_type().is_ok_and(|of| of.is_dir()) {
             collect_scripts(&path, files);
-        } else if path.extension().is_some_and(|extension| extension == "rhai") {
+        } else if path.extension().is_some_and(|extension| extension == "rhai") && path.is_file() {
             files.push(canonical(&path));
         }
     }

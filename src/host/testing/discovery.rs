@@ -3,6 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::host::read_script;
+
 const TEST_SUFFIX: &str = "_test.rhai";
 
 /// The line that imports the module for ported suites.
@@ -63,7 +65,7 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
 /// Returns whether a script was translated from a suite of jsunity: `agencysh port` keeps the names of files.
 fn is_ported_suite(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "rhai")
-        && std::fs::read_to_string(path)
+        && read_script(path)
             .is_ok_and(|text| text.lines().any(|line| line.starts_with(JSUNITY_IMPORT)))
 }
 

@@ -21,5 +21,6 @@ pub mod stdlib;
 pub use error::{Cause, Frame, Location, ScriptError, split_causes};
 pub use exit::{ExitRequest, exit};
 pub use script_text::{
-    ScriptFileError, read as read_script, read_from as read_script_from, strip_bom_and_shebang,
+    ScriptFileError, read as read_script, read_bytes as read_script_bytes,
+    read_from as read_script_from, strip_bom_and_shebang,
 };

@@ -39,16 +39,24 @@ impl ScriptFileError {
 ///
 /// # Errors
 /// [`ScriptFileError`].
+pub fn read(path: &Path) -> Result<String, ScriptFileError> {
+    decode(read_bytes(path)?, path)
+}
+
+/// Reads a source file unchanged, up to the size limit of scripts.
+///
+/// # Errors
+/// [`ScriptFileError`].
 #[expect(
     clippy::disallowed_methods,
     reason = "the host names the file, or the resolver has checked it"
 )]
-pub fn read(path: &Path) -> Result<String, ScriptFileError> {
+pub fn read_bytes(path: &Path) -> Result<Vec<u8>, ScriptFileError> {
     let file = File::open(path).map_err(|source| match source.kind() {
         io::ErrorKind::NotFound => ScriptFileError::Missing { path: path.to_owned() },
         _ => ScriptFileError::Unreadable { path: path.to_owned(), source },
     })?;
-    read_from(file, path)
+    read_limited(file, path)
 }
 
 /// Reads a script from `source`; errors name it `path`.
@@ -56,6 +64,10 @@ pub fn read(path: &Path) -> Result<String, ScriptFileError> {
 /// # Errors
 /// [`ScriptFileError`].
 pub fn read_from(source: impl Read, path: &Path) -> Result<String, ScriptFileError> {
+    decode(read_limited(source, path)?, path)
+}
+
+fn read_limited(source: impl Read, path: &Path) -> Result<Vec<u8>, ScriptFileError> {
     let path = || path.to_owned();
     let mut bytes = Vec::new();
     source
@@ -65,8 +77,12 @@ pub fn read_from(source: impl Read, path: &Path) -> Result<String, ScriptFileErr
     if bytes.len() as u64 > MAX_SCRIPT_BYTES {
         return Err(ScriptFileError::TooLong { path: path() });
     }
+    Ok(bytes)
+}
+
+fn decode(bytes: Vec<u8>, path: &Path) -> Result<String, ScriptFileError> {
     let text = String::from_utf8(bytes).map_err(|error| ScriptFileError::NotUtf8 {
-        path: path(),
+        path: path.to_owned(),
         offset: error.utf8_error().valid_up_to(),
     })?;
     Ok(strip_bom_and_shebang(text))
