@@ -5,9 +5,10 @@
 
 /// Prints `value` as JSON or YAML if `--format` requests that, otherwise `text`.
 ///
-/// `output::show(value: any, text: string) -> ()`
+/// `output::show(value: any, text: string | array) -> ()`
 ///
-/// An empty `text` prints nothing.
+/// `text` is an array of lines, or a string such as a table; an empty one prints nothing. Control characters are
+/// escaped, in an array also line breaks: pass lines that contain data as an array.
 /// Errors: `argument.invalid` (number 10) when the value cannot be converted to JSON.
 ///
 /// ```rhai
@@ -15,14 +16,17 @@
 /// assert_eq(term::capture(|| output::show(#{ leader: "AGNT-1" }, "leader: AGNT-1")), "leader: AGNT-1\n");
 /// ```
 fn show(value, text) {
+    if type_of(text) == "array" {
+        text = text.map(|line| term::escape(line)).join("\n");
+    }
     switch env::options().format {
-        "json" => print(json::stringify(value, 2)),
+        "json" => print(term::escape(json::stringify(value, 2), true)),
         "yaml" => term::write(json::to_yaml(value)),
-        _ => if text != "" { print(text); }
+        _ => if text != "" { print(term::escape(text, true)); }
     }
 }
 
-/// Returns a string unchanged, any other value as JSON with an indentation of two spaces.
+/// Returns a string without quotes and on one line, any other value as JSON with an indentation of two spaces.
 ///
 /// `output::plain(value: any) -> string`
 ///
@@ -34,7 +38,7 @@ fn show(value, text) {
 /// assert_eq(output::plain([1]), "[\n  1\n]");
 /// ```
 fn plain(value) {
-    if type_of(value) == "string" { value } else { json::stringify(value, 2) }
+    if type_of(value) == "string" { term::escape(value) } else { json::stringify(value, 2) }
 }
 
 /// Parses a command-line argument like `typed`, but rejects broken objects, arrays and strings in quotes.

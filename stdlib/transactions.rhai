@@ -109,13 +109,14 @@ private fn show(preview) {
     let lines = change_lines(preview.changes)
         + preview.failed.map(|path| `precondition failed: ${path}`)
         + preview.rejected.map(|reason| `would be rejected: ${reason}`);
+    let escaped = lines.map(|line| term::escape(line));
     let shown = #{};
     for key in ["applied", "failed", "rejected", "changes", "lost"] { shown[key] = preview[key]; }
 
     switch env::options().format {
         "json" => print(json::stringify(shown, 2)),
         "yaml" => print(json::to_yaml(shown)),
-        _ => print(if lines.is_empty() { "nothing would change" } else { lines.join("\n") })
+        _ => print(if lines.is_empty() { "nothing would change" } else { escaped.join("\n") })
     }
     #{ applied: preview.applied.all(|applied| applied) }
 }

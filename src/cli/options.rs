@@ -156,7 +156,7 @@ impl GlobalOptions {
                 // named on first use, as the command may read a dump instead
                 let variable = self.connection.target_variable();
                 let on_start = move || variable.iter().for_each(|assignment| announce(assignment));
-                build(self.host_builder(target)?.output(output::write_data).on_start(on_start))
+                build(self.builder_for_data(target)?.on_start(on_start))
             }
             _ => Err(format!(
                 "`{command}` needs an agency: --endpoint URL or --topology FILE, also as AGENCYSH_ENDPOINT or AGENCYSH_TOPOLOGY; --embedded starts an empty one for this command alone"
@@ -166,7 +166,12 @@ impl GlobalOptions {
 
     /// A host without an agency.
     pub(super) fn offline_host(&self) -> CommandResult<Host> {
-        build(self.host_builder(Target::None)?.output(output::write_data))
+        build(self.builder_for_data(Target::None)?)
+    }
+
+    /// The output of a command, unlike that of a user's script, never needs control characters.
+    fn builder_for_data(&self, target: Target) -> CommandResult<HostBuilder> {
+        Ok(self.host_builder(target)?.output(output::write_data).notes(output::note))
     }
 
     fn host_builder(&self, target: Target) -> CommandResult<HostBuilder> {

@@ -9,7 +9,7 @@ use rhai::{Array, Dynamic, ImmutableString};
 
 use super::{ExitCode, OutputFormat};
 use crate::natives::log::{LogLevel, LogRecord};
-use crate::natives::{self, NativeResult, escape_control_characters};
+use crate::natives::{self, NativeResult, escape_control_characters, escape_within_lines};
 
 /// The exit code that shells report for a process killed by SIGPIPE.
 const BROKEN_PIPE: ExitCode = ExitCode(141);
@@ -24,15 +24,25 @@ pub(super) fn write(text: &str) {
 /// Like [`write`], for data of others: on a terminal, which control characters could change, these are escaped.
 pub(super) fn write_data(text: &str) {
     if io::stdout().is_terminal() {
-        write(&escape_lines(text));
+        write(&escape_within_lines(text));
     } else {
         write(text);
     }
 }
 
-fn escape_lines(text: &str) -> String {
-    let lines: Vec<String> = text.split('\n').map(escape_control_characters).collect();
-    lines.join("\n")
+/// Writes one line that contains data of others to stdout; the data cannot forge another one.
+pub(super) fn write_line(line: &str) {
+    write(&format!("{}\n", escape_control_characters(line)));
+}
+
+/// Like [`write_line`], to stderr.
+pub(super) fn note(line: &str) {
+    eprintln(&escape_control_characters(line));
+}
+
+/// Indented JSON; also the control characters that JSON allows in strings are escaped.
+pub(super) fn json_text(json: &serde_json::Value) -> String {
+    escape_within_lines(&format!("{json:#}"))
 }
 
 /// Like [`write`], for callers that clean up before they exit.
@@ -150,7 +160,7 @@ pub(super) fn eprintln(line: &str) {
 /// Formats a script's value; returns `None` for `()`, except as JSON or YAML.
 pub(super) fn format_value(value: &Dynamic, format: OutputFormat) -> NativeResult<Option<String>> {
     match format {
-        OutputFormat::Json => return natives::to_json(value).map(|json| Some(format!("{json:#}"))),
+        OutputFormat::Json => return natives::to_json(value).map(|json| Some(json_text(&json))),
         OutputFormat::Yaml => {
             return natives::to_yaml(value).map(|text| Some(text.trim_end().to_owned()));
         }
@@ -197,17 +207,5 @@ pub(super) fn is_colored(color: ColorChoice, stream: &impl IsTerminal) -> bool {
             let no_color = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
             stream.is_terminal() && !no_color && !is_dumb_terminal()
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::escape_lines;
-
-    #[test]
-    fn data_cannot_control_the_terminal() {
-        let text = "a\n\u{1b}]0;title\u{7}\u{9b}2J\r\u{202e}é";
-        let escaped = r"\u{1b}]0;title\u{7}\u{9b}2J\r\u{202e}é";
-        assert_eq!(escape_lines(text), format!("a\n{escaped}"));
     }
 }

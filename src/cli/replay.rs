@@ -10,7 +10,7 @@ use crate::agency::path::absolute_path;
 use crate::agency::timestamp;
 use crate::agency::value::Value;
 use crate::dump::TreeChange;
-use crate::natives::with_causes;
+use crate::natives::{escape_control_characters, with_causes};
 use crate::replay::{RecordedLog, ReplayError, ReplayResult};
 
 #[derive(Debug, Args)]
@@ -46,7 +46,9 @@ fn parse_position(text: &str) -> Result<LogPosition, String> {
 
 /// Replays a dump; returns exit code 5 if the result differs from the recorded tree.
 pub(super) fn run(options: &GlobalOptions, replay: &ReplayArgs) -> ExitCode {
-    try_run(replay).unwrap_or_else(|error| options.fail(&with_causes(&error), ExitCode::USAGE))
+    try_run(replay).unwrap_or_else(|error| {
+        options.fail(&escape_control_characters(&with_causes(&error)), ExitCode::USAGE)
+    })
 }
 
 fn try_run(replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
@@ -58,7 +60,7 @@ fn try_run(replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
     };
     let replayed = dump.replay(at)?;
     for failed in &replayed.failed {
-        output::eprintln(&format!("entry {} has no effect: {}", failed.index, failed.error));
+        output::note(&format!("entry {} has no effect: {}", failed.index, failed.error));
     }
     let mut code = ExitCode::OK;
     if let Some(path) = &replay.get {
@@ -81,7 +83,7 @@ fn summary(replayed: &ReplayResult) -> String {
 fn get(replayed: &ReplayResult, path: &str) -> ExitCode {
     match replayed.store.get(&absolute_path(path)) {
         Some(value) => {
-            output::write(&format!("{:#}\n", serde_json::Value::from(value)));
+            output::write(&format!("{}\n", output::json_text(&value.into())));
             ExitCode::OK
         }
         None => {
@@ -95,7 +97,7 @@ fn get(replayed: &ReplayResult, path: &str) -> ExitCode {
 fn verify(dump: &RecordedLog, replayed: &ReplayResult) -> Result<Option<ExitCode>, ReplayError> {
     let differences = replayed.differences(dump)?;
     for difference in &differences {
-        output::write(&format!("{}\n", line(difference)));
+        output::write_line(&line(difference));
     }
     let summary = summary(replayed);
     if differences.is_empty() {

@@ -7,7 +7,7 @@ use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snip
 
 use super::output;
 use crate::host::{Frame, HostError, Location, ScriptError};
-use crate::natives::with_causes;
+use crate::natives::{escape_control_characters, escape_within_lines, with_causes};
 
 /// Number of calls shown at either end of a long call stack.
 const SHOWN_FRAMES: usize = 8;
@@ -34,7 +34,7 @@ impl Reporter {
     pub(super) fn without_location(&self, error: &HostError, hint: Option<&str>) {
         let help = hint.map(|hint| Level::HELP.message(hint));
         self.show(&[Level::ERROR
-            .primary_title(with_causes(error))
+            .primary_title(escape_within_lines(&with_causes(error)))
             .id(error.kind().to_owned())
             .elements(help)]);
     }
@@ -46,36 +46,39 @@ impl Reporter {
 
     /// The text that [`Self::script_error`] prints.
     pub(super) fn render(&self, error: &ScriptError) -> String {
+        // a script's own message may have several lines, such as the difference of two values
+        self.render_escaped(error, escape_within_lines)
+    }
+
+    fn render_escaped(&self, error: &ScriptError, escape: fn(&str) -> String) -> String {
+        let note = |text: String| Level::NOTE.message(escape(&text));
         let title = match error.error_num {
             Some(number) => format!("{} (error {number})", error.message),
             None => error.message.clone(),
         };
         let level = if error.is_warning() { Level::WARNING } else { Level::ERROR };
         let mut group: Group<'_> =
-            level.primary_title(title).id(error.kind.as_str()).elements(excerpt(error));
+            level.primary_title(escape(&title)).id(error.kind.as_str()).elements(excerpt(error));
         for cause in error.causes() {
-            group = group.element(Level::NOTE.message(format!("caused by: {cause}")));
+            group = group.element(note(format!("caused by: {cause}")));
         }
         for line in call_stack(&error.trace) {
-            group = group.element(Level::NOTE.message(line));
+            group = group.element(note(line));
         }
         for (key, value) in &error.context {
             if key != "func" && !error.message.contains(&bare(value)) {
-                group = group.element(Level::NOTE.message(format!("{key}: {}", bare(value))));
+                group = group.element(note(format!("{key}: {}", bare(value))));
             }
         }
         if let Some(hint) = &error.hint {
-            group = group.element(Level::HELP.message(hint.as_str()));
+            group = group.element(Level::HELP.message(escape(hint)));
         }
         self.renderer.render(&[group])
     }
 
-    /// Prints an error of a script that the user did not write.
-    pub(super) fn script_error_without_location(&self, error: &ScriptError) {
-        let mut error = error.clone();
-        error.location = None;
-        error.trace.clear();
-        self.script_error(&error);
+    /// Prints an error of a built-in command. Line breaks in it come from data, and are escaped.
+    pub(super) fn command_error(&self, error: &ScriptError) {
+        output::eprintln(&self.render_escaped(error, escape_control_characters));
     }
 
     /// Prints an error in the command line.
@@ -89,7 +92,7 @@ impl Reporter {
     /// Prints an error message.
     pub(super) fn message(&self, message: &str, hint: Option<&str>) {
         let help = hint.map(|hint| Level::HELP.message(hint));
-        self.show(&[Level::ERROR.primary_title(message).elements(help)]);
+        self.show(&[Level::ERROR.primary_title(escape_within_lines(message)).elements(help)]);
     }
 
     fn show(&self, groups: &[Group<'_>]) {

@@ -115,8 +115,12 @@ fn call(host: &Host, name: &str, arguments: Map) -> RunResult {
 /// Reports the error of a command, and returns the exit code.
 pub(super) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
     match error {
-        HostError::Script(error) if !is_script_bug(error) => {
-            reporter.script_error_without_location(error)
+        HostError::Script(error) if is_script_bug(error) => reporter.command_error(error),
+        HostError::Script(error) => {
+            let mut error = error.clone();
+            error.location = None;
+            error.trace.clear();
+            reporter.command_error(&error);
         }
         error => reporter.host_error(error),
     }

@@ -28,10 +28,13 @@ fn main(args) {
     }
     if paths.len == 1 && missing.is_empty() {
         let value = found[paths[0]];
-        output::show(value, output::plain(value));
+        // the program that reads one string needs it exactly
+        let is_exact = type_of(value) == "string" && !term::is_tty() && env::options().format in ["text", "table"];
+        if is_exact && value != "" { print(value); } else { output::show(value, output::plain(value)); }
     } else if !found.is_empty() {
         let present = found.keys();
-        output::show(found, present.map(|path| `${path}: ${output::plain(found[path])}`).join("\n"));
+        let entries = present.map(|path| `${term::escape(path)}: ${output::plain(found[path])}`);
+        output::show(found, entries.join("\n"));
     }
     for path in missing {
         term::note(`key not found: '${path}'`);

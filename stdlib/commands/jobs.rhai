@@ -44,7 +44,8 @@ fn show_job(target, states, id) {
     for state in states {
         let job = target[state]?[id];
         if job != () {
-            output::show(#{ state: state, job: job }, `${id} is in Target/${state}` + "\n" + output::plain(job));
+            let title = `${term::escape(id)} is in Target/${state}`;
+            output::show(#{ state: state, job: job }, title + "\n" + json::stringify(job, 2));
             return 0;
         }
     }

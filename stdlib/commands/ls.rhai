@@ -34,7 +34,8 @@ fn main(args) {
             rows.push(row(path, entry.value));
         }
     }
-    output::show(rows, if rows.is_empty() { "" } else if args.long { term::table(rows, ["name", "value"]) } else { rows.map(|row| row.name).join("\n") });
+    let is_table = args.long && !rows.is_empty();
+    output::show(rows, if is_table { term::table(rows, ["name", "value"]) } else { rows.map(|row| row.name) });
     code
 }
 

@@ -27,7 +27,7 @@ fn main(args) {
         let start = keys::segments(if path.starts_with("/") { path } else { "/arango/" + path }).map(|segment| "/" + segment).join("");
         rows += below(start, entry.value, text.to_lower());
     }
-    output::show(rows, rows.map(|row| `${row.path}: ${short(row.value)}`).join("\n"));
+    output::show(rows, rows.map(|row| `${row.path}: ${short(row.value)}`));
     if rows.is_empty() { 1 } else { 0 }
 }
 

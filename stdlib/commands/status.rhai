@@ -65,6 +65,7 @@ fn text(status) {
         lines.push(`versions     Plan ${status.plan_version ?? "none"}, Current ${status.current_version ?? "none"}`);
         lines.push(`servers      ${servers_line(status.servers)}`);
     }
+    lines = lines.map(|line| term::escape(line));
     if status.agents.is_empty() { return lines.join("\n"); }
     let rows = status.agents.map(|agent| {
         let state = if !agent.reachable { "unreachable" } else if agent.leading { "leader" } else { "follower" };

@@ -39,7 +39,7 @@ fn main(args) {
 fn print_line(value) {
     switch env::options().format {
         "yaml" => term::write("---\n" + json::to_yaml(value)),
-        _ => print(json::stringify(value))
+        _ => print(term::escape(json::stringify(value)))
     }
     0
 }

@@ -21,6 +21,7 @@ mod errors;
 #[path = "../support/files.rs"]
 mod files;
 mod fmt;
+mod foreign_data;
 mod invalid_input;
 mod lsp;
 #[cfg(feature = "emulator")]

@@ -58,6 +58,11 @@ pub(crate) fn plain(value: Option<&Value>) -> String {
 
 /// A name from the tree as one word of a command, so that a suggested command can be pasted into a shell.
 pub(crate) fn word(name: &str) -> String {
+    // Quotes do not keep a command from taking it for an option.
+    if name.starts_with('-') {
+        return "NAME".to_owned();
+    }
+
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "_-./:".contains(letter);
     if !name.is_empty() && name.chars().all(is_plain) {
         return name.to_owned();
@@ -103,6 +108,7 @@ mod tests {
 
     #[test]
     fn a_name_cannot_add_to_a_command() {
+        assert_eq!(word("--yes"), "NAME");
         assert_eq!([word("s1"), word("a; rm 'b'")], ["s1", r"'a; rm '\''b'\'''"]);
     }
 }

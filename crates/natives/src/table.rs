@@ -21,7 +21,8 @@ pub fn table(rows: &Array, columns: Option<Vec<String>>) -> Result<String> {
     });
     let mut table = Table::new();
     table.load_preset(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
-    table.set_header(columns.iter().map(|column| column.to_uppercase().replace('_', " ")));
+    let title = |key: &String| escape_control_characters(&key.to_uppercase().replace('_', " "));
+    table.set_header(columns.iter().map(title));
     for row in &maps {
         table.add_row(
             columns.iter().map(|key| row.get(key.as_str()).map_or_else(String::new, cell)),
@@ -49,7 +50,7 @@ fn cell(value: &Dynamic) -> String {
     }
     match value.read_lock::<ImmutableString>() {
         Some(text) => escape_control_characters(&text),
-        None => compact(value),
+        None => escape_control_characters(&compact(value)),
     }
 }
 
@@ -77,7 +78,8 @@ mod tests {
     #[test]
     fn escape_sequences_are_shown() {
         let rows = rows(serde_json::json!([{"name": "a\u{1b}[31m\nb"}]));
-        assert_eq!(table(&rows, None).unwrap(), "NAME\na\\u{1b}[31m\\nb");
+        assert_eq!(table(&rows, None).unwrap(), "NAME\na\\u001b[31m\\nb");
+        assert_eq!(table(&Array::new(), Some(vec!["a\nb".to_owned()])).unwrap(), "A\\nB");
     }
 
     #[test]

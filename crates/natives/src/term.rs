@@ -12,7 +12,9 @@ use nix::sys::termios::{LocalFlags, SetArg, Termios, tcgetattr, tcsetattr};
 use super::poll_files;
 use agencysh_client::deadline::POLL_INTERVAL;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::printing::{OutputStyle, format_value};
+use agencysh_runtime::printing::{
+    OutputStyle, escape_control_characters, escape_within_lines, format_value,
+};
 
 const COLORS: &[&str] = &["black", "red", "green", "yellow", "blue", "magenta", "cyan", "white"];
 
@@ -111,6 +113,23 @@ pub(super) mod natives {
     fn note(run: &Run, text: &str) -> Result<()> {
         run.note(text);
         Ok(())
+    }
+
+    /// Escapes line breaks and other control characters, so that data cannot forge a line or control the terminal.
+    ///
+    /// `term::escape(text: string, keep_lines?: boolean) -> string`
+    ///
+    /// The escape sequences are those of JSON, so JSON keeps its meaning. With `keep_lines`, line feeds and tabs stay.
+    ///
+    /// ```rhai
+    /// assert_eq(term::escape("a\nb\x1b[2J"), "a\\nb\\u001b[2J");
+    /// assert_eq(term::escape("a\nb\r", true), "a\nb\\r");
+    /// ```
+    fn escape(text: &str, keep_lines: Option<bool>) -> Result<String> {
+        if keep_lines.unwrap_or_default() {
+            return Ok(escape_within_lines(text));
+        }
+        Ok(escape_control_characters(text))
     }
 
     /// Formats an array of maps as a table.

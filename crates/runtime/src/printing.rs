@@ -203,19 +203,46 @@ impl<'d> Printer<'d> {
 }
 
 fn quoted(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
+    escape_control_characters(&serde_json::Value::from(text).to_string())
 }
 
-/// Prevents data of an agency from controlling the terminal.
+/// Escapes line breaks and other control characters, so that data can neither forge a line nor control the terminal.
+///
+/// The escape sequences are those of JSON: a line of JSON keeps its meaning.
 pub fn escape_control_characters(text: &str) -> String {
+    escape_except(text, &[])
+}
+
+/// Like [`escape_control_characters`] for text with a layout, such as indented JSON: line feeds and tabs stay.
+pub fn escape_within_lines(text: &str) -> String {
+    escape_except(text, &['\n', '\t'])
+}
+
+fn escape_except(text: &str, kept: &[char]) -> String {
     let mut escaped = String::with_capacity(text.len());
     for letter in text.chars() {
-        // bidirectional controls reorder the text
-        let is_bidirectional = matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-        match letter.is_control() || is_bidirectional {
-            true => escaped.extend(letter.escape_default()),
-            false => escaped.push(letter),
+        // Unicode's line and paragraph separators, and the bidirectional controls, which reorder the text
+        let is_layout = matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+        match letter {
+            _ if !(letter.is_control() || is_layout) || kept.contains(&letter) => {
+                escaped.push(letter)
+            }
+            '\n' | '\r' | '\t' => escaped.extend(letter.escape_default()),
+            _ => escaped.push_str(&format!("\\u{:04x}", u32::from(letter))),
         }
     }
     escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn data_cannot_control_the_terminal() {
+        let text = "a\n\u{1b}]0;title\u{7}\u{9b}2J\r\u{202e}\u{2028}é";
+        let rest = r"\u001b]0;title\u0007\u009b2J\r\u202e\u2028é";
+        assert_eq!(escape_control_characters(text), format!("a\\n{rest}"));
+        assert_eq!(escape_within_lines(text), format!("a\n{rest}"));
+    }
 }

@@ -126,7 +126,9 @@ fn show_finding(session: &AdminSession<'_>, finding: &Finding) {
         0 => String::new(),
         others => format!(" and {others} more"),
     };
-    session.say_wrapped(&format!("{}: {}", finding.severity.label(), finding.consequence), 4);
+    // Continued lines are indented further than the details, or a long name could pose as one of them.
+    let label = format!("{}: ", finding.severity.label());
+    session.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
     session.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
     session.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
     session.say_wrapped(

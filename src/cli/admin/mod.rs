@@ -20,7 +20,9 @@ use agencysh_model::Snapshot;
 use clap::{Command, FromArgMatches, Subcommand};
 use serde_json::Value as Json;
 
-use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, interrupt, script_commands};
+use super::{
+    CommandResult, ExitCode, GlobalOptions, OutputFormat, interrupt, output, script_commands,
+};
 use crate::client::AgencyClient;
 use crate::host::Host;
 use crate::natives::{self, NativeContext, NativeError, NativeResult, escape_control_characters};
@@ -137,7 +139,11 @@ impl AdminSession<'_> {
 
     /// Like [`Self::say`], in lines that fit the terminal; those after the first are indented.
     fn say_wrapped(&self, text: &str, indent: usize) {
-        for line in wrap(text, indent, columns()) {
+        // One line of a broken command could be pasted alone, which would run a quoted name.
+        if text.contains("agencysh ") && text.contains('\'') {
+            return self.say(text);
+        }
+        for line in wrap(&escape_control_characters(text), indent, columns()) {
             self.say(&line);
         }
     }
@@ -145,7 +151,7 @@ impl AdminSession<'_> {
     /// Prints the result for programs, if the format asks for it.
     fn emit(&self, value: Json) -> NativeResult<()> {
         match self.format {
-            OutputFormat::Json => self.run.write(&format!("{value:#}\n")),
+            OutputFormat::Json => self.run.write(&format!("{}\n", output::json_text(&value))),
             OutputFormat::Yaml => self.run.write(&natives::to_yaml(&natives::from_json(value))?),
             OutputFormat::Text | OutputFormat::Table => {}
         }

@@ -2,6 +2,7 @@
 
 mod take;
 
+use std::io::IsTerminal;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
@@ -16,7 +17,7 @@ use crate::deadline::Stop;
 use crate::dump::{
     Dump, DumpError, DumpLogEntry, LoggedOperation, TreeChange, diff_trees, dump_log_entries,
 };
-use crate::natives::{from_json, with_causes};
+use crate::natives::{escape_control_characters, from_json, with_causes};
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -108,7 +109,7 @@ fn report_error(options: &GlobalOptions, error: &DumpError) -> ExitCode {
         DumpError::Client(_) | DumpError::Unwritable { .. } => ExitCode::FAILED,
         _ => ExitCode::USAGE,
     };
-    options.fail(&with_causes(error), code)
+    options.fail(&escape_control_characters(&with_causes(error)), code)
 }
 
 /// Longest value in a list, in characters.
@@ -142,14 +143,13 @@ fn tree(file: &Path, source: &SourceAgent) -> Result<Tree, DumpError> {
     open(file)?.tree(source.agent.as_deref(), &never_stop)
 }
 
-/// Prints `value` in the format of `--format`; `text` for readable text.
-fn print(options: &GlobalOptions, value: Value, text: impl FnOnce() -> String) -> ExitCode {
+/// Prints `value` in the format of `--format`; `lines` for readable text.
+fn print(options: &GlobalOptions, value: Value, lines: impl FnOnce() -> Vec<String>) -> ExitCode {
     if options.format != OutputFormat::Text {
         return options.print(&from_json(value));
     }
-    let text = text();
-    if !text.is_empty() {
-        output::write(&format!("{}\n", text.trim_end_matches('\n')));
+    for line in lines() {
+        output::write_line(&line);
     }
     ExitCode::OK
 }
@@ -168,9 +168,9 @@ fn diff(options: &GlobalOptions, before: &Tree, after: &Tree) -> ExitCode {
 fn change_line(change: &TreeChange) -> String {
     let path = &change.path;
     match (change.before.as_ref().map(short_json), change.after.as_ref().map(short_json)) {
-        (Some(before), Some(after)) => format!("changed  {path}: {before} -> {after}\n"),
-        (Some(before), None) => format!("removed  {path}: {before}\n"),
-        (None, after) => format!("added    {path}: {}\n", after.unwrap_or_default()),
+        (Some(before), Some(after)) => format!("changed  {path}: {before} -> {after}"),
+        (Some(before), None) => format!("removed  {path}: {before}"),
+        (None, after) => format!("added    {path}: {}", after.unwrap_or_default()),
     }
 }
 
@@ -180,19 +180,26 @@ pub(super) fn short_json(value: &Tree) -> String {
 }
 
 fn get(options: &GlobalOptions, tree: Tree, path: &str) -> ExitCode {
-    match Store::from_value(tree).get(&absolute_path(path)) {
-        Some(found) => {
-            let value = Value::from(found);
-            print(options, value.clone(), || match value {
-                Value::String(text) => text,
-                other => format!("{other:#}"),
-            })
+    let Some(value) = Store::from_value(tree).get(&absolute_path(path)).map(Value::from) else {
+        output::note(&format!("key not found: '{path}'"));
+        return ExitCode::FAILED;
+    };
+
+    match (options.format, value) {
+        (OutputFormat::Text | OutputFormat::Table, Value::String(text)) => {
+            if std::io::stdout().is_terminal() {
+                output::write_line(&text);
+            } else {
+                // the program that reads one string needs it exactly
+                output::write(&format!("{text}\n"));
+            }
         }
-        None => {
-            output::eprintln(&format!("key not found: '{path}'"));
-            ExitCode::FAILED
+        (OutputFormat::Text, value) | (OutputFormat::Table, value @ Value::Object(_)) => {
+            output::write(&format!("{}\n", output::json_text(&value)));
         }
+        (_, value) => return options.print(&from_json(value)),
     }
+    ExitCode::OK
 }
 
 fn show_log(options: &GlobalOptions, entries: &[DumpLogEntry]) -> ExitCode {
@@ -200,7 +207,7 @@ fn show_log(options: &GlobalOptions, entries: &[DumpLogEntry]) -> ExitCode {
         OutputFormat::Json => entries.iter().map(entry_json).collect(),
         _ => entries.iter().flat_map(operation_rows).collect(),
     };
-    print(options, value, || entries.iter().map(entry_text).collect())
+    print(options, value, || entries.iter().flat_map(entry_lines).collect())
 }
 
 fn entry_json(entry: &DumpLogEntry) -> Value {
@@ -226,15 +233,15 @@ fn time(entry: &DumpLogEntry) -> Option<String> {
     timestamp::format_utc_millis(entry.millis?)
 }
 
-fn entry_text(entry: &DumpLogEntry) -> String {
+fn entry_lines(entry: &DumpLogEntry) -> Vec<String> {
     let client = if entry.client_id.is_empty() { "-" } else { &entry.client_id };
     let time = time(entry).unwrap_or_else(|| "-".to_owned());
-    let mut text = format!("{}  {time}  {client}\n", entry.index);
+    let mut lines = vec![format!("{}  {time}  {client}", entry.index)];
     for LoggedOperation { path, name, value } in &entry.operations {
         let value = value.as_ref().map(|value| format!(" {}", short_json(value)));
-        text.push_str(&format!("    {name} {path}{}\n", value.unwrap_or_default()));
+        lines.push(format!("    {name} {path}{}", value.unwrap_or_default()));
     }
-    text
+    lines
 }
 
 fn show_agents(options: &GlobalOptions, dump: &Dump) -> ExitCode {
@@ -243,9 +250,9 @@ fn show_agents(options: &GlobalOptions, dump: &Dump) -> ExitCode {
         None => serde_json::to_value(dump.agents()).unwrap_or_default(),
     };
     print(options, value, || {
-        let mut text = String::new();
+        let mut lines = Vec::new();
         if let Some(manifest) = dump.manifest() {
-            text.push_str(&format!("taken {}: {}\n", manifest.started, manifest.reason));
+            lines.push(format!("taken {}: {}", manifest.started, manifest.reason));
         }
         for agent in dump.agents() {
             let id = agent.id.as_deref().unwrap_or("-");
@@ -254,15 +261,15 @@ fn show_agents(options: &GlobalOptions, dump: &Dump) -> ExitCode {
                 Some(false) => "follower",
                 None => "-",
             };
-            text.push_str(&format!(
-                "{:<10} {:<9} {role:<8} {id} {}\n",
+            lines.push(format!(
+                "{:<10} {:<9} {role:<8} {id} {}",
                 agent.name, agent.state, agent.url
             ));
-            text.extend(agent.skipped.iter().map(|reason| format!("    {reason}\n")));
-            text.extend(
-                agent.errors.iter().map(|error| format!("    {}: {}\n", error.file, error.message)),
+            lines.extend(agent.skipped.iter().map(|reason| format!("    {reason}")));
+            lines.extend(
+                agent.errors.iter().map(|error| format!("    {}: {}", error.file, error.message)),
             );
         }
-        text
+        lines
     })
 }

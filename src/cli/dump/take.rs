@@ -13,6 +13,7 @@ use crate::dump::{
     DumpTarget, Manifest, discover_agents, dump_agency, timestamped_dump_stem,
 };
 use crate::host::{Cluster, Target};
+use crate::natives::escape_control_characters;
 
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     let (client, known) = match options.connection.target()? {
@@ -100,10 +101,10 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
     let agents = &dump.manifest.agents;
     for agent in agents {
         if let Some(reason) = &agent.skipped {
-            output::eprintln(&format!("{} was skipped: {reason}", agent.name));
+            output::note(&format!("{} was skipped: {reason}", agent.name));
         }
         for error in &agent.errors {
-            output::eprintln(&format!("{}: no {}: {}", agent.name, error.file, error.message));
+            output::note(&format!("{}: no {}: {}", agent.name, error.file, error.message));
         }
     }
     let archive = dump.archive.display();
@@ -166,7 +167,8 @@ impl Progress {
         self.next_refresh = Instant::now() + REFRESH_INTERVAL;
         let width = terminal_size::terminal_size_of(std::io::stderr())
             .map_or(80, |(width, _)| usize::from(width.0));
-        let line: String = line(progress).chars().take(width.saturating_sub(1)).collect();
+        let line = escape_control_characters(&line(progress));
+        let line: String = line.chars().take(width.saturating_sub(1)).collect();
         self.has_line = true;
         // a closed stderr is not an error
         let _ = write!(std::io::stderr(), "\r{line}\x1b[K");

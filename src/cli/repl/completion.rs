@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-use crate::natives::open_tree;
+use crate::natives::{escape_control_characters, open_tree};
 use rhai::{Dynamic, Map};
 use rustyline::completion::Pair;
 use serde_json::Value;
@@ -112,8 +112,9 @@ impl CompletionSources<'_> {
         let parent = prefix.rfind('/').map_or("", |slash| &prefix[..=slash]);
         let children = self.paths.children(&client, &unescaped(parent));
         let candidate = |(name, has_children): (String, bool)| {
-            let display = if has_children { format!("{name}/") } else { name };
-            Pair { replacement: format!("{parent}{}", escaped(&display)), display }
+            let name = if has_children { format!("{name}/") } else { name };
+            let replacement = format!("{parent}{}", escape_control_characters(&escaped(&name)));
+            Pair { replacement, display: escape_control_characters(&name) }
         };
         children.into_iter().map(candidate).collect()
     }

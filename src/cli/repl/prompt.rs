@@ -10,6 +10,7 @@ use super::completion::REQUEST_TIMEOUT;
 use crate::cli::connection::TargetSummary;
 use crate::client::{AgencyClient, Agent};
 use crate::host::AgencyProbe;
+use crate::natives::escape_control_characters;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 enum AgencyStatus {
@@ -149,7 +150,7 @@ pub(super) fn leader_name(leader: &Agent, client: &AgencyClient, target: &Target
         return name.clone();
     }
     let authority = leader.endpoint.split_once("://").map(|(_, authority)| authority);
-    authority.unwrap_or(&leader.id).to_owned()
+    escape_control_characters(authority.unwrap_or(&leader.id))
 }
 
 fn time_of_day() -> String {

@@ -259,7 +259,11 @@ impl<'o> EntryRunner<'o> {
                 endpoints.sort();
                 lines.push_str(&format!("endpoints: {}\n", endpoints.join(" ")));
                 lines.push_str(&match client.leader_and_term() {
-                    Err(error) => format!("no response: {}\n", natives::with_causes(&error)),
+                    Err(error) => {
+                        let reason =
+                            natives::escape_control_characters(&natives::with_causes(&error));
+                        format!("no response: {reason}\n")
+                    }
                     Ok((leader, term)) => {
                         let name = |leader| prompt::leader_name(&leader, &client, target);
                         let leader = leader.map_or_else(|| "none".to_owned(), name);

@@ -60,10 +60,9 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     if has_list && !server.is_listed_as_failed() && !server.has_maintenance(snapshot.now) {
         cause += "; it is not in Target/FailedServers, so that no failover has begun";
     }
-    let name = server.name();
     let next_step = format!(
-        "start {name} again; if it is lost for good: agencysh server remove {}",
-        word(name)
+        "start {name} again; if it is lost for good: agencysh server remove {name}",
+        name = word(server.name())
     );
     Some(Degraded.at(&server.health(), "the cluster has one DB-server less", cause).next(next_step))
 }
