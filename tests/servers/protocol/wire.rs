@@ -188,7 +188,8 @@ fn responses_have_no_other_headers() {
         ("GET /", b""),
         ("PATCH /_api/agency/read", b"[]"),
     ] {
-        let response = connection.send(line, &["Accept-Encoding: gzip", "Origin: http://x"], body);
+        let response =
+            connection.send(line, &["Accept-Encoding: gzip", "Origin: http://localhost"], body);
         let length = format!("Content-Length: {}", response.body.len());
         let media_type = "Content-Type: application/json; charset=utf-8";
         let mut headers: Vec<&str> = response.headers.iter().map(String::as_str).collect();
