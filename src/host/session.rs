@@ -130,7 +130,7 @@ impl Session {
             let inherited = modules.iter().filter_map(|(alias, (importer, path))| {
                 Some((alias.into(), resolver.loaded_module(importer, path)?))
             });
-            let linked = resolver.linker.link_script(engine, &whole, inherited.collect());
+            let linked = resolver.linker.link_input(engine, &whole, inherited.collect());
             let result =
                 linked.and_then(|linked| engine.eval_ast_with_scope::<Dynamic>(scope, &linked));
             (Some((whole.clone_functions_only(), imports(&line))), result)

@@ -48,8 +48,12 @@ impl Class {
     fn into_value(self, statics: Properties, parent: Option<JsObject>) -> Dynamic {
         let prototype = self.prototype();
         let kind = Kind::Function(Arc::new(Function::Class(Arc::new(self))));
-        let class =
-            JsObject::with_content(Content { kind, properties: statics, prototype: parent });
+        let class = JsObject::with_content(Content {
+            kind,
+            properties: statics,
+            prototype: parent,
+            module: None,
+        });
         prototype.insert("constructor", class.clone().into());
         class.into()
     }

@@ -60,6 +60,13 @@ pub(crate) fn range_error(ctx: &Call, message: &str) -> Box<EvalAltResult> {
     thrown(ctx, "RangeError", message)
 }
 
+/// The error of a construct that has no translation.
+pub(crate) fn unsupported(ctx: &Call, message: &str) -> Box<EvalAltResult> {
+    let error = create(ctx, "Error", message);
+    error.insert("kind", "port.unsupported".into());
+    EvalAltResult::ErrorRuntime(error.into(), ctx.call_position()).into()
+}
+
 fn text_property(error: &JsObject, name: &str) -> Option<ImmutableString> {
     let value = error.property(name)?;
     (!value.is_unit() && !value.is::<DataHandle>()).then(|| primitive_to_string(&value))
@@ -190,8 +197,6 @@ pub mod natives {
     /// try { js::unsupported("eval"); } catch (e) { assert_eq(e.kind, "port.unsupported"); }
     /// ```
     fn unsupported(ctx: &Call, message: Dynamic) -> Result {
-        let error = create(ctx, "Error", &coercion::to_string(ctx, &message)?);
-        error.insert("kind", "port.unsupported".into());
-        Err(EvalAltResult::ErrorRuntime(error.into(), ctx.call_position()).into())
+        Err(super::unsupported(ctx, &coercion::to_string(ctx, &message)?))
     }
 }

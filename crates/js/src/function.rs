@@ -1,16 +1,16 @@
 //! Functions as values, and calls that adapt the number of arguments.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use agencysh_macros::natives;
-use agencysh_runtime::NativeContext;
+use agencysh_runtime::link::LinkedFunction;
 use rhai::{Dynamic, FnPtr, ImmutableString, Module};
 
 use crate::class::Class;
 use crate::coercion::{function_name, to_integer, to_string, type_of};
 use crate::convert::{elements_of, is_function, to_js};
 use crate::methods::call_method;
+use crate::modules::{self, ArangoshModule};
 use crate::object::{Accessor, JsObject, Kind};
 use crate::{Call, MethodResult, Rest, Result, arg, error, properties};
 
@@ -54,10 +54,21 @@ pub(crate) fn call(
     mut arguments: Vec<Dynamic>,
 ) -> Result {
     if let Some(pointer) = function.read_lock::<FnPtr>().map(|pointer| pointer.clone()) {
+        if let Some(linked) = LinkedFunction::find(ctx, &pointer, arguments.len()) {
+            if let Some(fixed) = modules::parameters_before_rest(&linked)
+                && !pointer.is_anonymous()
+            {
+                collect_rest(&mut arguments, fixed);
+            }
+            // `this` is undefined in a function that is not called as a method
+            let mut this = this.cloned().unwrap_or_default();
+            return linked.call(ctx, &mut this, arguments.into_iter().map(to_js)).map(to_js);
+        }
+
+        // a built-in function, or a function in an engine of the embedding program
         let mut this = this.cloned();
         if let Some(count) = parameter_count(ctx, &pointer, arguments.len()) {
             arguments.resize(count, Dynamic::UNIT);
-            // `this` is undefined in a function that is not called as a method
             this.get_or_insert(Dynamic::UNIT);
         }
         let arguments: Vec<Dynamic> = arguments.into_iter().map(to_js).collect();
@@ -70,9 +81,7 @@ pub(crate) fn call(
             call(ctx, function, Some(this), arguments)
         }
         Some(Function::Variadic { function, fixed }) => {
-            arguments.resize(arguments.len().max(*fixed), Dynamic::UNIT);
-            let rest = arguments.split_off(*fixed);
-            arguments.push(rest.into());
+            collect_rest(&mut arguments, *fixed);
             call(ctx, function, this, arguments)
         }
         Some(Function::Class(class)) => match class.function() {
@@ -86,37 +95,28 @@ pub(crate) fn call(
     }
 }
 
-/// The numbers of parameters of closures, whose names are unique.
-#[derive(Default)]
-struct ParameterCounts(Mutex<HashMap<ImmutableString, usize>>);
+/// Replaces the arguments after the first `fixed` ones with one array of them.
+fn collect_rest(arguments: &mut Vec<Dynamic>, fixed: usize) {
+    arguments.resize(arguments.len().max(fixed), Dynamic::UNIT);
+    let rest = arguments.split_off(fixed);
+    arguments.push(rest.into());
+}
 
 /// Maximum number of parameters that functions are searched for.
 const MAX_PARAMETERS: usize = 24;
 
 /// The number of arguments that a script function takes; `None` for other functions.
-pub(crate) fn parameter_count(ctx: &Call, function: &FnPtr, given: usize) -> Option<usize> {
+///
+/// Of several overloads, it is the first that takes all `given` arguments, else the largest.
+fn parameter_count(ctx: &Call, function: &FnPtr, given: usize) -> Option<usize> {
     let (name, captured) = (function.fn_name(), function.curry().len());
-    let find = || find_parameter_count(ctx, name, given + captured);
-    let count = if function.is_anonymous() {
-        let counts = NativeContext::of(ctx).ok()?.extension::<ParameterCounts>();
-        let mut counts = counts.0.lock().unwrap_or_else(PoisonError::into_inner);
-        match counts.get(name) {
-            Some(count) => *count,
-            None => *counts.entry(name.into()).or_insert(find()?),
-        }
-    } else {
-        find()?
-    };
-    count.checked_sub(captured)
-}
-
-/// Of the functions called `name`, finds the one with the nearest number of parameters; fewer are preferred.
-fn find_parameter_count(ctx: &Call, name: &str, wanted: usize) -> Option<usize> {
-    let mut candidates = (0..=wanted).rev().chain(wanted + 1..=MAX_PARAMETERS);
-    candidates.find(|count| {
+    let wanted = given + captured;
+    let mut candidates = (wanted..=wanted.max(MAX_PARAMETERS)).chain((0..wanted).rev());
+    let count = candidates.find(|count| {
         ctx.iter_namespaces().any(|module| module.get_script_fn(name, *count).is_some())
             || ctx.iter_imports().any(|(_, module)| has_function(module, name, *count))
-    })
+    });
+    count?.checked_sub(captured)
 }
 
 fn has_function(module: &Module, name: &str, count: usize) -> bool {
@@ -159,7 +159,10 @@ pub(crate) fn get_property(ctx: &Call, object: &JsObject, name: &str) -> Result 
         None if name == "len" && object.property("length").is_some() => {
             get_property(ctx, object, "length")
         }
-        None => Ok(properties::built_in(object, name)),
+        None => match properties::built_in(object, name) {
+            value if value.is_unit() => modules::undeclared_property(ctx, object, name),
+            value => Ok(value),
+        },
     }
 }
 
@@ -174,9 +177,11 @@ pub(crate) fn set_property(
         object.insert(name, value);
         return Ok(());
     };
-    // without a setter, the assignment has no effect
-    if let Some(setter) = accessor.setter {
-        drop(call(ctx, &setter, Some(&object.clone().into()), vec![value])?);
+    match accessor.setter {
+        Some(setter) => drop(call(ctx, &setter, Some(&object.clone().into()), vec![value])?),
+        // what such a module computes is a plain property in arangosh
+        None if ArangoshModule::of(object).is_some() => object.insert(name, value),
+        None => {}
     }
     Ok(())
 }

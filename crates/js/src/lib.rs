@@ -32,6 +32,7 @@ pub mod json;
 mod locale;
 pub mod lodash;
 mod methods;
+pub mod modules;
 pub mod number;
 mod object;
 mod object_registry;

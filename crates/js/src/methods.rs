@@ -4,7 +4,7 @@ use std::any::TypeId;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use agencysh_runtime::DataHandle;
+use agencysh_runtime::{DataHandle, link};
 use rhai::{
     Dynamic, Engine, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared,
 };
@@ -12,6 +12,7 @@ use rhai::{
 use crate::coercion::{as_number, to_string};
 use crate::convert::{elements_of, from_len, is_function};
 use crate::function::{Function, call, invoke};
+use crate::modules::{ArangoshModule, has_own_property};
 use crate::object::{JsObject, Kind, array_index, new_array};
 use crate::properties::to_index;
 use crate::{
@@ -91,7 +92,11 @@ pub(crate) fn register(engine: &mut Engine) {
     engine.register_global_module(Shared::clone(&MODULE));
 
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
-    engine.on_missing_function(|name, args, is_method, context| {
+    engine.on_missing_function(|name, args, is_method, mut context| {
+        if let Some(result) = link::call_new_gateway(name, args, is_method, &mut context)? {
+            return Ok(Some(result));
+        }
+
         let Some((receiver, args)) = args.split_first() else { return Ok(None) };
         // the engine also asks after the error of a registered function, which must not run again
         let is_registered =
@@ -145,6 +150,12 @@ pub(crate) fn call_built_in(
 }
 
 fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
+    if let Some(module) = ArangoshModule::of(object)
+        && let Some(result) = module.call_undeclared(ctx, object, name, args)?
+    {
+        return Ok(Some(result));
+    }
+
     type Methods = fn(&Call, &JsObject, &str, &[Dynamic]) -> MethodResult;
     let methods = object.with(|content| -> Methods {
         match &content.kind {
@@ -174,7 +185,7 @@ fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic
     Ok(Some(match name {
         "hasOwnProperty" => match to_index(first).filter(|_| object.is_array()) {
             Some(index) => object.element(index).is_some().into(),
-            None => object.own_property(&to_string(ctx, first)?).is_some().into(),
+            None => has_own_property(ctx, object, &to_string(ctx, first)?)?.into(),
         },
         "keys" => new_array(collection::keys(&this)),
         "len" => from_len(size(object)),

@@ -8,6 +8,7 @@ use rhai::{Dynamic, ImmutableString};
 use crate::convert::is_function;
 use crate::entries::Entries;
 use crate::function::Function;
+use crate::modules::ArangoshModule;
 use crate::object_registry;
 use crate::ordered_map::OrderedMap;
 use crate::regex::RegExp;
@@ -29,6 +30,8 @@ pub(crate) struct Content {
     pub(crate) kind: Kind,
     pub(crate) properties: Properties,
     pub(crate) prototype: Option<JsObject>,
+    /// Set for the object of a module below `stdlib/arangosh`.
+    pub(crate) module: Option<Arc<ArangoshModule>>,
 }
 
 /// Class of an object, with its internal state.
@@ -100,7 +103,7 @@ impl JsObject {
     }
 
     pub(crate) fn with_properties(kind: Kind, properties: Properties) -> Self {
-        Self::with_content(Content { kind, properties, prototype: None })
+        Self::with_content(Content { kind, properties, ..Content::default() })
     }
 
     pub(crate) fn with_content(content: Content) -> Self {

@@ -11,6 +11,7 @@ use crate::convert::{from_len, to_js};
 use crate::deep::is_equal;
 use crate::equality::same_value_zero;
 use crate::function::{Function, get_property, invoke, set_property};
+use crate::modules::has_property;
 use crate::object::{JsObject, Kind, array_index};
 use crate::operators::OPERATORS;
 use crate::{Call, MAX_ARRAY_LENGTH, Result, add_function, arg, check_size, collection, error};
@@ -172,7 +173,7 @@ fn contains(ctx: &Call, object: &JsObject, value: &Dynamic) -> Result<bool> {
     }
     let value = to_js(value.clone());
     if !object.is_array() {
-        return Ok(object.property(&to_string(ctx, &value)?).is_some());
+        return has_property(ctx, object, &to_string(ctx, &value)?);
     }
     let is_same = |element: &Dynamic| same_value_zero(element, &value);
     Ok(object.with_elements(|elements| elements.iter().any(is_same)))

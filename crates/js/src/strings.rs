@@ -1,6 +1,4 @@
-//! Functions for strings, and for methods that Rhai has with another meaning; `print`, URLs, paths of scripts.
-
-use std::path::Path;
+//! Functions for strings, and for methods that Rhai has with another meaning; `print`, URLs.
 
 use agencysh_macros::natives;
 use agencysh_runtime::printing::format_printed;
@@ -75,35 +73,6 @@ pub mod natives {
     /// ```
     fn apply_print(ctx: &Call, values: Dynamic) -> Result<()> {
         print(ctx, &collection::iterate(ctx, &values)?)
-    }
-
-    /// Returns the path of the script or module that calls it.
-    ///
-    /// `js::script_file() -> string`
-    ///
-    /// It is relative to the working directory if the script was started by a relative path.
-    /// arangosh equivalent: `__filename`.
-    ///
-    /// ```rhai
-    /// assert(js::script_file().len > 0);
-    /// ```
-    fn script_file(ctx: &Call) -> Result<String> {
-        Ok(ctx.call_source().unwrap_or("script").to_owned())
-    }
-
-    /// Returns the directory of the script or module that calls it.
-    ///
-    /// `js::script_dir() -> string`
-    ///
-    /// arangosh equivalent: `__dirname`.
-    ///
-    /// ```rhai
-    /// assert(js::script_dir().len > 0);
-    /// ```
-    fn script_dir(ctx: &Call) -> Result<String> {
-        let directory = Path::new(ctx.call_source().unwrap_or_default()).parent();
-        let directory = directory.and_then(Path::to_str).filter(|directory| !directory.is_empty());
-        Ok(directory.unwrap_or(".").to_owned())
     }
 
     /// Returns a string without white space at both ends.

@@ -3,15 +3,16 @@
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 
-use rhai::NativeCallContext;
+use rhai::{Dynamic, NativeCallContext};
 
 use super::error::{ErrorName, NativeError};
 use super::permissions::Permissions;
 use super::random;
 use crate::limits::Limits;
 use crate::lock;
+use crate::script::resolver::Resolver;
 use agencysh_client::deadline::{Deadline, Stop};
 
 /// Receives the output of `print` and `term::write`, including newlines.
@@ -43,6 +44,8 @@ pub struct NativeContext {
     pub(super) permissions: Permissions,
     /// A field instead of an extension for speed.
     pub(super) random: random::RandomSource,
+    /// Weak, since the resolver and its modules refer to this context.
+    pub(super) resolver: OnceLock<Weak<Resolver>>,
     extensions: Mutex<Vec<Arc<dyn std::any::Any + Send + Sync>>>,
 }
 
@@ -60,6 +63,16 @@ impl NativeContext {
         call.tag()
             .and_then(|tag| tag.read_lock::<Arc<Self>>().map(|context| Arc::clone(&context)))
             .ok_or_else(Self::missing)
+    }
+
+    /// Returns the resolver of the host that makes this call.
+    pub(super) fn resolver_of(call: &NativeCallContext) -> Option<Arc<Resolver>> {
+        Self::resolver_in(call.tag()?)
+    }
+
+    /// Returns the resolver of the host whose runs have `tag`.
+    pub(super) fn resolver_in(tag: &Dynamic) -> Option<Arc<Resolver>> {
+        tag.read_lock::<Arc<Self>>()?.resolver.get()?.upgrade()
     }
 
     pub(super) fn missing() -> NativeError {
@@ -192,6 +205,7 @@ impl NativeContextBuilder {
             limits: self.limits,
             permissions: self.permissions.unwrap_or_else(Permissions::all),
             random,
+            resolver: OnceLock::new(),
             extensions: Mutex::new(self.extensions),
         })
     }

@@ -1,13 +1,16 @@
 //! A linked script or module: its functions, their gateways, and the state in which they run.
 
-use std::sync::{Mutex, OnceLock};
+use std::any::Any;
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, OnceLock};
 
 use rhai::{
     AST, Caches, Dynamic, Engine, EvalAltResult, EvalContext, FnAccess, FnPtr, GlobalRuntimeState,
-    ImmutableString, Module, Scope, ScriptFuncDef, Shared,
+    ImmutableString, Module, Position, Scope, ScriptFuncDef, Shared,
 };
 
 use super::Imports;
+use crate::script::resolver::CLOSURE_PREFIX;
 use crate::{EngineResult, lock};
 
 /// The keyword in the body of a gateway.
@@ -24,7 +27,25 @@ pub fn written_name(name: &str) -> &str {
     name.rsplit_once(IN_FILE).map_or(name, |(name, _)| name)
 }
 
-pub(super) struct File {
+/// Returns whether `name` is that of a gateway for pointers.
+pub(super) fn is_gateway_name(name: &str) -> bool {
+    name.starts_with(CLOSURE_PREFIX) || name.contains(IN_FILE)
+}
+
+/// A public function, with all its overloads, or an exported variable.
+#[derive(Clone)]
+pub struct Export {
+    /// The name under which it is exported.
+    pub name: ImmutableString,
+    /// The value of a variable, or the pointer to a function.
+    pub value: Dynamic,
+    /// Whether it is declared with `fn`.
+    pub is_function: bool,
+    pub(super) position: Position,
+}
+
+/// A linked script or module.
+pub struct File {
     pub(super) number: usize,
     pub(super) name: ImmutableString,
     /// Its functions; and for each name of a function, a variable with the pointer to its gateway.
@@ -33,6 +54,8 @@ pub(super) struct File {
     pub(super) gateways: Module,
     /// Its functions by number, each with its gateway under the same name.
     functions: Vec<(Shared<ScriptFuncDef>, Shared<ScriptFuncDef>)>,
+    /// For the name in each of its pointers: the numbers of the overloads, those with fewer parameters first.
+    pub(super) overloads: HashMap<ImmutableString, Vec<usize>>,
     state: Mutex<Option<GlobalRuntimeState>>,
     /// For each call that has left the file and not returned: the imports of the blocks around that call.
     block_imports: Mutex<Vec<Imports>>,
@@ -42,6 +65,12 @@ pub(super) struct File {
     exports: OnceLock<Shared<Module>>,
     /// The exports as last imported, with their levels of sub-modules.
     view: Mutex<Option<(usize, Shared<Module>)>>,
+    /// The variables that it has exported so far.
+    variables: Mutex<Vec<Export>>,
+    /// Called after each change of `variables`.
+    observer: OnceLock<fn(&Self)>,
+    /// See [`Self::extension`]; the inputs of a session share it.
+    pub(super) extension: Arc<OnceLock<Box<dyn Any + Send + Sync>>>,
 }
 
 impl File {
@@ -60,6 +89,7 @@ impl File {
 
         let mut gateways = Module::new();
         let mut functions = Vec::with_capacity(count);
+        let mut overloads = HashMap::<_, Vec<usize>>::new();
         for (index, function) in ast.iter_fn_def().enumerate() {
             let body = bodies.shared_lib().get_script_fn(format!("f{index}"), 0);
             let gateway = ScriptFuncDef {
@@ -78,9 +108,15 @@ impl File {
                 library.set_var(function.name.as_str(), FnPtr::new(unique.name.clone())?);
             }
 
+            if function.this_type.is_none() {
+                overloads.entry(unique.name.clone()).or_default().push(index);
+            }
             gateways.set_script_fn(unique);
             library.set_script_fn(Shared::clone(function));
             functions.push((Shared::clone(function), gateway.into()));
+        }
+        for numbers in overloads.values_mut() {
+            numbers.sort_by_key(|number| functions[*number].0.params.len());
         }
 
         Ok(Self {
@@ -89,12 +125,69 @@ impl File {
             library: library.into(),
             gateways,
             functions,
+            overloads,
             state: Mutex::default(),
             block_imports: Mutex::default(),
             caches: Mutex::default(),
             exports: OnceLock::new(),
             view: Mutex::default(),
+            variables: Mutex::default(),
+            observer: OnceLock::new(),
+            extension: Arc::default(),
         })
+    }
+
+    /// Its name in error locations.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns its public functions and the variables that it has exported so far, in the order of its text.
+    pub fn declared_exports(&self) -> Vec<Export> {
+        let functions = self.overloads.values().filter_map(|numbers| {
+            let overloads = numbers.iter().map(|number| self.function(*number));
+            let public = overloads.filter(|function| function.access == FnAccess::Public);
+            let first = public.min_by_key(|function| function.body.start_position())?;
+            // the library has no variables for closures
+            let value = self.library.get_var(&first.name)?;
+            let position = first.body.start_position();
+            Some(Export { name: first.name.clone(), value, is_function: true, position })
+        });
+
+        let mut exports = lock(&self.variables).clone();
+        exports.extend(functions);
+        exports.sort_by_key(|export| export.position);
+        exports
+    }
+
+    /// Calls `observer` whenever [`Self::declared_exports`] has changed. Only the first observer counts.
+    pub fn observe_exports(&self, observer: fn(&Self)) {
+        self.observer.get_or_init(|| observer);
+    }
+
+    /// Returns the state that a namespace keeps for this file, created on first use; `None` if it has another type.
+    pub fn extension<T: Default + Any + Send + Sync>(&self) -> Option<&T> {
+        self.extension.get_or_init(|| Box::new(T::default())).downcast_ref()
+    }
+
+    /// Records a variable that has just been exported.
+    pub(super) fn add_variable(&self, variable: Export) {
+        let mut variables = lock(&self.variables);
+        variables.retain(|known| known.name != variable.name);
+        variables.push(variable);
+        drop(variables);
+        self.notify_observer();
+    }
+
+    fn notify_observer(&self) {
+        if let Some(observer) = self.observer.get() {
+            observer(self);
+        }
+    }
+
+    /// The function with a number of [`Self::overloads`].
+    pub(super) fn function(&self, number: usize) -> &ScriptFuncDef {
+        &self.functions[number].0
     }
 
     /// Records the imports and constants with which its functions run.
@@ -133,14 +226,11 @@ impl File {
         gateways: Shared<Module>,
         caller: &mut EvalContext,
     ) -> EngineResult<Dynamic> {
-        let state = lock(&self.state).clone();
-        let (Some((function, _)), Some(mut global)) = (self.functions.get(function), state) else {
+        // the function takes the place of its gateway in the depth of calls; `call_fn_raw` adds two levels
+        let state = self.state(gateways, caller.call_level().saturating_sub(2));
+        let (Some((function, _)), Some(global)) = (self.functions.get(function), state) else {
             return Err(format!("'{ENTER}' is a reserved word").into());
         };
-        global.lib[1] = gateways;
-        global.extend(lock(&self.block_imports).last().into_iter().flatten().cloned());
-        // the function takes the place of its gateway in the depth of calls; `call_fn_raw` adds two levels
-        global.level = caller.call_level().saturating_sub(2);
 
         // besides the arguments it has the variables of a caller that uses `call!`
         let mut scope = std::mem::take(caller.scope_mut());
@@ -152,13 +242,7 @@ impl File {
 
         let engine = caller.engine();
         let this = caller.this_ptr_mut();
-        let is_method = this.is_some();
-        let mut arguments: Vec<&mut Dynamic> = this.into_iter().chain(&mut values).collect();
-
-        let mut caches = lock(&self.caches).pop().unwrap_or_default();
-        let mut context = EvalContext::new(engine, &mut global, &mut caches, &mut scope, None);
-        let result = context.call_fn_raw(&function.name, is_method, is_method, &mut arguments);
-        lock(&self.caches).push(caches);
+        let result = self.run(engine, global, &mut scope, function, this, &mut values);
         *caller.scope_mut() = scope;
 
         // Rhai is about to add the gateway to the trace, with the current source: it takes the place of the function
@@ -169,6 +253,39 @@ impl File {
                 _ => error,
             }
         })
+    }
+
+    /// Returns a state in which its functions run, at a depth of calls; `None` before its first statement.
+    pub(super) fn state(
+        &self,
+        gateways: Shared<Module>,
+        level: usize,
+    ) -> Option<GlobalRuntimeState> {
+        let mut global = lock(&self.state).clone()?;
+        global.lib[1] = gateways;
+        global.extend(lock(&self.block_imports).last().into_iter().flatten().cloned());
+        global.level = level;
+        Some(global)
+    }
+
+    /// Runs one of its functions in a [`Self::state`].
+    pub(super) fn run(
+        &self,
+        engine: &Engine,
+        mut global: GlobalRuntimeState,
+        scope: &mut Scope<'_>,
+        function: &ScriptFuncDef,
+        this: Option<&mut Dynamic>,
+        arguments: &mut [Dynamic],
+    ) -> EngineResult<Dynamic> {
+        let is_method = this.is_some();
+        let mut arguments: Vec<&mut Dynamic> = this.into_iter().chain(arguments).collect();
+
+        let mut caches = lock(&self.caches).pop().unwrap_or_default();
+        let mut context = EvalContext::new(engine, &mut global, &mut caches, scope, None);
+        let result = context.call_fn_raw(&function.name, is_method, is_method, &mut arguments);
+        lock(&self.caches).push(caches);
+        result
     }
 
     /// Completes a module with the variables that its run has left, and returns its exports.
@@ -187,10 +304,17 @@ impl File {
             }
         }
         for (_, value, aliases) in scope {
+            // a constant that stayed shared with its closures would be locked while one of them runs as its method
+            let value = if value.is_read_only() { value.flatten() } else { value };
             for alias in aliases {
                 exports.set_var(alias.as_str(), value.clone());
             }
         }
+        for variable in lock(&self.variables).iter_mut() {
+            variable.value = exports.get_var(&variable.name).unwrap_or_default().flatten();
+        }
+        self.notify_observer();
+
         for (alias, import) in lock(&self.state).iter().flat_map(|state| state.scan_imports_raw()) {
             if let Some(inner) = exports_of(import) {
                 exports.set_sub_module(alias.as_str(), inner);

@@ -7,23 +7,27 @@
 //!
 //! In a linked file, Rhai's stack of libraries is always: the functions of the file, the gateways of all files, and
 //! the functions of the file again. Rhai takes closures from the first entry, and searches names from the last.
-//! A script without imports is not linked at all.
+//! A script that uses neither imports nor `js` is not linked at all.
 
 mod file;
+mod function;
 mod prepare;
 
+use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use rhai::{
-    AST, CustomExpr, Dynamic, Engine, EvalAltResult, EvalContext, Expr, Expression, FnPtr,
-    GlobalRuntimeState, ImmutableString, Module, NativeCallContext, Position, Scope, Shared, Stmt,
+    AST, ASTFlags, CustomExpr, Dynamic, Engine, EvalAltResult, EvalContext, Expr, Expression,
+    FnPtr, GlobalRuntimeState, ImmutableString, Module, NativeCallContext, Position, Scope, Shared,
+    Stmt,
 };
 
-use crate::{EngineResult, lock};
-use file::{ENTER, FILE_NUMBER, File};
+use crate::{EngineResult, NativeContext, lock};
+use file::{ENTER, FILE_NUMBER};
 
-pub use file::written_name;
+pub use file::{Export, File, written_name};
+pub use function::{LinkedFunction, call_new_gateway};
 pub(crate) use prepare::Usage;
 
 /// Key of the statement that records the state of a file. Scripts cannot write it.
@@ -59,9 +63,16 @@ struct Files {
     /// The module with the number `n` is at index `n - 1`.
     modules: Vec<Arc<File>>,
     gateways: Shared<Module>,
+    /// The number of the file for each name in `gateways`.
+    owners: HashMap<ImmutableString, usize>,
 }
 
 impl Files {
+    fn add_gateways(&mut self, file: &File) {
+        Arc::make_mut(&mut self.gateways).merge(&file.gateways);
+        self.owners.extend(file.overloads.keys().map(|name| (name.clone(), file.number)));
+    }
+
     fn get(&self, number: usize) -> Option<&Arc<File>> {
         match number {
             SCRIPT => self.script.as_ref(),
@@ -78,8 +89,20 @@ impl Files {
 #[derive(Clone)]
 struct Record {
     file: Arc<File>,
-    /// Only in the first statement of a file: the imports that it inherits.
-    inherited: Option<Imports>,
+    event: Event,
+}
+
+/// What a file has done before a [`RECORD`] statement.
+#[derive(Clone)]
+enum Event {
+    /// Nothing yet; it inherits these imports.
+    Begin(Imports),
+    Import,
+    Export {
+        variable: ImmutableString,
+        alias: ImmutableString,
+        position: Position,
+    },
 }
 
 impl Linker {
@@ -102,11 +125,30 @@ impl Linker {
         engine.register_custom_syntax_with_state_raw(RECORD, |_, _, _| Ok(None), false, record);
     }
 
-    /// Links a script that [`Self::prepare`] has returned. It begins with the `inherited` imports, and with the
-    /// constants of its scope as `global::` constants.
-    pub fn link_script(&self, engine: &Engine, ast: &AST, inherited: Imports) -> EngineResult<AST> {
+    /// Links a script that [`Self::prepare`] has returned. It begins with the constants of its scope as `global::`
+    /// constants.
+    pub fn link_script(&self, engine: &Engine, ast: &AST) -> EngineResult<AST> {
         let file = Arc::new(File::new(engine, SCRIPT, ast)?);
-        Ok(with_records(ast, &file, inherited))
+        Ok(with_records(ast, &file, Imports::new()))
+    }
+
+    /// Links the next input of a session like a script. It continues the former input, with the `inherited` imports.
+    pub fn link_input(&self, engine: &Engine, ast: &AST, inherited: Imports) -> EngineResult<AST> {
+        let mut file = File::new(engine, SCRIPT, ast)?;
+        if let Some(former) = self.script() {
+            file.extension = Arc::clone(&former.extension);
+        }
+        Ok(with_records(ast, &Arc::new(file), inherited))
+    }
+
+    /// The linked script that has begun last.
+    pub(crate) fn script(&self) -> Option<Arc<File>> {
+        lock(&self.files).script.clone()
+    }
+
+    /// The module that has been loaded last under `name`, or is being loaded.
+    pub(crate) fn module(&self, name: &str) -> Option<Arc<File>> {
+        lock(&self.files).modules.iter().rev().find(|file| file.name == name).cloned()
     }
 
     /// Runs a module that [`Self::prepare`] has returned. Returns its exports, for [`Self::view`].
@@ -116,7 +158,7 @@ impl Linker {
         {
             let mut files = lock(&self.files);
             files.modules.push(Arc::clone(&file));
-            Arc::make_mut(&mut files.gateways).merge(&file.gateways);
+            files.add_gateways(&file);
             self.publish(&files);
         }
 
@@ -172,11 +214,21 @@ impl Linker {
         self.gateways_address.store(Arc::as_ptr(&files.gateways).addr(), Ordering::Relaxed);
     }
 
-    /// The [`RECORD`] statement: from now on, gateways enter the file with the imports that it has here.
+    /// The [`RECORD`] statement: from now on, the file has the exports and imports that it has here.
     fn record(&self, context: &mut EvalContext, record: &Record) {
-        if let Some(inherited) = &record.inherited {
-            self.begin(context, &record.file, inherited);
+        match &record.event {
+            Event::Begin(inherited) => self.begin(context, &record.file, inherited),
+            Event::Import => {}
+            Event::Export { variable, alias, position } => {
+                // a script that is reduced to its functions lacks most variables
+                if let Some(value) = context.scope().get(variable).map(Dynamic::flatten_clone) {
+                    let (name, position) = (alias.clone(), *position);
+                    record.file.add_variable(Export { name, value, is_function: false, position });
+                }
+                return;
+            }
         }
+
         let global = context.global_runtime_state_mut();
         self.refresh(global);
         record.file.set_state(global);
@@ -188,19 +240,20 @@ impl Linker {
         {
             files.script = Some(Arc::clone(file));
             let mut gateways = Module::new();
-            for file in files.all() {
-                // the caches may hold gateways of the former script
-                file.clear_caches();
-                gateways.merge(&file.gateways);
-            }
             gateways.set_sub_module(SCRIPT_MODULE, Shared::clone(&file.library));
             files.gateways = gateways.into();
+            files.owners.clear();
+            for file in files.all().cloned().collect::<Vec<_>>() {
+                // the caches may hold gateways of the former script
+                file.clear_caches();
+                files.add_gateways(&file);
+            }
             self.publish(&files);
         }
 
         let variables = context.scope().iter_raw().filter(|(_, is_constant, _)| *is_constant);
         let mut constants: Vec<_> =
-            variables.map(|(name, _, value)| (name.into(), value.clone())).collect();
+            variables.map(|(name, _, value)| (name.into(), value.flatten_clone())).collect();
         // the scope lists the latest declaration first
         constants.reverse();
 
@@ -218,7 +271,7 @@ impl Linker {
             usize::try_from(number).ok()
         };
         let global = context.global_runtime_state();
-        let caller = global.lib.first().and_then(|library| library.get_var_value(FILE_NUMBER));
+        let caller = file_number(global);
 
         let files = lock(&self.files);
         let [caller, file] = [caller, number(0)].map(|number| files.get(number?).cloned());
@@ -240,31 +293,55 @@ impl Linker {
     }
 }
 
-/// Returns a script with a [`RECORD`] statement at its beginning and after each run of imports.
+/// The number of the file whose code runs in `global`, if it is linked.
+fn file_number(global: &GlobalRuntimeState) -> Option<usize> {
+    global.lib.first()?.get_var_value(FILE_NUMBER)
+}
+
+/// Returns the file in which the call of a built-in function is written, if it is linked.
+pub fn calling_file(call: &NativeCallContext) -> Option<Arc<File>> {
+    let number = file_number(call.global_runtime_state())?;
+    let resolver = NativeContext::resolver_of(call)?;
+    lock(&resolver.linker.files).get(number).cloned()
+}
+
+/// Returns a script with a [`RECORD`] statement at its beginning, after each export, and after each run of imports.
 fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
-    let record = |inherited| {
+    let record = |event| {
         let custom = CustomExpr {
             inputs: Default::default(),
             tokens: [RECORD.into()].into_iter().collect(),
-            state: Dynamic::from(Record { file: Arc::clone(file), inherited }),
+            state: Dynamic::from(Record { file: Arc::clone(file), event }),
             scope_may_be_changed: false,
             self_terminated: true,
         };
         Stmt::Expr(Box::new(Expr::Custom(Box::new(custom), Position::NONE)))
     };
 
-    let mut statements = vec![record(Some(inherited))];
+    let mut statements = vec![record(Event::Begin(inherited))];
     let is_import = |statement: &Stmt| matches!(statement, Stmt::Import(..));
-    for run in ast.statements().chunk_by(|a, b| is_import(a) == is_import(b)) {
+    for run in ast.statements().chunk_by(|a, b| is_import(a) && is_import(b)) {
         statements.extend_from_slice(run);
-        if run.iter().any(is_import) {
-            statements.push(record(None));
-        }
+        statements.extend(event_of(&run[0]).map(record));
     }
 
     let mut linked = AST::new(statements, Shared::clone(&file.library));
     linked.set_source(file.name.clone());
     linked
+}
+
+fn event_of(statement: &Stmt) -> Option<Event> {
+    let (variable, alias) = match statement {
+        Stmt::Import(..) => return Some(Event::Import),
+        Stmt::Var(variable, flags, _) if flags.intersects(ASTFlags::EXPORTED) => {
+            (&variable.0, &variable.0)
+        }
+        Stmt::Export(names, _) if names.1.name.is_empty() => (&names.0, &names.0),
+        Stmt::Export(names, _) => (&names.0, &names.1),
+        _ => return None,
+    };
+    let position = statement.position();
+    Some(Event::Export { variable: variable.name.clone(), alias: alias.name.clone(), position })
 }
 
 /// Returns whether the linker has added a statement.

@@ -20,6 +20,8 @@ pub(crate) struct Usage {
     pub(crate) aliases: Vec<ImmutableString>,
     /// Whether `f!(…)` or `eval` may give it names that it does not declare.
     pub(crate) has_dynamic_names: bool,
+    /// Whether it uses the namespace `js`, whose functions load modules and keep state for each file.
+    uses_js: bool,
     /// Whether it calls `Fn`.
     has_named_pointers: bool,
     /// Levels of sub-modules in its longest path.
@@ -60,6 +62,7 @@ impl Usage {
     }
 
     fn add_path(&mut self, path: &Namespace) {
+        self.uses_js |= path.path.first().is_some_and(|root| root.name == "js");
         self.nesting = self.nesting.max(path.path.len().saturating_sub(1));
     }
 }
@@ -69,7 +72,7 @@ impl Linker {
     pub fn is_needed(ast: &AST) -> bool {
         // the text of `eval` may have imports
         let usage = Usage::of(ast);
-        !usage.aliases.is_empty() || usage.has_dynamic_names
+        !usage.aliases.is_empty() || usage.has_dynamic_names || usage.uses_js
     }
 
     /// Prepares the parsed `text` for linking, which may need `parse` to parse it again.

@@ -8,7 +8,7 @@ use super::engine::{self, ReplInput};
 use super::resolver::{ModuleSearch, Resolver};
 use super::sources::Sources;
 use crate::NativeContext;
-use crate::link::{self, Imports, Linker};
+use crate::link::{self, Linker};
 
 /// Result of a compilation.
 pub type CompileResult = Result<AST, Box<EvalAltResult>>;
@@ -32,6 +32,7 @@ impl Interpreter {
     pub fn new(context: Arc<NativeContext>, search: ModuleSearch) -> Self {
         let repl_input = ReplInput::default();
         let resolver = Arc::new(Resolver::new(search, Arc::clone(&context), repl_input.clone()));
+        context.resolver.get_or_init(|| Arc::downgrade(&resolver));
         let engine = engine::build(&context, &resolver);
         // `errors::text` finds locations in the sources
         Self { engine, sources: context.extension(), context, repl_input, resolver }
@@ -44,7 +45,7 @@ impl Interpreter {
             return Ok(ast);
         }
         let ast = self.prepare(ast, scope, name, text)?;
-        self.resolver.linker.link_script(&self.engine, &ast, Imports::new())
+        self.resolver.linker.link_script(&self.engine, &ast)
     }
 
     /// Compiles the next input of a session. It has to be linked together with the functions of earlier inputs.

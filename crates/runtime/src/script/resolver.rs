@@ -1,5 +1,7 @@
 //! Resolves imports: standard library, modules of the host, files beside the importing script, module folders.
 
+mod require;
+
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -17,6 +19,8 @@ use super::sources::Sources;
 use super::{script_text, stdlib};
 use crate::lock;
 use crate::{ErrorName, FinalSymlink, NativeContext, NativeError, with_causes};
+
+pub use require::require;
 
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;
@@ -289,7 +293,15 @@ impl Resolver {
         let at_import = |error: NativeError| error.into_engine_error(position);
         let source = self.locate(importer, path).map_err(at_import)?;
         self.check_not_loading(&source).map_err(at_import)?;
+        self.load_once(engine, source, position)
+    }
 
+    fn load_once(
+        &self,
+        engine: &Engine,
+        source: ModuleSource,
+        position: Position,
+    ) -> Result<Shared<Module>, Box<EvalAltResult>> {
         let version = source.version();
         if let Some(loaded) = lock(&self.loaded).get(&source.id)
             && loaded.version == version

@@ -1,0 +1,311 @@
+//! CommonJS at run time: modules as objects, `module`, `globalThis`, and the conventions of `stdlib/arangosh`.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use agencysh_macros::natives;
+use agencysh_runtime::link::{self, Export, File, LinkedFunction};
+use agencysh_runtime::script::resolver;
+use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
+use rhai::{Dynamic, Engine, ImmutableString, Token};
+
+use crate::coercion::to_string;
+use crate::convert::{is_function, to_js};
+use crate::function::{Function, call, get_property};
+use crate::object::{Accessor, JsObject, Kind, Properties, new_object};
+use crate::{Call, MethodResult, Result, error, run_of};
+
+/// The methods that JavaScript gives to all objects and functions.
+const INHERITED_METHODS: [&str; 8] = [
+    "apply",
+    "bind",
+    "call",
+    "hasOwnProperty",
+    "isPrototypeOf",
+    "toLocaleString",
+    "toString",
+    "valueOf",
+];
+
+/// The objects of one file, each created on first use.
+#[derive(Default)]
+struct FileObjects {
+    /// Its functions and exported variables.
+    exports: OnceLock<JsObject>,
+    /// The result of `js::current_module()`.
+    module: OnceLock<JsObject>,
+}
+
+/// The result of `js::globals()`.
+#[derive(Default)]
+struct Globals(OnceLock<JsObject>);
+
+/// Marks the object of a module below `stdlib/arangosh`.
+pub(crate) struct ArangoshModule {
+    /// The last part of its path.
+    name: ImmutableString,
+    /// Its function `member`, which gives the properties that it does not declare.
+    member: Option<Dynamic>,
+}
+
+impl ArangoshModule {
+    /// The module that `object` is, or is a handle of.
+    pub(crate) fn of(object: &JsObject) -> Option<Arc<Self>> {
+        let marker = |object: &JsObject| object.with(|content| content.module.clone());
+        marker(object).or_else(|| object.prototype_chain().find_map(|object| marker(&object)))
+    }
+
+    /// Calls a method that is not among the properties of `object`; `None` leaves it to JavaScript's own methods.
+    pub(crate) fn call_undeclared(
+        &self,
+        ctx: &Call,
+        object: &JsObject,
+        name: &str,
+        arguments: &[Dynamic],
+    ) -> MethodResult {
+        if INHERITED_METHODS.contains(&name) {
+            return Ok(None);
+        }
+
+        let member = undeclared_property(ctx, object, name)?;
+        if is_function(&member) {
+            return call(ctx, &member, Some(&object.clone().into()), arguments.to_vec()).map(Some);
+        }
+        if !member.is_unit() || object.property(name).is_some() {
+            return Err(error::type_error(ctx, &format!("{}.{name} is not a function", self.name)));
+        }
+        // arangosh may well have it, so no `catch` may take this for an error of the script
+        let message = format!("{0}.{name} has no translation: the module {0} lacks it", self.name);
+        Err(error::unsupported(ctx, &message))
+    }
+}
+
+/// A property that the function `member` of an arangosh module gives; `()` for all other objects.
+pub(crate) fn undeclared_property(ctx: &Call, object: &JsObject, name: &str) -> Result {
+    match ArangoshModule::of(object).and_then(|module| module.member.clone()) {
+        Some(member) => call(ctx, &member, Some(&object.clone().into()), vec![name.into()]),
+        None => Ok(Dynamic::UNIT),
+    }
+}
+
+/// `name in object`
+pub(crate) fn has_property(ctx: &Call, object: &JsObject, name: &str) -> Result<bool> {
+    Ok(object.property(name).is_some() || !undeclared_property(ctx, object, name)?.is_unit())
+}
+
+/// `object.hasOwnProperty(name)`
+pub(crate) fn has_own_property(ctx: &Call, object: &JsObject, name: &str) -> Result<bool> {
+    if object.own_property(name).is_some() {
+        return Ok(true);
+    }
+    Ok(object.property(name).is_none() && !undeclared_property(ctx, object, name)?.is_unit())
+}
+
+/// The number of parameters before `rest`, if a function of an arangosh module ends with that one.
+pub(crate) fn parameters_before_rest(function: &LinkedFunction) -> Option<usize> {
+    let (last, others) = function.parameters().split_last()?;
+    (last == "rest" && arangosh_name(function.file()).is_some()).then_some(others.len())
+}
+
+/// The last part of the path of a module below `stdlib/arangosh`; `None` for other files.
+fn arangosh_name(file: &File) -> Option<&str> {
+    let path = file.name().strip_prefix(SOURCE_PREFIX)?.strip_prefix("arangosh/")?;
+    path.strip_suffix(".rhai")?.rsplit('/').next()
+}
+
+/// The name of an export in JavaScript, where Rhai's reserved words need no `_`.
+fn member_name(name: &str) -> &str {
+    let is_reserved = |word: &&str| {
+        let first = Engine::new_raw().lex([word]).0.next();
+        rhai::is_valid_identifier(word) && !matches!(first, Some((Token::Identifier(_), _)))
+    };
+    name.strip_suffix('_').filter(is_reserved).unwrap_or(name)
+}
+
+/// Creates the object of a module, without its members.
+fn new_exports(file: &File) -> JsObject {
+    let Some(name) = arangosh_name(file) else { return JsObject::new(Kind::Plain) };
+    let exports = file.declared_exports();
+    let function = |name: &str| {
+        let found = exports.iter().find(|export| export.is_function && export.name == name);
+        found.map(|export| export.value.clone())
+    };
+
+    let object = JsObject::new(function(name).map_or(Kind::Plain, |function| {
+        let bound = Function::Bound { function, this: Dynamic::UNIT, arguments: Vec::new() };
+        Kind::Function(Arc::new(bound))
+    }));
+    let module = ArangoshModule { name: name.into(), member: function("member") };
+    object.with(|content| content.module = Some(Arc::new(module)));
+    object
+}
+
+/// The property for an export; `None` for the function `member` of an arangosh module.
+fn property_of(file: &File, export: Export) -> Option<(ImmutableString, Dynamic)> {
+    if export.is_function && arangosh_name(file).is_some() {
+        if export.name == "member" {
+            return None;
+        }
+        if let Some(name) = export.name.strip_prefix("get_") {
+            let accessor = Accessor { getter: Some(export.value), setter: None };
+            return Some((name.into(), Dynamic::from(accessor)));
+        }
+    }
+    Some((member_name(&export.name).into(), to_js(export.value)))
+}
+
+/// Gives the object of a file what the file has exported so far. In a cycle, others may have changed it meanwhile.
+fn fill_exports(file: &File) {
+    let objects = file.extension::<FileObjects>();
+    let Some(object) = objects.and_then(|objects| objects.exports.get()) else { return };
+    let mut former = object.content().properties;
+
+    let mut properties = Properties::default();
+    for export in file.declared_exports() {
+        let is_function = export.is_function;
+        let Some((name, value)) = property_of(file, export) else { continue };
+        let replacement = former.remove(&name).filter(|_| is_function);
+        properties.insert(name, replacement.unwrap_or(value));
+    }
+    former.into_entries().for_each(|(name, value)| properties.insert(name, value));
+    object.with(|content| std::mem::swap(&mut content.properties, &mut properties));
+}
+
+fn objects_of<'a>(ctx: &Call, file: Option<&'a File>) -> Result<&'a FileObjects> {
+    let objects = file.and_then(File::extension);
+    objects.ok_or_else(|| error::type_error(ctx, "only the scripts of a host are modules"))
+}
+
+/// The absolute path of the calling file; `None` for `<eval>`, input of the REPL and embedded modules.
+fn script_path(ctx: &Call) -> Option<PathBuf> {
+    let name = ctx.call_source().filter(|name| !name.starts_with('<'))?;
+    std::fs::canonicalize(name).or_else(|_| std::path::absolute(name)).ok()
+}
+
+fn script_file(ctx: &Call) -> String {
+    match script_path(ctx) {
+        Some(path) => path.to_string_lossy().into_owned(),
+        None => ctx.call_source().unwrap_or("<script>").to_owned(),
+    }
+}
+
+#[natives("js")]
+pub mod natives {
+    /// Loads a module, and returns it as an object.
+    ///
+    /// `js::require(path: string) -> any`
+    ///
+    /// The module is found as by `import` in the calling file, and runs once, whether it is imported or required. A
+    /// final `.js` is ignored, and a folder stands for its `index`.
+    ///
+    /// The object is the same for each call. It has the public functions and the exported variables of the module; a
+    /// reserved word followed by `_` is the member without `_`. If the module has called `js::current_module()`, the
+    /// result is the `exports` of that instead.
+    ///
+    /// Modules can require each other: one that is still being loaded has its functions, and gets each variable when
+    /// it exports it.
+    ///
+    /// In the modules of `arangosh/`, `get_NAME()` is the property NAME, `member(name)` gives all other properties, a
+    /// last parameter `rest` gets the remaining arguments as a list, and a function with the name of the module makes
+    /// the object callable. The call of a method that such a module lacks ends the run, as `js::unsupported` does.
+    /// Errors: `import.not_found`; what the module throws.
+    /// arangosh equivalent: `require(path)`.
+    ///
+    /// ```rhai
+    /// let request = js::require("arangosh/request");
+    /// assert_eq(js::type_of(request.get), "function");
+    /// ```
+    fn require(ctx: &Call, path: Dynamic) -> Result {
+        if !path.is_string() {
+            return Err(error::type_error(ctx, "the path of a module must be a string"));
+        }
+        let file = resolver::require(ctx, &to_string(ctx, &path)?)?;
+        let objects = objects_of(ctx, Some(&file))?;
+        if let Some(module) = objects.module.get() {
+            return get_property(ctx, module, "exports");
+        }
+        if let Some(exports) = objects.exports.get() {
+            return Ok(exports.clone().into());
+        }
+
+        let exports = objects.exports.get_or_init(|| new_exports(&file)).clone();
+        fill_exports(&file);
+        file.observe_exports(fill_exports);
+        Ok(exports.into())
+    }
+
+    /// Returns the `module` object of the calling file.
+    ///
+    /// `js::current_module() -> Object`
+    ///
+    /// It has `exports`, at first an empty object, and the path of the file as `filename` and `id`. From the first
+    /// call on, `js::require` returns whatever `exports` is at that moment.
+    /// arangosh equivalent: `module`, which is a reserved word of Rhai.
+    ///
+    /// ```rhai
+    /// const module_ = js::current_module();
+    /// module_.exports.port = 8529;
+    /// assert_eq(js::current_module().exports.port, 8529);
+    /// ```
+    fn current_module(ctx: &Call) -> Result {
+        let file = link::calling_file(ctx);
+        let module = objects_of(ctx, file.as_deref())?.module.get_or_init(|| {
+            let module = JsObject::new(Kind::Plain);
+            let path = Dynamic::from(super::script_file(ctx));
+            module.insert("id", path.clone());
+            module.insert("exports", new_object(Properties::default()));
+            module.insert("filename", path);
+            module
+        });
+        Ok(module.clone().into())
+    }
+
+    /// Returns the object for global variables, which all files share.
+    ///
+    /// `js::globals() -> Object`
+    ///
+    /// It is empty at first, and lasts as long as the loaded modules do.
+    /// arangosh equivalent: `global`, and variables that are assigned without a declaration.
+    ///
+    /// ```rhai
+    /// js::globals().retries = 3;
+    /// assert_eq(js::globals().retries, 3);
+    /// ```
+    fn globals(ctx: &Call) -> Result {
+        let globals = run_of(ctx)?.extension::<Globals>();
+        Ok(globals.0.get_or_init(|| JsObject::new(Kind::Plain)).clone().into())
+    }
+
+    /// Returns the absolute path of the file in which the call is written.
+    ///
+    /// `js::script_file() -> string`
+    ///
+    /// Code that is not in a file has a name in angle brackets, such as `<eval>`.
+    /// arangosh equivalent: `__filename`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::script_file(), js::current_module().filename);
+    /// ```
+    fn script_file(ctx: &Call) -> Result<String> {
+        Ok(super::script_file(ctx))
+    }
+
+    /// Returns the absolute path of the directory of the file in which the call is written.
+    ///
+    /// `js::script_dir() -> string`
+    ///
+    /// For code that is not in a file, it is the working directory.
+    /// arangosh equivalent: `__dirname`.
+    ///
+    /// ```rhai
+    /// assert(js::script_dir().starts_with("/"));
+    /// ```
+    fn script_dir(ctx: &Call) -> Result<String> {
+        let directory = match script_path(ctx).as_deref().and_then(Path::parent) {
+            Some(directory) => directory.to_owned(),
+            None => std::env::current_dir()
+                .map_err(|problem| error::thrown(ctx, "Error", &problem.to_string()))?,
+        };
+        Ok(directory.to_string_lossy().into_owned())
+    }
+}

@@ -1,0 +1,127 @@
+//! Calls of linked functions by built-in functions, which need no gateway.
+
+use std::sync::Arc;
+
+use rhai::{
+    Dynamic, EvalContext, FnPtr, ImmutableString, Module, NativeCallContext, Scope, Shared,
+};
+
+use super::{File, file_number};
+use crate::{EngineResult, NativeContext, lock};
+
+/// A function or closure of a linked file, as one built-in function is about to call it.
+///
+/// Unlike Rhai's call of a pointer, it knows the files that were loaded a moment ago, and it reuses function caches.
+pub struct LinkedFunction<'a> {
+    pointer: &'a FnPtr,
+    file: Arc<File>,
+    number: usize,
+    caller: Arc<File>,
+    gateways: Shared<Module>,
+}
+
+impl<'a> LinkedFunction<'a> {
+    /// Finds the overload for a number of arguments: the first one that takes them all, else the largest.
+    ///
+    /// Returns `None` if the caller is not linked, or `pointer` is not one to a function of a linked file.
+    pub fn find(call: &NativeCallContext, pointer: &'a FnPtr, arguments: usize) -> Option<Self> {
+        let caller = file_number(call.global_runtime_state())?;
+        let resolver = NativeContext::resolver_of(call)?;
+        let files = lock(&resolver.linker.files);
+        let caller = files.get(caller)?;
+
+        // the closures of a module that has been reloaded have the same names in both versions
+        let name = pointer.fn_name();
+        let (file, overloads) = match caller.overloads.get(name) {
+            Some(overloads) => (caller, overloads),
+            None => {
+                let file = files.get(*files.owners.get(name)?)?;
+                (file, file.overloads.get(name)?)
+            }
+        };
+
+        let wanted = pointer.curry().len() + arguments;
+        let fitting =
+            overloads.iter().find(|number| file.function(**number).params.len() >= wanted);
+        Some(Self {
+            pointer,
+            file: Arc::clone(file),
+            number: *fitting.or(overloads.last())?,
+            caller: Arc::clone(caller),
+            gateways: Shared::clone(&files.gateways),
+        })
+    }
+
+    /// The file that has the function.
+    pub fn file(&self) -> &File {
+        &self.file
+    }
+
+    /// Its parameters, without captured variables and curried arguments.
+    pub fn parameters(&self) -> &[ImmutableString] {
+        let all = &self.file.function(self.number).params;
+        all.get(self.pointer.curry().len()..).unwrap_or_default()
+    }
+
+    /// Calls the function. Missing arguments are `()`, surplus ones are dropped.
+    ///
+    /// # Errors
+    /// What the function throws.
+    pub fn call(
+        self,
+        call: &NativeCallContext,
+        this: &mut Dynamic,
+        arguments: impl Iterator<Item = Dynamic>,
+    ) -> EngineResult<Dynamic> {
+        let Self { pointer, file, number, caller, gateways } = self;
+        let function = file.function(number);
+        let all = pointer.curry().iter().cloned().chain(arguments);
+        let all = all.chain(std::iter::repeat(Dynamic::UNIT));
+        let mut values: Vec<Dynamic> = all.take(function.params.len()).collect();
+
+        let imports = caller.block_imports(call.global_runtime_state());
+        let result = caller.with_block_imports(imports, || {
+            // one level below the built-in function; `run` adds two
+            let state = file.state(gateways, call.call_level().saturating_sub(1));
+            let global = state.ok_or("the file of this function has not been run")?;
+            file.run(call.engine(), global, &mut Scope::new(), function, Some(this), &mut values)
+        });
+        result.map_err(|mut error| {
+            error.set_position(call.call_position());
+            error
+        })
+    }
+}
+
+/// For `Engine::on_missing_function`: calls a gateway of a module that a built-in function has loaded within the
+/// current expression, so that the run has had no occasion to get it. Returns `None` for all other functions.
+///
+/// # Errors
+/// What the function throws.
+pub fn call_new_gateway(
+    name: &str,
+    arguments: &mut [&mut Dynamic],
+    is_method: bool,
+    context: &mut EvalContext,
+) -> EngineResult<Option<Dynamic>> {
+    let count = arguments.len().saturating_sub(usize::from(is_method));
+    let has_gateway = |context: &EvalContext| match &context.global_runtime_state().lib[..] {
+        [_, gateways, _] => gateways.get_script_fn(name, count).is_some(),
+        _ => false,
+    };
+    if !super::file::is_gateway_name(name) || has_gateway(context) {
+        return Ok(None);
+    }
+
+    let Some(resolver) = NativeContext::resolver_in(context.tag()) else { return Ok(None) };
+    resolver.linker.refresh(context.global_runtime_state_mut());
+    if !has_gateway(context) {
+        return Ok(None);
+    }
+
+    // the caller's cache may remember that the function is missing
+    let (engine, mut caches, mut scope) = (context.engine(), rhai::Caches::new(), Scope::new());
+    let global = context.global_runtime_state_mut();
+    let mut context = EvalContext::new(engine, global, &mut caches, &mut scope, None);
+    context.call_fn_raw(name, is_method, is_method, arguments).map(Some)
+}
