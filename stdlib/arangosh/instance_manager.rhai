@@ -1,90 +1,192 @@
-//! The servers that a ported test runs against, with the interface of arangosh's `instanceManager`.
+//! `global.instanceManager` of arangosh's test runner: the cluster of the run, whether embedded, launched or attached.
+//!
+//! A server is given as its handle, id, short name, URL or endpoint. What the backend cannot do throws
+//! `cluster.not_ours` or `cluster.unsupported`.
+//!
+//! ```rhai
+//! import "arangosh/instance_manager" as instanceManager;
+//! let agents = instanceManager::get_arangods().filter(|server| server.isAgent());
+//! assert_eq(js::size(agents), instanceManager::get_options().agencySize);
+//! ```
 
-import "arangosh/connection" as connection;
+import "arangosh/support/fail_points" as fail_points;
+import "arangosh/support/requests" as requests;
+import "arangosh/support/servers" as servers;
+import "arangosh/support/values" as values;
+import "instance_manager" as instances;
+import "jobs" as jobs;
+import "recovery" as recovery;
 
-const STATE = js::object();
+export const agencyMgr = js::require("arangosh/agency_mgr");
 
-/// Returns the instance manager of the run.
+// `handle` and `database` of the connection that `rememberConnection` has saved.
+const REMEMBERED = js::object();
+
+/// The servers: agents, DB-servers, coordinators.
 ///
-/// `instance_manager::current() -> Object`
+/// `instance_manager::get_arangods() -> [server]`
+fn get_arangods() { servers::with_role() }
+
+/// The URL of the first coordinator, or of the first agent if there is none.
 ///
-/// Returns `arangods` with the servers (`id`, `name`, `endpoint`, `url`, `instanceRole`, `isAgent()`, `isFrontend()`, `isRole(role)`), `endpoint` and `url` of the first coordinator,
-/// `debugCanUseFailAt()`, `rememberConnection()` and `reconnectMe()`.
-/// arangosh equivalent: `global.instanceManager`.
+/// `instance_manager::get_url() -> string`
+fn get_url() { servers::frontends()[0].url }
+
+/// The URLs of the coordinators, or of the agents if there are none.
 ///
-/// ```rhai
-/// import "arangosh/instance_manager" as instance_manager;
-/// assert(instance_manager::current().arangods.some(|server| server.isAgent()));
-/// ```
-fn current() {
-    let state = global::STATE;
-    if state.manager == () {
-        state.manager = manager();
+/// `instance_manager::get_urls() -> List`
+fn get_urls() { js::map(servers::frontends(), "url") }
+
+/// The endpoint of the server of `url`.
+///
+/// `instance_manager::get_endpoint() -> string`
+fn get_endpoint() { servers::frontends()[0].endpoint }
+
+/// The endpoints of the servers of `urls`.
+///
+/// `instance_manager::get_endpoints() -> List`
+fn get_endpoints() { js::map(servers::frontends(), "endpoint") }
+
+/// The options `cluster`, `agencySize`, `dbServers`, `coordinators`, `isInstrumented` and `skipServerJS`.
+///
+/// `instance_manager::get_options() -> Object`
+fn get_options() { servers::options() }
+
+/// A directory in which tests may write.
+///
+/// `instance_manager::get_rootDir() -> string`
+fn get_rootDir() { fs::temp_dir() }
+
+/// Describes the cluster as plain data, without secrets.
+///
+/// `instance_manager::getStructure() -> Object`
+fn getStructure() { servers::structure() }
+
+/// Returns the URLs of the servers by role.
+///
+/// `instance_manager::getTypeToUrlsMap() -> Map`
+fn getTypeToUrlsMap() {
+    let by_role = js::group_by(servers::with_role(), "instanceRole");
+    js::map_of(js::entries(js::map_values(by_role, |group| js::map(group, "url"))))
+}
+
+/// Returns `endpoint`.
+///
+/// `instance_manager::findEndpoint() -> string`
+fn findEndpoint() { get_endpoint() }
+
+/// Makes the server of `endpoint` the current one, in the database `_system`.
+///
+/// `instance_manager::reconnect() -> boolean`
+fn reconnect() { servers::frontends()[0].connect() }
+
+/// Saves the current connection and database, and changes to the database `_system`.
+///
+/// `instance_manager::rememberConnection() -> ()`
+fn rememberConnection() {
+    js::assign(global::REMEMBERED, #{ handle: arango::handle(), database: arango::database() });
+    arango::set_database("_system");
+}
+
+/// Returns to what `rememberConnection` has saved, or else does what `reconnect` does.
+///
+/// `instance_manager::reconnectMe() -> boolean`
+fn reconnectMe() {
+    let remembered = global::REMEMBERED;
+    if !("handle" in remembered) {
+        return reconnect();
     }
-    state.manager
+    arango::use_handle(remembered.handle) && arango::set_database(remembered.database)
 }
 
-/// Describes the servers.
+/// Suspends a server and waits until its health status is FAILED.
 ///
-/// `instance_manager::structure() -> Object`
+/// `instance_manager::stopServerWaitFailed(server: any) -> ()`
 ///
-/// Returns `arangods` with `id`, `name`, `endpoint`, `url` and `instanceRole` of each server: the content of the variable INSTANCEINFO if it describes the current server,
-/// else the servers of `cluster::current()`.
-/// arangosh equivalent: `JSON.parse(env.INSTANCEINFO)`.
+/// Errors: `wait.timeout`.
+fn stopServerWaitFailed(server) {
+    instances::suspend_and_wait_failed(servers::current(), servers::instance_of(server));
+}
+
+/// Resumes a server, or all suspended ones, and waits until the health status is GOOD; a running one is no error.
 ///
-/// ```rhai
-/// import "arangosh/instance_manager" as instance_manager;
-/// assert(instance_manager::structure().arangods.len > 0);
-/// ```
-fn structure() {
-    if env::has("INSTANCEINFO") {
-        let given = js::parse(env::get("INSTANCEINFO"));
-        let endpoint = arango::endpoint();
-        if given.arangods.some(|server| server.endpoint == endpoint) {
-            return given;
-        }
+/// `instance_manager::continueServerWaitOk(server?: any) -> ()`
+///
+/// Errors: `wait.timeout`.
+fn continueServerWaitOk() { continueServerWaitOk(()) }
+fn continueServerWaitOk(server) {
+    let instance = if values::is_given(server) { servers::instance_of(server) } else { () };
+    if instance?.state != "running" {
+        instances::resume_and_wait_healthy(servers::current(), instance);
     }
-    let arangods = cluster::current().instances().map(|server| {
-        let status = server.status();
-        #{ endpoint: status.endpoint, id: status.id, instanceRole: status.role, name: status.name, url: status.url }
-    });
-    js::object(#{ arangods: arangods })
 }
 
-/// Returns whether there is a coordinator.
+/// Returns whether no server has ended.
 ///
-/// `instance_manager::is_cluster() -> boolean`
+/// `instance_manager::checkInstanceAlive() -> boolean`
+fn checkInstanceAlive() { js::every(servers::with_role(), |server| server.isRunning()) }
+
+/// Waits until all servers are healthy.
 ///
-/// arangosh equivalent: `internal.isCluster()`.
+/// `instance_manager::checkClusterAlive() -> boolean`
 ///
-/// ```rhai
-/// import "arangosh/instance_manager" as instance_manager;
-/// instance_manager::is_cluster();
-/// ```
-fn is_cluster() {
-    current().url != ()
+/// Errors: `cluster.crashed`; `wait.timeout`.
+fn checkClusterAlive() { instances::check_good(servers::current()) }
+
+/// Stops all servers, and returns whether none has crashed or had to be killed.
+///
+/// `instance_manager::shutdownInstance() -> boolean`
+fn shutdownInstance() { servers::current().shutdown(#{ dump: false }).clean }
+
+/// Returns `status` true: servers without JavaScript have no garbage to collect.
+///
+/// `instance_manager::waitOnServerForGC(rest: List) -> Object`
+fn waitOnServerForGC(rest) { js::object(#{ status: true }) }
+
+/// Requests a leader of a replicated log.
+///
+/// `instance_manager::setLeader(database: string, logId: any, server: string) -> Object`
+fn setLeader(database, logId, server) {
+    js::value(recovery::set_leader(servers::manager(), database, js::number(logId), server))
 }
 
-private fn manager() {
-    let servers = structure().arangods.map(|known| {
-        let role = known.instanceRole;
-        js::assign(#{}, known, #{
-            isAgent: || role == "agent",
-            isFrontend: || role == "coordinator",
-            isRole: |other| role == other,
-        })
-    });
-    let front = servers.find(|server| server.instanceRole == "coordinator");
-    let remembered = js::object();
-    js::object(#{
-        arangods: servers,
-        debugCanUseFailAt: || connection::get_raw("/_admin/debug/failat").body == "true",
-        endpoint: front?.endpoint,
-        rememberConnection: || {
-            remembered.endpoint = arango::endpoint();
-            remembered.database = arango::database();
-        },
-        reconnectMe: || connection::reconnect(remembered.endpoint, remembered.database),
-        url: front?.url,
-    })
-}
+/// Removes the requested leader of a replicated log.
+///
+/// `instance_manager::unsetLeader(database: string, logId: any) -> Object`
+fn unsetLeader(database, logId) { js::value(recovery::unset_leader(servers::manager(), database, js::number(logId))) }
+
+/// Makes a DB-server resign from all leaderships, and waits until it has.
+///
+/// `instance_manager::resignLeaderShip(server: any) -> ()`
+///
+/// Errors: `jobs.failed`; `wait.timeout`.
+fn resignLeaderShip(server) { jobs::resign_leadership(servers::manager(), servers::instance_of(server).id); }
+
+/// Returns whether the current server has failure points.
+///
+/// `instance_manager::debugCanUseFailAt() -> boolean`
+fn debugCanUseFailAt() { requests::raw("GET", "/_admin/debug/failat", (), ()).body == "true" }
+
+/// Sets a failure point on all running servers, or those that match.
+///
+/// `instance_manager::debugSetFailAt(point: string, role?: string, server?: any) -> ()`
+///
+/// Errors: `cluster.nobody_selected`; `cluster.unsupported` for servers without failure points.
+fn debugSetFailAt(point) { debugSetFailAt(point, (), ()) }
+fn debugSetFailAt(point, role) { debugSetFailAt(point, role, ()) }
+fn debugSetFailAt(point, role, server) { fail_points::set_on(point, role, server); }
+
+/// Removes a failure point from all running servers, or those that match.
+///
+/// `instance_manager::debugRemoveFailAt(point: string, role?: string, server?: any) -> ()`
+fn debugRemoveFailAt(point) { debugRemoveFailAt(point, (), ()) }
+fn debugRemoveFailAt(point, role) { debugRemoveFailAt(point, role, ()) }
+fn debugRemoveFailAt(point, role, server) { fail_points::clear_on(point, role, server); }
+
+/// Removes a failure point, or all, from all running servers, or those that match.
+///
+/// `instance_manager::debugClearFailAt(point?: string, role?: string, server?: any) -> ()`
+fn debugClearFailAt() { debugClearFailAt((), (), ()) }
+fn debugClearFailAt(point) { debugClearFailAt(point, (), ()) }
+fn debugClearFailAt(point, role) { debugClearFailAt(point, role, ()) }
+fn debugClearFailAt(point, role, server) { fail_points::clear_on(point, role, server); }

@@ -1,9 +1,15 @@
-//! Runs ported jsunity suites as arangosh does, with a line for each test. `agencysh test` runs the same files, with its own reports.
+//! Runs translated jsunity suites as arangosh does, with a line for each test. `agencysh test` runs the same files,
+//! with its own reports.
 //!
-//!     import "arangosh/jsunity" as jsunity;
-//!     fn test_sum() { assert(1 + 1 == 2); }
-//!     jsunity::run_tests();
-//!     jsunity::done();
+//! ```rhai
+//! import "arangosh/jsunity" as jsunity;
+//! fn test_sum() { assert(1 + 1 == 2); }
+//! jsunity::run_tests();
+//! jsunity::run(|| js::object(#{ testProduct: || js::assert_equal(6, 2 * 3) }));
+//! assert(jsunity::done().status);
+//! ```
+
+export const jsUnity = js::require("arangosh/js_unity");
 
 const COUNTS = js::object(#{ failed: 0, passed: 0 });
 
@@ -14,16 +20,10 @@ const HOOKS = #{ set_up: "setUp", set_up_all: "setUpAll", tear_down: "tearDown",
 ///
 /// `jsunity::run_tests() -> ()`
 ///
-/// `set_up_all`, `set_up`, `tear_down` and `tear_down_all` run as in `agencysh test`. A test is printed with its name in arangosh: `testSum` for `test_sum`, or the
-/// name in backquotes in the comment of the function. Does nothing when `agencysh test` loads the script, because it runs the tests itself.
-/// Errors: those of `set_up_all` and `tear_down_all`; a test that throws has failed, and the reason goes to the standard error.
-/// arangosh equivalent: `jsunity.run(suite)`.
-///
-/// ```rhai
-/// import "arangosh/jsunity" as jsunity;
-/// fn test_sum() { assert(1 + 1 == 2); }
-/// jsunity::run_tests();
-/// ```
+/// `set_up_all`, `set_up`, `tear_down` and `tear_down_all` run as in `agencysh test`. A test is printed with its name
+/// in arangosh: `testSum` for `test_sum`, or the name in backquotes in the comment of the function. Does nothing when
+/// `agencysh test` loads the script, because it runs the tests itself.
+/// Errors: those of `set_up_all` and `tear_down_all`. A test that throws has failed; the reason goes to stderr.
 fn run_tests() {
     if test::is_loading() {
         return;
@@ -45,19 +45,14 @@ fn run_tests() {
 ///
 /// `jsunity::run(suite: function) -> ()`
 ///
-/// `suite` returns an object; its members that begin with `test` are run in their order, with `setUp` before and `tearDown` after each one. `setUpAll` and
-/// `tearDownAll` run once. When `agencysh test` loads the script, the tests are added to those that it runs.
-/// Errors: those of `setUpAll` and `tearDownAll`; a test that throws has failed, and the reason goes to the standard error.
-/// arangosh equivalent: `jsunity.run(suite)`.
-///
-/// ```rhai
-/// import "arangosh/jsunity" as jsunity;
-/// jsunity::run(|| js::object(#{ testSum: || js::assert_equal(2, 1 + 1) }));
-/// ```
+/// `suite` returns an object; its members that begin with `test` are run in their order. `setUp` runs before and
+/// `tearDown` after each one, with its name; `setUpAll` and `tearDownAll` run once. When `agencysh test` loads the
+/// script, the tests are added to those that it runs.
+/// Errors: those of `setUpAll` and `tearDownAll`. A test that throws has failed; the reason goes to stderr.
 fn run(suite) {
     let members = js::invoke(suite);
     let tests = [];
-    for name in names_of_tests(members, line_of(suite)) {
+    for name in js::keys(members).filter(|name| name.starts_with("test")) {
         // the closures of all rounds would share the variable of the loop
         let name = name;
         tests.push([name, || js::apply_method(members, name, [])]);
@@ -79,61 +74,16 @@ fn run(suite) {
 
 /// Prints how many tests have passed and failed so far.
 ///
-/// `jsunity::done() -> map`
+/// `jsunity::done() -> Object`
 ///
 /// Returns `status`, true when no test has failed.
-/// arangosh equivalent: `jsunity.done()`.
-///
-/// ```rhai
-/// import "arangosh/jsunity" as jsunity;
-/// assert(jsunity::done().status);
-/// ```
 fn done() {
     if test::is_loading() {
-        return #{ status: true };
+        return js::object(#{ status: true });
     }
     let counts = global::COUNTS;
     print(`${counts.passed} passed, ${counts.failed} failed`);
-    #{ status: counts.failed == 0 }
-}
-
-/// Copies the members of one suite to another; appends a suffix to the names of tests.
-///
-/// `jsunity::derive(from: Object, to: Object, ending: string, without: array) -> ()`
-///
-/// `without` are the names of tests to omit.
-/// arangosh equivalent: `deriveTestSuite(from, to, ending, without)` of `@arangodb/test-helper`.
-///
-/// ```rhai
-/// import "arangosh/jsunity" as jsunity;
-/// let suite = js::object();
-/// jsunity::derive(js::object(#{ testOne: || 1 }), suite, "_short", []);
-/// assert("testOne_short" in suite);
-/// ```
-fn derive(from, to, ending, without) {
-    for name in js::keys(from) {
-        if !js::includes(without, name) {
-            to[if name.starts_with("test") { name + ending } else { name }] = from[name];
-        }
-    }
-}
-
-/// The names of the tests of a suite, in the order in which the script adds them.
-///
-/// The members of an object literal are sorted by name, so tests that begin after line `start`, where the suite does, are put in the order of the file, and so are all others.
-private fn names_of_tests(members, start) {
-    let names = members.keys().filter(|name| name.starts_with("test"));
-    let is_own = |name| line_of(members[name]) >= start;
-    let own = names.filter(is_own);
-    let others = names.filter(|name| !is_own.call(name));
-    own.sort(|a, b| line_of(members[a]) - line_of(members[b]));
-    others.sort(|a, b| line_of(members[a]) - line_of(members[b]));
-    names.map(|name| if is_own.call(name) { own.shift() } else { others.shift() })
-}
-
-/// The line of a function, or 0.
-private fn line_of(function) {
-    if type_of(function) == "Fn" { test::line_of(function) ?? 0 } else { 0 }
+    js::object(#{ status: counts.failed == 0 })
 }
 
 /// Runs tests, which are arrays of a name and a function.

@@ -1,139 +1,158 @@
-//! HTTP requests of ported scripts, with the interfaces of `@arangodb/request` and `internal.download`.
+//! arangosh's module `@arangodb/request`: HTTP requests to any URL.
+//!
+//! ```rhai
+//! import "arangosh/request" as request;
+//! assert_eq(request::get(fixture_url + "/json").json.answer, 42);
+//! ```
 
-/// Sends the request described by an object.
+import "arangosh/support/downloads" as downloads;
+import "arangosh/support/values" as values;
+
+// Options that `internal.download` has under the same names.
+const DOWNLOAD_OPTIONS = ["maxRedirects", "returnBodyOnError", "timeout", "verifyCertificates", "verifyDepth"];
+
+const OWN_OPTIONS = ["auth", "body", "encoding", "followRedirect", "form", "headers", "json", "method", "qs", "uri", "url"];
+
+const MAX_REDIRECTS = 10;
+
+export const Response = js::class("IncomingResponse", #{
+    "throw": |message| {
+        if this.status >= 400 {
+            let error = js::error(values::given_or(message, this.message));
+            throw js::assign(error, #{ details: this, status: this.status, statusCode: this.status });
+        }
+    },
+});
+
+/// Sends the request that an object describes, or a GET request to a URL.
 ///
-/// `request::send(options: string | Object) -> Object`
+/// `request::request(options: string | Object) -> Object`
 ///
-/// a URL, or an object with `url`, `method` ("GET"), `body`, `json` (true: `body` is sent as JSON), `headers`, `timeout`, `followRedirect` (true).
-/// Returns `statusCode`, `status`, `headers`, `body`, `json` (the parsed body) and `message`.
-/// Errors: those of `http::request`.
-/// arangosh equivalent: `require("@arangodb/request")(options)`.
-///
-/// ```rhai
-/// import "arangosh/request" as request;
-/// assert_eq(request::send(fixture_url + "/json").json.answer, 42);
-/// ```
-fn send(options) {
+/// Options: `url` or `uri`, `method`, `headers`, `qs`, `body`, `json` (true sends `body` as JSON; false does not parse
+/// the response), `form`, `auth` (`username` and `password`, or `bearer`), `encoding` ("utf-8", or null for bytes),
+/// `timeout`, `followRedirect`, `maxRedirects`, `returnBodyOnError`, `verifyCertificates`, `verifyDepth`.
+/// Returns `status`, `statusCode`, `message`, `headers`, `body`, `json` and the method `throw`. The status is 500 if
+/// the server does not respond.
+/// Errors: `argument.invalid` for another option; those of `http::request`.
+fn request(options) {
     if type_of(options) == "string" {
-        return send(#{ url: options });
+        return request(#{ url: options });
     }
-    let wanted = js::plain(options);
-    let sent = #{ follow_redirects: wanted.followRedirect != false };
-    if wanted.headers != () {
-        sent.headers = wanted.headers;
+    let given = values::options(options, global::OWN_OPTIONS + global::DOWNLOAD_OPTIONS);
+    if !(given.encoding in [(), "utf-8", "utf8"]) {
+        throw errors::of_kind("argument.invalid", `the encoding must be "utf-8" or null, not "${given.encoding}"`);
     }
-    if wanted.timeout != () {
-        sent.timeout = wanted.timeout;
-    }
-    if wanted.json == true && wanted.body != () {
-        sent.json = wanted.body;
-    } else if wanted.body != () {
-        sent.body = js::text(wanted.body);
-    }
-    let response = http::request(wanted["method"] ?? "GET", wanted.url, sent);
-    js::object(#{
-        body: response.body,
-        headers: response.headers,
-        json: parsed(response.body),
-        message: response.message,
-        status: response.code,
-        statusCode: response.code,
-    })
+
+    let content = content_of(given);
+    let download = js::assign(js::pick(given, global::DOWNLOAD_OPTIONS), credentials_of(given.auth), #{
+        followRedirects: given.followRedirect,
+        headers: content.headers + values::headers(given.headers),
+        maxRedirects: given.maxRedirects ?? global::MAX_REDIRECTS,
+        returnBodyAsBuffer: js::identical(options.encoding, js::NULL),
+    });
+    let native = downloads::native_options(download) + #{ body: content.body };
+
+    response_of(http::request(given["method"] ?? "GET", url_of(given), native), given.json != false)
 }
 
-fn send(url, options) { with_method("GET", url, options) }
-
-/// Sends a GET request.
+/// Sends a GET request, like `request`.
 ///
-/// `request::get(url: string, options?: Object) -> Object`
-///
-/// Arguments and result: as for `request::send`.
-/// arangosh equivalent: `request.get(url, options)`.
-///
-/// ```rhai
-/// import "arangosh/request" as request;
-/// assert_eq(request::get(fixture_url + "/json").statusCode, 200);
-/// ```
-fn get(url) { with_method("GET", url, #{}) }
+/// `request::get(url: string | Object, options?: Object) -> Object`
+fn get(url) { get(url, ()) }
 fn get(url, options) { with_method("GET", url, options) }
 
-/// Sends a POST request.
+/// Sends a HEAD request, like `request`.
 ///
-/// `request::post(url: string, options?: Object) -> Object`
-///
-/// Arguments and result: as for `request::send`.
-/// arangosh equivalent: `request.post(url, options)`.
-///
-/// ```rhai
-/// import "arangosh/request" as request;
-/// assert_eq(request::post(fixture_url + "/echo", #{ body: "x" }).json.body, "x");
-/// ```
-fn post(url) { with_method("POST", url, #{}) }
-fn post(url, options) { with_method("POST", url, options) }
+/// `request::head(url: string | Object, options?: Object) -> Object`
+fn head(url) { head(url, ()) }
+fn head(url, options) { with_method("HEAD", url, options) }
 
-/// Sends a PUT request.
+/// Sends a DELETE request, like `request`.
 ///
-/// `request::put(url: string, options?: Object) -> Object`
-///
-/// Arguments and result: as for `request::send`.
-/// arangosh equivalent: `request.put(url, options)`.
-///
-/// ```rhai
-/// import "arangosh/request" as request;
-/// assert_eq(request::put(fixture_url + "/echo", #{ body: "x" }).json.body, "x");
-/// ```
-fn put(url) { with_method("PUT", url, #{}) }
-fn put(url, options) { with_method("PUT", url, options) }
-
-/// Sends a DELETE request.
-///
-/// `request::delete(url: string, options?: Object) -> Object`
-///
-/// Arguments and result: as for `request::send`.
-/// arangosh equivalent: `request.delete(url, options)`.
-///
-/// ```rhai
-/// import "arangosh/request" as request;
-/// assert_eq(request::delete(fixture_url + "/echo").statusCode, 200);
-/// ```
-fn delete(url) { with_method("DELETE", url, #{}) }
+/// `request::delete(url: string | Object, options?: Object) -> Object`
+fn delete(url) { delete(url, ()) }
 fn delete(url, options) { with_method("DELETE", url, options) }
 
-/// Sends a request and returns status, headers and body.
+/// Sends a PATCH request, like `request`.
 ///
-/// `request::download(url: string, body?: string, options?: Object) -> Object`
+/// `request::patch(url: string | Object, options?: Object) -> Object`
+fn patch(url) { patch(url, ()) }
+fn patch(url, options) { with_method("PATCH", url, options) }
+
+/// Sends a POST request, like `request`.
 ///
-/// `options` with `method` ("GET"), `headers`, `timeout`, `followRedirects` (true).
-/// Returns `code`, `headers`, `body` and `message`.
-/// Errors: those of `http::request`.
-/// arangosh equivalent: `internal.download(url, body, options)`.
+/// `request::post(url: string | Object, options?: Object) -> Object`
+fn post(url) { post(url, ()) }
+fn post(url, options) { with_method("POST", url, options) }
+
+/// Sends a PUT request, like `request`.
 ///
-/// ```rhai
-/// import "arangosh/request" as request;
-/// assert_eq(request::download(fixture_url + "/json").code, 200);
-/// ```
-fn download(url) { download(url, "", #{}) }
-fn download(url, body) { download(url, body, #{}) }
-fn download(url, body, options) {
-    let wanted = js::plain(options ?? #{});
-    wanted.url = url;
-    wanted.body = if body == "" { () } else { body };
-    wanted.followRedirect = wanted.followRedirects;
-    let response = send(wanted);
-    js::object(#{ body: response.body, code: response.statusCode, headers: response.headers, message: response.message })
-}
+/// `request::put(url: string | Object, options?: Object) -> Object`
+fn put(url) { put(url, ()) }
+fn put(url, options) { with_method("PUT", url, options) }
 
 private fn with_method(method, url, options) {
-    let wanted = js::plain(options ?? #{});
-    wanted.url = url;
-    wanted["method"] = method;
-    send(wanted)
+    let target = if type_of(url) == "string" { #{ url: url } } else { url };
+    request(js::assign(js::object(#{ "method": method }), options, target))
 }
 
-private fn parsed(body) {
+/// The URL; `qs` replaces its query.
+private fn url_of(options) {
+    let url = options.url ?? options.uri;
+    if !js::truthy(url) {
+        throw js::error("the request has no URL");
+    }
+
+    let query = form_text(options.qs);
+    if query == "" { url } else { `${url.split("?")[0]}?${query}` }
+}
+
+/// The body, and the header with its type.
+private fn content_of(options) {
+    let typed = |type, body| #{ body: body, headers: #{ "content-type": type } };
+    if js::truthy(options.json) {
+        return typed.call("application/json", if "body" in options { js::stringify(options.body) } else { "" });
+    }
+
+    switch type_of(options.body) {
+        "string" => typed.call("text/plain; charset=utf-8", options.body),
+        "blob" => typed.call("application/octet-stream", options.body),
+        "()" if "form" in options => typed.call("application/x-www-form-urlencoded", form_text(options.form)),
+        // arangosh sends an object only with `json`
+        _ => #{ body: "", headers: #{} },
+    }
+}
+
+private fn form_text(form) {
+    let text = if type_of(form) == "string" { form } else { values::query(form) };
+    if text.starts_with("?") { text.sub_string(1) } else { text }
+}
+
+private fn credentials_of(auth) {
+    let auth = values::options(auth, ["bearer", "jwt", "password", "username"]);
+    let token = auth.jwt ?? auth.bearer;
+    if token == () { auth } else { #{ jwt: token } }
+}
+
+private fn response_of(received, parses_json) {
+    let response = js::assign(js::construct(global::Response), #{
+        body: received.body,
+        headers: received.headers,
+        message: received.message,
+        status: received.code,
+        statusCode: received.code,
+    });
+    if parses_json && type_of(received.body) == "string" && received.body != "" {
+        response.json = parsed(received.body);
+    }
+    response
+}
+
+/// The value of JSON text; undefined for other text.
+private fn parsed(text) {
     try {
-        return js::parse(body);
+        return js::parse(text);
     } catch {
-        return body;
+        return;
     }
 }

@@ -1,0 +1,210 @@
+//! arangosh's `arango`: the connection to the current server.
+//!
+//! The functions named after HTTP methods return what the server responds, also if that is an error. They throw an
+//! ArangoError only if there is no response. A body that is not a string is sent as JSON.
+//!
+//! ```rhai
+//! import "arangosh/arango" as connection;
+//! assert_eq(connection::GET("/_api/version").server, "arango");
+//! assert(connection::GET_RAW("/no/such/path").error);
+//! ```
+
+import "arangosh/support/requests" as requests;
+import "arangosh/support/values" as values;
+
+/// Sends a GET request and returns the parsed body.
+///
+/// `arango::GET(path: string, headers?: Object) -> any`
+fn GET(path) { GET(path, ()) }
+fn GET(path, headers) { requests::body_of(GET_RAW(path, headers)) }
+
+/// Sends a HEAD request and returns `code` and `error`.
+///
+/// `arango::HEAD(path: string, headers?: Object) -> Object`
+fn HEAD(path) { HEAD(path, ()) }
+fn HEAD(path, headers) { requests::body_of(HEAD_RAW(path, headers)) }
+
+/// Sends a DELETE request and returns the parsed body.
+///
+/// `arango::DELETE(path: string, body?: any, headers?: Object) -> any`
+fn DELETE(path) { DELETE(path, (), ()) }
+fn DELETE(path, body) { DELETE(path, body, ()) }
+fn DELETE(path, body, headers) { requests::body_of(DELETE_RAW(path, body, headers)) }
+
+/// Sends an OPTIONS request and returns the parsed body.
+///
+/// `arango::OPTIONS(path: string, body?: any, headers?: Object) -> any`
+fn OPTIONS(path) { OPTIONS(path, (), ()) }
+fn OPTIONS(path, body) { OPTIONS(path, body, ()) }
+fn OPTIONS(path, body, headers) { requests::body_of(OPTIONS_RAW(path, body, headers)) }
+
+/// Sends a PATCH request and returns the parsed body.
+///
+/// `arango::PATCH(path: string, body?: any, headers?: Object) -> any`
+fn PATCH(path) { PATCH(path, (), ()) }
+fn PATCH(path, body) { PATCH(path, body, ()) }
+fn PATCH(path, body, headers) { requests::body_of(PATCH_RAW(path, body, headers)) }
+
+/// Sends a POST request and returns the parsed body.
+///
+/// `arango::POST(path: string, body?: any, headers?: Object) -> any`
+fn POST(path) { POST(path, (), ()) }
+fn POST(path, body) { POST(path, body, ()) }
+fn POST(path, body, headers) { requests::body_of(POST_RAW(path, body, headers)) }
+
+/// Sends a PUT request and returns the parsed body.
+///
+/// `arango::PUT(path: string, body?: any, headers?: Object) -> any`
+fn PUT(path) { PUT(path, (), ()) }
+fn PUT(path, body) { PUT(path, body, ()) }
+fn PUT(path, body, headers) { requests::body_of(PUT_RAW(path, body, headers)) }
+
+/// Sends a GET request and returns `code`, `error`, `headers`, `body` and `parsedBody`.
+///
+/// `arango::GET_RAW(path: string, headers?: Object) -> Object`
+///
+/// A status of 400 or more adds `errorNum` and `errorMessage`.
+fn GET_RAW(path) { GET_RAW(path, ()) }
+fn GET_RAW(path, headers) { requests::raw("GET", path, (), headers) }
+
+/// Sends a HEAD request and returns the response, like `GET_RAW`.
+///
+/// `arango::HEAD_RAW(path: string, headers?: Object) -> Object`
+fn HEAD_RAW(path) { HEAD_RAW(path, ()) }
+fn HEAD_RAW(path, headers) { requests::raw("HEAD", path, (), headers) }
+
+/// Sends a DELETE request and returns the response, like `GET_RAW`.
+///
+/// `arango::DELETE_RAW(path: string, body?: any, headers?: Object) -> Object`
+fn DELETE_RAW(path) { DELETE_RAW(path, (), ()) }
+fn DELETE_RAW(path, body) { DELETE_RAW(path, body, ()) }
+fn DELETE_RAW(path, body, headers) { requests::raw("DELETE", path, body, headers) }
+
+/// Sends an OPTIONS request and returns the response, like `GET_RAW`.
+///
+/// `arango::OPTIONS_RAW(path: string, body?: any, headers?: Object) -> Object`
+fn OPTIONS_RAW(path) { OPTIONS_RAW(path, (), ()) }
+fn OPTIONS_RAW(path, body) { OPTIONS_RAW(path, body, ()) }
+fn OPTIONS_RAW(path, body, headers) { requests::raw("OPTIONS", path, body, headers) }
+
+/// Sends a PATCH request and returns the response, like `GET_RAW`.
+///
+/// `arango::PATCH_RAW(path: string, body?: any, headers?: Object) -> Object`
+fn PATCH_RAW(path) { PATCH_RAW(path, (), ()) }
+fn PATCH_RAW(path, body) { PATCH_RAW(path, body, ()) }
+fn PATCH_RAW(path, body, headers) { requests::raw("PATCH", path, body, headers) }
+
+/// Sends a POST request and returns the response, like `GET_RAW`.
+///
+/// `arango::POST_RAW(path: string, body?: any, headers?: Object) -> Object`
+fn POST_RAW(path) { POST_RAW(path, (), ()) }
+fn POST_RAW(path, body) { POST_RAW(path, body, ()) }
+fn POST_RAW(path, body, headers) { requests::raw("POST", path, body, headers) }
+
+/// Sends a PUT request and returns the response, like `GET_RAW`.
+///
+/// `arango::PUT_RAW(path: string, body?: any, headers?: Object) -> Object`
+fn PUT_RAW(path) { PUT_RAW(path, (), ()) }
+fn PUT_RAW(path, body) { PUT_RAW(path, body, ()) }
+fn PUT_RAW(path, body, headers) { requests::raw("PUT", path, body, headers) }
+
+/// Makes another server the current one; without a user and a JWT secret the credentials stay the same.
+///
+/// `arango::reconnect(endpoint: string, database?: string, user?: string, password?: string, warn?: boolean, secret?:
+/// string) -> boolean`
+///
+/// Errors: an ArangoError (10) if the server does not respond or rejects the credentials; nothing has changed then.
+fn reconnect(endpoint) { reconnect(endpoint, (), (), (), (), ()) }
+fn reconnect(endpoint, database) { reconnect(endpoint, database, (), (), (), ()) }
+fn reconnect(endpoint, database, user) { reconnect(endpoint, database, user, (), (), ()) }
+fn reconnect(endpoint, database, user, password) { reconnect(endpoint, database, user, password, (), ()) }
+fn reconnect(endpoint, database, user, password, warn) { reconnect(endpoint, database, user, password, warn, ()) }
+fn reconnect(endpoint, database, user, password, warn, secret) {
+    let options = #{ database: values::given_or(database, "_system"), warn: js::truthy(warn ?? true) };
+    if js::truthy(secret) {
+        options.jwt_secret = secret;
+    } else if values::is_given(user) {
+        options += #{ username: user, password: values::given_or(password, "") };
+    } else {
+        options.keep_credentials = true;
+    }
+    arango::reconnect(endpoint, options)
+}
+
+/// Returns whether the server responds and accepts the credentials.
+///
+/// `arango::isConnected() -> boolean`
+fn isConnected() { arango::is_connected() }
+
+/// Returns the name of the user; empty without one.
+///
+/// `arango::connectedUser() -> string`
+fn connectedUser() { arango::user() }
+
+/// Returns the endpoint of the server.
+///
+/// `arango::getEndpoint() -> string`
+fn getEndpoint() { arango::endpoint() }
+
+/// Returns the name of the current database.
+///
+/// `arango::getDatabaseName() -> string`
+fn getDatabaseName() { arango::database() }
+
+/// Changes the current database, without a request.
+///
+/// `arango::setDatabaseName(name: string) -> boolean`
+fn setDatabaseName(name) { arango::set_database(name) }
+
+/// Requests the version of the server.
+///
+/// `arango::getVersion() -> string`
+fn getVersion() { arango::version() }
+
+/// Requests the role of the server, such as `COORDINATOR`.
+///
+/// `arango::getRole() -> string`
+fn getRole() { arango::role() }
+
+/// Requests the mode of the server, such as `server`.
+///
+/// `arango::getMode() -> string`
+fn getMode() { arango::mode() }
+
+/// Returns the protocol of the connection, `http`.
+///
+/// `arango::protocol() -> string`
+fn protocol() { arango::protocol() }
+
+/// Returns the handle by which `connectHandle` returns to this connection.
+///
+/// `arango::getConnectionHandle() -> string`
+fn getConnectionHandle() { arango::handle() }
+
+/// Makes an earlier connection the current one.
+///
+/// `arango::connectHandle(handle: string) -> boolean`
+///
+/// Errors: an ArangoError (2001) for an unknown handle.
+fn connectHandle(handle) { arango::use_handle(handle) }
+
+/// Closes a connection, and returns whether there was one with this handle.
+///
+/// `arango::disconnectHandle(handle: string) -> boolean`
+fn disconnectHandle(handle) { arango::drop_handle(handle) }
+
+/// Returns or sets the timeout of requests.
+///
+/// `arango::timeout(seconds?: number) -> number | ()`
+fn timeout() { timeout(()) }
+fn timeout(seconds) { if seconds == () { js::value(arango::timeout()) } else { arango::set_timeout(seconds) } }
+
+/// Sets whether connections use JSON instead of VelocyPack; the requests of this module always do.
+///
+/// `arango::forceJson(on: boolean) -> ()`
+fn forceJson(on) { arango::set_force_json(js::truthy(on)); }
+
+/// Sets whether responses are requested in compressed form.
+///
+/// `arango::compressTransfer(on: boolean) -> ()`
+fn compressTransfer(on) { arango::set_compress(js::truthy(on)); }

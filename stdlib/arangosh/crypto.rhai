@@ -1,0 +1,100 @@
+//! arangosh's module `@arangodb/crypto`. Hashes are hexadecimal digits.
+//!
+//! ```rhai
+//! import "arangosh/crypto" as arangodb_crypto;
+//! let token = arangodb_crypto::jwtEncode("secret", #{ iss: "arangodb" }, "HS256");
+//! assert_eq(arangodb_crypto::jwtDecode("secret", token).iss, "arangodb");
+//! ```
+
+import "arangosh/support/values" as values;
+
+/// Returns the MD5 hash of a string.
+///
+/// `crypto::md5(text: string) -> string`
+fn md5(text) { crypto::md5(text) }
+
+/// Returns the SHA-1 hash of a string.
+///
+/// `crypto::sha1(text: string) -> string`
+fn sha1(text) { crypto::sha1(text) }
+
+/// Returns the SHA-224 hash of a string.
+///
+/// `crypto::sha224(text: string) -> string`
+fn sha224(text) { crypto::sha224(text) }
+
+/// Returns the SHA-256 hash of a string.
+///
+/// `crypto::sha256(text: string) -> string`
+fn sha256(text) { crypto::sha256(text) }
+
+/// Returns the SHA-384 hash of a string.
+///
+/// `crypto::sha384(text: string) -> string`
+fn sha384(text) { crypto::sha384(text) }
+
+/// Returns the SHA-512 hash of a string.
+///
+/// `crypto::sha512(text: string) -> string`
+fn sha512(text) { crypto::sha512(text) }
+
+/// Returns the HMAC of a message, with SHA-256 by default.
+///
+/// `crypto::hmac(key: string, message: string, algorithm?: string) -> string`
+fn hmac(key, message) { hmac(key, message, ()) }
+fn hmac(key, message, algorithm) { crypto::hmac(key, message, values::given_or(algorithm, "sha256")) }
+
+/// Derives a key of so many bytes from a password, with SHA-1.
+///
+/// `crypto::pbkdf2(salt: string, password: string, iterations: integer, length: integer) -> string`
+fn pbkdf2(salt, password, iterations, length) { crypto::pbkdf2(salt, password, iterations, length) }
+
+/// Compares two secrets in constant time.
+///
+/// `crypto::constantEquals(a: string, b: string) -> boolean`
+fn constantEquals(a, b) { crypto::constant_time_eq(a, b) }
+
+/// Signs claims and returns a JWT, with HS256 by default.
+///
+/// `crypto::jwtEncode(key: string, claims: Object, algorithm?: string) -> string`
+///
+/// Errors: those of `jwt::encode`.
+fn jwtEncode(key, claims) { jwtEncode(key, claims, ()) }
+fn jwtEncode(key, claims, algorithm) {
+    jwt::encode(values::given_or(key, ""), values::data(claims), values::given_or(algorithm, "HS256"))
+}
+
+/// Returns the claims of a JWT, after verifying it unless told not to.
+///
+/// `crypto::jwtDecode(key: string, token: string, noVerify?: boolean) -> Object`
+///
+/// Errors: those of `jwt::decode`.
+fn jwtDecode(key, token) { jwtDecode(key, token, ()) }
+fn jwtDecode(key, token, noVerify) {
+    js::value(if js::truthy(noVerify) { jwt::decode_unverified(token).claims } else { jwt::decode(key, token) })
+}
+
+/// Returns a random 32-bit integer other than 0.
+///
+/// `crypto::rand() -> integer`
+fn rand() { random::int32() }
+
+/// Returns random letters and digits.
+///
+/// `crypto::genRandomAlphaNumbers(length: integer) -> string`
+fn genRandomAlphaNumbers(length) { random::alphanumeric(length) }
+
+/// Returns random digits.
+///
+/// `crypto::genRandomNumbers(length: integer) -> string`
+fn genRandomNumbers(length) { random::digits(length) }
+
+/// Returns random letters, digits and punctuation.
+///
+/// `crypto::genRandomSalt(length: integer) -> string`
+fn genRandomSalt(length) { random::salt(length) }
+
+/// Returns a random UUID.
+///
+/// `crypto::uuidv4() -> string`
+fn uuidv4() { random::uuid_v4() }

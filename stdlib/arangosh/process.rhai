@@ -1,0 +1,42 @@
+//! arangosh's `process`.
+//!
+//! ```rhai
+//! import "arangosh/process" as node_process;
+//! assert_eq(node_process::cwd(), fs::current_dir());
+//! ```
+
+import "arangosh/support/environment" as environment;
+
+export const argv = js::list(["arangosh", env::script()] + env::args());
+export const pid = process::id();
+export const platform = env::platform();
+
+export const stdout = js::object(#{ isTTY: term::is_tty(), write: |text| term::write(js::text(text)) });
+
+/// The environment variables; programs that the script starts see its changes.
+///
+/// `process::get_env() -> Object`
+///
+/// Unless it is set, `INSTANCEINFO` describes the cluster of the run, as `instanceManager.getStructure()` does.
+fn get_env() { environment::variables() }
+
+/// Ends the run.
+///
+/// `process::exit(code?: integer) -> ()`
+fn exit() { exit(()) }
+fn exit(code) { process::exit(js::int32(code)); }
+
+/// Returns the working directory.
+///
+/// `process::cwd() -> string`
+fn cwd() { fs::current_dir() }
+
+/// Returns seconds and nanoseconds on a monotonic clock, or those since an earlier result.
+///
+/// `process::hrtime(start?: List) -> List`
+fn hrtime() { hrtime(()) }
+fn hrtime(start) {
+    let earlier = if start == () { 0 } else { start[0] * 1_000_000_000 + start[1] };
+    let nanoseconds = (time::monotonic() * 1e9).to_int() - earlier;
+    js::list([nanoseconds / 1_000_000_000, nanoseconds % 1_000_000_000])
+}

@@ -1,0 +1,198 @@
+//! The methods of a server in `instanceManager.arangods`.
+//!
+//! A handle also has the members `id`, `name`, `instanceRole`, `url`, `endpoint` and `port`. What the backend cannot do
+//! throws `cluster.not_ours` or `cluster.unsupported`.
+//!
+//! ```rhai
+//! import "arangosh/instance_manager" as instanceManager;
+//! let agent = instanceManager::get_arangods()[0];
+//! assert(agent.isAgent() && agent.isRunning());
+//! ```
+
+import "arangosh/support/requests" as requests;
+import "arangosh/support/servers" as servers;
+import "arangosh/support/values" as values;
+
+/// The name in the cluster, such as `DBServer0001`; undefined for agents.
+///
+/// `server.get_shortName() -> string | ()`
+fn get_shortName() { servers::instance_of(this).short_name }
+
+/// The process id, or a stand-in that `internal.suspendExternal` accepts; null once the server has ended.
+///
+/// `server.get_pid() -> integer`
+fn get_pid() {
+    let instance = servers::instance_of(this);
+    if is_running(instance) { values::or_null(instance.pid) } else { js::NULL }
+}
+
+/// Whether the server is suspended.
+///
+/// `server.get_suspended() -> boolean`
+fn get_suspended() { servers::instance_of(this).state == "suspended" }
+
+/// `status`, and `exit` or `signal`; null while the server runs.
+///
+/// `server.get_exitStatus() -> Object`
+fn get_exitStatus() {
+    let instance = servers::instance_of(this);
+    if is_running(instance) {
+        return js::NULL;
+    }
+
+    let end = instance.exit_status ?? #{};
+    js::object(end + #{ status: if "signal" in end { "ABORTED" } else { "TERMINATED" } })
+}
+
+/// The command-line options, by name without dashes.
+///
+/// `server.get_args() -> Object`
+fn get_args() { js::value(process::parse_argv(split_options(servers::instance_of(this).arguments))) }
+
+/// The directory of the server's data; null if it has none.
+///
+/// `server.get_dataDir() -> string`
+fn get_dataDir() { values::or_null(servers::instance_of(this).data_dir) }
+
+/// The log file; null if the server has none.
+///
+/// `server.get_logFile() -> string`
+fn get_logFile() { values::or_null(servers::instance_of(this).log_file) }
+
+/// Describes the server as plain data.
+///
+/// `server.getStructure() -> Object`
+fn getStructure() {
+    let structure = js::object();
+    for name in ["name", "instanceRole", "id", "shortName", "url", "endpoint", "port", "pid", "suspended", "exitStatus"] {
+        structure[name] = this[name];
+    }
+    structure
+}
+
+/// Returns whether the server has a role, such as "dbserver".
+///
+/// `server.isRole(role: string) -> boolean`
+fn isRole(role) { this.instanceRole == role }
+
+/// Returns whether the server is an agent.
+///
+/// `server.isAgent() -> boolean`
+fn isAgent() { this.instanceRole == "agent" }
+
+/// Returns whether the server is a coordinator.
+///
+/// `server.isFrontend() -> boolean`
+fn isFrontend() { this.instanceRole == "coordinator" }
+
+/// Returns whether the server has a role, and an id, short name, URL or endpoint; both are optional.
+///
+/// `server.matches(role?: string, server?: string) -> boolean`
+fn matches() { this.matches((), ()) }
+fn matches(role) { this.matches(role, ()) }
+fn matches(role, server) {
+    (!js::truthy(role) || this.instanceRole == role)
+        && (!js::truthy(server) || server in [this.id, this.url, this.endpoint, this.shortName])
+}
+
+/// Returns whether the server has not ended.
+///
+/// `server.isRunning() -> boolean`
+fn isRunning() { is_running(servers::instance_of(this)) }
+
+/// Same as `isRunning`.
+///
+/// `server.checkArangoAlive() -> boolean`
+fn checkArangoAlive() { is_running(servers::instance_of(this)) }
+
+/// Suspends the server unless it is suspended, without waiting for its health status.
+///
+/// `server.suspend() -> boolean`
+fn suspend() {
+    let instance = servers::instance_of(this);
+    if instance.state != "suspended" {
+        instance::suspend(instance);
+    }
+    true
+}
+
+/// Resumes the server unless it is running, without waiting for its health status.
+///
+/// `server.resume() -> boolean`
+fn resume() {
+    let instance = servers::instance_of(this);
+    if instance.state != "running" {
+        instance::resume(instance);
+    }
+    true
+}
+
+/// Stops the server, or kills it, and waits until it has ended.
+///
+/// `server.shutdownArangod(force?: boolean) -> ()`
+fn shutdownArangod() { this.shutdownArangod(()) }
+fn shutdownArangod(force) {
+    let instance = servers::instance_of(this);
+    if is_running(instance) {
+        if js::truthy(force) { instance.kill() } else { instance.stop() }
+    }
+}
+
+/// Waits until the server has ended; kills it and returns false if that takes too long.
+///
+/// `server.waitForInstanceShutdown(seconds: number) -> boolean`
+fn waitForInstanceShutdown(seconds) {
+    let instance = servers::instance_of(this);
+    let deadline = time::monotonic() + seconds;
+    while is_running(instance) {
+        if time::monotonic() >= deadline {
+            instance.kill();
+            return false;
+        }
+        time::sleep(0.1);
+    }
+    true
+}
+
+/// Starts the server again with its data and further options, and waits until it responds.
+///
+/// `server.restartOneInstance(moreArgs?: Object) -> ()`
+fn restartOneInstance() { this.restartOneInstance(()) }
+fn restartOneInstance(moreArgs) { servers::instance_of(this).restart(values::data(moreArgs) ?? #{}); }
+
+/// Makes the server the current one of `arango`, in the database `_system`.
+///
+/// `server.connect() -> boolean`
+fn connect() { arango::reconnect(this.endpoint, #{ keep_credentials: true }) }
+
+/// Sets a failure point.
+///
+/// `server.debugSetFailAt(point: string) -> boolean`
+///
+/// Errors: `cluster.unsupported` for a server without failure points.
+fn debugSetFailAt(point) { js::require("arangosh/test_helper_common").debugSetFailAt(this.url, point) }
+
+/// Removes a failure point, or all of them.
+///
+/// `server.debugClearFailAt(point?: string) -> boolean`
+fn debugClearFailAt() { this.debugClearFailAt(()) }
+fn debugClearFailAt(point) { js::require("arangosh/test_helper_common").debugRemoveFailAt(this.url, point) }
+
+/// Lists the failure points that are set; none for a server without failure points.
+///
+/// `server.debugGetFailurePoints() -> List`
+fn debugGetFailurePoints() {
+    let response = requests::on_server(this.endpoint, || requests::raw("GET", "/_admin/debug/failat/all", (), ()));
+    if response.code in [404, 501] { js::list() } else { requests::checked(response).parsedBody }
+}
+
+private fn is_running(instance) { instance.state in ["running", "suspended"] }
+
+/// Splits each `--name=value` into two words.
+private fn split_options(words) {
+    let separate = [];
+    for word in words {
+        separate += if word.starts_with("--") { word.split("=", 2) } else { [word] };
+    }
+    separate
+}

@@ -1,0 +1,40 @@
+//! HTTP requests to any URL, for `internal.download` and `@arangodb/request`.
+//!
+//! ```rhai
+//! import "arangosh/support/downloads" as downloads;
+//! assert_eq(downloads::native_options(#{ followRedirects: false }), #{ follow_redirects: false });
+//! ```
+
+import "arangosh/support/values" as values;
+
+// The options of `internal.download` that `http::request` has too, with their names there.
+const NATIVE_NAMES = #{
+    followRedirects: "follow_redirects",
+    headers: "headers",
+    jwt: "jwt",
+    maxRedirects: "max_redirects",
+    password: "password",
+    returnBodyAsBuffer: "as_blob",
+    returnBodyOnError: "body_on_error",
+    timeout: "timeout",
+    username: "username",
+    verifyCertificates: "verify_certificates",
+    verifyDepth: "verify_depth",
+};
+
+/// Converts the options of `internal.download`, except `method`, to those of `http::request`.
+///
+/// `downloads::native_options(options: any) -> map`
+///
+/// Errors: `argument.invalid` for an unknown option.
+fn native_options(options) {
+    let names = global::NATIVE_NAMES;
+    let given = values::options(options, names.keys() + ["method"]);
+    given.remove("method");
+
+    let native = #{};
+    for name in given.keys() {
+        native[names[name]] = if name == "headers" { values::headers(given[name]) } else { given[name] };
+    }
+    native
+}

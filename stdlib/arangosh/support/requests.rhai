@@ -1,0 +1,118 @@
+//! Requests to the current server, with the results and errors of arangosh.
+//!
+//! ```rhai
+//! import "arangosh/support/requests" as requests;
+//! assert_eq(requests::send("GET", "/_api/version").server, "arango");
+//! ```
+
+import "arangosh/support/values" as values;
+
+/// Sends a request and returns `code`, `error`, `headers`, `body` and `parsedBody`, whatever the status.
+///
+/// `requests::raw(method: string, path: string, body: any, headers: any) -> Object`
+///
+/// A body that is not a string is sent as JSON. A status of 400 or more adds `errorNum` and `errorMessage`.
+/// Errors: `arango.unreachable`, `arango.timeout` and other transport errors.
+fn raw(method, path, body, headers) {
+    // only JSON text has the members of objects in the server's order
+    let headers = #{ accept: "application/json" } + values::headers(headers);
+    let body = if type_of(body) in ["()", "string", "blob"] { body } else { js::stringify(body) };
+    let response = switch method {
+        "GET" => arango::get_raw(path, headers),
+        "HEAD" => arango::head_raw(path, headers),
+        "DELETE" => arango::delete_raw(path, body, headers),
+        "OPTIONS" => arango::options_raw(path, body, headers),
+        "PATCH" => arango::patch_raw(path, body, headers),
+        "POST" => arango::post_raw(path, body, headers),
+        "PUT" => arango::put_raw(path, body, headers),
+    };
+    if response.code == 0 {
+        arango::check(response);
+    }
+
+    let result = js::object(#{ code: response.code, error: response.error, headers: response.headers });
+    if response.error {
+        result.errorNum = response.error_num;
+        result.errorMessage = response.error_message;
+    }
+    if "body" in response {
+        result.body = response.body;
+    }
+    if "parsed_body" in response {
+        let is_json = type_of(response.body) == "string";
+        result.parsedBody = if is_json { js::parse(response.body) } else { values::or_null(response.parsed_body) };
+    }
+    result
+}
+
+/// Returns the body of a result of `raw`, parsed if possible; the status if there is no body.
+///
+/// `requests::body_of(response: Object) -> any`
+fn body_of(response) { response.parsedBody ?? response.body ?? js::omit(response, ["headers"]) }
+
+/// Returns a result without its member `error`.
+///
+/// `requests::checked(result: any) -> any`
+///
+/// Errors: an ArangoError if `error` is true, or if there is no result.
+fn checked(result) {
+    if !values::is_given(result) {
+        throw js::arango_error(#{ errorNum: errors::INTERNAL, errorMessage: "the request has no result" });
+    }
+
+    let result = js::value(result);
+    if js::typeof(result) != "object" || js::is_list(result) {
+        return result;
+    }
+    if js::truthy(result.error) {
+        let has_error_body = js::truthy(js::get(result, "parsedBody.error"));
+        throw js::arango_error(if has_error_body { result.parsedBody } else { result });
+    }
+
+    result.remove("error");
+    result
+}
+
+/// Sends a request and returns the body of a successful response.
+///
+/// `requests::send(method: string, path: string, body?: any) -> any`
+///
+/// Errors: an ArangoError with the server's `errorNum`; those of `raw`.
+fn send(method, path) { send(method, path, ()) }
+fn send(method, path, body) { successful_body(raw(method, path, body, ())) }
+
+/// Like `send`, but returns `()` in place of one error, such as "not found".
+///
+/// `requests::send_unless(error_num: integer, method: string, path: string, body?: any) -> any`
+fn send_unless(error_num, method, path) { send_unless(error_num, method, path, ()) }
+fn send_unless(error_num, method, path, body) {
+    let response = raw(method, path, body, ());
+    if response.errorNum == error_num { () } else { successful_body(response) }
+}
+
+/// Returns the prefix of paths in a database.
+///
+/// `requests::database_path(database: string) -> string`
+fn database_path(database) { "/_db/" + values::encoded(database) }
+
+/// Calls a function while another server is the current one, with the same credentials.
+///
+/// `requests::on_server(endpoint: string, action: function) -> any`
+///
+/// Errors: those of `arango::reconnect` and of `action`.
+fn on_server(endpoint, action) {
+    let handle = arango::handle();
+    let database = arango::database();
+    arango::reconnect(endpoint, #{ keep_credentials: true });
+    js::finally(action, || {
+        arango::use_handle(handle);
+        arango::set_database(database);
+    })
+}
+
+private fn successful_body(response) {
+    if response.error {
+        checked(response);
+    }
+    checked(body_of(response))
+}

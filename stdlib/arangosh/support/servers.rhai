@@ -1,0 +1,146 @@
+//! The cluster that translated scripts see, and the handles of its servers.
+//!
+//! ```rhai
+//! import "arangosh/support/servers" as servers;
+//! assert(servers::with_role("agent")[0].isAgent());
+//! ```
+
+import "arangosh/support/values" as values;
+
+// Scripts store members of their own in a handle, so there is only one for each server.
+const HANDLES = js::object();
+
+// Has `cluster` once a cluster was adopted, because the run has only endpoints.
+const ADOPTED = js::object();
+
+/// Returns the cluster of the run; for a run with only an endpoint, the cluster behind that.
+///
+/// `servers::current() -> Cluster`
+///
+/// Errors: `cluster.start`; those of the agency.
+fn current() {
+    try {
+        return cluster::current();
+    } catch (error) {
+        if errors::normalize(error).kind != "cluster.not_ours" {
+            throw error;
+        }
+    }
+
+    let adopted = global::ADOPTED;
+    if !("cluster" in adopted) {
+        adopted.cluster = cluster::adopt(discover());
+    }
+    adopted.cluster
+}
+
+/// Returns the manager that `agency_manager` and its kin take.
+///
+/// `servers::manager() -> map`
+fn manager() { #{ agency: agency::current(), cluster: current() } }
+
+/// Lists the servers with a role, or all: agents, DB-servers, coordinators.
+///
+/// `servers::with_role(role?: string) -> [server]`
+fn with_role() { with_role(()) }
+fn with_role(role) {
+    let instances = current().instances().filter(|instance| role == () || instance.role == role);
+    js::list(instances.map(|instance| handle_of(instance)))
+}
+
+/// Finds the instance for a handle, an id, a name, a short name, a URL or an endpoint.
+///
+/// `servers::instance_of(server: any) -> Instance`
+///
+/// Errors: `cluster.unknown_server`.
+fn instance_of(server) { current().find(if type_of(server) == "string" { server } else { server.name }) }
+
+/// Finds the instance with a process id, which is a stand-in for servers inside this process.
+///
+/// `servers::instance_with_pid(pid: integer) -> Instance | ()`
+fn instance_with_pid(pid) {
+    // a script that signals a process of its own must not start the run's servers
+    if js::is_empty(global::HANDLES) {
+        return;
+    }
+    current().instances().find(|instance| instance.pid == pid)
+}
+
+/// Returns the handle of an instance.
+///
+/// `servers::handle_of(instance: Instance) -> server`
+fn handle_of(instance) {
+    let handles = global::HANDLES;
+    let key = `${instance.cluster.number}/${instance.name}`;
+    if !(key in handles) {
+        let status = instance.status();
+        handles[key] = js::assign(js::create(js::require("arangosh/server")), #{
+            endpoint: status.endpoint,
+            id: status.id,
+            instanceRole: status.role,
+            name: status.name,
+            port: status.port,
+            url: status.url,
+        });
+    }
+    handles[key]
+}
+
+/// Lists the servers that clients talk to: the coordinators, or the agents if there are none.
+///
+/// `servers::frontends() -> [server]`
+fn frontends() {
+    let coordinators = with_role("coordinator");
+    if js::is_empty(coordinators) { with_role("agent") } else { coordinators }
+}
+
+/// Returns the options of arangosh's test runner that describe the cluster.
+///
+/// `servers::options() -> Object`
+fn options() {
+    let cluster = current();
+    js::object(#{
+        agencySize: cluster.instances("agent").len(),
+        cluster: true,
+        coordinators: cluster.instances("coordinator").len(),
+        dbServers: cluster.instances("dbserver").len(),
+        isInstrumented: false,
+        skipServerJS: !cluster.capabilities().real_servers,
+    })
+}
+
+/// Describes the cluster as plain data, without secrets.
+///
+/// `servers::structure() -> Object`
+fn structure() {
+    let frontends = frontends();
+    js::object(#{
+        arangods: js::map(with_role(), |server| server.getStructure()),
+        endpoint: frontends[0].endpoint,
+        endpoints: js::map(frontends, "endpoint"),
+        options: options(),
+        rootDir: fs::temp_dir(),
+        url: frontends[0].url,
+        urls: js::map(frontends, "url"),
+    })
+}
+
+/// The servers by role, as `cluster::adopt` takes them: those of INSTANCEINFO, or else those that the agency knows.
+private fn discover() {
+    let found = #{ agents: [], dbservers: [], coordinators: [] };
+    if env::has("INSTANCEINFO") {
+        for server in json::parse(env::get("INSTANCEINFO")).arangods {
+            found[server.instanceRole + "s"].push(#{ endpoint: server.endpoint, id: server.id, name: server.name });
+        }
+        return found;
+    }
+
+    let agency = agency::current();
+    found.agents = agency.agents().map(|agent| #{ endpoint: agent.endpoint, id: agent.id });
+    let health = agency.get("Supervision/Health") ?? #{};
+    for id in health.keys() {
+        let group = if id.starts_with("CRDN-") { "coordinators" } else { "dbservers" };
+        found[group].push(#{ endpoint: health[id].Endpoint, id: id });
+    }
+    found
+}

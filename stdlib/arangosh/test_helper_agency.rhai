@@ -1,0 +1,56 @@
+//! The member `agency` of arangosh's `@arangodb/test-helper`: a part of `arangosh/agency_mgr`, with the same errors.
+//!
+//! ```rhai
+//! import "arangosh/test_helper_agency" as helper_agency;
+//! helper_agency::set("Test/colour", "green");
+//! assert_eq(helper_agency::get("Test/colour").arango.Test.colour, "green");
+//! ```
+
+import "agency_manager" as am;
+import "arangosh/agency_mgr" as agencyMgr;
+
+/// Reads a key and returns the tree from the root; a JWT replaces the credentials of the run.
+///
+/// `test_helper_agency::get(key: string, token?: string) -> Object`
+fn get(key) { get(key, ()) }
+fn get(key, token) {
+    if !js::truthy(token) {
+        return agencyMgr::get(key);
+    }
+
+    let manager = am::connect(agency::current().endpoints(), #{ jwt_token: token, learn_leaders: true });
+    js::value(am::get_tree(manager, key))
+}
+
+/// Sets a key and returns `results`.
+///
+/// `test_helper_agency::set(key: string, value: any) -> Object`
+fn set(key, value) { agencyMgr::set(key, value) }
+
+/// Removes a key and returns `results`.
+///
+/// `test_helper_agency::remove(key: string) -> Object`
+fn remove(key) { agencyMgr::remove(key) }
+
+/// Increments a key and returns true.
+///
+/// `test_helper_agency::increaseVersion(key: string) -> boolean`
+fn increaseVersion(key) {
+    agencyMgr::increaseVersion(key);
+    true
+}
+
+/// Posts a body to `/_api/agency/OPERATION` and returns the parsed response.
+///
+/// `test_helper_agency::call_(operation: string, body: List) -> any`
+fn call_(operation, body) { agencyMgr::call_(operation, body) }
+
+/// Sends write transactions and returns `results`.
+///
+/// `test_helper_agency::write(body: List) -> Object`
+fn write(body) { agencyMgr::write(body) }
+
+/// Sends transactions that read and write, and returns their results.
+///
+/// `test_helper_agency::transact(body: List) -> List`
+fn transact(body) { agencyMgr::transact(body) }

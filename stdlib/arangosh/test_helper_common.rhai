@@ -1,0 +1,324 @@
+//! arangosh's module `@arangodb/test-helper-common`: finds the servers of the run, and reads their metrics.
+//!
+//! A role is "agent", "dbserver" or "coordinator".
+//!
+//! ```rhai
+//! import "arangosh/test_helper_common" as helper;
+//! let agent = helper::getAgents()[0];
+//! assert_eq(helper::getEndpointById(agent.id), agent.endpoint);
+//! ```
+
+import "agency_manager" as am;
+import "arangosh/arango" as connection;
+import "arangosh/internal" as internal;
+import "arangosh/support/fail_points" as fail_points;
+import "arangosh/support/requests" as requests;
+import "arangosh/support/servers" as servers;
+import "arangosh/support/values" as values;
+import "recovery" as recovery;
+import "wait" as wait;
+
+export const agency = js::require("arangosh/test_helper_agency");
+
+// The members of a suite that are not tests.
+const SUITE_HOOKS = ["internal", "setUp", "setUpAll", "tearDown", "tearDownAll"];
+
+const RECONNECT_TRIES = 6;
+
+/// Returns `instanceManager`.
+///
+/// `test_helper_common::getInstanceInfo() -> Object`
+fn getInstanceInfo() { js::require("arangosh/instance_manager") }
+
+/// Lists the servers with a role.
+///
+/// `test_helper_common::getServersByType(role: string) -> [server]`
+fn getServersByType(role) { servers::with_role(role.to_lower()) }
+
+/// Lists the servers with a role.
+///
+/// `test_helper_common::getServers(role: string) -> [server]`
+///
+/// Errors: an Error if there is none.
+fn getServers(role) {
+    let found = getServersByType(role);
+    if js::is_empty(found) {
+        throw js::error(`the cluster has no server with the role '${role}'`);
+    }
+    found
+}
+
+/// Lists the agents, like `getServers`.
+///
+/// `test_helper_common::getAgents() -> [server]`
+fn getAgents() { getServers("agent") }
+
+/// Lists the DB-servers, like `getServers`.
+///
+/// `test_helper_common::getDBServers() -> [server]`
+fn getDBServers() { getServers("dbserver") }
+
+/// Lists the coordinators, like `getServers`.
+///
+/// `test_helper_common::getCoordinators() -> [server]`
+fn getCoordinators() { getServers("coordinator") }
+
+/// Lists the agents.
+///
+/// `test_helper_common::getCtrlAgents() -> [server]`
+fn getCtrlAgents() { getServersByType("agent") }
+
+/// Lists the DB-servers.
+///
+/// `test_helper_common::getCtrlDBServers() -> [server]`
+fn getCtrlDBServers() { getServersByType("dbserver") }
+
+/// Lists the coordinators.
+///
+/// `test_helper_common::getCtrlCoordinators() -> [server]`
+fn getCtrlCoordinators() { getServersByType("coordinator") }
+
+/// Returns the server with an id; undefined if there is none.
+///
+/// `test_helper_common::getServerById(id: string) -> server`
+fn getServerById(id) { js::find(servers::with_role(), |server| server.id == id) }
+
+/// Returns the URL of the server with an id or a short name.
+///
+/// `test_helper_common::getUrlById(id: string) -> string`
+///
+/// Errors: `cluster.unknown_server`.
+fn getUrlById(id) { servers::instance_of(id).url }
+
+/// Returns the endpoint of the server with an id or a short name.
+///
+/// `test_helper_common::getEndpointById(id: string) -> string`
+///
+/// Errors: `cluster.unknown_server`.
+fn getEndpointById(id) { servers::instance_of(id).endpoint }
+
+/// Lists the URLs of the servers with a role.
+///
+/// `test_helper_common::getEndpointsByType(role: string) -> List`
+fn getEndpointsByType(role) { js::map(getServersByType(role), "url") }
+
+/// Lists the URLs of the servers with a role, like `getServers`.
+///
+/// `test_helper_common::getEndpoints(role: string) -> List`
+fn getEndpoints(role) { js::map(getServers(role), "url") }
+
+/// Lists the URLs of the agents.
+///
+/// `test_helper_common::getAgentEndpoints() -> List`
+fn getAgentEndpoints() { getEndpoints("agent") }
+
+/// Lists the URLs of the DB-servers.
+///
+/// `test_helper_common::getDBServerEndpoints() -> List`
+fn getDBServerEndpoints() { getEndpoints("dbserver") }
+
+/// Lists the URLs of the coordinators.
+///
+/// `test_helper_common::getCoordinatorEndpoints() -> List`
+fn getCoordinatorEndpoints() { getEndpoints("coordinator") }
+
+/// Returns a number that is new in the cluster.
+///
+/// `test_helper_common::uniqid() -> integer`
+fn uniqid() { am::next_id(agency::current()) }
+
+/// Returns whether this program was built with a property: "arm" may be true; "asan", "coverage" and others are not.
+///
+/// `test_helper_common::versionHas(name: string) -> boolean`
+fn versionHas(name) { name == "arm" && env::arch() in ["arm", "aarch64"] }
+
+/// Returns whether the current server is of the Enterprise Edition.
+///
+/// `test_helper_common::isEnterprise() -> boolean`
+fn isEnterprise() { internal::isEnterprise() }
+
+/// Copies the members of a suite to another one, and appends a suffix to the names of all but the hooks.
+///
+/// `test_helper_common::deriveTestSuite(from: Object, to: Object, suffix: string, skip?: List) -> ()`
+///
+/// Errors: an Error for a name that `to` has already.
+fn deriveTestSuite(from, to, suffix) { deriveTestSuite(from, to, suffix, ()) }
+fn deriveTestSuite(from, to, suffix, skip) {
+    for name in js::difference(js::keys(from), values::given_or(skip, [])) {
+        let derived = if name in global::SUITE_HOOKS { name } else { name + suffix };
+        if js::has(to, [derived]) {
+            throw js::error(`the suite already has a member '${derived}'`);
+        }
+        to[derived] = from[name];
+    }
+}
+
+/// Lists the planned servers of the first shard of a collection, leader first.
+///
+/// `test_helper_common::findCollectionServers(database: string, name: string, version?: string) -> List`
+///
+/// For replication version "2" they are the participants of the shard's log.
+fn findCollectionServers(database, name) { findCollectionServers(database, name, ()) }
+fn findCollectionServers(database, name, version) {
+    let path = `${requests::database_path(database)}/_api/collection/${values::encoded(name)}/shards?details=true`;
+    let shards = requests::send("GET", path).shards;
+    let shard = js::keys(shards)[0];
+    if js::text(version) != "2" {
+        return shards[shard];
+    }
+
+    let id = recovery::shards_to_logs(agency::current(), database, name)[shard];
+    let plan = am::get_at(agency::current(), `Plan/ReplicatedLogs/${database}/${id}`);
+    let leader = plan.currentTerm?.leader?.serverId;
+    js::sort_by(plan.participantsConfig.participants.keys(), |server| if server == leader { 0 } else { 1 })
+}
+
+/// Waits until each shard of a collection has all its planned followers, and at least so many.
+///
+/// `test_helper_common::waitForShardsInSync(name: string, seconds?: number, followers?: integer) -> ()`
+///
+/// Errors: `wait.timeout`, after 300 seconds by default.
+fn waitForShardsInSync(name) { waitForShardsInSync(name, (), ()) }
+fn waitForShardsInSync(name, seconds) { waitForShardsInSync(name, seconds, ()) }
+fn waitForShardsInSync(name, seconds, followers) {
+    let check = || {
+        let shards = requests::send("GET", "/_admin/cluster/shardDistribution").results[name];
+        js::every(js::keys(shards.Plan), |shard| {
+            let in_sync = js::size(shards.Current[shard]?.followers);
+            in_sync == js::size(shards.Plan[shard].followers) && in_sync >= values::given_or(followers, 0)
+        })
+    };
+
+    // only the timeout ends the wait: each try takes at least 0.1 s
+    let timeout = values::given_or(seconds, 300);
+    let limits = #{ timeout: timeout, max_tries: js::ceil(timeout * 10) + 1 };
+    wait::wait_for(check, limits + #{ label: `the shards of ${name} are in sync` });
+}
+
+/// Requests the metrics of a server, and returns the response like `arango.GET_RAW`.
+///
+/// `test_helper_common::getRawMetric(endpoint: string, query?: string) -> Object`
+fn getRawMetric(endpoint) { getRawMetric(endpoint, ()) }
+fn getRawMetric(endpoint, query) {
+    requests::on_server(endpoint, || connection::GET_RAW("/_admin/metrics" + values::given_or(query, "")))
+}
+
+/// Returns the metrics of a server as text.
+///
+/// `test_helper_common::getAllMetric(endpoint: string, query?: string) -> string`
+///
+/// Errors: an ArangoError if the request fails.
+fn getAllMetric(endpoint) { getAllMetric(endpoint, ()) }
+fn getAllMetric(endpoint, query) { requests::checked(getRawMetric(endpoint, query)).body }
+
+/// Returns the sum of the samples of a server whose names begin with `name`.
+///
+/// `test_helper_common::getMetric(endpoint: string, name: string) -> number`
+///
+/// Errors: an Error if there is none.
+fn getMetric(endpoint, name) { sum_of_samples([getAllMetric(endpoint)], name) }
+
+/// Like `getMetric`, for the current server.
+///
+/// `test_helper_common::getMetricSingle(name: string) -> number`
+fn getMetricSingle(name) { sum_of_samples([requests::send("GET", "/_admin/metrics")], name) }
+
+/// Lists the metrics of the "dbservers" (default), the "coordinators" or "all" of them, as text.
+///
+/// `test_helper_common::getAllMetricsFromEndpoints(roles?: string) -> List`
+fn getAllMetricsFromEndpoints() { getAllMetricsFromEndpoints(()) }
+fn getAllMetricsFromEndpoints(roles) {
+    let urls = switch values::given_or(roles, "") {
+        "" | "dbservers" => getDBServerEndpoints(),
+        "coordinators" => getCoordinatorEndpoints(),
+        "all" => js::concat(getDBServerEndpoints(), getCoordinatorEndpoints()),
+        _ => throw js::error(`roles must be "dbservers", "coordinators" or "all", not "${roles}"`),
+    };
+    js::map(urls, |url| getAllMetric(url))
+}
+
+/// Returns the sum of a metric over the servers of `getAllMetricsFromEndpoints`; a list for a list of names.
+///
+/// `test_helper_common::getCompleteMetricsValues(names: any, roles?: string) -> any`
+fn getCompleteMetricsValues(names) { getCompleteMetricsValues(names, ()) }
+fn getCompleteMetricsValues(names, roles) {
+    let texts = getAllMetricsFromEndpoints(roles);
+    if type_of(names) == "string" { sum_of_samples(texts, names) } else { js::map(names, |name| sum_of_samples(texts, name)) }
+}
+
+/// Returns the checksum of a server's copy of a shard of the current database.
+///
+/// `test_helper_common::getChecksum(endpoint: string, shard: string) -> string`
+fn getChecksum(endpoint, shard) {
+    let path = `${requests::database_path(arango::database())}/_api/collection/${values::encoded(shard)}/checksum`;
+    requests::on_server(endpoint, || requests::send("GET", path).checksum)
+}
+
+/// Writes a message to the log of the current server; the response is not checked.
+///
+/// `test_helper_common::logServer(message: string, level?: string, id?: string, topic?: string) -> any`
+fn logServer(message) { logServer(message, (), (), ()) }
+fn logServer(message, level) { logServer(message, level, (), ()) }
+fn logServer(message, level, id) { logServer(message, level, id, ()) }
+fn logServer(message, level, id, topic) {
+    let entry = js::object(#{ message: message, level: values::given_or(level, "info"), ID: id, topic: topic });
+    connection::POST("/_admin/log", [entry])
+}
+
+/// Waits until the current server has updated the estimates of its indexes; the response is not checked.
+///
+/// `test_helper_common::waitForEstimatorSync() -> ()`
+fn waitForEstimatorSync() { connection::GET("/_admin/wal/wait_for_estimator_sync"); }
+
+/// Like `arango.reconnect`, with up to six tries.
+///
+/// `test_helper_common::reconnectRetry(endpoint: string, database?: string, user?: string, password?: string) ->
+/// boolean`
+fn reconnectRetry(endpoint) { reconnectRetry(endpoint, (), (), ()) }
+fn reconnectRetry(endpoint, database) { reconnectRetry(endpoint, database, (), ()) }
+fn reconnectRetry(endpoint, database, user) { reconnectRetry(endpoint, database, user, ()) }
+fn reconnectRetry(endpoint, database, user, password) {
+    let options = #{ max_tries: global::RECONNECT_TRIES, policy: "removal", kinds: ["arango.unreachable", "arango.timeout"] };
+    wait::retry(|| connection::reconnect(endpoint, database, user, password, false), options)
+}
+
+/// Returns whether a server has failure points.
+///
+/// `test_helper_common::debugCanUseFailAt(server: string) -> boolean`
+fn debugCanUseFailAt(server) { servers::instance_of(server).request("GET", "/_admin/debug/failat").body == "true" }
+
+/// Sets a failure point on a server.
+///
+/// `test_helper_common::debugSetFailAt(server: string, point: string) -> boolean`
+///
+/// Errors: `cluster.unsupported` for a server without failure points.
+fn debugSetFailAt(server, point) {
+    fail_points::set_on(point, (), server);
+    true
+}
+
+/// Removes a failure point from a server.
+///
+/// `test_helper_common::debugRemoveFailAt(server: string, point: string) -> boolean`
+fn debugRemoveFailAt(server, point) {
+    fail_points::clear_on(point, (), server);
+    true
+}
+
+/// Removes all failure points from a server.
+///
+/// `test_helper_common::debugClearFailAt(server: string) -> boolean`
+fn debugClearFailAt(server) { debugRemoveFailAt(server, ()) }
+
+private fn sum_of_samples(texts, name) {
+    let samples = [];
+    for text in texts {
+        samples += text.split("\n").filter(|line| line.starts_with(name));
+    }
+    if samples.is_empty() {
+        throw js::error(`there is no metric '${name}'`);
+    }
+
+    // the value follows the labels, or the name if there are none
+    js::sum(samples.map(|line| js::parse_float(js::replace(line, js::regex(`^(.*\}|\S+)`), ""))))
+}
