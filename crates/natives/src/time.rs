@@ -16,6 +16,20 @@ use agencysh_runtime::prelude::*;
 #[derive(Default)]
 struct MonotonicStart(OnceLock<Instant>);
 
+/// Parses RFC 3339, and the shorter forms of ISO 8601 that other programs write.
+fn parse_timestamp(text: &str) -> std::result::Result<OffsetDateTime, ::time::error::Parse> {
+    let (date, time) = text.split_once(['T', 't', ' ']).unwrap_or((text, "00:00Z"));
+    let (time, zone) = time.split_at(time.find(['Z', 'z', '+', '-']).unwrap_or(time.len()));
+
+    let seconds = if time.len() == "hh:mm".len() { ":00" } else { "" };
+    let zone = match zone.split_at_checked("+hh".len()) {
+        Some((hours, "")) => format!("{hours}:00"),
+        Some((hours, minutes)) if !minutes.starts_with(':') => format!("{hours}:{minutes}"),
+        _ => zone.to_owned(),
+    };
+    OffsetDateTime::parse(&format!("{date}T{time}{seconds}{zone}"), &Rfc3339)
+}
+
 /// Converts Unix seconds; the current time by default.
 #[allow(
     clippy::cast_possible_truncation,
@@ -113,7 +127,8 @@ pub(super) mod natives {
     ///
     /// `time::parse_iso8601(text: string) -> float`
     ///
-    /// `text` has a time zone, such as `2024-01-02T03:04:05.678Z` or `...+01:00`; a date alone means midnight in UTC.
+    /// `text` has a time zone, such as `2024-01-02T03:04:05.678Z`, `...+01:00` or `...+0100`; the seconds are optional.
+    /// A date alone means midnight in UTC.
     /// Errors: `time.malformed` (SyntaxError).
     /// arangosh equivalent: `Date.parse(text)`.
     ///
@@ -123,15 +138,13 @@ pub(super) mod natives {
     /// ```
     fn parse_iso8601(text: &str) -> Result<FLOAT> {
         let text = text.trim();
-        let midnight = if text.contains(['T', 't', ' ']) { "" } else { "T00:00:00Z" };
-        let moment =
-            OffsetDateTime::parse(&format!("{text}{midnight}"), &Rfc3339).map_err(|error| {
-                NativeError::without_number(
-                    "time.malformed",
-                    ErrorName::SyntaxError,
-                    format!("invalid ISO 8601 timestamp '{text}': {error}"),
-                )
-            })?;
+        let moment = parse_timestamp(text).map_err(|error| {
+            NativeError::without_number(
+                "time.malformed",
+                ErrorName::SyntaxError,
+                format!("invalid ISO 8601 timestamp '{text}': {error}"),
+            )
+        })?;
         #[allow(
             clippy::cast_precision_loss,
             reason = "microseconds of current timestamps fit a float"

@@ -123,6 +123,9 @@ fn timestamps_round_trip_through_iso8601() {
     let engine = TestEngine::new();
     assert_eq!(engine.eval_string("time::iso8601(1704164645.678)"), "2024-01-02T03:04:05.678Z");
     engine.assert_true("time::parse_iso8601(\"2024-01-02T04:04:05.678+01:00\") == 1704164645.678");
+    for short in ["2024-01-02T04:04:00+0100", "2024-01-02T03:04Z", "2024-01-02 01:04-02"] {
+        engine.assert_true(&format!("time::parse_iso8601(\"{short}\") == 1704164640.0"));
+    }
     assert_eq!(engine.error("time::parse_iso8601(\"soon\")")["name"].to_string(), "SyntaxError");
     assert_eq!(engine.error_num("time::iso8601(1e300)"), 10);
 }
