@@ -2,10 +2,13 @@
 //!
 //! `FILE` stands for `run FILE` and `-e CODE` for `eval CODE`. Options of arangosh that only have another name are
 //! aliases of ours; here are those that need more: scripts to run, booleans with a value, and options that only concern V8.
+//! As in arangosh, they may come from a configuration file, and `@NAME@` in their values is an environment variable.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
 use std::path::PathBuf;
+
+use super::config_file::ConfigFiles;
 
 /// An option of arangosh.
 #[derive(Clone, Copy)]
@@ -52,6 +55,15 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
     ("compress-request-threshold", IGNORED_VALUE),
 ];
 
+/// Our options that replace one of a configuration file, besides the option itself.
+const OVERRIDES: &[(&str, &[&str])] = &[
+    ("server.endpoint", &["--topology", "--embedded", "--processes"]),
+    ("server.username", &["--jwt-secret-file", "--jwt-token"]),
+    ("server.password", &["--jwt-secret-file", "--jwt-token", "--password-file"]),
+    ("server.jwt-secret-keyfile", &["--jwt-token", "--username"]),
+    ("server.jwt-token", &["--jwt-secret-file", "--username"]),
+];
+
 /// A script given by an option of arangosh.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ScriptAction {
@@ -73,27 +85,39 @@ pub(super) struct RewrittenArgs {
 }
 
 /// Rewrites everything before the first command or script; their own arguments stay as they are.
-pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> RewrittenArgs {
+///
+/// # Errors
+/// A configuration file cannot be read or is invalid.
+pub(super) fn rewrite(
+    argv: Vec<OsString>,
+    command: &clap::Command,
+) -> Result<RewrittenArgs, String> {
     let mut rest = VecDeque::from(argv);
     let mut result = RewrittenArgs::default();
     result.args.extend(rest.pop_front());
-    let mut script_tail = 0;
+
+    let mut config = ConfigFiles::default();
+    // names of the options that have been translated
+    let mut given = Vec::new();
+    let (mut has_command, mut script_tail) = (false, 0);
     while let Some(arg) = rest.pop_front() {
         let text = arg.to_str().unwrap_or_default();
         let has_steps = !result.steps.is_empty();
         match text {
             "--" if has_steps => result.script_args.extend(rest.drain(..).map(lossy)),
-            "-c" | "--configuration" if rest.front().is_some_and(|file| file == "none") => {
-                rest.pop_front();
-                result.has_arangosh_options = true;
-            }
             "-e" if !has_steps => {
                 result.args.push("eval".into());
+                has_command = true;
                 break;
             }
             _ if text.len() > 1 && text.starts_with('-') && text != "--" => {
-                if translate_option(text, &mut rest, &mut result) {
+                if take_config_option(text, &mut rest, &mut config) {
                     result.has_arangosh_options = true;
+                } else if let Some((name, value)) = take_arangosh_option(text, &mut rest)
+                    && translate_option(name, &config.expand(&value), &mut result)
+                {
+                    result.has_arangosh_options = true;
+                    given.push(name);
                 } else {
                     let value = takes_value(text, command).then(|| rest.pop_front()).flatten();
                     result.args.push(arg);
@@ -116,49 +140,141 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Rewritten
                     }
                     script_tail = rest.len();
                 }
+                has_command = true;
                 break;
             }
         }
     }
     result.args.extend(rest);
 
-    // clap does not tell which alias it has matched; only those of arangosh have dots
-    let ours = &result.args[..result.args.len() - script_tail];
-    let ours = ours.iter().filter_map(|arg| arg.to_str()).take_while(|arg| *arg != "--");
-    let mut names = ours.map(|arg| arg.split_once('=').map_or(arg, |(name, _)| name));
-    let has_alias = names.any(|name| name.contains('.') && is_known_option(name, command));
-    result.has_arangosh_options |= has_alias;
-    result
+    let end = result.args.len() - script_tail;
+    let end = result.args[..end].iter().position(|arg| arg == "--").unwrap_or(end);
+    result.has_arangosh_options |= expand_aliases(&mut result.args[..end], command, &config);
+
+    let from_files = configured_options(&config, &given, &result.args[..end], command)?;
+    if !has_command && result.steps.is_empty() {
+        result.steps = from_files.steps;
+    }
+    let after_program = result.args.len().min(1);
+    result.args.splice(after_program..after_program, from_files.args);
+    Ok(result)
 }
 
-/// Translates an option of arangosh and takes its value from `rest`; returns false for other options.
-fn translate_option(text: &str, rest: &mut VecDeque<OsString>, result: &mut RewrittenArgs) -> bool {
-    let Some(option) = text.strip_prefix("--") else { return false };
-    let (name, value) = match option.split_once('=') {
-        Some((name, value)) => (name, Some(value.to_owned())),
-        None => (option, None),
-    };
-    let known = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name);
-    let Some((_, option)) = known else { return false };
-    if let Flag(if_true, if_false) = option {
-        let is_bool = |next: &mut OsString| next.to_str().and_then(parse_bool).is_some();
-        let value = value.or_else(|| rest.pop_front_if(is_bool).map(lossy));
-        let Some(is_set) = value.map_or(Some(true), |value| parse_bool(&value)) else {
-            return false;
-        };
-        result.args.extend(if is_set { if_true } else { if_false }.map(OsString::from));
-        return true;
+/// Takes `-c FILE` or `--define KEY=VALUE`; returns false for other options, and if the value is missing.
+fn take_config_option(text: &str, rest: &mut VecDeque<OsString>, config: &mut ConfigFiles) -> bool {
+    let (name, value) = split_option(text);
+    if !["-c", "--config", "--configuration", "--define"].contains(&name) {
+        return false;
     }
-    // clap reports an option without its value
-    let Some(value) = value.or_else(|| rest.pop_front().map(lossy)) else { return false };
+    let Some(value) = value.map(str::to_owned).or_else(|| rest.pop_front().map(lossy)) else {
+        return false;
+    };
+
+    if name == "--define" {
+        config.define(&value);
+    } else {
+        config.add(config.expand(&value).into());
+    }
+    true
+}
+
+/// Returns name and value of one of [`ARANGOSH_OPTIONS`]; the value may be the first of `rest`.
+fn take_arangosh_option(
+    text: &str,
+    rest: &mut VecDeque<OsString>,
+) -> Option<(&'static str, String)> {
+    let (name, value) = split_option(text.strip_prefix("--")?);
+    let (name, option) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name)?;
+
+    let value = match (value, option) {
+        (Some(value), _) => value.to_owned(),
+        (None, Flag(..)) => {
+            let is_bool = |next: &mut OsString| next.to_str().and_then(parse_bool).is_some();
+            rest.pop_front_if(is_bool).map_or_else(|| "true".to_owned(), lossy)
+        }
+        // clap reports an option without its value
+        (None, _) => lossy(rest.pop_front()?),
+    };
+    Some((name, value))
+}
+
+/// Adds what one of [`ARANGOSH_OPTIONS`] means here; returns false for other options and for invalid booleans.
+fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> bool {
+    let Some((_, option)) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name) else {
+        return false;
+    };
     match option {
-        Script(action) => result.steps.push(action(value)),
+        Flag(if_true, if_false) => {
+            let Some(is_set) = parse_bool(value) else { return false };
+            result.args.extend(if is_set { if_true } else { if_false }.map(OsString::from));
+        }
+        Script(action) => result.steps.push(action(value.to_owned())),
         // 0 seconds mean no deadline
         Value(Some("--deadline=")) if value == "0" => {}
         Value(Some(ours)) => result.args.push(format!("{ours}{value}").into()),
-        Value(None) | Flag(..) => {}
+        Value(None) => {}
     }
     true
+}
+
+/// Expands the values of the options that are aliases of ours, and returns whether there are any.
+fn expand_aliases(args: &mut [OsString], command: &clap::Command, config: &ConfigFiles) -> bool {
+    let (mut has_alias, mut is_value) = (false, false);
+    for arg in args {
+        let text = arg.to_str().unwrap_or_default();
+        let (name, value) = split_option(text);
+        // clap does not tell which alias it has matched; only those of arangosh have dots
+        let is_alias = !is_value && name.contains('.') && is_known_option(name, command);
+        let has_value = is_value || is_alias && value.is_some();
+
+        has_alias |= is_alias;
+        is_value = is_alias && takes_value(text, command);
+        if has_value && text.contains('@') {
+            *arg = config.expand(text).into();
+        }
+    }
+    has_alias
+}
+
+/// Returns the options of the configuration files, except those that the command line replaces: by the names in
+/// `given`, or by one of `args`.
+fn configured_options(
+    config: &ConfigFiles,
+    given: &[&str],
+    args: &[OsString],
+    command: &clap::Command,
+) -> Result<RewrittenArgs, String> {
+    let names = command.get_arguments().flat_map(|argument| {
+        argument.get_all_aliases().unwrap_or_default().into_iter().chain(argument.get_long())
+    });
+    let translated = ARANGOSH_OPTIONS.iter().map(|(name, _)| *name);
+    let known: Vec<&str> = names.filter(|name| name.contains('.')).chain(translated).collect();
+
+    let is_given = |option: &str| {
+        let argument = command.get_arguments().find(|argument| is_named(argument, option));
+        let mut names = args.iter().filter_map(|arg| Some(split_option(arg.to_str()?).0));
+        argument.is_some_and(|argument| {
+            names.any(|name| name.starts_with('-') && is_named(argument, name))
+        })
+    };
+    let is_replaced = |name: &str| {
+        let mut overrides = OVERRIDES.iter().filter(|(option, _)| *option == name);
+        given.contains(&name) || overrides.any(|(_, ours)| ours.iter().copied().any(is_given))
+    };
+
+    let mut result = RewrittenArgs::default();
+    for (name, value) in config.read(&known)? {
+        if !is_replaced(&name) && !translate_option(&name, &value, &mut result) {
+            result.args.push(format!("--{name}={value}").into());
+        }
+    }
+    result.args.retain(|arg| !is_given(split_option(&arg.to_string_lossy()).0));
+    Ok(result)
+}
+
+/// Splits `NAME=VALUE` or `NAME`.
+fn split_option(text: &str) -> (&str, Option<&str>) {
+    text.split_once('=').map_or((text, None), |(name, value)| (name, Some(value)))
 }
 
 /// Takes the options of `run` and its script from `rest`; returns false if the script's arguments are separated already.
@@ -183,7 +299,7 @@ fn take_script(
 
 /// Returns whether an argument is an option of ours or of `run`, with or without a value.
 fn is_known_option(text: &str, command: &clap::Command) -> bool {
-    let option = text.split_once('=').map_or(text, |(option, _)| option);
+    let (option, _) = split_option(text);
     let run = command.find_subcommand("run").into_iter().flat_map(clap::Command::get_arguments);
     command.get_arguments().chain(run).any(|argument| is_named(argument, option))
 }
@@ -229,7 +345,7 @@ mod tests {
 
     fn rewritten(line: &str) -> RewrittenArgs {
         let argv = line.split_whitespace().map(OsString::from).collect();
-        rewrite(argv, &crate::cli::full_command())
+        rewrite(argv, &crate::cli::full_command()).unwrap()
     }
 
     fn args(line: &str) -> String {
@@ -304,7 +420,12 @@ mod tests {
             ("a --javascript.execution-deadline 0", "a"),
             ("a --javascript.execution-deadline 7", "a --deadline=7"),
             ("a -c none --ssl.protocol 5", "a"),
-            ("a -c some.conf", "a -c run some.conf"),
+            ("a --define T=/tmp --temp.path @T@/x", "a --temp-dir=/tmp/x"),
+            (
+                "a --define P=x --server.password @P@ --database @P@",
+                "a --server.password x --database @P@",
+            ),
+            ("a eval --server.password=a@@b @@", "a eval --server.password=a@b @@"),
         ] {
             assert_eq!(args(line), ours, "{line}");
         }

@@ -42,9 +42,10 @@ impl ExitCode {
         }
     }
 
-    /// Like [`Self::of_value`], but an integer is the code.
+    /// Like [`Self::of_value`], but an integer is the code. Only 0 is success, also if the low byte of another one is 0.
     pub fn of_integer(outcome: &ScriptOutcome) -> Self {
         match (outcome.exit_code, outcome.value.as_int()) {
+            (None, Ok(number)) if number != 0 && number % 256 == 0 => Self::FAILED,
             (None, Ok(number)) => Self::low_byte(number),
             _ => Self::of_value(outcome),
         }

@@ -5,6 +5,7 @@ mod arangod;
 mod argv;
 mod cluster;
 mod completions;
+mod config_file;
 mod connection;
 mod doc;
 mod dump;
@@ -65,7 +66,7 @@ enum Command {
         /// Run again after each change of the script or a module that it imports, until Ctrl-C
         #[arg(long)]
         watch: bool,
-        /// The script, or `-` for stdin
+        /// The script, in Rhai or in arangosh's JavaScript, or `-` for stdin
         file: PathBuf,
         /// Arguments of the script: everything after FILE
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
@@ -75,7 +76,7 @@ enum Command {
     ///
     /// The exit code is 1 for false and errors, 0 for all other values.
     Eval {
-        /// Exit with the value if it is an integer; its low byte
+        /// Exit with the value if it is an integer: with its low byte, or 1 for a multiple of 256
         #[arg(long)]
         exit_code: bool,
         /// Rhai code
@@ -84,7 +85,7 @@ enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Run the tests in test scripts, `*_test.rhai`
+    /// Run the tests in test scripts, `*_test.rhai`, and in suites of jsunity
     ///
     /// The exit code is 0 if all passed, 1 if something failed, 7 if there was no test.
     Test(Box<test::TestArgs>),
@@ -164,9 +165,15 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
     }
     let command = script_commands::add_mentioned_commands(base_command(), &argv);
     let mut command = without_empty_variables(options::add_format_shortcuts(command));
-    let argv::RewrittenArgs { args, steps, script_args, has_arangosh_options } =
-        argv::rewrite(argv, &command);
-    let result = parse(&mut command, &args).and_then(|matches| {
+    let rewritten = argv::rewrite(argv, &command).map_err(|problem| {
+        clap::Error::raw(
+            clap::error::ErrorKind::InvalidValue,
+            format!("--configuration: {problem}"),
+        )
+    });
+    let result = rewritten.and_then(|rewritten| {
+        let argv::RewrittenArgs { args, steps, script_args, has_arangosh_options } = rewritten;
+        let matches = parse(&mut command, &args)?;
         if let Some((name, arguments)) = script_commands::selected_command(&matches) {
             let mut options = GlobalOptions::from_arg_matches(&matches)?.with_shortcuts(&matches);
             options.connection.has_arangosh_options = has_arangosh_options;

@@ -1,6 +1,6 @@
 //! Options of arangosh.
 
-use crate::support::{Folder, agencysh};
+use crate::support::{Folder, agencysh, output_of, program};
 
 #[test]
 fn s2_invalid_scripts_have_different_exit_codes() {
@@ -12,7 +12,7 @@ fn s2_invalid_scripts_have_different_exit_codes() {
         (&["--bogus", "x.rhai"], 2, "--bogus"),
         (&["--deadline", "soon", "x.rhai"], 2, "soon"),
         (&["--javascript.execute"], 2, "--javascript.execute"),
-        (&["-c", "/no/such.conf", "x.rhai"], 2, "-c"),
+        (&["-c", "/no/such.conf", "x.rhai"], 2, "/no/such.conf"),
     ] {
         let result = agencysh(args);
         assert_eq!(result.code, Some(code), "{args:?}: {}", result.stderr);
@@ -42,7 +42,7 @@ fn s3_scripts_run_in_order_until_one_fails() {
 
 #[test]
 fn executed_strings_set_the_exit_code_and_print_nothing() {
-    for (text, code) in [("7", 7), ("true", 0), ("false", 1), ("\"x\"", 0)] {
+    for (text, code) in [("7", 7), ("256", 1), ("0", 0), ("true", 0), ("false", 1), ("\"x\"", 0)] {
         let result = agencysh(&["--server.endpoint", "none", "--javascript.execute-string", text]);
         assert_eq!(
             (result.code, result.stdout.as_str()),
@@ -97,4 +97,39 @@ fn temporary_files_go_to_the_given_folder() {
     let result =
         agencysh(&["--temp.path", temporary, "--endpoint", "none", "-e", "fs::temp_dir()"]);
     assert_eq!(result.stdout.trim(), std::fs::canonicalize(temporary).unwrap().to_str().unwrap());
+}
+
+#[test]
+fn options_come_from_a_configuration_file_unless_the_command_line_has_them() {
+    let folder = Folder::new();
+    let file = folder.file(
+        "arangosh.conf",
+        "[server]\nendpoint = tcp://127.0.0.1:@PORT@\ndatabase = shop\nauthentication = true\n\
+         [javascript]\nallow-port-testing = false\n",
+    );
+    let run = |options: &[&str], code: &str| {
+        output_of(program().env("PORT", "7").env("NAME", "mall").args(options).args(["-e", code]))
+    };
+
+    let code = "`${env::options().endpoint} ${env::options().database}`";
+    for (options, expected) in [
+        (&["-c", &file][..], "[\"tcp://127.0.0.1:7\"] shop\n"),
+        (&["--configuration", &file, "--define", "PORT=8"], "[\"tcp://127.0.0.1:8\"] shop\n"),
+        (&["--endpoint", "none", "-c", &file, "--server.database", "@NAME@"], "[\"none\"] mall\n"),
+        (&["--embedded", "-c", &file, "--database=@NAME@"], "[] @NAME@\n"),
+    ] {
+        let result = run(options, code);
+        assert_eq!(result.stdout, expected, "{options:?}: {}", result.stderr);
+    }
+
+    let code = "net::port_free(1); 0";
+    assert!(run(&["-c", &file], code).stderr.contains("permission.ports"));
+    assert_eq!(run(&["-c", &file, "--javascript.allow-port-testing"], code).code, Some(0));
+
+    let wrong = run(&["-c", &folder.file("wrong.conf", "[server]\nendpoints = x\n")], "1");
+    assert_eq!(wrong.code, Some(2));
+    assert!(
+        wrong.stderr.contains("wrong.conf:2") && wrong.stderr.contains("'server.endpoint'"),
+        "{wrong:?}"
+    );
 }

@@ -2,13 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ffi::{OsStr, OsString};
-use std::fs;
-use std::path::{Path, PathBuf};
 
-use agencysh_runtime::did_you_mean;
-
-/// Nesting limit of `@include`.
-const MAX_INCLUDES: usize = 10;
+use crate::cli::config_file::ConfigFiles;
 
 /// Options that may be empty, which is their default.
 const OPTIONAL_VALUES: [&str; 7] =
@@ -24,8 +19,8 @@ pub(super) fn normalize_args(
     names: &OptionNames,
 ) -> Result<Vec<OsString>, String> {
     let mut rest = VecDeque::from(args);
-    let (mut result, mut files, mut given) = (Vec::new(), Vec::new(), BTreeSet::new());
-    let mut definitions = BTreeMap::new();
+    let (mut result, mut given) = (Vec::new(), BTreeSet::new());
+    let mut config = ConfigFiles::default();
     while let Some(arg) = rest.pop_front() {
         let text = arg.to_string_lossy();
         let option = match &*text {
@@ -56,22 +51,17 @@ pub(super) fn normalize_args(
             (None, Some(false)) => rest.pop_front(),
         };
         match (&*name, value) {
-            ("configuration" | "config", Some(file)) => files.push(PathBuf::from(file)),
-            ("define", Some(definition)) => {
-                let definition = definition.to_string_lossy();
-                let (key, value) = definition.split_once('=').unwrap_or((&definition, ""));
-                definitions.insert(key.to_owned(), value.to_owned());
-            }
+            ("configuration" | "config", Some(file)) => config.add(file.into()),
+            ("define", Some(definition)) => config.define(&definition.to_string_lossy()),
             (_, Some(value)) => result.push(with_value(&name, &value)),
             _ if name.starts_with("help") => result.push("--help".into()),
             (_, None) => result.push(format!("--{name}").into()),
         }
         given.insert(name);
     }
-    let mut from_files = Vec::new();
-    for file in files.iter().filter(|file| *file != Path::new("none")) {
-        read_file(file, names, &definitions, 0, &mut from_files)?;
-    }
+
+    let known: Vec<&str> = names.keys().map(String::as_str).collect();
+    let mut from_files = config.read(&known)?;
     from_files.retain(|(name, _)| !given.contains(name));
     let from_files = from_files.iter().map(|(name, value)| with_value(name, OsStr::new(value)));
     let unset = OPTIONAL_VALUES.map(|name| with_value(name, OsStr::new("")));
@@ -87,69 +77,6 @@ fn with_value(name: &str, value: &OsStr) -> OsString {
 fn is_boolean(text: &OsString) -> bool {
     let text = text.to_string_lossy().to_ascii_lowercase();
     ["true", "false", "yes", "no", "on", "off", "y", "n", "1", "0"].contains(&&*text)
-}
-
-/// Appends the options of a file and of those that it includes.
-fn read_file(
-    path: &Path,
-    names: &OptionNames,
-    definitions: &BTreeMap<String, String>,
-    depth: usize,
-    options: &mut Vec<(String, String)>,
-) -> Result<(), String> {
-    let file = path.display();
-    if depth > MAX_INCLUDES {
-        return Err(format!("configuration files include each other too deeply: '{file}'"));
-    }
-    let text = fs::read_to_string(path)
-        .map_err(|error| format!("cannot read the configuration file '{file}': {error}"))?;
-    let mut section = "";
-    for (index, line) in text.trim_start_matches('\u{feff}').lines().enumerate() {
-        let (line, number) = (line.trim(), index + 1);
-        if line.is_empty() || line.starts_with(['#', ';']) {
-            continue;
-        }
-        if let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
-            section = name.trim();
-            continue;
-        }
-        if let Some(file) = line.strip_prefix("@include") {
-            let mut file =
-                path.parent().unwrap_or(Path::new("")).join(expand(file.trim(), definitions));
-            if file.extension().is_none() {
-                file.set_extension("conf");
-            }
-            read_file(&file, names, definitions, depth + 1, options)?;
-            continue;
-        }
-        let Some((name, value)) = line.split_once('=') else {
-            return Err(format!(
-                "{file}:{number}: expected [section], NAME = VALUE, @include FILE or a comment, not '{line}'"
-            ));
-        };
-        let name = match name.trim() {
-            name if section.is_empty() || name.contains('.') => name.to_owned(),
-            name => format!("{section}.{name}"),
-        };
-        if !names.contains_key(&name) {
-            let hint = did_you_mean(&name, names.keys()).map(|hint| format!(", {hint}"));
-            let hint = hint.unwrap_or_default();
-            return Err(format!("{file}:{number}: there is no option '{name}'{hint}"));
-        }
-        options.push((name, expand(value.trim(), definitions)));
-    }
-    Ok(())
-}
-
-/// Replaces `@NAME@` by a definition or environment variable; unknown names stay.
-fn expand(text: &str, definitions: &BTreeMap<String, String>) -> String {
-    let Some((before, after)) = text.split_once('@') else { return text.to_owned() };
-    let expanded = after.split_once('@').and_then(|(name, rest)| {
-        let value = definitions.get(name).cloned().or_else(|| std::env::var(name).ok())?;
-        Some(format!("{value}{}", expand(rest, definitions)))
-    });
-    let expanded = expanded.unwrap_or_else(|| format!("@{}", expand(after, definitions)));
-    format!("{before}{expanded}")
 }
 
 #[cfg(test)]
@@ -199,7 +126,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = |name: &str, text: &str| {
             let path = folder.path().join(name);
-            fs::write(&path, text).unwrap();
+            std::fs::write(&path, text).unwrap();
             path.display().to_string()
         };
         file("local.conf", "log.level = debug\n");

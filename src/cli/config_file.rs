@@ -1,0 +1,131 @@
+//! Configuration files of arangod and arangosh, and the placeholders `@NAME@` in their options.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use agencysh_runtime::did_you_mean;
+
+/// Nesting limit of `@include`.
+const MAX_INCLUDES: usize = 10;
+
+/// The options `--configuration` and `--define` of a command line.
+#[derive(Debug, Default)]
+pub(super) struct ConfigFiles {
+    files: Vec<PathBuf>,
+    definitions: BTreeMap<String, String>,
+}
+
+impl ConfigFiles {
+    /// Adds a file, unless it is called `none`.
+    pub(super) fn add(&mut self, file: PathBuf) {
+        if file != Path::new("none") {
+            self.files.push(file);
+        }
+    }
+
+    /// Adds `KEY=VALUE`, which replaces `@KEY@`.
+    pub(super) fn define(&mut self, definition: &str) {
+        let (key, value) = definition.split_once('=').unwrap_or((definition, ""));
+        self.definitions.insert(key.to_owned(), value.to_owned());
+    }
+
+    /// Returns name and value of the options in all files. A name that is not in `known` is an error.
+    pub(super) fn read(&self, known: &[&str]) -> Result<Vec<(String, String)>, String> {
+        let mut options = Vec::new();
+        for file in &self.files {
+            self.read_file(file, known, 0, &mut options)?;
+        }
+        Ok(options)
+    }
+
+    /// Appends the options of a file and of those that it includes.
+    fn read_file(
+        &self,
+        path: &Path,
+        known: &[&str],
+        depth: usize,
+        options: &mut Vec<(String, String)>,
+    ) -> Result<(), String> {
+        let file = path.display();
+        if depth > MAX_INCLUDES {
+            return Err(format!("configuration files include each other too deeply: '{file}'"));
+        }
+        let text = fs::read_to_string(path)
+            .map_err(|error| format!("cannot read the configuration file '{file}': {error}"))?;
+
+        let mut section = "";
+        for (index, line) in text.trim_start_matches('\u{feff}').lines().enumerate() {
+            let (line, number) = (line.trim(), index + 1);
+            if line.is_empty() || line.starts_with(['#', ';']) {
+                continue;
+            }
+            if let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+                section = name.trim();
+                continue;
+            }
+            if let Some(file) = line.strip_prefix("@include") {
+                let folder = path.parent().unwrap_or(Path::new(""));
+                let mut file = folder.join(self.expand(file.trim()));
+                if file.extension().is_none() {
+                    file.set_extension("conf");
+                }
+                self.read_file(&file, known, depth + 1, options)?;
+                continue;
+            }
+
+            let Some((name, value)) = line.split_once('=') else {
+                let expected = "[section], NAME = VALUE, @include FILE or a comment";
+                return Err(format!("{file}:{number}: expected {expected}, not '{line}'"));
+            };
+            let name = match name.trim() {
+                name if section.is_empty() || name.contains('.') => name.to_owned(),
+                name => format!("{section}.{name}"),
+            };
+            if !known.contains(&name.as_str()) {
+                let hint = did_you_mean(&name, known).map(|hint| format!(", {hint}"));
+                let hint = hint.unwrap_or_default();
+                return Err(format!("{file}:{number}: there is no option '{name}'{hint}"));
+            }
+            options.push((name, self.expand(value.trim())));
+        }
+        Ok(())
+    }
+
+    /// Replaces `@NAME@` by a definition or an environment variable, and `@@` by `@`. Unknown names stay.
+    pub(super) fn expand(&self, mut text: &str) -> String {
+        let value_of = |name: &str| match name {
+            "" => Some("@".to_owned()),
+            name => self.definitions.get(name).cloned().or_else(|| std::env::var(name).ok()),
+        };
+
+        let mut expanded = String::new();
+        while let Some((before, after)) = text.split_once('@') {
+            let known =
+                after.split_once('@').and_then(|(name, rest)| Some((value_of(name)?, rest)));
+            let (value, rest) = known.unwrap_or_else(|| ("@".to_owned(), after));
+            expanded.extend([before, &value]);
+            text = rest;
+        }
+        expanded + text
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn known_names_and_doubled_at_signs_are_replaced() {
+        let mut config = ConfigFiles::default();
+        config.define("HOST=a@@b");
+        for (text, expected) in [
+            ("tcp://@HOST@:1", "tcp://a@@b:1"),
+            ("p@@ss@@HOST@@", "p@ss@HOST@"),
+            ("me@no such name@HOST@", "me@no such namea@@b"),
+            ("last@", "last@"),
+        ] {
+            assert_eq!(config.expand(text), expected, "{text}");
+        }
+    }
+}
