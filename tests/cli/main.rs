@@ -29,6 +29,8 @@ mod maintenance;
 mod mistakes;
 mod options;
 mod port;
+#[cfg(feature = "emulator")]
+mod port_cases;
 mod processes;
 mod readme;
 mod repl;

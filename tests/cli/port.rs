@@ -1,7 +1,5 @@
 //! `port`: JavaScript is translated, and the result runs.
 
-use std::path::Path;
-
 use crate::support::{Folder, agencysh};
 
 /// Translates a file, runs the result and returns its output.
@@ -35,33 +33,6 @@ fn objects_are_shared_and_functions_change_their_arguments() {
 fn classes_closures_and_errors_work() {
     let source = "class Counter {\n  constructor (n) { this.n = n; }\n  next () { if (this.n > 1) { throw new Error('enough'); } return ++this.n; }\n}\nconst c = new Counter(0);\nc.next();\nc.next();\ntry { c.next(); } catch (e) { print(e.message, c.n); }\n";
     assert_eq!(ported(source), "enough 2\n");
-}
-
-/// The `.out` file of a case in `tests/port` has what node prints, with a `print` that formats as arangosh does.
-#[test]
-fn translated_cases_print_what_the_originals_print() {
-    let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/port");
-    let folder = Folder::new();
-    let (from, to) = (cases.display().to_string(), folder.path().display().to_string());
-    let output = agencysh(&["port", "--strict", "--output", &to, &from]);
-    assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
-
-    let files = std::fs::read_dir(&cases).unwrap().map(|entry| entry.unwrap().path());
-    let sources: Vec<_> =
-        files.filter(|file| file.extension().is_some_and(|extension| extension == "js")).collect();
-    assert!(!sources.is_empty());
-    for source in sources {
-        let script = folder.path().join(source.file_name().unwrap()).with_extension("rhai");
-        let output = agencysh(&[
-            "run",
-            "--no-warnings",
-            "--endpoint",
-            "none",
-            &script.display().to_string(),
-        ]);
-        let expected = std::fs::read_to_string(source.with_extension("out")).unwrap();
-        assert_eq!(output.stdout, expected, "{}: {}", source.display(), output.stderr);
-    }
 }
 
 /// Translates a suite and returns the folder with it.

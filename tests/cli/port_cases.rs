@@ -1,0 +1,151 @@
+//! The cases and the differential test in `tests/port`; the README there describes them.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::cluster::RunningCluster;
+use crate::support::{Folder, ProgramOutput, output_of, program};
+
+const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/cases");
+
+/// Returns the paths of all files below a folder, relative to it.
+fn files_below(root: &Path) -> BTreeSet<PathBuf> {
+    let mut files = BTreeSet::new();
+    let mut paths = vec![root.to_owned()];
+    while let Some(path) = paths.pop() {
+        if path.is_dir() {
+            paths.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
+        } else {
+            files.insert(path.strip_prefix(root).unwrap().to_owned());
+        }
+    }
+    files
+}
+
+fn has_extension(file: &Path, extension: &str) -> bool {
+    file.extension().is_some_and(|actual| actual == extension)
+}
+
+/// Runs the program in a copy of the cases.
+fn agencysh_in(copy: &Folder, args: &[&str]) -> ProgramOutput {
+    let module_path = copy.path().join("lib");
+    output_of(
+        program().current_dir(copy.path()).env("AGENCYSH_MODULE_PATH", module_path).args(args),
+    )
+}
+
+/// Translates a copy of the cases. Returns it, and the report as a failure unless all is translated.
+fn translated_copy() -> (Folder, Vec<String>) {
+    let copy = Folder::new();
+    let cases = Path::new(CASES);
+    for file in files_below(cases).iter().filter(|file| !has_extension(file, "rhai")) {
+        copy.file(file.to_str().unwrap(), fs::read(cases.join(file)).unwrap());
+    }
+
+    let report = agencysh_in(&copy, &["port", "--strict", "."]);
+    let mut failures = Vec::new();
+    if report.code != Some(0) {
+        failures.push(format!("port --strict failed:\n{}{}", report.stdout, report.stderr));
+    }
+    (copy, failures)
+}
+
+/// Describes the first line in which two texts differ.
+fn first_difference(expected: &str, actual: &str) -> Option<String> {
+    let (mut expected, mut actual) = (expected.split_inclusive('\n'), actual.split_inclusive('\n'));
+    let (number, expected, actual) = (1_usize..)
+        .map(|number| (number, expected.next(), actual.next()))
+        .take_while(|(_, expected, actual)| expected.is_some() || actual.is_some())
+        .find(|(_, expected, actual)| expected != actual)?;
+
+    let shown = |line: Option<&str>| line.map_or("the end".to_owned(), |line| format!("{line:?}"));
+    Some(format!("line {number}\n  expected {}\n  actual   {}", shown(expected), shown(actual)))
+}
+
+#[test]
+fn translations_equal_their_snapshots() {
+    let is_update = std::env::var("AGENCYSH_UPDATE_SNAPSHOTS").is_ok_and(|value| value == "1");
+    let (copy, mut failures) = translated_copy();
+
+    let files = &files_below(copy.path()) | &files_below(Path::new(CASES));
+    for script in files.iter().filter(|file| has_extension(file, "rhai")) {
+        let snapshot = Path::new(CASES).join(script);
+        let expected = fs::read_to_string(&snapshot).ok();
+        let actual = fs::read_to_string(copy.path().join(script)).ok();
+
+        let problem = match (expected, actual) {
+            (_, Some(actual)) if is_update => {
+                fs::write(snapshot, actual).unwrap();
+                None
+            }
+            (_, None) => Some("there is no translation for this snapshot".to_owned()),
+            (None, _) => Some("there is no snapshot".to_owned()),
+            (Some(expected), Some(actual)) => first_difference(&expected, &actual),
+        };
+        failures.extend(problem.map(|problem| format!("{}: {problem}", script.display())));
+    }
+
+    assert!(
+        failures.is_empty(),
+        "{}\nAGENCYSH_UPDATE_SNAPSHOTS=1 rewrites the snapshots",
+        failures.join("\n")
+    );
+}
+
+#[test]
+fn translations_print_what_the_originals_print() {
+    let (copy, mut failures) = translated_copy();
+    let cluster =
+        RunningCluster::start(&["--agents", "3", "--dbservers", "3", "--coordinators", "1"]);
+
+    // the files in subfolders are modules and data
+    let mut cases = files_below(copy.path());
+    cases.retain(|file| has_extension(file, "js") && file.components().count() == 1);
+    assert!(cases.len() > 80, "{cases:?}");
+
+    for case in cases {
+        let read = |extension| fs::read_to_string(copy.path().join(case.with_extension(extension)));
+        let script = case.with_extension("rhai");
+        let mut args = vec!["run"];
+        if read("js").unwrap().lines().any(|line| line.starts_with("// needs: ")) {
+            args.extend(["--topology", cluster.file()]);
+        }
+        args.push(script.to_str().unwrap());
+
+        // the exit code does not count: some suites have tests that are meant to fail
+        let output = agencysh_in(&copy, &args);
+        let problem = match read("out") {
+            Ok(expected) => first_difference(&expected, &output.stdout),
+            Err(error) => Some(format!("no .out file: {error}")),
+        };
+        failures.extend(
+            problem.map(|problem| format!("{}: {problem}\n{}", case.display(), output.stderr)),
+        );
+    }
+
+    assert!(failures.is_empty(), "{} failures:\n{}", failures.len(), failures.join("\n"));
+}
+
+#[test]
+#[allow(clippy::print_stderr, reason = "a skipped test is reported")]
+fn generated_programs_do_the_same_as_under_node() {
+    if Command::new("node").arg("--version").output().is_err() {
+        eprintln!("skipped: node is not installed");
+        return;
+    }
+
+    let output = Command::new("node")
+        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/differential/run.js"))
+        .arg(env!("CARGO_BIN_EXE_agencysh"))
+        .args(["--from", "1", "--count", "200"])
+        .output()
+        .unwrap();
+    assert!(
+        output.status.success(),
+        "{}{}",
+        String::from_utf8_lossy(&output.stdout),
+        String::from_utf8_lossy(&output.stderr)
+    );
+}
