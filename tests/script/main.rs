@@ -16,6 +16,7 @@ mod modules;
 mod natives;
 #[cfg(feature = "emulator")]
 mod porting_page;
+mod require;
 mod restrictions;
 mod stdlib_agents;
 #[cfg(feature = "emulator")]

@@ -52,7 +52,7 @@ impl Linter<'_> {
         found.into_iter().map(|diagnostic| diagnostic.error).collect()
     }
 
-    /// Returns name and text of the files that a script imports, also indirectly.
+    /// Returns name and text of the files that a script imports or requires, also indirectly.
     pub fn imported_files(&self, name: &str, text: &str) -> Vec<(String, String)> {
         let id = |name: &str| std::fs::canonicalize(name).unwrap_or_else(|_| name.into());
         let mut seen = HashSet::from([id(name)]);
@@ -60,15 +60,16 @@ impl Linter<'_> {
 
         let mut next = 0;
         while let Some((importer, text)) = found.get(next).cloned() {
-            for (path, _) in ScriptIndex::new(text).imports() {
-                // modules of the standard library and of the host have names in angle brackets
-                if let Ok((name, text)) = self.interpreter.resolver.read_module(&importer, path)
-                    && !name.starts_with('<')
-                    && seen.insert(id(&name))
-                {
-                    found.push((name, text));
-                }
-            }
+            let (resolver, index) = (&self.interpreter.resolver, ScriptIndex::new(text));
+            let imported = index.imports().map(|(path, _)| resolver.read_module(&importer, path));
+            let required =
+                index.requires().map(|(path, _)| resolver.read_required(&importer, path));
+
+            // modules of the standard library and of the host have names in angle brackets
+            let modules = imported.chain(required).flatten();
+            found.extend(
+                modules.filter(|(name, _)| !name.starts_with('<') && seen.insert(id(name))),
+            );
             next += 1;
         }
         found.split_off(1)
@@ -78,9 +79,7 @@ impl Linter<'_> {
     fn import_errors(&self, names: &Names<'_>) -> Vec<Diagnostic> {
         let (resolver, source) = (&self.interpreter.resolver, names.source);
         let mut seen = HashSet::new();
-        let mut found = Vec::new();
-
-        for (path, offset) in source.index.imports() {
+        let imported = source.index.imports().map(|(path, offset)| {
             let module = resolver.read_module(&source.name, path).and_then(|module| {
                 if !source.index.is_nested(offset) {
                     resolver.check_import_cycles(
@@ -92,7 +91,15 @@ impl Linter<'_> {
                 }
                 Ok(module)
             });
+            (module, offset)
+        });
+        // these may form cycles
+        let required = source.index.requires();
+        let required =
+            required.map(|(path, offset)| (resolver.read_required(&source.name, path), offset));
 
+        let mut found = Vec::new();
+        for (module, offset) in imported.chain(required) {
             match module {
                 Ok((name, text)) => {
                     let error = self.syntax_error(&name, &text);
@@ -145,7 +152,7 @@ fn hidden_error(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
 #[cfg(test)]
 mod tests {
     use crate::Linter;
-    use crate::testing::interpreter;
+    use crate::testing::{assert_reported, assert_silent, interpreter};
 
     fn warnings(text: &str) -> Vec<String> {
         Linter::new(&interpreter())
@@ -153,6 +160,32 @@ mod tests {
             .into_iter()
             .map(|warning| warning.message)
             .collect()
+    }
+
+    #[test]
+    fn required_modules_must_exist() {
+        assert_reported("import.not_found", &[r#"fn f() { js::require("./none") }"#]);
+        assert_silent(&[
+            r#"js::require("wait.js");"#,
+            r#"let name = "x"; js::require("./" + name); js::require(`./${name}`);"#,
+        ]);
+    }
+
+    #[test]
+    fn an_import_hides_the_namespace_of_its_name() {
+        assert_silent(&[
+            r#"import "assert" as fs; fs::equal(1, 1);"#,
+            r#"fn f() { import "assert" as fs; fs::equal(1, 1); } fs::exists("a");"#,
+        ]);
+        assert_reported("script.unknown_function", &[r#"import "assert" as fs; fs::exists("a");"#]);
+    }
+
+    #[test]
+    fn constant_objects_can_be_changed() {
+        assert_silent(&[
+            "const state = js::object(#{ x: 1 }); fn f() { global::state.x = 1; global::state.x += 1; } f();",
+            "js::arango_error(#{ error: true, code: 409 });",
+        ]);
     }
 
     #[test]

@@ -107,13 +107,23 @@ impl<'a> Names<'a> {
         self.linter.host_functions()
     }
 
+    /// Returns the numbers of parameters of a built-in function, unless an import has the name of its namespace.
+    pub(crate) fn host_function(&self, name: &str) -> Option<&'a BTreeSet<usize>> {
+        let namespace = name.split_once("::").map(|(namespace, _)| namespace);
+        let mut imports = self.source.index.declarations.iter().filter(|one| one.is_import());
+        let is_hidden = imports.any(|import| import.is_global && namespace == Some(&import.name));
+        self.host_functions().get(name).filter(|_| !is_hidden)
+    }
+
     /// Returns the parameters of each function of this name in the script or its modules.
     pub(crate) fn scripted(&self, name: &str) -> &[Vec<String>] {
         self.scripted.get(name).map_or(&[], Vec::as_slice)
     }
 
     pub(crate) fn functions(&self) -> impl Iterator<Item = &str> {
-        let names = self.scripted.keys().chain(self.host_functions().keys()).map(String::as_str);
+        let of_host =
+            self.host_functions().keys().filter(|name| self.host_function(name).is_some());
+        let names = self.scripted.keys().chain(of_host).map(String::as_str);
         // getters and setters have a `$`
         names.filter(|name| !name.contains('$')).chain(KEYWORD_FUNCTIONS.iter().copied())
     }
@@ -125,7 +135,7 @@ impl<'a> Names<'a> {
         }
 
         // functions of scripts get their receiver as `this`, the others as their first argument
-        let of_host = self.host_functions().get(name).into_iter().flatten();
+        let of_host = self.host_function(name).into_iter().flatten();
         let of_host = of_host.filter_map(|count| count.checked_sub(usize::from(is_method)));
         Some(self.scripted(name).iter().map(Vec::len).chain(of_host).collect())
     }

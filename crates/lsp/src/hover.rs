@@ -20,7 +20,7 @@ impl Workspace {
             Target::Local(declaration) => {
                 self.variable(document, &index.declarations[*declaration])
             }
-            Target::ModuleItem { module, name } => {
+            Target::ModuleItem { module, name } if index.import_path(module).is_none() => {
                 constants(module)?.contains(name).then(|| format!("`{module}::{name}`"))?
             }
             Target::Namespace(namespace) => {

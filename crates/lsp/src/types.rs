@@ -90,9 +90,11 @@ fn call_type(index: &ScriptIndex, open: usize, steps: usize) -> Option<String> {
             function_doc(index.functions_named(function).next()?, "").signature
         }
         Target::ModuleItem { module, name } => {
-            let path = index.import_path(module).unwrap_or(module);
-            let native = REFERENCE.namespace(module).find(|doc| doc.name == *name);
-            native.or_else(|| REFERENCE.library_function(path, name))?.signature.clone()
+            let doc = match index.import_path(module) {
+                Some(path) => REFERENCE.library_function(path, name),
+                None => REFERENCE.namespace(module).find(|doc| doc.name == *name),
+            };
+            doc?.signature.clone()
         }
         Target::Unknown(function)
             if callee > 1 && [".", "?."].contains(&index.token(callee - 1)) =>

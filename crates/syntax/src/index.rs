@@ -237,6 +237,16 @@ impl ScriptIndex {
         })
     }
 
+    /// Paths of all calls of `js::require` with a plain string, with their offsets.
+    pub fn requires(&self) -> impl Iterator<Item = (&str, usize)> {
+        self.code.iter().enumerate().filter_map(|(at, token)| {
+            let path = token.text(&self.text).strip_prefix('"')?.strip_suffix('"')?;
+            let call = (at.checked_sub(4)?..at).map(|at| self.token(at));
+            let is_required = call.eq(["js", "::", "require", "("]) && self.token(at + 1) == ")";
+            (is_required && !path.contains('\\')).then_some((path, token.start))
+        })
+    }
+
     /// Returns whether an offset is inside a pair of brackets, such as the body of a function.
     pub fn is_nested(&self, offset: usize) -> bool {
         let at = self.token_at(offset);

@@ -136,9 +136,9 @@ impl TestScript {
     }
 }
 
-/// Returns whether a script imports a module that is not in the standard library: that may add suites, too.
+/// Returns whether a script loads a module that is not in the standard library: that may add suites, too.
 fn imports_own_module(index: &ScriptIndex) -> bool {
-    let mut paths = index.imports().map(|(path, _)| path);
+    let mut paths = index.imports().chain(index.requires()).map(|(path, _)| path);
     paths.any(|path| stdlib::module_source(path.strip_prefix("stdlib/").unwrap_or(path)).is_none())
 }
 

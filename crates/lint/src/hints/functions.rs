@@ -125,9 +125,7 @@ fn built_in_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     if receiver == Some("()") && call.is_method {
         return Some(Hint::new(values::UNIT));
     }
-    if !names.host_functions().contains_key(name) {
-        return None;
-    }
+    names.host_function(name)?;
 
     let docs = reference().iter().chain(language_reference());
     let docs = docs

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use rhai::{
-    Dynamic, EvalContext, FnPtr, ImmutableString, Module, NativeCallContext, Scope, Shared,
+    Caches, Dynamic, EvalContext, FnPtr, ImmutableString, Module, NativeCallContext, Scope, Shared,
 };
 
+use super::file::is_gateway_name;
 use super::{File, file_number};
 use crate::{EngineResult, NativeContext, lock};
 
@@ -33,11 +34,8 @@ impl<'a> LinkedFunction<'a> {
         // the closures of a module that has been reloaded have the same names in both versions
         let name = pointer.fn_name();
         let (file, overloads) = match caller.overloads.get(name) {
-            Some(overloads) => (caller, overloads),
-            None => {
-                let file = files.get(*files.owners.get(name)?)?;
-                (file, file.overloads.get(name)?)
-            }
+            Some(overloads) => (caller, &overloads[..]),
+            None => files.owner(name)?,
         };
 
         let wanted = pointer.curry().len() + arguments;
@@ -104,23 +102,22 @@ pub fn call_new_gateway(
     is_method: bool,
     context: &mut EvalContext,
 ) -> EngineResult<Option<Dynamic>> {
-    let count = arguments.len().saturating_sub(usize::from(is_method));
-    let has_gateway = |context: &EvalContext| match &context.global_runtime_state().lib[..] {
-        [_, gateways, _] => gateways.get_script_fn(name, count).is_some(),
-        _ => false,
-    };
-    if !super::file::is_gateway_name(name) || has_gateway(context) {
+    // every method of a `js` object comes this way
+    if !is_gateway_name(name) {
         return Ok(None);
     }
-
     let Some(resolver) = NativeContext::resolver_in(context.tag()) else { return Ok(None) };
-    resolver.linker.refresh(context.global_runtime_state_mut());
-    if !has_gateway(context) {
+    let count = arguments.len().saturating_sub(usize::from(is_method));
+    let has_gateway = lock(&resolver.linker.files).owner(name).is_some_and(|(file, overloads)| {
+        overloads.iter().any(|number| file.function(*number).params.len() == count)
+    });
+    if !has_gateway || file_number(context.global_runtime_state()).is_none() {
         return Ok(None);
     }
+    resolver.linker.refresh(context.global_runtime_state_mut());
 
     // the caller's cache may remember that the function is missing
-    let (engine, mut caches, mut scope) = (context.engine(), rhai::Caches::new(), Scope::new());
+    let (engine, mut caches, mut scope) = (context.engine(), Caches::new(), Scope::new());
     let global = context.global_runtime_state_mut();
     let mut context = EvalContext::new(engine, global, &mut caches, &mut scope, None);
     context.call_fn_raw(name, is_method, is_method, arguments).map(Some)

@@ -80,6 +80,12 @@ impl Files {
         }
     }
 
+    /// The file that has the gateway `name`, and the numbers of its overloads there.
+    fn owner(&self, name: &str) -> Option<(&Arc<File>, &[usize])> {
+        let file = self.get(*self.owners.get(name)?)?;
+        Some((file, file.overloads.get(name)?))
+    }
+
     fn all(&self) -> impl Iterator<Item = &Arc<File>> {
         self.script.iter().chain(&self.modules)
     }

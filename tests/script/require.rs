@@ -1,0 +1,322 @@
+//! CommonJS at run time: `js::require`, `js::current_module`, `js::globals`.
+
+use agencysh::host::{Host, HostError, Session};
+use tempfile::TempDir;
+
+const SHAPES: &str = r#"
+    export const sides = 4;
+    fn area(a) { `one ${a}` }
+    fn area(a, b, c) { `three ${a}|${b}|${c}` }
+    private fn hidden() { 1 }
+    let unit = #{ names: ["cm"] };
+    fn call_() { this.sides }
+    export unit as units;
+    fn size_() { global::FACTOR }
+    fn get_size(rest) { rest }
+    const FACTOR = 10;
+    let offset = 1;
+    export const scale = |x| x * global::FACTOR + offset;
+    export let late = "first";
+    late = "last";
+    fn raise(value) { throw value; }
+    fn run(action) { js::invoke(action) }
+    fn fail() { [1][7] }
+    fn place() { || [js::script_file(), js::script_dir(), js::current_module().id] }
+    let globals = js::globals();
+    globals.loads = (globals.loads ?? 0) + 1;
+"#;
+
+/// A folder with `lib/shapes.rhai` and other files.
+fn folder(files: &[(&str, &str)]) -> TempDir {
+    let folder = TempDir::new().unwrap();
+    for (name, text) in [("lib/shapes.rhai", SHAPES)].iter().chain(files) {
+        let path = folder.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, text).unwrap();
+    }
+    folder
+}
+
+fn run(folder: &TempDir, script: &str) -> Result<String, HostError> {
+    let path = folder.path().join("main.rhai");
+    std::fs::write(&path, script).unwrap();
+    Ok(Host::builder().build().unwrap().run_file(path, &[] as &[&str])?.value.to_string())
+}
+
+#[track_caller]
+fn assert_results(files: &[(&str, &str)], cases: &[(&str, &str)]) {
+    let folder = folder(files);
+    for (code, expected) in cases {
+        let script = code.replace("SHAPES", r#"js::require("./lib/shapes")"#);
+        let found = run(&folder, &script).unwrap_or_else(|error| panic!("{code}: {error}"));
+        assert_eq!(found, *expected, "{code}");
+    }
+}
+
+#[test]
+fn the_object_has_the_exports_in_their_order() {
+    assert_results(
+        &[],
+        &[
+            (
+                "js::keys(SHAPES).join()",
+                "sides,area,call,units,size_,get_size,scale,late,raise,run,fail,place",
+            ),
+            ("SHAPES.units.names.concat(1).join()", "cm,1"),
+            ("SHAPES.late", "last"),
+            ("let shapes = SHAPES; shapes.sides = 5; js::apply_method(SHAPES, \"call\", [])", "5"),
+        ],
+    );
+}
+
+#[test]
+fn the_conventions_of_arangosh_do_not_apply_to_other_modules() {
+    assert_results(
+        &[],
+        &[
+            ("SHAPES.get_size(1, 2)", "1"),
+            (
+                "try { js::apply_method(SHAPES, \"none\", []); } catch (e) { return e.name; }",
+                "TypeError",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn overloads_lose_no_argument_that_one_of_them_takes() {
+    assert_results(
+        &[],
+        &[
+            ("SHAPES.area()", "one "),
+            ("SHAPES.area(1)", "one 1"),
+            ("SHAPES.area(1, 2)", "three 1|2|"),
+            ("SHAPES.area(1, 2, 3, 4)", "three 1|2|3"),
+            ("fn f(a) { 1 } fn f(a, b, c) { 3 } js::invoke(f, 1, 2)", "3"),
+        ],
+    );
+}
+
+#[test]
+fn functions_can_be_called_in_the_expression_that_loads_them() {
+    assert_results(
+        &[],
+        &[
+            ("SHAPES.scale(2)", "21"),
+            ("SHAPES.scale.call(2)", "21"),
+            ("call(SHAPES.area, 2)", "one 2"),
+            ("js::list([2]).map(SHAPES.scale)[0]", "21"),
+            ("js::invoke(|| SHAPES).size_()", "10"),
+        ],
+    );
+}
+
+#[test]
+fn a_module_runs_once_however_it_is_named() {
+    let files = [("lib/index.rhai", r#"export const shapes = js::require("../lib/shapes.js");"#)];
+    assert_results(
+        &files,
+        &[
+            (r#"import "lib/shapes" as shapes; SHAPES; js::globals().loads"#, "1"),
+            (r#"SHAPES; import "lib/shapes" as shapes; js::globals().loads"#, "1"),
+            (r#"js::require("./lib").shapes == SHAPES"#, "true"),
+            (
+                r#"js::require("./lib/").shapes == js::require(js::script_dir() + "/lib/shapes")"#,
+                "true",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn thrown_values_arrive_unchanged() {
+    let files = [("broken.rhai", "throw js::globals().thrown;")];
+    let actions = [
+        r#"js::require("./broken")"#,
+        "SHAPES.raise(value)",
+        "shapes::raise(value)",
+        "shapes::run(|| js::list([1]).forEach(|| SHAPES.raise(value)))",
+    ];
+    for value in
+        ["7", r#""text""#, r#"js::error("x")"#, r#"js::object(#{ kind: "a", message: "b" })"#]
+    {
+        for action in actions {
+            let script = format!(
+                r#"import "lib/shapes" as shapes; let value = {value}; let globals = js::globals();
+                globals.thrown = value; try {{ {action}; }} catch (e) {{ return js::caught(e) == value; }}"#
+            );
+            assert_results(&files, &[(&script, "true")]);
+        }
+    }
+}
+
+#[test]
+fn a_module_that_is_missing_or_has_failed_is_an_error_each_time() {
+    let files = [("broken.rhai", r#"fn f() {} throw js::error("broken");"#)];
+    assert_results(
+        &files,
+        &[
+            (
+                r#"try { js::require("./none"); } catch (e) { return js::instance_of(js::caught(e), "Error"); }"#,
+                "true",
+            ),
+            (
+                r#"try { js::require("./broken"); } catch {} try { js::require("./broken"); } catch (e) { return `${e}`; }"#,
+                "Error: broken",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn errors_keep_their_file_and_line() {
+    let folder = folder(&[("broken.rhai", "\n[1][7];")]);
+    let cases = [
+        (r#"js::require("./broken")"#, "broken.rhai", "[1][7];"),
+        (r#"js::require("./lib/shapes").fail()"#, "shapes.rhai", "fn fail() { [1][7] }"),
+    ];
+    for (script, file, line) in cases {
+        let Err(HostError::Script(error)) = run(&folder, script) else { panic!("{script}") };
+        let location = error.location.unwrap();
+        assert!(location.source.ends_with(file), "{location}");
+        assert_eq!(location.text.unwrap().trim(), line);
+        assert_eq!(error.trace.len(), 1);
+    }
+}
+
+#[test]
+fn a_cycle_gets_the_object_that_is_filled_later() {
+    let files = [
+        (
+            "a.rhai",
+            r#"export const early = 1; export const b = js::require("./b"); fn f() { 2 } export const z = 3;"#,
+        ),
+        (
+            "b.rhai",
+            r#"export const a = js::require("./a"); export const seen = js::keys(a).join(); a.added = 4;"#,
+        ),
+        (
+            "c.rhai",
+            r#"export const main = js::require("./main"); export const seen = main.name();"#,
+        ),
+        ("d.rhai", r#"import "e" as e;"#),
+        ("e.rhai", r#"import "d" as d;"#),
+    ];
+    assert_results(
+        &files,
+        &[
+            (r#"js::require("./a").b.seen"#, "early,f"),
+            (r#"js::keys(js::require("./a").b.a).join()"#, "early,b,f,z,added"),
+            (r#"import "a" as a; a::b.a == js::require("./a")"#, "true"),
+            (
+                r#"fn name() { "main" } let c = js::require("./c"); export const x = 1; c.seen + c.main.x"#,
+                "main1",
+            ),
+            (r#"try { js::require("./d"); } catch (e) { return e.kind; }"#, "import.cycle"),
+        ],
+    );
+}
+
+#[test]
+fn exports_of_the_module_object_take_the_place_of_the_declared_ones() {
+    let files = [
+        (
+            "a.rhai",
+            r#"const own = js::current_module(); own.exports.n = 1; js::require("./b");
+            own.exports = |x| x + 1; export const declared = 1;"#,
+        ),
+        ("b.rhai", r#"export const a = js::require("./a");"#),
+    ];
+    assert_results(
+        &files,
+        &[
+            (r#"js::invoke(js::require("./a"), 1)"#, "2"),
+            (r#"js::require("./a"); js::keys(js::require("./b").a).join()"#, "n"),
+            (r#"js::require("./a"); js::keys(js::current_module().exports).len"#, "0"),
+        ],
+    );
+}
+
+#[test]
+fn paths_are_those_of_the_file_with_the_call() {
+    let folder = folder(&[]);
+    let lib = folder.path().canonicalize().unwrap().join("lib").display().to_string();
+    let script = r#"js::invoke(js::require("./lib/../lib/shapes").place()).join()"#;
+    assert_eq!(run(&folder, script).unwrap(), format!("{lib}/shapes.rhai,{lib},{lib}/shapes.rhai"));
+}
+
+#[test]
+fn require_reads_only_what_import_may_read() {
+    let folder = folder(&[("inner/main.rhai", r#"js::require("../lib/shapes")"#)]);
+    let host = Host::builder().permissions(agencysh::natives::Permissions::none()).build().unwrap();
+    let result = host.run_file(folder.path().join("inner/main.rhai"), &[] as &[&str]);
+    let Err(HostError::Script(error)) = result else { panic!("{result:?}") };
+    assert!(error.kind.starts_with("permission."), "{error:?}");
+}
+
+#[test]
+fn state_belongs_to_the_host_and_lasts_for_a_session() {
+    let new_session =
+        || Session::new(Host::builder().module_source("shapes", SHAPES).build().unwrap());
+    for mut session in [new_session(), new_session()] {
+        session
+            .eval(r#"let shapes = js::require("shapes"); let own = js::current_module();"#)
+            .unwrap();
+        let code = r#"`${shapes == js::require("shapes")} ${own == js::current_module()} ${js::globals().loads}`"#;
+        assert_eq!(session.eval(code).unwrap().value.to_string(), "true true 1");
+    }
+}
+
+#[test]
+fn the_script_is_not_run_again_when_its_functions_are_called() {
+    let folder = folder(&[
+        (
+            "main.rhai",
+            r#"let globals = js::globals(); globals.runs = (globals.runs ?? 0) + 1;
+            fn runs() { js::require("./other"); js::globals().runs }"#,
+        ),
+        ("other.rhai", r#"js::require("./main");"#),
+    ]);
+    let host = Host::builder().build().unwrap();
+    host.run_file(folder.path().join("main.rhai"), &[] as &[&str]).unwrap();
+    assert_eq!(host.call_as::<i64>("runs", ()).unwrap(), 1);
+}
+
+#[test]
+fn constants_that_closures_have_captured_are_not_locked_for_importers() {
+    let files = [(
+        "counter.rhai",
+        "export const counter = js::object(#{ n: 1 }); let same = counter; same.read = || counter.n;
+        const state = js::object(#{ x: 0 });
+        export const step = || { global::state.x = 1; global::state.x += 1; global::state.x };",
+    )];
+    assert_results(
+        &files,
+        &[
+            (r#"import "counter" as m; m::counter.read()"#, "1"),
+            (r#"js::require("./counter").counter.read()"#, "1"),
+            (r#"const state = 5; js::require("./counter").step()"#, "2"),
+        ],
+    );
+}
+
+#[test]
+fn an_import_hides_a_namespace_only_in_its_file() {
+    let files = [("own.rhai", r#"fn exists(path) { `own ${fs::exists(path)}` }"#)];
+    assert_results(
+        &files,
+        &[
+            (r#"import "own" as fs; fs::exists("/")"#, "own true"),
+            (r#"import "own" as fs; SHAPES.run(|| fs::exists("/"))"#, "own true"),
+        ],
+    );
+}
+
+#[test]
+fn endless_recursion_through_js_is_an_error() {
+    let error = run(&folder(&[]), "fn f() { js::invoke(f) } f()").unwrap_err();
+    assert!(
+        matches!(&error, HostError::Script(error) if error.kind == "script.stack_overflow"),
+        "{error:?}"
+    );
+}
