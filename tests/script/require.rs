@@ -238,6 +238,15 @@ fn exports_of_the_module_object_take_the_place_of_the_declared_ones() {
 }
 
 #[test]
+fn a_cycle_may_begin_before_the_module_object_is_used() {
+    let files = [
+        ("a.rhai", r#"js::require("./b"); const own = js::current_module(); own.exports.n = 1;"#),
+        ("b.rhai", r#"export const a = js::require("./a");"#),
+    ];
+    assert_results(&files, &[(r#"js::require("./a"); js::require("./b").a.n"#, "1")]);
+}
+
+#[test]
 fn paths_are_those_of_the_file_with_the_call() {
     let folder = folder(&[]);
     let lib = folder.path().canonicalize().unwrap().join("lib").display().to_string();
@@ -302,19 +311,19 @@ fn constants_that_closures_have_captured_are_not_locked_for_importers() {
 
 #[test]
 fn an_import_hides_a_namespace_only_in_its_file() {
-    let files = [("own.rhai", r#"fn exists(path) { `own ${fs::exists(path)}` }"#)];
+    let files = [("own.rhai", r#"fn stringify(x) { `own ${json::stringify(x)}` }"#)];
     assert_results(
         &files,
         &[
-            (r#"import "own" as fs; fs::exists("/")"#, "own true"),
-            (r#"import "own" as fs; SHAPES.run(|| fs::exists("/"))"#, "own true"),
+            (r#"import "own" as json; json::stringify(true)"#, "own true"),
+            (r#"import "own" as json; SHAPES.run(|| json::stringify(true))"#, "own true"),
         ],
     );
 }
 
 #[test]
 fn endless_recursion_through_js_is_an_error() {
-    let error = run(&folder(&[]), "fn f() { js::invoke(f) } f()").unwrap_err();
+    let error = run(&folder(&[]), r#"fn f() { js::invoke(Fn("f")) } f()"#).unwrap_err();
     assert!(
         matches!(&error, HostError::Script(error) if error.kind == "script.stack_overflow"),
         "{error:?}"

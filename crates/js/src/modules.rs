@@ -12,7 +12,7 @@ use rhai::{Dynamic, Engine, ImmutableString, Token};
 use crate::coercion::to_string;
 use crate::convert::{is_function, to_js};
 use crate::function::{Function, call, get_property};
-use crate::object::{Accessor, JsObject, Kind, Properties, new_object};
+use crate::object::{Accessor, JsObject, Kind, Properties};
 use crate::{Call, MethodResult, Result, error, run_of};
 
 /// The methods that JavaScript gives to all objects and functions.
@@ -156,7 +156,7 @@ fn property_of(file: &File, export: Export) -> Option<(ImmutableString, Dynamic)
 
 /// Gives the object of a file what the file has exported so far. In a cycle, others may have changed it meanwhile.
 fn fill_exports(file: &File) {
-    let objects = file.extension::<FileObjects>();
+    let objects = file.extension::<FileObjects>().filter(|objects| objects.module.get().is_none());
     let Some(object) = objects.and_then(|objects| objects.exports.get()) else { return };
     let mut former = object.content().properties;
 
@@ -249,11 +249,16 @@ pub mod natives {
     /// ```
     fn current_module(ctx: &Call) -> Result {
         let file = link::calling_file(ctx);
-        let module = objects_of(ctx, file.as_deref())?.module.get_or_init(|| {
+        let objects = objects_of(ctx, file.as_deref())?;
+        let module = objects.module.get_or_init(|| {
+            // in a cycle, another module may have got the object before this call
+            let exports = objects.exports.get().cloned();
+            let exports = exports.unwrap_or_else(|| JsObject::new(Kind::Plain));
+
             let module = JsObject::new(Kind::Plain);
             let path = Dynamic::from(super::script_file(ctx));
             module.insert("id", path.clone());
-            module.insert("exports", new_object(Properties::default()));
+            module.insert("exports", exports.into());
             module.insert("filename", path);
             module
         });
