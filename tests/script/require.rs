@@ -329,3 +329,69 @@ fn endless_recursion_through_js_is_an_error() {
         "{error:?}"
     );
 }
+
+#[test]
+fn modules_of_arangosh_have_getters_other_members_and_rest_parameters() {
+    assert_results(
+        &[],
+        &[
+            (r#"js::require("arangosh/path").join("a", "b", "c")"#, "a/b/c"),
+            (r#"js::invoke(js::require("arangosh/path").join, "a", "b")"#, "a/b"),
+            (r#"js::typeof(js::require("arangosh/internal").ARGUMENTS)"#, "object"),
+            (r#"js::typeof(js::require("arangosh/internal").get_ARGUMENTS)"#, "undefined"),
+            (r#"js::require("arangosh/internal").db == js::require("arangosh/db")"#, "true"),
+            (r#"js::require("arangosh/arangodb").ERROR_ARANGO_CONFLICT"#, "1200"),
+            (r#"js::typeof(js::require("arangosh/arangodb").member)"#, "undefined"),
+            (
+                r#"let m = js::require("arangosh/arangodb"); let names = js::list(["db", "ERROR_FAILED", "none"]);
+            names.map(js::bind(|name| `${name in this} ${this.hasOwnProperty(name)}`, m)).join()"#,
+                "true true,true true,false false",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn a_function_with_the_name_of_its_module_makes_the_object_callable() {
+    let call = r#"try { js::invoke(js::require("arangosh/request"), #{ encoding: "none" }); } catch (e) {
+        return js::caught(e).message;
+    }"#;
+    assert_results(
+        &[],
+        &[
+            (r#"js::typeof(js::require("arangosh/request"))"#, "function"),
+            (r#"js::typeof(js::require("arangosh/path"))"#, "object"),
+            (call, r#"the encoding must be "utf-8" or null, not "none""#),
+        ],
+    );
+}
+
+#[test]
+fn an_assignment_hides_the_getter_of_a_module_or_handle() {
+    let script = r#"let internal = js::require("arangosh/internal"); let handle = js::create(internal);
+        handle.ARGUMENTS = 1; let inherited = js::typeof(internal.ARGUMENTS); internal.ARGUMENTS = 2;
+        `${handle.ARGUMENTS} ${inherited} ${internal.ARGUMENTS}`"#;
+    assert_results(&[], &[(script, "1 object 2")]);
+}
+
+#[test]
+fn a_method_that_a_module_of_arangosh_lacks_ends_the_run() {
+    let folder = folder(&[]);
+    let path = r#"js::require("arangosh/path")"#;
+    // other objects of `js` have `remove`
+    for (receiver, method) in [(path.to_owned(), "none"), (format!("js::create({path})"), "remove")]
+    {
+        let error =
+            run(&folder, &format!("try {{ {receiver}.{method}(1); }} catch {{}} 1")).unwrap_err();
+        assert!(
+            error.to_string().contains(&format!("path.{method} has no translation")),
+            "{error}"
+        );
+    }
+
+    let value = r#"try { js::require("arangosh/process").pid(); } catch (e) { return e.name; }"#;
+    assert_results(
+        &[],
+        &[(value, "TypeError"), (&format!("{path}.toString()"), "[object Object]")],
+    );
+}

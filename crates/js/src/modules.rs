@@ -213,7 +213,7 @@ pub mod natives {
     ///
     /// ```rhai
     /// let request = js::require("arangosh/request");
-    /// assert_eq(js::type_of(request.get), "function");
+    /// assert_eq(js::typeof(request.get), "function");
     /// ```
     fn require(ctx: &Call, path: Dynamic) -> Result {
         if !path.is_string() {
@@ -273,7 +273,8 @@ pub mod natives {
     /// arangosh equivalent: `global`, and variables that are assigned without a declaration.
     ///
     /// ```rhai
-    /// js::globals().retries = 3;
+    /// const globals = js::globals();
+    /// globals.retries = 3;
     /// assert_eq(js::globals().retries, 3);
     /// ```
     fn globals(ctx: &Call) -> Result {

@@ -2,6 +2,7 @@
 
 use std::any::Any;
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use rhai::{
@@ -56,11 +57,9 @@ pub struct File {
     functions: Vec<(Shared<ScriptFuncDef>, Shared<ScriptFuncDef>)>,
     /// For the name in each of its pointers: the numbers of the overloads, those with fewer parameters first.
     pub(super) overloads: HashMap<ImmutableString, Vec<usize>>,
-    state: Mutex<Option<GlobalRuntimeState>>,
-    /// For each call that has left the file and not returned: the imports of the blocks around that call.
-    block_imports: Mutex<Vec<Imports>>,
-    /// Function caches of finished calls; filling a new one takes longer than most functions.
-    caches: Mutex<Vec<Caches>>,
+    environment: Mutex<Environment>,
+    /// The number of imports in [`Environment::state`], which each call that leaves the file needs.
+    top_level_imports: AtomicUsize,
     /// Set once a module has been run.
     exports: OnceLock<Shared<Module>>,
     /// The exports as last imported, with their levels of sub-modules.
@@ -71,6 +70,24 @@ pub struct File {
     observer: OnceLock<fn(&Self)>,
     /// See [`Self::extension`]; the inputs of a session share it.
     pub(super) extension: Arc<OnceLock<Box<dyn Any + Send + Sync>>>,
+}
+
+/// What the functions of a file run in.
+#[derive(Default)]
+struct Environment {
+    /// Its imports and constants; `None` before its first statement.
+    state: Option<GlobalRuntimeState>,
+    /// For each call that has left the file and not returned: the imports of the blocks around that call.
+    block_imports: Vec<Imports>,
+    /// Those of finished calls: copying the state and filling a new cache takes longer than most functions.
+    #[expect(clippy::vec_box, reason = "frames are large, and move twice for each call")]
+    idle_frames: Vec<Box<Frame>>,
+}
+
+/// A copy of the state of a file with a function cache, for one call at a time.
+pub(super) struct Frame {
+    global: GlobalRuntimeState,
+    caches: Caches,
 }
 
 impl File {
@@ -126,9 +143,8 @@ impl File {
             gateways,
             functions,
             overloads,
-            state: Mutex::default(),
-            block_imports: Mutex::default(),
-            caches: Mutex::default(),
+            environment: Mutex::default(),
+            top_level_imports: AtomicUsize::new(0),
             exports: OnceLock::new(),
             view: Mutex::default(),
             variables: Mutex::default(),
@@ -192,14 +208,17 @@ impl File {
 
     /// Records the imports and constants with which its functions run.
     pub(super) fn set_state(&self, global: &GlobalRuntimeState) {
-        *lock(&self.state) = Some(global.clone());
-        lock(&self.block_imports).clear();
-        self.clear_caches();
+        self.top_level_imports.store(global.num_imports(), Ordering::Relaxed);
+        *lock(&self.environment) =
+            Environment { state: Some(global.clone()), ..Environment::default() };
     }
 
     /// Returns the imports that code of this file has made inside of the blocks and functions that it is in.
     pub(super) fn block_imports(&self, global: &GlobalRuntimeState) -> Imports {
-        let top_level = lock(&self.state).as_ref().map_or(0, GlobalRuntimeState::num_imports);
+        let top_level = self.top_level_imports.load(Ordering::Relaxed);
+        if global.num_imports() <= top_level {
+            return Imports::new();
+        }
         let imports = global.scan_imports_raw().skip(top_level);
         imports.map(|(alias, module)| (alias.clone(), Shared::clone(module))).collect()
     }
@@ -209,14 +228,14 @@ impl File {
         if imports.is_empty() {
             return call();
         }
-        lock(&self.block_imports).push(imports);
+        lock(&self.environment).block_imports.push(imports);
         let result = call();
-        lock(&self.block_imports).pop();
+        lock(&self.environment).block_imports.pop();
         result
     }
 
     pub(super) fn clear_caches(&self) {
-        lock(&self.caches).clear();
+        lock(&self.environment).idle_frames.clear();
     }
 
     /// Calls a function with the arguments and the `this` of its gateway, which runs in `caller`.
@@ -227,8 +246,8 @@ impl File {
         caller: &mut EvalContext,
     ) -> EngineResult<Dynamic> {
         // the function takes the place of its gateway in the depth of calls; `call_fn_raw` adds two levels
-        let state = self.state(gateways, caller.call_level().saturating_sub(2));
-        let (Some((function, _)), Some(global)) = (self.functions.get(function), state) else {
+        let frame = self.frame(gateways, caller.call_level().saturating_sub(2));
+        let (Some((function, _)), Some(frame)) = (self.functions.get(function), frame) else {
             return Err(format!("'{ENTER}' is a reserved word").into());
         };
 
@@ -242,7 +261,7 @@ impl File {
 
         let engine = caller.engine();
         let this = caller.this_ptr_mut();
-        let result = self.run(engine, global, &mut scope, function, this, &mut values);
+        let result = self.run(engine, frame, &mut scope, function, this, &mut values);
         *caller.scope_mut() = scope;
 
         // Rhai is about to add the gateway to the trace, with the current source: it takes the place of the function
@@ -255,24 +274,27 @@ impl File {
         })
     }
 
-    /// Returns a state in which its functions run, at a depth of calls; `None` before its first statement.
-    pub(super) fn state(
-        &self,
-        gateways: Shared<Module>,
-        level: usize,
-    ) -> Option<GlobalRuntimeState> {
-        let mut global = lock(&self.state).clone()?;
-        global.lib[1] = gateways;
-        global.extend(lock(&self.block_imports).last().into_iter().flatten().cloned());
-        global.level = level;
-        Some(global)
+    /// Returns a frame for one of its functions, at a depth of calls; `None` before its first statement.
+    pub(super) fn frame(&self, gateways: Shared<Module>, level: usize) -> Option<Box<Frame>> {
+        let mut environment = lock(&self.environment);
+        let mut frame = match environment.idle_frames.pop() {
+            Some(frame) => frame,
+            None => Box::new(Frame { global: environment.state.clone()?, caches: Caches::new() }),
+        };
+
+        if let Some(imports) = environment.block_imports.last() {
+            frame.global.extend(imports.iter().cloned());
+        }
+        frame.global.lib[1] = gateways;
+        frame.global.level = level;
+        Some(frame)
     }
 
-    /// Runs one of its functions in a [`Self::state`].
+    /// Runs one of its functions in a [`Self::frame`].
     pub(super) fn run(
         &self,
         engine: &Engine,
-        mut global: GlobalRuntimeState,
+        mut frame: Box<Frame>,
         scope: &mut Scope<'_>,
         function: &ScriptFuncDef,
         this: Option<&mut Dynamic>,
@@ -281,10 +303,12 @@ impl File {
         let is_method = this.is_some();
         let mut arguments: Vec<&mut Dynamic> = this.into_iter().chain(arguments).collect();
 
-        let mut caches = lock(&self.caches).pop().unwrap_or_default();
-        let mut context = EvalContext::new(engine, &mut global, &mut caches, scope, None);
+        let Frame { global, caches } = &mut *frame;
+        let mut context = EvalContext::new(engine, global, caches, scope, None);
         let result = context.call_fn_raw(&function.name, is_method, is_method, &mut arguments);
-        lock(&self.caches).push(caches);
+
+        global.truncate_imports(self.top_level_imports.load(Ordering::Relaxed));
+        lock(&self.environment).idle_frames.push(frame);
         result
     }
 
@@ -315,7 +339,8 @@ impl File {
         }
         self.notify_observer();
 
-        for (alias, import) in lock(&self.state).iter().flat_map(|state| state.scan_imports_raw()) {
+        let environment = lock(&self.environment);
+        for (alias, import) in environment.state.iter().flat_map(|state| state.scan_imports_raw()) {
             if let Some(inner) = exports_of(import) {
                 exports.set_sub_module(alias.as_str(), inner);
             }

@@ -80,9 +80,9 @@ impl<'a> LinkedFunction<'a> {
         let imports = caller.block_imports(call.global_runtime_state());
         let result = caller.with_block_imports(imports, || {
             // one level below the built-in function; `run` adds two
-            let state = file.state(gateways, call.call_level().saturating_sub(1));
-            let global = state.ok_or("the file of this function has not been run")?;
-            file.run(call.engine(), global, &mut Scope::new(), function, Some(this), &mut values)
+            let frame = file.frame(gateways, call.call_level().saturating_sub(1));
+            let frame = frame.ok_or("the file of this function has not been run")?;
+            file.run(call.engine(), frame, &mut Scope::new(), function, Some(this), &mut values)
         });
         result.map_err(|mut error| {
             error.set_position(call.call_position());
