@@ -494,6 +494,12 @@ impl Host {
         {
             return Err(self.script_error(stop_error(stop)));
         }
+        if let Some(error) = self.exit.error() {
+            // the error of the run also has a stack trace, unless the script has tried to catch it
+            let traced = result.err().map(|uncaught| self.linter().explain_run(&uncaught, name));
+            let traced = traced.filter(|traced| traced.kind == error.kind);
+            return Err(self.script_error(traced.unwrap_or(error)));
+        }
         if let Some(code) = self.exit.exit_code() {
             return Ok(ScriptOutcome { value: Dynamic::UNIT, exit_code: Some(code) });
         }

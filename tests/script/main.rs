@@ -10,6 +10,7 @@ mod deadlines;
 mod dump;
 mod examples;
 mod http;
+mod js_values;
 mod language;
 mod manager_http;
 mod modules;

@@ -11,7 +11,7 @@ use crate::convert::{elements_of, from_index, from_len, to_js};
 use crate::equality::{is_strictly_equal, same_value_zero};
 use crate::function::{Function, call as call_function};
 use crate::iteratee::Iteratee;
-use crate::object::{JsObject, new_array};
+use crate::object::{JsObject, Kind, new_array};
 use crate::{Call, MethodResult, Result, arg, error};
 
 pub(crate) fn is_mutating(name: &str) -> bool {
@@ -94,6 +94,25 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
                 let mut searched = elements.iter().take(last + 1);
                 searched.rposition(|element| is_strictly_equal(element, first))
             }))
+        }
+        "toReversed" | "toSorted" | "toSpliced" => {
+            let copy = JsObject::new(Kind::Array(array.elements().unwrap_or_default()));
+            let in_place = match name {
+                "toReversed" => "reverse",
+                "toSorted" => "sort",
+                _ => "splice",
+            };
+            call(ctx, &copy, in_place, args)?;
+            copy.into()
+        }
+        "with" => {
+            let mut elements = array.elements().unwrap_or_default();
+            let is_inside = to_integer(ctx, first)?.unsigned_abs() <= length as u64;
+            let element =
+                elements.get_mut(relative_index(ctx, first, length, 0)?).filter(|_| is_inside);
+            *element.ok_or_else(|| error::range_error(ctx, "invalid index"))? =
+                to_js(second.clone());
+            new_array(elements)
         }
         "at" if to_integer(ctx, first)?.unsigned_abs() > length as u64 => Dynamic::UNIT,
         "at" => array.element(relative_index(ctx, first, length, 0)?).unwrap_or_default(),

@@ -1,211 +1,516 @@
-//! The assertions of jsunity.
+//! The assertions of jsunity, which compare as those do: a test that passes there has to pass here.
+
+use std::collections::HashMap;
 
 use agencysh_macros::natives;
 use agencysh_runtime::compact;
-use rhai::{Dynamic, NativeCallContext};
+use rhai::{Dynamic, EvalAltResult};
 
-use crate::coercion::{to_string, type_of};
-use crate::deep::is_equal;
+use crate::class::is_instance;
+use crate::coercion::{to_number, to_string, truthy, type_of};
+use crate::collection::own_entries;
+use crate::convert::{is_function, printable, to_js};
+use crate::equality::is_strictly_equal;
 use crate::function::call;
-use crate::regex::RegExp;
-use crate::{Call, Optional, Result, class, error};
+use crate::methods::call_method;
+use crate::null::is_null;
+use crate::object::JsObject;
+use crate::{Call, Optional, Result, error};
 
-/// Throws an error with the values unless `holds`.
+/// Maximum depth of the values that are compared.
+const MAX_DEPTH: usize = 500;
+
+/// What `assertEqual` compares: the sorted keys and the values at all depths, as strings with `#` between them.
+#[derive(Default)]
+struct FlatText {
+    text: String,
+    /// The objects so far, by their id, with their number. Holding them keeps the ids unique.
+    visited: HashMap<usize, (usize, JsObject)>,
+}
+
+impl FlatText {
+    fn of(ctx: &Call, value: &Dynamic) -> Result<String> {
+        let mut flat = Self::default();
+        flat.add(ctx, value, 0)?;
+        Ok(flat.text)
+    }
+
+    fn add(&mut self, ctx: &Call, value: &Dynamic, depth: usize) -> Result<()> {
+        let Some(object) = JsObject::of(value) else {
+            // a function is an object without keys
+            if !is_function(value) {
+                self.text.push_str(&to_string(ctx, value)?);
+            }
+            return Ok(());
+        };
+        if let Some((number, _)) = self.visited.get(&object.id()) {
+            self.text.push_str(&format!("&{number}"));
+            return Ok(());
+        }
+        if depth > MAX_DEPTH {
+            return Err(error::range_error(ctx, "the value is nested too deeply to be compared"));
+        }
+        self.visited.insert(object.id(), (self.visited.len(), object));
+
+        let mut entries = own_entries(ctx, value)?;
+        entries.sort_by(|(a, _), (b, _)| a.as_str().cmp(b.as_str()));
+        for (index, (key, member)) in entries.iter().enumerate() {
+            if index > 0 {
+                self.text.push('#');
+            }
+            self.text.push_str(key);
+            self.text.push('#');
+            self.add(ctx, member, depth + 1)?;
+        }
+        Ok(())
+    }
+}
+
+fn is_flatly_equal(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<bool> {
+    Ok(FlatText::of(ctx, a)? == FlatText::of(ctx, b)?)
+}
+
+fn is_match(ctx: &Call, pattern: &Dynamic, text: &Dynamic) -> Result<bool> {
+    Ok(truthy(&call_method(ctx, pattern, "test", std::slice::from_ref(text))?))
+}
+
+fn has_type(name: &Dynamic, value: &Dynamic) -> bool {
+    is_strictly_equal(name, &type_of(value).into())
+}
+
+fn shown(value: &Dynamic) -> String {
+    compact(&printable(value.clone()))
+}
+
+/// The error of the assertion `name`. Its kind is that of the module `assert`, and so are the names of its `values`.
+fn failure(
+    ctx: &Call,
+    name: &str,
+    message: Optional,
+    problem: &str,
+    values: &[(&str, &Dynamic)],
+) -> Box<EvalAltResult> {
+    let text = match message.filter(truthy).map(to_js) {
+        None => problem.to_owned(),
+        Some(message) if message.is_string() => format!("{message}: {problem}"),
+        Some(message) => format!("{}: {problem}", shown(&message)),
+    };
+
+    let failure = error::create(ctx, "Error", &text);
+    failure.insert("kind", format!("assert.{name}").into());
+    for (key, value) in values {
+        failure.insert(*key, Dynamic::clone(value));
+    }
+    error::throw(ctx, failure)
+}
+
+/// An assertion about one value.
 fn check(
     ctx: &Call,
-    holds: bool,
+    name: &str,
     problem: &str,
-    values: &[&Dynamic],
-    message: Optional,
+    [actual, message]: [Optional; 2],
+    holds: impl Fn(&Dynamic) -> Result<bool>,
 ) -> Result<()> {
-    if holds {
+    let actual = to_js(actual.unwrap_or_default());
+    if holds(&actual)? {
         return Ok(());
     }
-    let prefix = match message.filter(|message| !message.is_unit()) {
-        None => String::new(),
-        Some(message) if message.is_string() => format!("{message}: "),
-        Some(message) => format!("{}: ", compact(&message)),
-    };
-    let values: Vec<String> = values.iter().map(|value| compact(value)).collect();
-    Err(error::thrown(ctx, "Error", &format!("{prefix}{problem}: {}", values.join(", "))))
+    let problem = format!("{} {problem}", shown(&actual));
+    Err(failure(ctx, name, message, &problem, &[("actual", &actual)]))
+}
+
+/// An assertion about an expected and an actual value.
+fn compare(
+    ctx: &Call,
+    name: &str,
+    problem: &str,
+    [expected, actual, message]: [Optional; 3],
+    holds: impl Fn(&Dynamic, &Dynamic) -> Result<bool>,
+) -> Result<()> {
+    let [expected, actual] = [expected, actual].map(|value| to_js(value.unwrap_or_default()));
+    if holds(&expected, &actual)? {
+        return Ok(());
+    }
+    let problem = format!("{} {problem} {}", shown(&actual), shown(&expected));
+    Err(failure(ctx, name, message, &problem, &[("actual", &actual), ("expected", &expected)]))
 }
 
 #[natives("js")]
 pub mod natives {
-    /// Throws unless two values are deeply equal.
+    /// Throws unless two values have the same keys and values, as strings.
     ///
-    /// `js::assert_equal(expected: any, actual: any, message?: any) -> ()`
+    /// `js::assert_equal(expected?: any, actual?: any, message?: any) -> ()`
     ///
-    /// Errors: `Error` with both values, after `message`.
+    /// As in jsunity, neither types nor nesting count: 1 equals "1", and an empty list an empty object. `js::is_equal`
+    /// is exact.
+    /// Errors: `assert.equal` with both values, after `message`.
     /// arangosh equivalent: `assertEqual(expected, actual, message)`.
     ///
     /// ```rhai
-    /// js::assert_equal([1], js::list([1]));
+    /// js::assert_equal(#{ shards: 3 }, #{ shards: "3" });
     /// ```
-    fn assert_equal(ctx: &Call, a: Dynamic, b: Dynamic, message: Optional) -> Result<()> {
-        check(ctx, is_equal(&a, &b), "not equal", &[&a, &b], message)
+    fn assert_equal(
+        ctx: &Call,
+        expected: Optional,
+        actual: Optional,
+        message: Optional,
+    ) -> Result<()> {
+        compare(ctx, "equal", "is not the expected", [expected, actual, message], |a, b| {
+            is_flatly_equal(ctx, a, b)
+        })
     }
 
-    /// Throws if two values are deeply equal.
+    /// Throws if two values are equal, as `js::assert_equal` compares them.
     ///
-    /// `js::assert_not_equal(expected: any, actual: any, message?: any) -> ()`
+    /// `js::assert_not_equal(expected?: any, actual?: any, message?: any) -> ()`
     ///
-    /// Errors: `Error` with both values, after `message`.
+    /// Errors: `assert.not_equal` with both values, after `message`.
     /// arangosh equivalent: `assertNotEqual(expected, actual, message)`.
     ///
     /// ```rhai
-    /// js::assert_not_equal("1", 1);
+    /// js::assert_not_equal(js::NULL, ());
     /// ```
-    fn assert_not_equal(ctx: &Call, a: Dynamic, b: Dynamic, message: Optional) -> Result<()> {
-        check(ctx, !is_equal(&a, &b), "equal", &[&a, &b], message)
+    fn assert_not_equal(
+        ctx: &Call,
+        expected: Optional,
+        actual: Optional,
+        message: Optional,
+    ) -> Result<()> {
+        compare(ctx, "not_equal", "is equal to", [expected, actual, message], |a, b| {
+            Ok(!is_flatly_equal(ctx, a, b)?)
+        })
     }
 
-    /// Throws unless a value is true.
+    /// Throws unless two values are strictly equal.
     ///
-    /// `js::assert_true(value: any, message?: any) -> ()`
+    /// `js::assert_identical(expected?: any, actual?: any, message?: any) -> ()`
     ///
-    /// Errors: `Error` with the value, after `message`.
+    /// Errors: `assert.identical` with both values, after `message`.
+    /// arangosh equivalent: `assertIdentical(expected, actual, message)`.
+    ///
+    /// ```rhai
+    /// js::assert_identical(2, 1 + 1);
+    /// ```
+    fn assert_identical(
+        ctx: &Call,
+        expected: Optional,
+        actual: Optional,
+        message: Optional,
+    ) -> Result<()> {
+        compare(ctx, "identical", "is not identical to", [expected, actual, message], |a, b| {
+            Ok(is_strictly_equal(a, b))
+        })
+    }
+
+    /// Throws if two values are strictly equal.
+    ///
+    /// `js::assert_not_identical(expected?: any, actual?: any, message?: any) -> ()`
+    ///
+    /// Errors: `assert.not_identical` with both values, after `message`.
+    /// arangosh equivalent: `assertNotIdentical(expected, actual, message)`.
+    ///
+    /// ```rhai
+    /// js::assert_not_identical(1, "1");
+    /// ```
+    fn assert_not_identical(
+        ctx: &Call,
+        expected: Optional,
+        actual: Optional,
+        message: Optional,
+    ) -> Result<()> {
+        compare(ctx, "not_identical", "is identical to", [expected, actual, message], |a, b| {
+            Ok(!is_strictly_equal(a, b))
+        })
+    }
+
+    /// Throws unless a value is truthy.
+    ///
+    /// `js::assert_true(value?: any, message?: any) -> ()`
+    ///
+    /// Errors: `assert.true` with the value, after `message`.
     /// arangosh equivalent: `assertTrue(value, message)`.
     ///
     /// ```rhai
-    /// js::assert_true(1 < 2);
+    /// js::assert_true("leader");
     /// ```
-    fn assert_true(ctx: &Call, value: Dynamic, message: Optional) -> Result<()> {
-        check(ctx, value.as_bool() == Ok(true), "not true", &[&value], message)
+    fn assert_true(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
+        check(ctx, "true", "is not true", [actual, message], |value| Ok(truthy(value)))
     }
 
-    /// Throws unless a value is false.
+    /// Throws if a value is truthy.
     ///
-    /// `js::assert_false(value: any, message?: any) -> ()`
+    /// `js::assert_false(value?: any, message?: any) -> ()`
     ///
-    /// Errors: `Error` with the value, after `message`.
+    /// Errors: `assert.false` with the value, after `message`.
     /// arangosh equivalent: `assertFalse(value, message)`.
     ///
     /// ```rhai
-    /// js::assert_false(1 > 2);
+    /// js::assert_false(0);
     /// ```
-    fn assert_false(ctx: &Call, value: Dynamic, message: Optional) -> Result<()> {
-        check(ctx, value.as_bool() == Ok(false), "not false", &[&value], message)
+    fn assert_false(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
+        check(ctx, "false", "is not false", [actual, message], |value| Ok(!truthy(value)))
+    }
+
+    /// Throws unless a value is `js::NULL`.
+    ///
+    /// `js::assert_null(value?: any, message?: any) -> ()`
+    ///
+    /// Errors: `assert.null` with the value, after `message`.
+    /// arangosh equivalent: `assertNull(value, message)`.
+    ///
+    /// ```rhai
+    /// js::assert_null(js::parse("null"));
+    /// ```
+    fn assert_null(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
+        check(ctx, "null", "is not null", [actual, message], |value| Ok(is_null(value)))
+    }
+
+    /// Throws if a value is `js::NULL`.
+    ///
+    /// `js::assert_not_null(value?: any, message?: any) -> ()`
+    ///
+    /// Errors: `assert.not_null` with the value, after `message`.
+    /// arangosh equivalent: `assertNotNull(value, message)`.
+    ///
+    /// ```rhai
+    /// js::assert_not_null(());
+    /// ```
+    fn assert_not_null(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
+        check(ctx, "not_null", "was not expected", [actual, message], |value| Ok(!is_null(value)))
     }
 
     /// Throws unless a value is `()`.
     ///
-    /// `js::assert_undefined(value: any, message?: any) -> ()`, `js::assert_null(value: any, message?: any) -> ()`
+    /// `js::assert_undefined(value?: any, message?: any) -> ()`
     ///
-    /// Errors: `Error` with the value, after `message`.
-    /// arangosh equivalent: `assertUndefined(value, message)`, `assertNull(value, message)`.
+    /// Errors: `assert.undefined` with the value, after `message`.
+    /// arangosh equivalent: `assertUndefined(value, message)`.
     ///
     /// ```rhai
     /// js::assert_undefined(js::object().missing);
     /// ```
-    #[rhai_fn(name = "assert_undefined", name = "assert_null", return_raw)]
-    pub fn assert_undefined(
-        ctx: NativeCallContext,
-        value: Dynamic,
-        message: Optional,
-    ) -> Result<()> {
-        check(&ctx, value.is_unit(), "not undefined", &[&value], message)
+    fn assert_undefined(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
+        check(ctx, "undefined", "is not undefined", [actual, message], |value| Ok(value.is_unit()))
     }
 
     /// Throws if a value is `()`.
     ///
-    /// `js::assert_not_undefined(value: any, message?: any) -> ()`, `js::assert_not_null(value: any, message?: any) -> ()`
+    /// `js::assert_not_undefined(value?: any, message?: any) -> ()`
     ///
-    /// Errors: `Error`, after `message`.
-    /// arangosh equivalent: `assertNotUndefined(value, message)`, `assertNotNull(value, message)`.
+    /// Errors: `assert.not_undefined` with the value, after `message`.
+    /// arangosh equivalent: `assertNotUndefined(value, message)`.
     ///
     /// ```rhai
-    /// js::assert_not_undefined(0);
+    /// js::assert_not_undefined(js::NULL);
     /// ```
-    #[rhai_fn(name = "assert_not_undefined", name = "assert_not_null", return_raw)]
-    pub fn assert_not_undefined(
-        ctx: NativeCallContext,
-        value: Dynamic,
-        message: Optional,
-    ) -> Result<()> {
-        check(&ctx, !value.is_unit(), "undefined", &[&value], message)
+    fn assert_not_undefined(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
+        check(ctx, "not_undefined", "was not expected", [actual, message], |value| {
+            Ok(!value.is_unit())
+        })
+    }
+
+    /// Throws unless the conversion of a value to a number gives NaN.
+    ///
+    /// `js::assert_nan(value?: any, message?: any) -> ()`
+    ///
+    /// Errors: `assert.nan` with the value, after `message`.
+    /// arangosh equivalent: `assertNaN(value, message)`.
+    ///
+    /// ```rhai
+    /// js::assert_nan("many");
+    /// ```
+    fn assert_nan(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
+        check(ctx, "nan", "is not NaN", [actual, message], |value| {
+            Ok(to_number(ctx, value)?.is_nan())
+        })
+    }
+
+    /// Throws if the conversion of a value to a number gives NaN.
+    ///
+    /// `js::assert_not_nan(value?: any, message?: any) -> ()`
+    ///
+    /// Errors: `assert.not_nan` with the value, after `message`.
+    /// arangosh equivalent: `assertNotNaN(value, message)`.
+    ///
+    /// ```rhai
+    /// js::assert_not_nan("3");
+    /// ```
+    fn assert_not_nan(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
+        check(ctx, "not_nan", "is not a number", [actual, message], |value| {
+            Ok(!to_number(ctx, value)?.is_nan())
+        })
     }
 
     /// Throws unless a string matches a regular expression.
     ///
-    /// `js::assert_match(pattern: any, text: any, message?: any) -> ()`
+    /// `js::assert_match(pattern?: any, text?: any, message?: any) -> ()`
     ///
-    /// Errors: `Error` with both values, after `message`; `TypeError` if `pattern` is no regular expression.
+    /// Errors: `assert.match` with both values, after `message`.
     /// arangosh equivalent: `assertMatch(pattern, text, message)`.
     ///
     /// ```rhai
     /// js::assert_match(js::regex("^a"), "abc");
     /// ```
-    fn assert_match(ctx: &Call, pattern: Dynamic, text: Dynamic, message: Optional) -> Result<()> {
-        let Some(regex) = RegExp::of(&pattern) else {
-            return Err(error::type_error(ctx, "assertMatch requires a regular expression"));
-        };
-        let is_match = regex.find(ctx, &to_string(ctx, &text)?, 0)?.is_some();
-        check(ctx, is_match, "no match", &[&pattern, &text], message)
+    fn assert_match(
+        ctx: &Call,
+        expected: Optional,
+        actual: Optional,
+        message: Optional,
+    ) -> Result<()> {
+        compare(ctx, "match", "does not match", [expected, actual, message], |pattern, text| {
+            is_match(ctx, pattern, text)
+        })
+    }
+
+    /// Throws if a string matches a regular expression.
+    ///
+    /// `js::assert_not_match(pattern?: any, text?: any, message?: any) -> ()`
+    ///
+    /// Errors: `assert.not_match` with both values, after `message`.
+    /// arangosh equivalent: `assertNotMatch(pattern, text, message)`.
+    ///
+    /// ```rhai
+    /// js::assert_not_match(js::regex("^b"), "abc");
+    /// ```
+    fn assert_not_match(
+        ctx: &Call,
+        expected: Optional,
+        actual: Optional,
+        message: Optional,
+    ) -> Result<()> {
+        compare(ctx, "not_match", "matches", [expected, actual, message], |pattern, text| {
+            Ok(!is_match(ctx, pattern, text)?)
+        })
     }
 
     /// Throws unless a value has a type.
     ///
-    /// `js::assert_type_of(type: string, value: any, message?: any) -> ()`
+    /// `js::assert_type_of(type?: any, value?: any, message?: any) -> ()`
     ///
     /// `type` as returned by `js::typeof`.
-    /// Errors: `Error` with both values, after `message`.
+    /// Errors: `assert.type_of` with both values, after `message`.
     /// arangosh equivalent: `assertTypeOf(type, value, message)`.
     ///
     /// ```rhai
     /// js::assert_type_of("string", "abc");
     /// ```
-    fn assert_type_of(ctx: &Call, name: Dynamic, value: Dynamic, message: Optional) -> Result<()> {
-        let has_type = to_string(ctx, &name)? == type_of(&value);
-        check(ctx, has_type, "another type", &[&name, &value], message)
+    fn assert_type_of(
+        ctx: &Call,
+        expected: Optional,
+        actual: Optional,
+        message: Optional,
+    ) -> Result<()> {
+        compare(ctx, "type_of", "is not of type", [expected, actual, message], |name, value| {
+            Ok(has_type(name, value))
+        })
+    }
+
+    /// Throws if a value has a type.
+    ///
+    /// `js::assert_not_type_of(type?: any, value?: any, message?: any) -> ()`
+    ///
+    /// `type` as returned by `js::typeof`.
+    /// Errors: `assert.not_type_of` with both values, after `message`.
+    /// arangosh equivalent: `assertNotTypeOf(type, value, message)`.
+    ///
+    /// ```rhai
+    /// js::assert_not_type_of("number", "1");
+    /// ```
+    fn assert_not_type_of(
+        ctx: &Call,
+        expected: Optional,
+        actual: Optional,
+        message: Optional,
+    ) -> Result<()> {
+        compare(ctx, "not_type_of", "is of type", [expected, actual, message], |name, value| {
+            Ok(!has_type(name, value))
+        })
     }
 
     /// Throws unless a value is an object of a class.
     ///
-    /// `js::assert_instance_of(class: any, value: any, message?: any) -> ()`
+    /// `js::assert_instance_of(class?: any, value?: any, message?: any) -> ()`
     ///
     /// `class` as for `js::instance_of`.
-    /// Errors: `Error` with the value, after `message`.
+    /// Errors: `assert.instance_of` with both values, after `message`.
     /// arangosh equivalent: `assertInstanceOf(class, value, message)`.
     ///
     /// ```rhai
     /// js::assert_instance_of("Error", js::error("x"));
     /// ```
-    fn assert_instance_of(ctx: &Call, of: Dynamic, one: Dynamic, message: Optional) -> Result<()> {
-        check(ctx, class::is_instance(ctx, &one, &of)?, "another class", &[&one], message)
+    fn assert_instance_of(
+        ctx: &Call,
+        expected: Optional,
+        actual: Optional,
+        message: Optional,
+    ) -> Result<()> {
+        compare(
+            ctx,
+            "instance_of",
+            "is no instance of",
+            [expected, actual, message],
+            |class, value| is_instance(ctx, value, class),
+        )
+    }
+
+    /// Throws if a value is an object of a class.
+    ///
+    /// `js::assert_not_instance_of(class?: any, value?: any, message?: any) -> ()`
+    ///
+    /// `class` as for `js::instance_of`.
+    /// Errors: `assert.not_instance_of` with both values, after `message`.
+    /// arangosh equivalent: `assertNotInstanceOf(class, value, message)`.
+    ///
+    /// ```rhai
+    /// js::assert_not_instance_of("Array", #{});
+    /// ```
+    fn assert_not_instance_of(
+        ctx: &Call,
+        expected: Optional,
+        actual: Optional,
+        message: Optional,
+    ) -> Result<()> {
+        compare(
+            ctx,
+            "not_instance_of",
+            "is an instance of",
+            [expected, actual, message],
+            |class, value| Ok(!is_instance(ctx, value, class)?),
+        )
     }
 
     /// Throws unless a function throws.
     ///
-    /// `js::assert_exception(action: function) -> ()`
+    /// `js::assert_exception(action?: any, message?: any) -> ()`
     ///
-    /// Errors: `Error` if the function returns.
-    /// arangosh equivalent: `assertException(action)`.
+    /// Errors: `assert.exception` if the function returns, or is none.
+    /// arangosh equivalent: `assertException(action, message)`.
     ///
     /// ```rhai
     /// js::assert_exception(|| { throw js::error("x"); });
     /// ```
-    fn assert_exception(ctx: &Call, action: Dynamic) -> Result<()> {
-        match call(ctx, &action, None, Vec::new()) {
-            Ok(_) => Err(error::thrown(ctx, "Error", "nothing was thrown")),
+    fn assert_exception(ctx: &Call, action: Optional, message: Optional) -> Result<()> {
+        match action.filter(is_function).map(|action| call(ctx, &action, None, Vec::new())) {
             // the end of the run is no exception
-            Err(problem) if !problem.is_catchable() => Err(problem),
-            Err(_) => Ok(()),
+            Some(Err(problem)) if !problem.unwrap_inner().is_catchable() => Err(problem),
+            Some(Err(_)) => Ok(()),
+            _ => Err(failure(ctx, "exception", message, "nothing was thrown", &[])),
         }
     }
 
     /// Throws an error.
     ///
-    /// `js::fail(message?: any) -> ()`
+    /// `js::fail(message?: any) -> never`
     ///
-    /// Errors: `Error` always.
+    /// Errors: `assert.fail` always.
     /// arangosh equivalent: `fail(message)`.
     ///
     /// ```rhai
-    /// js::assert_exception(|| js::fail("never reached"));
+    /// js::assert_exception(|| js::fail("no leader"));
     /// ```
     fn fail(ctx: &Call, message: Optional) -> Result<()> {
-        let message = message.filter(|message| !message.is_unit()).unwrap_or_else(|| "fail".into());
-        Err(error::thrown(ctx, "Error", &to_string(ctx, &message)?))
+        let message = message.filter(truthy).unwrap_or_else(|| "fail() was called".into());
+        Err(failure(ctx, "fail", None, &to_string(ctx, &message)?, &[]))
     }
 }

@@ -3,15 +3,16 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use agencysh_macros::natives;
-use agencysh_runtime::DataHandle;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::coercion::{to_string, type_of};
-use crate::convert::{elements_of, is_function, to_js, to_object};
+use crate::constructors::{array_of_length, new_regex};
+use crate::convert::{elements_of, from_literal, is_function, to_js, to_object};
 use crate::function::{Function, call};
 use crate::methods::call_built_in;
+use crate::null::{is_nil, is_null};
 use crate::object::{Accessor, Content, JsObject, Kind, Properties, define};
-use crate::{Call, Optional, Rest, Result, date, deep, entries, error};
+use crate::{Call, Optional, Rest, Result, arg, date, deep, entries, error};
 
 /// A class that the script defines.
 pub(crate) struct Class {
@@ -52,9 +53,9 @@ impl Class {
             kind,
             properties: statics,
             prototype: parent,
-            module: None,
+            ..Content::default()
         });
-        prototype.insert("constructor", class.clone().into());
+        prototype.insert_hidden("constructor", class.clone().into());
         class.into()
     }
 
@@ -76,7 +77,16 @@ fn class_of(value: &Dynamic) -> Option<Arc<Class>> {
     }
 }
 
-fn define_class(ctx: &Call, name: &Dynamic, parent: Dynamic, body: Dynamic) -> Result {
+/// The name of a built-in class that is given as an object; other values are unchanged.
+fn by_name(class: &Dynamic) -> Dynamic {
+    match JsObject::of(class).and_then(|object| object.function()).as_deref() {
+        Some(Function::BuiltInClass(name)) => (*name).into(),
+        _ => class.clone(),
+    }
+}
+
+fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> Result {
+    let parent = by_name(parent);
     let parent_prototype = class_of(&parent).map(|class| class.prototype());
     if parent_prototype.is_none() && !parent.is_unit() && !parent.is_string() {
         return Err(error::type_error(ctx, "a class can only extend a class"));
@@ -84,7 +94,8 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: Dynamic, body: Dynamic) -> R
     let (mut methods, mut statics, mut fields) =
         (Properties::default(), Properties::default(), Properties::default());
     let mut constructor = None;
-    let body = JsObject::of(&to_js(body)).map(|body| body.content().properties).unwrap_or_default();
+    let body = JsObject::of(&from_literal(ctx, body)?);
+    let body = body.map(|body| body.content().properties).unwrap_or_default();
     for (key, value) in body.into_entries() {
         if key == "constructor" {
             constructor = Some(value);
@@ -100,8 +111,9 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: Dynamic, body: Dynamic) -> R
     }
     // static properties are inherited, too
     let parent_object = JsObject::of(&parent);
+    let hidden = methods.iter().map(|(name, _)| name.clone()).collect();
     let prototype =
-        Content { properties: methods, prototype: parent_prototype, ..Content::default() };
+        Content { properties: methods, prototype: parent_prototype, hidden, ..Content::default() };
     let class = Class {
         name: to_string(ctx, name)?,
         constructor,
@@ -117,6 +129,7 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: Dynamic, body: Dynamic) -> R
 fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     let args = args.into_iter().map(to_js).collect();
     let instance = JsObject::new(Kind::Plain);
+    let class = &by_name(class);
     let Some(class) = class_of(class) else {
         if !class.is_string() {
             return Err(error::type_error(ctx, "only classes can be constructed"));
@@ -139,7 +152,7 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
         }
     }
     let result = run_constructor(ctx, &class, &instance.clone().into(), args)?;
-    Ok(if result.is::<DataHandle>() { result } else { instance.into() })
+    Ok(if JsObject::of(&result).is_some() { result } else { instance.into() })
 }
 
 /// Runs the constructor of a class, or the nearest inherited one.
@@ -157,7 +170,14 @@ fn run_constructor(ctx: &Call, class: &Arc<Class>, this: &Dynamic, args: Vec<Dyn
 fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynamic>) -> Result<()> {
     let first = args.first().cloned().unwrap_or_default();
     let kind = match name {
+        "Array" if args.len() == 1 && type_of(&first) == "number" => {
+            Kind::Array(array_of_length(ctx, &first)?)
+        }
         "Array" => Kind::Array(args),
+        "RegExp" => Kind::RegExp(new_regex(ctx, &first, arg(&args, 1))?),
+        "Function" => {
+            return Err(error::unsupported(ctx, "a function cannot be created from a string"));
+        }
         "Set" => entries::create(ctx, Kind::Set, &first)?.content().kind,
         "Map" => entries::create(ctx, Kind::Map, &first)?.content().kind,
         "Date" => Kind::Date(date::construct(ctx, &args)?),
@@ -176,21 +196,60 @@ fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynami
     Ok(())
 }
 
+/// Calls a built-in class without `new`.
+pub(crate) fn call_built_in_class(ctx: &Call, name: &str, args: Vec<Dynamic>) -> Result {
+    match name {
+        "Date" => Ok(date::to_string(date::construct(ctx, &[])?).into()),
+        "Map" | "Set" => {
+            Err(error::type_error(ctx, &format!("class {name} cannot be called without new")))
+        }
+        "Object" if !is_nil(arg(&args, 0)) => Ok(to_js(arg(&args, 0).clone())),
+        _ => construct(ctx, &name.into(), args),
+    }
+}
+
+/// The name of the built-in class of any value.
+pub(crate) fn class_name(value: &Dynamic) -> &'static str {
+    if let Some(object) = to_object(value) {
+        return object.class_name();
+    }
+    match type_of(value) {
+        "string" => "String",
+        "number" => "Number",
+        "boolean" => "Boolean",
+        "function" => "Function",
+        "undefined" => "Undefined",
+        _ if is_null(value) => "Null",
+        _ => "Object",
+    }
+}
+
+/// `Object.prototype.toString.call(value)`
+pub(crate) fn class_text(value: &Dynamic) -> ImmutableString {
+    format!("[object {}]", class_name(value)).into()
+}
+
 fn is_built_in_instance(value: &Dynamic, class: &str) -> bool {
     if is_function(value) {
         return matches!(class, "Function" | "Object");
     }
     let Some(object) = to_object(value) else { return false };
-    let kind = object.with(|content| content.kind.name());
-    class == "Object" || class == kind || error::name_of(&object).is_some_and(|name| name == class)
+    class == "Object"
+        || class == object.class_name()
+        || error::name_of(&object).is_some_and(|name| name == class)
 }
 
 /// `value instanceof class`
 pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Result<bool> {
+    let class = &by_name(class);
     if class.is_string() {
         return Ok(is_built_in_instance(value, &to_string(ctx, class)?));
     }
     let Some(class) = class_of(class) else {
+        // only classes can be constructed, so other functions have no instances
+        if is_function(class) {
+            return Ok(false);
+        }
         return Err(error::type_error(ctx, "the right-hand side of instanceof must be a class"));
     };
     let prototype = class.prototype();
@@ -214,8 +273,8 @@ pub mod natives {
     /// ```
     fn class(ctx: &Call, name: Dynamic, parent: Dynamic, body: Optional) -> Result {
         match body {
-            Some(body) => define_class(ctx, &name, parent, body),
-            None => define_class(ctx, &name, Dynamic::UNIT, parent),
+            Some(body) => define_class(ctx, &name, &parent, body),
+            None => define_class(ctx, &name, &Dynamic::UNIT, parent),
         }
     }
 
@@ -247,6 +306,7 @@ pub mod natives {
     ///
     /// `js::create(prototype: any) -> Object`
     ///
+    /// Errors: `TypeError` unless `prototype` is an object or `js::NULL`.
     /// arangosh equivalent: `Object.create(prototype)`.
     ///
     /// ```rhai
@@ -255,9 +315,12 @@ pub mod natives {
     /// derived.n = 5;
     /// assert(derived.twice() == 10 && base.n == 1);
     /// ```
-    fn create(prototype: Dynamic) -> Dynamic {
-        let prototype = JsObject::of(&to_js(prototype));
-        JsObject::with_content(Content { prototype, ..Content::default() }).into()
+    fn create(ctx: &Call, prototype: Dynamic) -> Result {
+        let object = to_object(&prototype);
+        if object.is_none() && !is_null(&prototype) {
+            return Err(error::type_error(ctx, "a prototype must be an object or null"));
+        }
+        Ok(JsObject::with_content(Content { prototype: object, ..Content::default() }).into())
     }
 
     /// Returns the class of a value in brackets.
@@ -270,17 +333,7 @@ pub mod natives {
     /// assert_eq(js::class_text([1]), "[object Array]");
     /// ```
     fn class_text(value: Dynamic) -> ImmutableString {
-        let class = match to_object(&value) {
-            Some(object) => object.with(|content| content.kind.name()),
-            None => match type_of(&value) {
-                "string" => "String",
-                "number" => "Number",
-                "boolean" => "Boolean",
-                "function" => "Function",
-                _ => "Undefined",
-            },
-        };
-        format!("[object {class}]").into()
+        super::class_text(&value)
     }
 
     /// Creates an object of a class.
@@ -329,6 +382,7 @@ pub mod natives {
     fn call_super(ctx: &Call, parent: Dynamic, name: Dynamic, this: Dynamic, args: Rest) -> Result {
         let name = to_string(ctx, &name)?;
         let args: Vec<Dynamic> = args.0.into_iter().map(to_js).collect();
+        let parent = by_name(&parent);
         let class = class_of(&parent);
         if name == "constructor" {
             match (class, JsObject::of(&this)) {
@@ -357,7 +411,7 @@ pub mod natives {
     ///
     /// `js::instance_of(value: any, class: any) -> boolean`
     ///
-    /// Built-in classes are given by name: "Error", "TypeError", "ArangoError", "Array", "Object", "Date", "RegExp", "Set", "Map", "Function".
+    /// Built-in classes can be given by name: "Error", "TypeError", "ArangoError", "Array", "Object", "Date", "RegExp", "Set", "Map", "Function".
     /// arangosh equivalent: `value instanceof Class`.
     ///
     /// ```rhai

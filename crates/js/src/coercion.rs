@@ -1,10 +1,10 @@
 //! Type coercion: truthiness, `typeof`, conversion to numbers, strings and primitive values.
 
-use agencysh_runtime::DataHandle;
 use rhai::{Dynamic, FnPtr, INT, ImmutableString};
 
 use crate::convert::{from_number, is_function, to_object};
 use crate::function::invoke;
+use crate::null::{is_nil, is_null};
 use crate::number::{number_to_string, parse_number};
 use crate::object::{JsObject, Kind};
 use crate::{Call, Result, date, error};
@@ -20,7 +20,7 @@ pub(crate) fn truthy(value: &Dynamic) -> bool {
     if let Some(text) = value.read_lock::<ImmutableString>() {
         return !text.is_empty();
     }
-    !value.is_unit()
+    !is_nil(value)
 }
 
 /// `typeof value`
@@ -54,6 +54,9 @@ pub(crate) fn to_number(ctx: &Call, value: &Dynamic) -> Result<f64> {
     if value.is_unit() {
         return Ok(f64::NAN);
     }
+    if is_null(value) {
+        return Ok(0.0);
+    }
     match value.read_lock::<ImmutableString>() {
         Some(text) => Ok(parse_number(&text)),
         None if to_object(value).is_some() => to_number(ctx, &to_primitive(ctx, value)?),
@@ -64,6 +67,11 @@ pub(crate) fn to_number(ctx: &Call, value: &Dynamic) -> Result<f64> {
 /// The number without its fraction; NaN becomes 0.
 pub(crate) fn to_integer(ctx: &Call, value: &Dynamic) -> Result<INT> {
     Ok(to_number(ctx, value)? as INT)
+}
+
+/// Converts a value to a signed integer of 32 bits, as the operators for bits do.
+pub(crate) fn to_int32(ctx: &Call, value: &Dynamic) -> Result<i32> {
+    Ok((to_number(ctx, value)? % 2f64.powi(32)) as INT as i32)
 }
 
 /// Converts a position to an index up to `length`; negative ones count from the end. `()` is `default`.
@@ -98,7 +106,7 @@ pub(crate) fn clamped_index(
 pub(crate) fn to_primitive(ctx: &Call, value: &Dynamic) -> Result {
     let Some(object) = to_object(value) else {
         let is_primitive =
-            value.is_unit() || value.is_bool() || value.is_string() || as_number(value).is_some();
+            is_nil(value) || value.is_bool() || value.is_string() || as_number(value).is_some();
         return if is_primitive {
             Ok(value.clone())
         } else {
@@ -114,7 +122,7 @@ pub(crate) fn to_primitive(ctx: &Call, value: &Dynamic) -> Result {
     }
 }
 
-/// `String(value)`; `()` is "null".
+/// `String(value)`
 pub(crate) fn to_string(ctx: &Call, value: &Dynamic) -> Result<ImmutableString> {
     to_string_within(ctx, value, &mut Vec::new())
 }
@@ -126,10 +134,10 @@ fn to_string_within(
 ) -> Result<ImmutableString> {
     let Some(object) = to_object(value) else { return Ok(primitive_to_string(value)) };
     if let Some(text) = invoke(ctx, &object, "toString", &[])? {
-        return match text.is::<DataHandle>() {
-            true => Err(error::type_error(ctx, "an object cannot be converted to a string")),
-            false => Ok(primitive_to_string(&text)),
-        };
+        if JsObject::of(&text).is_some() {
+            return Err(error::type_error(ctx, "an object cannot be converted to a string"));
+        }
+        return Ok(primitive_to_string(&text));
     }
     if object.is_array() {
         return join_within(ctx, &object, ",", enclosing);
@@ -143,6 +151,9 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
         return text.clone();
     }
     if value.is_unit() {
+        return "undefined".into();
+    }
+    if is_null(value) {
         return "null".into();
     }
     if let Some(number) = as_number(value).filter(|_| value.is_float()) {
@@ -180,7 +191,7 @@ pub(crate) fn join(ctx: &Call, array: &JsObject, separator: &str) -> Result<Immu
 /// Maximum depth of nested arrays.
 const MAX_JOIN_DEPTH: usize = 500;
 
-/// `()` and references to enclosing arrays are empty strings.
+/// `null`, `undefined` and references to enclosing arrays are empty strings.
 fn join_within(
     ctx: &Call,
     array: &JsObject,
@@ -199,7 +210,7 @@ fn join_within(
         if index > 0 {
             text.push_str(separator);
         }
-        if !element.is_unit() {
+        if !is_nil(element) {
             text.push_str(&to_string_within(ctx, element, enclosing)?);
         }
     }

@@ -1,36 +1,61 @@
 //! Iteration over arrays, objects and strings: what array methods and lodash have in common.
 
 use agencysh_runtime::{ErrorName, NativeError};
-use rhai::{Array, Dynamic, ImmutableString, Map, Position};
+use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map, Position};
 
-use crate::coercion::{to_string, truthy};
+use crate::coercion::{primitive_to_string, to_string, truthy, type_of};
 use crate::convert::{from_len, to_js, to_object};
 use crate::entries::{Entries, with_entries};
 use crate::function::{call, get_property};
 use crate::iteratee::Iteratee;
+use crate::null::is_null;
 use crate::object::{JsObject, Kind, Properties, array_index, define, new_array, new_object};
 use crate::string_methods::{char_at, char_count};
 use crate::{Call, MAX_ARRAY_LENGTH, Result, error, properties};
 
 /// The elements of an array or `Set`, or the `[key, value]` pairs of a `Map`.
-fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {
-    match object.content().kind {
-        Kind::Array(elements) => Some(elements),
-        Kind::Set(entries) => Some(entries.iter().map(|(key, _)| key.clone()).collect()),
+pub(crate) fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {
+    object.with(|content| match &content.kind {
+        Kind::Array(elements) => Some(elements.clone()),
+        Kind::Set(entries) => Some(entries.keys()),
         Kind::Map(entries) => {
             let pairs = entries.iter().map(|(key, value)| vec![key.clone(), value.clone()]);
             Some(pairs.map(new_array).collect())
         }
         _ => None,
+    })
+}
+
+/// A hidden property of the result of [`iterable`]: the `Set` or `Map` that its elements are from.
+const ITERATED: &str = "[[Iterated]]";
+
+/// An array for loops, spreading and destructuring: the value itself, if it is one.
+pub(crate) fn iterable(ctx: &Call, value: Dynamic) -> Result {
+    let value = to_js(value);
+    match JsObject::of(&value).map(|object| object.class_name()) {
+        Some("Array") => Ok(value),
+        Some("Set" | "Map") => {
+            let array = JsObject::new(Kind::Array(iterate(ctx, &value)?));
+            array.insert_hidden(ITERATED, value);
+            Ok(array.into())
+        }
+        None if value.is_string() => iterate(ctx, &value).map(new_array),
+        _ => Err(not_iterable(ctx, &value)),
     }
+}
+
+fn not_iterable(ctx: &Call, value: &Dynamic) -> Box<EvalAltResult> {
+    let what = if is_null(value) { "null" } else { type_of(value) };
+    error::type_error(ctx, &format!("{what} is not iterable"))
 }
 
 /// `[...value]`, or the elements of an array-like object with a `length`.
 pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
+    let value = &to_js(value.clone());
     if let Some(text) = value.read_lock::<ImmutableString>() {
         return Ok(text.chars().map(|letter| letter.to_string().into()).collect());
     }
-    let object = JsObject::of(&to_js(value.clone()));
+    let object = JsObject::of(value);
     if let Some(elements) = object.as_ref().and_then(iterable_elements) {
         return Ok(elements);
     }
@@ -40,7 +65,7 @@ pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
     };
     let length = length.filter(|length| *length <= MAX_ARRAY_LENGTH);
     let (Some(object), Some(length)) = (object, length) else {
-        return Err(error::type_error(ctx, &format!("{} is not iterable", to_string(ctx, value)?)));
+        return Err(not_iterable(ctx, value));
     };
     (0..length).map(|index| get_property(ctx, &object, &index.to_string())).collect()
 }
@@ -71,14 +96,19 @@ fn live_elements(object: JsObject) -> impl Iterator<Item = Dynamic> {
 
 /// The elements of a `for` loop. An array, `Set` or `Map` can change during the loop.
 pub(crate) fn elements(value: &Dynamic) -> Box<dyn Iterator<Item = Result>> {
-    let object = JsObject::of(value);
+    let iterated = JsObject::of(value).and_then(|array| array.own_property(ITERATED));
+    let object = JsObject::of(iterated.as_ref().unwrap_or(value));
     if let Some(array) = object.clone().filter(JsObject::is_array) {
         return Box::new((0..).map_while(move |index| array.element(index).map(Ok)));
     }
-    if let Some(object) = object.filter(|object| iterable_elements(object).is_some()) {
+    if let Some(object) = object.filter(|object| matches!(object.class_name(), "Set" | "Map")) {
         return Box::new(live_elements(object).map(Ok));
     }
-    let message = "an object is not iterable: loop over its keys() or values()";
+    let message = if is_null(value) {
+        "null is not iterable"
+    } else {
+        "an object is not iterable: loop over its keys() or values()"
+    };
     let error = NativeError::without_number("argument.type", ErrorName::TypeError, message);
     Box::new(std::iter::once(Err(error.into_engine_error(Position::NONE))))
 }
@@ -210,18 +240,42 @@ pub(crate) fn keys(value: &Dynamic) -> Vec<Dynamic> {
     }
 }
 
-/// `Object.values(value)`
+/// The names of the own enumerable properties of any value; an array can have others than its indexes.
+pub(crate) fn own_keys(value: &Dynamic) -> Vec<ImmutableString> {
+    let mut names: Vec<_> = keys(value).iter().map(primitive_to_string).collect();
+    if let Some(array) = JsObject::of(value).filter(JsObject::is_array) {
+        names.extend(array.own_keys());
+    }
+    names
+}
+
+/// The properties of [`own_keys`], with their values.
+pub(crate) fn own_entries(ctx: &Call, value: &Dynamic) -> Result<Vec<(ImmutableString, Dynamic)>> {
+    let value = to_js(value.clone());
+    let entries = own_keys(&value).into_iter().map(|key| {
+        let member = member(ctx, &value, &key.clone().into())?;
+        Ok((key, member))
+    });
+    entries.collect()
+}
+
+/// [`own_entries`] as an array of pairs.
+pub(crate) fn own_pairs(ctx: &Call, value: &Dynamic) -> Result {
+    let entries = own_entries(ctx, value)?.into_iter();
+    Ok(new_array(entries.map(|(key, value)| new_array(vec![key.into(), value])).collect()))
+}
+
+/// The values of an object, or the elements of an array, string, `Set` or `Map`.
 pub(crate) fn values(ctx: &Call, value: &Dynamic) -> Result {
-    // also those of a `Set`
     let elements = JsObject::of(value).and_then(|object| iterable_elements(&object));
     elements.map_or_else(|| values_of(ctx, value), Ok).map(new_array)
 }
 
-/// Pairs of a converted key or index, and its value.
-pub(crate) fn entries(ctx: &Call, value: &Dynamic, convert: fn(Dynamic) -> Dynamic) -> Result {
+/// Pairs of a key or index, and its value.
+pub(crate) fn entries(ctx: &Call, value: &Dynamic) -> Result {
     let pairs = entries_of(ctx, value).map(|entry| {
         let (key, value) = entry?;
-        Ok(new_array(vec![convert(key), value]))
+        Ok(new_array(vec![key, value]))
     });
     pairs.collect::<Result<_>>().map(new_array)
 }
@@ -241,9 +295,8 @@ pub(crate) fn assign(ctx: &Call, target: Dynamic, sources: &[Dynamic]) -> Result
     let target = to_js(target);
     let object = target_object(ctx, &target)?;
     for source in sources {
-        for entry in entries_of(ctx, source) {
-            let (key, value) = entry?;
-            properties::set(ctx, &object, &key, value)?;
+        for (key, value) in own_entries(ctx, source)? {
+            properties::set(ctx, &object, &key.into(), value)?;
         }
     }
     Ok(target)

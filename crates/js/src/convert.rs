@@ -2,16 +2,22 @@
 
 use std::sync::Arc;
 
+use agencysh_runtime::script::Shape;
+use agencysh_runtime::script::sources::Sources;
 use agencysh_runtime::tree::{of_tree, open_tree};
-use agencysh_runtime::{HandleContent, SharedData};
+use agencysh_runtime::{DataHandle, HandleContent, SharedData};
 use rhai::{Array, Dynamic, INT, ImmutableString, Map};
 
-use crate::coercion::non_array_to_string;
-use crate::date;
-use crate::object::{Accessor, Inner, JsObject, Kind, Properties, define, new_array, new_object};
+use crate::coercion::{non_array_to_string, primitive_to_string};
+use crate::collection::iterable_elements;
+use crate::null::null;
+use crate::object::{
+    Accessor, Content, Inner, JsObject, Kind, Properties, define, new_array, new_object,
+};
+use crate::{Call, Result, date, run_of};
 
 /// 2^53: beyond it, floats have no fractions and skip integers.
-const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_992.0;
+pub(crate) const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_992.0;
 
 /// The script value of a number: an integer if it has no fraction.
 pub(crate) fn from_number(number: f64) -> Dynamic {
@@ -32,14 +38,25 @@ pub(crate) fn from_index(index: Option<usize>) -> Dynamic {
 
 /// Converts arrays, maps and trees to objects, at any depth; whole floats to integers; characters to strings.
 pub(crate) fn to_js(value: Dynamic) -> Dynamic {
-    let value = open_tree(value.flatten());
+    // a tree is JSON, which has no `undefined`
+    if of_tree(&value).is_some() { from_data(value) } else { convert(value, to_js) }
+}
+
+/// Like [`to_js`], for data from JSON: `()` inside of arrays and maps is `null`.
+pub(crate) fn from_data(value: Dynamic) -> Dynamic {
+    convert(open_tree(value), |part| if part.is_unit() { null() } else { from_data(part) })
+}
+
+/// Converts the top level of a value; `part` converts its elements or members.
+fn convert(value: Dynamic, part: fn(Dynamic) -> Dynamic) -> Dynamic {
+    let value = value.flatten();
     if value.is_array() {
-        return new_array(value.cast::<Array>().into_iter().map(to_js).collect());
+        return new_array(value.cast::<Array>().into_iter().map(part).collect());
     }
     if value.is_map() {
         let mut properties = Properties::default();
         for (key, value) in value.cast::<Map>() {
-            define(&mut properties, key.into(), to_js(value));
+            define(&mut properties, key.into(), part(value));
         }
         return new_object(properties);
     }
@@ -48,6 +65,37 @@ pub(crate) fn to_js(value: Dynamic) -> Dynamic {
         return from_number(number);
     }
     value.as_char().map_or(value, |letter| letter.to_string().into())
+}
+
+/// Like [`to_js`], for the last argument of a call: members of its map literals keep the order of the source.
+pub(crate) fn from_literal(ctx: &Call, argument: Dynamic) -> Result {
+    let sources = run_of(ctx)?.extension::<Sources>();
+    let shape = ctx.call_source().and_then(|name| sources.last_argument(name, ctx.call_position()));
+    Ok(in_shape(argument, shape.as_deref().unwrap_or(&Shape::Other)))
+}
+
+/// Loses nothing of a value with another shape: that happens if another script of the same name was compiled since.
+fn in_shape(value: Dynamic, shape: &Shape) -> Dynamic {
+    match shape {
+        Shape::Array(shapes) if value.is_array() => {
+            let shapes = shapes.iter().chain(std::iter::repeat(&Shape::Other));
+            let elements = value.cast::<Array>().into_iter().zip(shapes);
+            new_array(elements.map(|(element, shape)| in_shape(element, shape)).collect())
+        }
+        Shape::Map(members) if value.is_map() => {
+            let (mut map, mut properties) = (value.cast::<Map>(), Properties::default());
+            for (key, shape) in members {
+                if let Some(value) = map.remove(key.as_str()) {
+                    define(&mut properties, key.clone(), in_shape(value, shape));
+                }
+            }
+            for (key, value) in map {
+                define(&mut properties, key.into(), to_js(value));
+            }
+            new_object(properties)
+        }
+        _ => to_js(value),
+    }
 }
 
 /// The object that `value` refers to, or a new one with the contents of an array or map.
@@ -77,29 +125,51 @@ impl SharedData for Inner {
             return HandleContent::Elements(elements);
         }
 
-        let properties = object.content().properties.into_entries();
-        let is_data = |(_, value): &(_, Dynamic)| !is_function(value) && !value.is::<Accessor>();
-        HandleContent::Members(properties.filter(is_data).collect())
+        // as in JSON
+        let Content { properties, hidden, .. } = object.content();
+        let is_data = |(key, value): &(ImmutableString, Dynamic)| {
+            !(value.is_unit()
+                || is_function(value)
+                || value.is::<Accessor>()
+                || hidden.contains(key))
+        };
+        HandleContent::Members(properties.into_entries().filter(is_data).collect())
     }
 
     fn printed(self: Arc<Self>) -> HandleContent {
         let object = JsObject::from(self);
-        match object.content().kind {
-            Kind::Array(elements) => HandleContent::Elements(elements),
-            Kind::Plain => {
-                let member = |key: ImmutableString| Some((key.clone(), object.own_property(&key)?));
-                let members = object.own_keys().into_iter().filter_map(member);
-                HandleContent::Members(
-                    members.filter(|(_, value)| !value.is::<Accessor>()).collect(),
-                )
-            }
-            Kind::Set(entries) => HandleContent::Elements(entries.keys()),
-            Kind::Map(entries) => {
-                let pairs =
-                    entries.iter().map(|(key, value)| new_array(vec![key.clone(), value.clone()]));
-                HandleContent::Elements(pairs.collect())
-            }
-            _ => HandleContent::Text(non_array_to_string(&object)),
+        if let Some(elements) = iterable_elements(&object) {
+            return HandleContent::Elements(elements.into_iter().map(printable).collect());
         }
+        if !object.with(|content| matches!(content.kind, Kind::Plain)) {
+            return HandleContent::Text(non_array_to_string(&object));
+        }
+
+        let members = object.own_keys().into_iter().filter_map(|key| {
+            let value = object.own_property(&key).filter(|value| !value.is::<Accessor>())?;
+            Some((key, printable(value)))
+        });
+        HandleContent::Members(members.collect())
     }
+}
+
+/// A value that is printed as this text, without quotes.
+struct Printed(ImmutableString);
+
+impl SharedData for Printed {
+    fn data(self: Arc<Self>) -> HandleContent {
+        self.printed()
+    }
+
+    fn printed(self: Arc<Self>) -> HandleContent {
+        HandleContent::Text(self.0.clone())
+    }
+}
+
+/// Replaces the values that JavaScript prints in another way than Rhai: `undefined` and floats.
+pub(crate) fn printable(value: Dynamic) -> Dynamic {
+    if !value.is_unit() && !value.is_float() {
+        return value;
+    }
+    Dynamic::from(DataHandle::new(Arc::new(Printed(primitive_to_string(&value)))))
 }

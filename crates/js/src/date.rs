@@ -8,6 +8,7 @@ use time::{Date, Month, OffsetDateTime};
 use crate::coercion::{self, to_number};
 use crate::convert::from_number;
 use crate::locale::check_format;
+use crate::null::null;
 use crate::object::{JsObject, Kind};
 use crate::{Call, MethodResult, Rest, Result, arg, error, run_of};
 
@@ -65,7 +66,7 @@ fn from_components(components: &[f64]) -> f64 {
     clip(first_day().unwrap_or(f64::NAN) + seconds * 1000.0 + component(6, 0.0))
 }
 
-fn current_time(ctx: &Call) -> Result<f64> {
+pub(crate) fn current_time(ctx: &Call) -> Result<f64> {
     Ok(from_date_time(run_of(ctx)?.deadline.clock().system_now().into()))
 }
 
@@ -156,7 +157,7 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
         "toISOString" => {
             to_iso_string(time).ok_or_else(|| error::range_error(ctx, "invalid time value"))?.into()
         }
-        "toJSON" => to_iso_string(time).map_or(Dynamic::UNIT, Into::into),
+        "toJSON" => to_iso_string(time).map_or_else(null, Into::into),
         "setTime" => set(clip(to_number(ctx, arg(args, 0))?)),
         _ if name.starts_with("to") && name.ends_with("String") => {
             if name.starts_with("toLocale") {

@@ -9,7 +9,7 @@ use rhai::Dynamic;
 use crate::convert::to_js;
 use crate::entries::Entries;
 use crate::equality::same_value_zero;
-use crate::object::{Accessor, JsObject, Kind, Properties};
+use crate::object::{Accessor, Content, JsObject, Kind, Properties};
 
 /// Pairs of values that are still to be compared.
 type Pending = Vec<(Dynamic, Dynamic)>;
@@ -94,7 +94,9 @@ fn has_equal_entries(a: &Entries, b: &Entries, pending: &mut Pending) -> bool {
 pub(crate) fn clone(value: &Dynamic) -> Dynamic {
     let value = to_js(value.clone());
     match JsObject::of(&value).filter(|object| object.function().is_none()) {
-        Some(object) => JsObject::with_content(object.content()).into(),
+        Some(object) => {
+            JsObject::with_content(Content { is_frozen: false, ..object.content() }).into()
+        }
         None => value,
     }
 }
@@ -126,7 +128,7 @@ pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
     let mut copies = Copies::default();
     let copy = copies.copy_of(&to_js(value.clone()));
     while let Some((source, target)) = copies.pending.pop() {
-        let mut content = source.content();
+        let mut content = Content { is_frozen: false, ..source.content() };
         let mut replace = |value: &mut Dynamic| *value = copies.copy_of(value);
         content.properties.values_mut().for_each(&mut replace);
         match &mut content.kind {

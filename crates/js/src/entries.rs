@@ -8,6 +8,7 @@ use crate::coercion::as_number;
 use crate::convert::to_js;
 use crate::equality::same_value_zero;
 use crate::function::call as call_function;
+use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array};
 use crate::ordered_map::OrderedMap;
 use crate::{Call, MethodResult, Result, arg, collection, error};
@@ -87,7 +88,7 @@ impl FromIterator<(Dynamic, Dynamic)> for Entries {
 /// Creates a `Set` of elements, or a `Map` of `[key, value]` pairs.
 pub(crate) fn create(ctx: &Call, kind: fn(Entries) -> Kind, source: &Dynamic) -> Result<JsObject> {
     let is_map = matches!(kind(Entries::default()), Kind::Map(_));
-    let elements = if source.is_unit() { Vec::new() } else { collection::iterate(ctx, source)? };
+    let elements = if is_nil(source) { Vec::new() } else { collection::iterate(ctx, source)? };
     let entries = elements.into_iter().map(|element| {
         if !is_map {
             return Ok((element.clone(), element));

@@ -6,6 +6,7 @@ use agencysh_runtime::DataHandle;
 use rhai::{Dynamic, FnPtr, ImmutableString};
 
 use crate::coercion::{as_number, to_number, to_primitive, type_of};
+use crate::null::is_nil;
 use crate::{Call, Result};
 
 /// Strict equality, `a === b`: objects are equal only to themselves.
@@ -59,7 +60,10 @@ pub(crate) fn is_same_function(a: &FnPtr, b: &FnPtr) -> bool {
 
 /// Loose equality, `a == b`, which converts values of different types.
 pub(crate) fn is_loosely_equal(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<bool> {
-    if a.is_unit() || b.is_unit() || type_of(a) == type_of(b) {
+    if is_nil(a) || is_nil(b) {
+        return Ok(is_nil(a) && is_nil(b));
+    }
+    if type_of(a) == type_of(b) {
         return Ok(is_strictly_equal(a, b));
     }
     let is_object = |value: &Dynamic| matches!(type_of(value), "object" | "function");

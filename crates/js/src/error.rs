@@ -2,16 +2,17 @@
 
 use agencysh_macros::natives;
 use agencysh_runtime::DataHandle;
+use agencysh_runtime::script::abort;
 use agencysh_runtime::to_plain;
 use rhai::{Dynamic, EvalAltResult, ImmutableString, Map};
 
 use crate::coercion::{self, primitive_to_string};
-use crate::convert::to_js;
+use crate::convert::{from_data, to_js};
 use crate::object::{JsObject, Kind};
 use crate::{Call, Optional, Result, collection};
 
 /// Creates an error with a name such as `TypeError`.
-fn create(ctx: &Call, name: &str, message: &str) -> JsObject {
+pub(crate) fn create(ctx: &Call, name: &str, message: &str) -> JsObject {
     let error = JsObject::new(Kind::Error);
     initialize(ctx, &error, name, message);
     error
@@ -48,8 +49,17 @@ pub(crate) fn initialize_arango_error(
 
 /// An error that scripts can catch.
 pub(crate) fn thrown(ctx: &Call, name: &str, message: &str) -> Box<EvalAltResult> {
-    let error = create(ctx, name, message).into();
-    Box::new(EvalAltResult::ErrorRuntime(error, ctx.call_position()))
+    throw(ctx, create(ctx, name, message))
+}
+
+/// `throw error`
+pub(crate) fn throw(ctx: &Call, error: JsObject) -> Box<EvalAltResult> {
+    Box::new(EvalAltResult::ErrorRuntime(error.into(), ctx.call_position()))
+}
+
+/// Ends the run at something that JavaScript has and we have not. No `catch` of the original was written for that.
+pub(crate) fn unsupported(ctx: &Call, message: &str) -> Box<EvalAltResult> {
+    abort(ctx, "port.unsupported", message)
 }
 
 pub(crate) fn type_error(ctx: &Call, message: &str) -> Box<EvalAltResult> {
@@ -58,13 +68,6 @@ pub(crate) fn type_error(ctx: &Call, message: &str) -> Box<EvalAltResult> {
 
 pub(crate) fn range_error(ctx: &Call, message: &str) -> Box<EvalAltResult> {
     thrown(ctx, "RangeError", message)
-}
-
-/// The error of a construct that has no translation.
-pub(crate) fn unsupported(ctx: &Call, message: &str) -> Box<EvalAltResult> {
-    let error = create(ctx, "Error", message);
-    error.insert("kind", "port.unsupported".into());
-    EvalAltResult::ErrorRuntime(error.into(), ctx.call_position()).into()
 }
 
 fn text_property(error: &JsObject, name: &str) -> Option<ImmutableString> {
@@ -134,7 +137,7 @@ pub mod natives {
 
     /// Creates an error with an ArangoDB error number.
     ///
-    /// `js::arango_error(options: any) -> Error`
+    /// `js::arango_error(options?: any) -> Error`
     ///
     /// Options: `errorNum`, `errorMessage`, `code` (the HTTP status).
     /// arangosh equivalent: `new ArangoError(options)`.
@@ -143,9 +146,9 @@ pub mod natives {
     /// let error = js::arango_error(#{ errorNum: 1200, errorMessage: "conflict" });
     /// assert_eq(`${error}`, "ArangoError 1200: conflict");
     /// ```
-    fn arango_error(ctx: &Call, options: Dynamic) -> Result {
+    fn arango_error(ctx: &Call, options: Optional) -> Result {
         let error = JsObject::new(Kind::Error);
-        initialize_arango_error(ctx, &error, &options)?;
+        initialize_arango_error(ctx, &error, &options.unwrap_or_default())?;
         Ok(error.into())
     }
 
@@ -174,7 +177,8 @@ pub mod natives {
         let message = innermost.unwrap_or(&message).to_owned();
         let name = if is_type_error { Some("TypeError".to_owned()) } else { text("name") };
         let converted = create(ctx, name.as_deref().unwrap_or("Error"), &message);
-        let present = |key: &str| map.get(key).filter(|value| !value.is_unit()).cloned().map(to_js);
+        let present =
+            |key: &str| map.get(key).filter(|value| !value.is_unit()).cloned().map(from_data);
         if let Some(number) = present("error_num") {
             converted.insert("errorNum", number);
             converted.insert("errorMessage", message.into());
@@ -187,14 +191,15 @@ pub mod natives {
         Ok(converted.into())
     }
 
-    /// Throws the error of a construct that could not be translated from JavaScript.
+    /// Ends the run at a construct that could not be translated from JavaScript.
     ///
-    /// `js::unsupported(message: any) -> ()`
+    /// `js::unsupported(message: any) -> never`
     ///
-    /// Errors: `port.unsupported` always.
+    /// Under `agencysh test`, it ends only the test, which fails.
+    /// Errors: `port.unsupported` always; `catch` does not get it.
     ///
     /// ```rhai
-    /// try { js::unsupported("eval"); } catch (e) { assert_eq(e.kind, "port.unsupported"); }
+    /// if js::typeof(1) != "number" { js::unsupported("eval"); }
     /// ```
     fn unsupported(ctx: &Call, message: Dynamic) -> Result {
         Err(super::unsupported(ctx, &coercion::to_string(ctx, &message)?))

@@ -6,17 +6,25 @@ use agencysh_macros::natives;
 use agencysh_runtime::link::LinkedFunction;
 use rhai::{Dynamic, FnPtr, ImmutableString, Module};
 
-use crate::class::Class;
+use crate::class::{Class, call_built_in_class};
 use crate::coercion::{function_name, to_integer, to_string, type_of};
 use crate::convert::{elements_of, is_function, to_js};
 use crate::methods::call_method;
 use crate::modules::{self, ArangoshModule};
+use crate::native::Native;
 use crate::object::{Accessor, JsObject, Kind};
+use crate::prototypes::Method;
 use crate::{Call, MethodResult, Rest, Result, arg, error, properties};
 
 /// A function that is not a function pointer of the script.
 pub(crate) enum Function {
     Class(Arc<Class>),
+    /// A class of JavaScript, such as `Map`.
+    BuiltInClass(&'static str),
+    /// A function of this library, such as `Math.floor`.
+    Native(Native),
+    /// A method of a class of JavaScript, such as `Array.prototype.slice`.
+    Method(Method),
     /// `function.bind(this, ...arguments)`
     Bound {
         function: Dynamic,
@@ -34,6 +42,9 @@ impl Function {
     pub(crate) fn name(&self) -> ImmutableString {
         match self {
             Self::Class(class) => class.name.clone(),
+            Self::BuiltInClass(name) => (*name).into(),
+            Self::Native(native) => native.name().into(),
+            Self::Method(method) => method.name.into(),
             Self::Bound { function, .. } | Self::Variadic { function, .. } => {
                 let function = function.read_lock::<FnPtr>();
                 function.map(|function| function_name(&function).into()).unwrap_or_default()
@@ -84,6 +95,13 @@ pub(crate) fn call(
             collect_rest(&mut arguments, *fixed);
             call(ctx, function, this, arguments)
         }
+        Some(Function::Native(native)) => {
+            native.call(ctx, arguments.into_iter().map(to_js).collect())
+        }
+        Some(Function::Method(method)) => {
+            method.call(ctx, this.unwrap_or(&Dynamic::UNIT), &arguments)
+        }
+        Some(Function::BuiltInClass(name)) => call_built_in_class(ctx, name, arguments),
         Some(Function::Class(class)) => match class.function() {
             Some(function) => call(ctx, function, this.or(Some(arg(&[], 0))), arguments),
             None => {
@@ -159,7 +177,7 @@ pub(crate) fn get_property(ctx: &Call, object: &JsObject, name: &str) -> Result 
         None if name == "len" && object.property("length").is_some() => {
             get_property(ctx, object, "length")
         }
-        None => match properties::built_in(object, name) {
+        None => match properties::built_in(ctx, object, name)? {
             value if value.is_unit() => modules::undeclared_property(ctx, object, name),
             value => Ok(value),
         },

@@ -2,13 +2,13 @@
 
 use std::cmp::Ordering;
 
-use agencysh_runtime::DataHandle;
 use rhai::Dynamic;
 
 use crate::convert::{is_function, to_js};
 use crate::deep::is_equal;
-use crate::equality::{compare, is_strictly_equal};
+use crate::equality::compare;
 use crate::function::call;
+use crate::null::{is_nil, is_null};
 use crate::object::JsObject;
 use crate::{Call, Result, collection, path};
 
@@ -26,7 +26,7 @@ pub(crate) enum Iteratee {
 
 impl Iteratee {
     pub(crate) fn new(given: &Dynamic) -> Self {
-        if given.is_unit() {
+        if is_nil(given) {
             return Self::Identity;
         }
         if is_function(given) {
@@ -75,7 +75,7 @@ impl Iteratee {
 
 /// Returns whether a value is equal to `wanted`; objects can have further properties.
 fn matches(ctx: &Call, value: &Dynamic, wanted: &Dynamic) -> Result<bool> {
-    if !wanted.is::<DataHandle>() || is_function(wanted) {
+    if JsObject::of(wanted).is_none() || is_function(wanted) {
         return Ok(is_equal(value, wanted));
     }
     for entry in collection::entries_of(ctx, wanted) {
@@ -84,15 +84,23 @@ fn matches(ctx: &Call, value: &Dynamic, wanted: &Dynamic) -> Result<bool> {
             return Ok(false);
         }
     }
-    Ok(!value.is_unit())
+    Ok(!is_nil(value))
 }
 
-/// The order in which lodash sorts: `()` comes last.
+/// The position of the values that lodash sorts after all others: `null`, `undefined`, NaN. 0 for other values.
+pub(crate) fn rank(value: &Dynamic) -> u8 {
+    match () {
+        () if is_null(value) => 1,
+        () if value.is_unit() => 2,
+        () if value.as_float().is_ok_and(f64::is_nan) => 3,
+        () => 0,
+    }
+}
+
+/// The order in which lodash sorts.
 pub(crate) fn order(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<Ordering> {
-    Ok(match (a.is_unit(), b.is_unit()) {
-        _ if is_strictly_equal(a, b) => Ordering::Equal,
-        (true, _) => Ordering::Greater,
-        (_, true) => Ordering::Less,
-        _ => compare(ctx, a, b)?.unwrap_or(Ordering::Equal),
+    Ok(match (rank(a), rank(b)) {
+        (0, 0) => compare(ctx, a, b)?.unwrap_or(Ordering::Equal),
+        (a, b) => a.cmp(&b),
     })
 }

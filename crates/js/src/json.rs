@@ -1,5 +1,7 @@
 //! `JSON.parse` and `JSON.stringify`
 
+use std::collections::HashSet;
+
 use agencysh_macros::natives;
 use agencysh_runtime::to_json;
 use rhai::Dynamic;
@@ -8,9 +10,10 @@ use serde_json::Value;
 use crate::coercion::{as_number, clamped_index, primitive_to_string, to_string};
 use crate::convert::{elements_of, is_function, to_js};
 use crate::function::{call, get_property, invoke};
+use crate::null::null;
 use crate::number::number_to_string;
 use crate::object::{JsObject, Kind, new_array, new_object};
-use crate::{Call, Optional, Result, date, error};
+use crate::{Call, Optional, Result, collection, date, error, properties};
 
 /// Converts parsed JSON; objects keep the order of their properties.
 fn from_json(value: Value) -> Dynamic {
@@ -20,8 +23,27 @@ fn from_json(value: Value) -> Dynamic {
             let members = members.into_iter().map(|(key, value)| (key.into(), from_json(value)));
             new_object(members.collect())
         }
+        Value::Null => null(),
         primitive => to_js(agencysh_runtime::from_json(primitive)),
     }
+}
+
+/// Replaces a parsed value by the result of a function, after its members. The parser has limited the depth.
+fn revive(ctx: &Call, reviver: &Dynamic, holder: &Dynamic, key: Dynamic, value: Dynamic) -> Result {
+    if let Some(object) = JsObject::of(&value) {
+        for (name, member) in collection::own_entries(ctx, &value)? {
+            match revive(ctx, reviver, &value, name.clone().into(), member)? {
+                revived if revived.is_unit() => properties::delete(ctx, &object, &name)?,
+                revived => properties::set(ctx, &object, &name.into(), revived)?,
+            }
+        }
+    }
+    call(ctx, reviver, Some(holder), vec![key, value])
+}
+
+/// The object that `this` is for the top-level value in a replacer or reviver.
+fn holder_of(value: &Dynamic) -> Dynamic {
+    new_object([("".into(), value.clone())].into_iter().collect())
 }
 
 /// Maximum nesting depth of `stringify`.
@@ -45,7 +67,7 @@ impl Writer<'_> {
         let mut value = to_js(value.clone());
         if let Some(object) = JsObject::of(&value) {
             if date::time_of(&object).is_some() {
-                value = date::iso_string(&object).map_or(Dynamic::UNIT, Into::into);
+                value = date::iso_string(&object).map_or_else(null, Into::into);
             } else if let Some(replaced) =
                 invoke(self.ctx, &object, "toJSON", std::slice::from_ref(&key))?
             {
@@ -116,14 +138,14 @@ impl Writer<'_> {
             .with(|content| !matches!(content.kind, Kind::Set(_) | Kind::Map(_) | Kind::RegExp(_)));
         let mut keys = if has_data { object.own_keys() } else { Vec::new() };
         if JsObject::of(&self.replacer).is_some_and(|names| names.is_array()) {
-            let names = elements_of(&self.replacer);
-            keys.retain(|key| names.iter().any(|name| primitive_to_string(name) == *key));
+            let mut known = HashSet::new();
+            keys = elements_of(&self.replacer).iter().map(primitive_to_string).collect();
+            keys.retain(|key| known.insert(key.clone()));
         }
         for key in keys {
             let value = get_property(self.ctx, object, &key)?;
             let replaced = self.replace(this, key.clone().into(), &value)?;
-            // a replacer returns undefined to omit a property
-            if is_function(&replaced) || replaced.is_unit() && !value.is_unit() {
+            if is_function(&replaced) || replaced.is_unit() {
                 continue;
             }
             self.separate(is_empty);
@@ -152,16 +174,20 @@ fn quote(text: &str) -> String {
     Value::from(text).to_string()
 }
 
-fn stringify(ctx: &Call, value: &Dynamic, indent: &Dynamic, replacer: Dynamic) -> Result {
+pub(crate) fn stringify(
+    ctx: &Call,
+    value: &Dynamic,
+    indent: &Dynamic,
+    replacer: Dynamic,
+) -> Result {
     let indent = match indent.is_string() {
         true => to_string(ctx, indent)?.chars().take(MAX_INDENT).collect(),
         false => " ".repeat(clamped_index(ctx, indent, MAX_INDENT, 0)?),
     };
     let (enclosing, text) = (Vec::new(), String::new());
     let mut writer = Writer { ctx, indent, replacer: to_js(replacer), enclosing, text };
-    let holder = new_object([("".into(), value.clone())].into_iter().collect());
-    let value = writer.replace(&holder, "".into(), value)?;
-    if is_function(&value) {
+    let value = writer.replace(&holder_of(value), "".into(), value)?;
+    if is_function(&value) || value.is_unit() {
         return Ok(Dynamic::UNIT);
     }
     writer.write(&value)?;
@@ -172,39 +198,41 @@ fn stringify(ctx: &Call, value: &Dynamic, indent: &Dynamic, replacer: Dynamic) -
 pub mod natives {
     /// Parses a JSON string.
     ///
-    /// `js::parse(text: any) -> any`
+    /// `js::parse(text: any, reviver?: function) -> any`
     ///
+    /// `null` becomes `js::NULL`. `reviver` is called with name and value of each member, and returns the value to use.
     /// Errors: `SyntaxError` with line and column.
-    /// arangosh equivalent: `JSON.parse(text)`.
+    /// arangosh equivalent: `JSON.parse(text, reviver)`.
     ///
     /// ```rhai
     /// assert_eq(js::parse("{\"a\": [1, 4.0]}").a[1], 4);
     /// ```
-    fn parse(ctx: &Call, text: Dynamic) -> Result {
-        serde_json::from_str(&to_string(ctx, &text)?).map(from_json).map_err(|problem| {
-            error::thrown(ctx, "SyntaxError", &format!("invalid JSON: {problem}"))
-        })
+    fn parse(ctx: &Call, text: Dynamic, reviver: Optional) -> Result {
+        let value =
+            serde_json::from_str(&to_string(ctx, &text)?).map(from_json).map_err(|problem| {
+                error::thrown(ctx, "SyntaxError", &format!("invalid JSON: {problem}"))
+            })?;
+        match reviver.filter(is_function) {
+            Some(reviver) => revive(ctx, &reviver, &holder_of(&value), "".into(), value),
+            None => Ok(value),
+        }
     }
 
     /// Serializes a value as JSON.
     ///
-    /// `js::stringify(value: any, indent?: any, replacer?: any) -> string`
+    /// `js::stringify(value: any, replacer?: any, indent?: any) -> any`
     ///
-    /// `indent` is a number of spaces or a string for each level. `replacer` is a list of the names of properties to write, or a function that is called with name and value
-    /// and returns the value to write. Functions are omitted; objects can have a method `toJSON`.
-    /// Errors: `TypeError` for an object that contains itself, and for arguments in the order of JavaScript.
+    /// `replacer` is a list of the names of properties to write, or a function that is called with name and value and
+    /// returns the value to write. `indent` is a number of spaces or a string for each level. Properties that are `()`
+    /// or functions are omitted, and for such a value the result is `()`. Objects can have a method `toJSON`.
+    /// Errors: `TypeError` for an object that contains itself.
     /// arangosh equivalent: `JSON.stringify(value, replacer, indent)`.
     ///
     /// ```rhai
-    /// assert_eq(js::stringify(#{ a: [1, 2.0, ()] }), `{"a":[1,2,null]}`);
-    /// assert_eq(js::stringify(#{ a: 1, b: 2 }, (), ["b"]), `{"b":2}`);
+    /// assert_eq(js::stringify(#{ a: [1, 2.0, ()], b: (), c: js::NULL }), `{"a":[1,2,null],"c":null}`);
+    /// assert_eq(js::stringify(#{ a: 1, b: 2 }, ["b"]), `{"b":2}`);
     /// ```
-    fn stringify(ctx: &Call, value: Dynamic, indent: Optional, replacer: Optional) -> Result {
-        let (indent, replacer) = (indent.unwrap_or_default(), replacer.unwrap_or_default());
-        if replacer.is_int() || replacer.is_string() || is_function(&indent) {
-            let message = "the indent comes before the replacer: js::stringify(value, 2)";
-            return Err(error::type_error(ctx, message));
-        }
-        super::stringify(ctx, &value, &indent, replacer)
+    fn stringify(ctx: &Call, value: Dynamic, replacer: Optional, indent: Optional) -> Result {
+        super::stringify(ctx, &value, &indent.unwrap_or_default(), replacer.unwrap_or_default())
     }
 }

@@ -4,6 +4,8 @@
 //!
 //! A function's result depends on its arguments only, and Rhai's own types keep their operators and functions.
 //!
+//! * `builtins`, `prototypes`, `native`: JavaScript's names for the functions and methods, and both as values
+//! * `null`: `()` is `undefined`, and `null` is a value of its own
 //! * `object`, `ordered_map`, `object_registry`: objects, their properties, and the release of reference cycles
 //! * `convert`, `coercion`, `equality`, `deep`, `number`: conversions, comparisons, copies
 //! * `properties`, `methods`: what Rhai calls for `object.name` and `value.name(…)`
@@ -16,9 +18,12 @@
 
 mod array_methods;
 pub mod assertions;
+pub mod bitwise;
+pub mod builtins;
 pub mod class;
 mod coercion;
 mod collection;
+pub mod console;
 pub mod constructors;
 mod convert;
 pub mod date;
@@ -31,15 +36,21 @@ mod iteratee;
 pub mod json;
 mod locale;
 pub mod lodash;
+pub mod math;
+pub mod members;
 mod methods;
 pub mod modules;
+mod native;
+pub mod null;
 pub mod number;
 mod object;
 mod object_registry;
 pub mod operators;
 mod ordered_map;
 mod path;
+pub mod predicates;
 mod properties;
+mod prototypes;
 mod regex;
 mod regex_methods;
 mod string_methods;
@@ -53,17 +64,17 @@ use std::sync::Arc;
 
 use agencysh_runtime::{EngineResult, ErrorName, NativeContext, NativeError, dispatch};
 use rhai::plugin::ModuleManifest;
-use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call, RhaiFunc};
+use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
 
+pub use builtins::{Builtin, builtin};
 pub use error::thrown_to_error_map;
+use native::Native;
 use object::JsObject;
 pub use object_registry::ObjectRegistry;
+pub use prototypes::is_missing_method;
 
 /// Maximum length of arrays that are created at once.
 const MAX_ARRAY_LENGTH: usize = 1 << 26;
-
-/// Maximum number of arguments of a [`Rest`].
-const MAX_REST_ARGUMENTS: usize = 12;
 
 /// A parameter for all remaining arguments.
 #[derive(Clone)]
@@ -82,32 +93,9 @@ type MethodResult = Result<Option<Dynamic>>;
 pub fn module(manifests: impl Iterator<Item = &'static ModuleManifest>) -> Module {
     let mut module = Module::new();
     module.set_id("js");
-    for native in manifests.flat_map(ModuleManifest::functions) {
-        native.with_param_types(&mut |types| {
-            let (any, optional) = (TypeId::of::<Dynamic>(), TypeId::of::<Optional>());
-            let required = types.iter().filter(|id| **id == any).count();
-            let has_rest = types.last() == Some(&TypeId::of::<Rest>());
-            let optional = types.iter().filter(|id| **id == optional).count();
-
-            if required == types.len() {
-                let func = RhaiFunc::StaticPlugin { func: native.func() };
-                FuncRegistration::new(native.name()).set_into_module_raw(&mut module, types, func);
-                return;
-            }
-
-            let max = required + if has_rest { MAX_REST_ARGUMENTS } else { optional };
-            for count in required..=max {
-                let registration = FuncRegistration::new(native.name());
-                add_function(&mut module, registration, &vec![any; count], move |ctx, mut args| {
-                    let mut others = args.split_off(required).into_iter();
-                    args.extend((0..optional).map(|_| Dynamic::from(others.next())));
-                    if has_rest {
-                        args.push(Dynamic::from(Rest(others.collect())));
-                    }
-                    native.func().call(Some(ctx), &mut args.iter_mut().collect::<Vec<_>>())
-                });
-            }
-        });
+    module.set_var("NULL", null::null());
+    for entry in manifests.flat_map(ModuleManifest::functions) {
+        Native::new(entry).register(&mut module);
     }
     module.build_index();
     module

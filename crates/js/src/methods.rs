@@ -4,6 +4,7 @@ use std::any::TypeId;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
 use agencysh_runtime::{DataHandle, link};
 use rhai::{
     Dynamic, Engine, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared,
@@ -13,11 +14,11 @@ use crate::coercion::{as_number, to_string};
 use crate::convert::{elements_of, from_len, is_function};
 use crate::function::{Function, call, invoke};
 use crate::modules::{ArangoshModule, has_own_property};
-use crate::object::{JsObject, Kind, array_index, new_array};
-use crate::properties::to_index;
+use crate::null::is_nil;
+use crate::object::{JsObject, Kind, new_array};
 use crate::{
     Call, MethodResult, Result, add_function, arg, array_methods, check_size, collection, date,
-    entries, error, number, regex_methods, string_methods,
+    entries, error, number, properties, regex_methods, string_methods,
 };
 
 /// Names of methods, separated by spaces; the index is their maximum number of arguments.
@@ -25,11 +26,11 @@ type MethodTable = &'static [&'static str];
 
 /// Frequent methods of objects. As registered functions they are faster than others, and their errors have a position.
 ///
-/// `tag`, `set_tag` and `take` are here because Rhai has them for all values.
+/// `tag`, `set_tag`, `take`, `exit` and `sleep` are here because they exist for all values, and would hide a method.
 const OBJECT_METHODS: MethodTable = &[
     "clear entries getTime is_empty keys len pop reverse shift tag take toISOString toString values",
-    "all append at delete every exec filter find findIndex flat flatMap forEach get has hasOwnProperty join \
-     lastIndexOf map remove set_tag some sort test",
+    "all append at delete every exec exit filter find findIndex flat flatMap forEach get has hasOwnProperty \
+     join lastIndexOf map remove set_tag sleep some sort test",
     "add includes indexOf index_of reduce reduceRight set slice unshift",
     "fill",
     "concat push splice",
@@ -37,20 +38,25 @@ const OBJECT_METHODS: MethodTable = &[
 
 /// Methods that Rhai's strings lack.
 const STRING_METHODS: MethodTable = &[
-    "toLowerCase toString toUpperCase trimEnd trimStart valueOf",
-    "at charAt charCodeAt codePointAt matchAll repeat search",
+    "toLocaleLowerCase toLocaleString toLocaleUpperCase toLowerCase toString toUpperCase trimEnd trimLeft trimRight \
+     trimStart valueOf",
+    "at charAt charCodeAt codePointAt hasOwnProperty matchAll repeat search",
     "endsWith includes indexOf lastIndexOf padEnd padStart replaceAll slice startsWith substr substring",
     "localeCompare",
+    "",
+    "",
+    "",
+    "",
     "concat",
 ];
 
 /// Methods that Rhai's numbers lack.
 const NUMBER_METHODS: MethodTable =
-    &["valueOf", "toExponential toFixed toPrecision toString", "toLocaleString"];
+    &["valueOf", "hasOwnProperty toExponential toFixed toPrecision toString", "toLocaleString"];
 
-const BOOLEAN_METHODS: MethodTable = &["toString"];
+const BOOLEAN_METHODS: MethodTable = &["toString valueOf", "hasOwnProperty"];
 
-const FUNCTION_METHODS: MethodTable = &["", "", "apply", "", "bind"];
+const FUNCTION_METHODS: MethodTable = &["toString", "hasOwnProperty", "apply", "", "", "", "bind"];
 
 /// The names in a table, each with its maximum number of arguments.
 fn methods_of(table: MethodTable) -> impl Iterator<Item = (&'static str, usize)> {
@@ -99,9 +105,13 @@ pub(crate) fn register(engine: &mut Engine) {
 
         let Some((receiver, args)) = args.split_first() else { return Ok(None) };
         // the engine also asks after the error of a registered function, which must not run again
-        let is_registered =
-            || REGISTERED_OBJECT_METHODS.get(name).is_some_and(|max| args.len() <= *max);
-        if !is_method || !receiver.is::<DataHandle>() || is_registered() {
+        let is_registered = || {
+            REGISTERED_OBJECT_METHODS.get(name).is_some_and(|max| args.len() <= *max)
+                || properties::is_implicit(name, args.len())
+        };
+        // `map` of Rhai's arrays first tries to call its closure as a method of the element
+        let is_closure = name.starts_with(CLOSURE_PREFIX);
+        if !is_method || !receiver.is::<DataHandle>() || is_closure || is_registered() {
             return Ok(None);
         }
 
@@ -137,16 +147,31 @@ pub(crate) fn call_built_in(
     if let Some(object) = JsObject::of(receiver) {
         return call_on_object(ctx, &object, name, args);
     }
-    if receiver.is_string() || receiver.is_char() {
-        return string_methods::call(ctx, &to_string(ctx, receiver)?, name, args);
+    if is_nil(receiver) {
+        return Err(properties::no_properties(ctx, "read", receiver, name));
     }
-    if let Some(value) = as_number(receiver) {
-        return number::call(ctx, value, name, args);
+
+    let result = if receiver.is_string() || receiver.is_char() {
+        string_methods::call(ctx, &to_string(ctx, receiver)?, name, args)?
+    } else if let Some(value) = as_number(receiver) {
+        number::call(ctx, value, name, args)?
+    } else if is_function(receiver) {
+        call_on_function(ctx, receiver, name, args)?
+    } else {
+        None
+    };
+    match name {
+        _ if result.is_some() => Ok(result),
+        // only strings have properties of their own
+        "hasOwnProperty" => {
+            let property = collection::member(ctx, receiver, arg(args, 0))?;
+            Ok(Some((!property.is_unit()).into()))
+        }
+        "toString" | "toLocaleString" => Ok(Some(to_string(ctx, receiver)?.into())),
+        "isPrototypeOf" => Ok(Some(false.into())),
+        "valueOf" => Ok(Some(receiver.clone())),
+        _ => Ok(None),
     }
-    if is_function(receiver) {
-        return call_on_function(ctx, receiver, name, args);
-    }
-    Ok((name == "toString" && receiver.is_bool()).then(|| receiver.to_string().into()))
 }
 
 fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
@@ -169,6 +194,9 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
             Kind::Plain | Kind::Error => |_, _, _, _| Ok(None),
         }
     });
+    if array_methods::is_mutating(name) {
+        properties::check_not_frozen(ctx, object)?;
+    }
     let result = match methods(ctx, object, name, args)? {
         None => call_on_any_object(ctx, object, name, args)?,
         result => result,
@@ -183,17 +211,14 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
 fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     let (this, first) = (object.clone().into(), arg(args, 0));
     Ok(Some(match name {
-        "hasOwnProperty" => match to_index(first).filter(|_| object.is_array()) {
-            Some(index) => object.element(index).is_some().into(),
-            None => has_own_property(ctx, object, &to_string(ctx, first)?)?.into(),
-        },
+        "hasOwnProperty" => has_own_property(ctx, object, &to_string(ctx, first)?)?.into(),
         "keys" => new_array(collection::keys(&this)),
         "len" => from_len(size(object)),
         "is_empty" => (size(object) == 0).into(),
         "values" => collection::values(ctx, &this)?,
-        "entries" => collection::entries(ctx, &this, std::convert::identity)?,
+        "entries" => collection::entries(ctx, &this)?,
         "remove" => {
-            delete(object, &to_string(ctx, first)?);
+            properties::delete(ctx, object, &to_string(ctx, first)?)?;
             true.into()
         }
         "toString" | "toLocaleString" => to_string(ctx, &this)?.into(),
@@ -214,18 +239,6 @@ fn size(object: &JsObject) -> usize {
         _ => None,
     });
     elements.unwrap_or_else(|| object.own_keys().len())
-}
-
-/// `delete object[name]`; in an array, the element becomes `()`.
-fn delete(object: &JsObject, name: &str) {
-    object.with(|content| match (&mut content.kind, array_index(name)) {
-        (Kind::Array(elements), Some(index)) => {
-            if let Some(element) = elements.get_mut(index as usize) {
-                *element = Dynamic::UNIT;
-            }
-        }
-        _ => drop(content.properties.remove(name)),
-    });
 }
 
 fn call_on_function(ctx: &Call, function: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {

@@ -13,6 +13,7 @@ use crate::coercion::to_string;
 use crate::convert::{is_function, to_js};
 use crate::function::{Function, call, get_property};
 use crate::object::{Accessor, JsObject, Kind, Properties};
+use crate::properties::has_own;
 use crate::{Call, MethodResult, Result, error, run_of};
 
 /// The methods that JavaScript gives to all objects and functions.
@@ -95,7 +96,7 @@ pub(crate) fn has_property(ctx: &Call, object: &JsObject, name: &str) -> Result<
 
 /// `object.hasOwnProperty(name)`
 pub(crate) fn has_own_property(ctx: &Call, object: &JsObject, name: &str) -> Result<bool> {
-    if object.own_property(name).is_some() {
+    if has_own(object, name) {
         return Ok(true);
     }
     Ok(object.property(name).is_none() && !undeclared_property(ctx, object, name)?.is_unit())

@@ -1,13 +1,8 @@
-//! Numbers: parsing, formatting, `Math`.
+//! Numbers: parsing and formatting.
 
 use agencysh_macros::natives;
-use agencysh_runtime::NativeResult;
 use agencysh_runtime::decimals::{self, fixed};
-use agencysh_runtime::prelude::Run;
-use agencysh_runtime::random::with_generator;
-use rand::RngExt;
-use rand::rngs::StdRng;
-use rhai::{Dynamic, FLOAT, INT};
+use rhai::Dynamic;
 
 use crate::coercion::{as_number, to_number, to_string};
 use crate::convert::from_number;
@@ -199,20 +194,6 @@ fn in_radix(number: f64, radix: u32) -> String {
     format!("{integer}{point}{}", decimals.into_iter().map(digit).collect::<String>())
 }
 
-/// Rounds halves up, also below zero.
-pub(crate) fn round_half_up(number: f64) -> f64 {
-    let floor = number.floor();
-    if number - floor >= 0.5 { floor + 1.0 } else { floor }
-}
-
-fn to_int32(ctx: &Call, value: &Dynamic) -> Result<i32> {
-    Ok((to_number(ctx, value)? % 2f64.powi(32)) as INT as i32)
-}
-
-fn apply(ctx: &Call, value: &Dynamic, function: fn(f64) -> f64) -> Result {
-    to_number(ctx, value).map(function).map(from_number)
-}
-
 #[natives("js")]
 pub mod natives {
     /// Returns the integer at the start of a string; NaN if there is none.
@@ -296,145 +277,16 @@ pub mod natives {
         Ok(to_number(ctx, &value)?.is_finite())
     }
 
-    /// Rounds a number down.
+    /// Returns whether a value is a finite number, without a conversion.
     ///
-    /// `js::floor(number: any) -> number`
+    /// `js::is_finite_number(value: any) -> boolean`
     ///
-    /// arangosh equivalent: `Math.floor(number)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::floor(-3.5), -4);
-    /// ```
-    fn floor(ctx: &Call, number: Dynamic) -> Result {
-        apply(ctx, &number, f64::floor)
-    }
-
-    /// Rounds a number up.
-    ///
-    /// `js::ceil(number: any) -> number`
-    ///
-    /// arangosh equivalent: `Math.ceil(number)`.
+    /// arangosh equivalent: `Number.isFinite(value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::ceil(3.2), 4);
+    /// assert(js::is_finite_number(1.5) && !js::is_finite_number("1"));
     /// ```
-    fn ceil(ctx: &Call, number: Dynamic) -> Result {
-        apply(ctx, &number, f64::ceil)
-    }
-
-    /// Rounds a number; halves are rounded up.
-    ///
-    /// `js::round(number: any) -> number`
-    ///
-    /// arangosh equivalent: `Math.round(number)`.
-    ///
-    /// ```rhai
-    /// assert(js::round(2.5) == 3 && js::round(-2.5) == -2);
-    /// ```
-    fn round(ctx: &Call, number: Dynamic) -> Result {
-        apply(ctx, &number, round_half_up)
-    }
-
-    /// Removes the fraction of a number.
-    ///
-    /// `js::trunc(number: any) -> number`
-    ///
-    /// NaN becomes 0.
-    /// arangosh equivalent: `Math.trunc(number)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::trunc(-3.5), -3);
-    /// ```
-    fn trunc(ctx: &Call, number: Dynamic) -> Result {
-        apply(ctx, &number, |number| if number.is_nan() { 0.0 } else { number.trunc() })
-    }
-
-    /// Converts a number to a signed integer of 32 bits, as operators for bits do.
-    ///
-    /// `js::int32(number: any) -> integer`
-    ///
-    /// Removes the fraction; NaN becomes 0. As in JavaScript, an integer above 2^53 is rounded first; `js::imul` multiplies exactly.
-    /// arangosh equivalent: `number | 0`, `~~number`.
-    ///
-    /// ```rhai
-    /// assert(js::int32(-3.5) == -3 && js::int32(4294967297) == 1);
-    /// ```
-    fn int32(ctx: &Call, number: Dynamic) -> Result<INT> {
-        to_int32(ctx, &number).map(INT::from)
-    }
-
-    /// Multiplies two signed integers of 32 bits; the product wraps around.
-    ///
-    /// `js::imul(a: any, b: any) -> integer`
-    ///
-    /// arangosh equivalent: `Math.imul(a, b)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::imul(2166136228, 16777619), -468965076);
-    /// ```
-    fn imul(ctx: &Call, a: Dynamic, b: Dynamic) -> Result<INT> {
-        Ok(to_int32(ctx, &a)?.wrapping_mul(to_int32(ctx, &b)?).into())
-    }
-
-    /// Returns the natural logarithm of a number, or the one to a base.
-    ///
-    /// `js::log(number: any, base?: any) -> number`
-    ///
-    /// `base` is 2 or 10.
-    /// arangosh equivalent: `Math.log(number)`, `Math.log2(number)`, `Math.log10(number)`.
-    ///
-    /// ```rhai
-    /// assert(js::log(1) == 0 && js::log(1000, 10) == 3);
-    /// ```
-    fn log(ctx: &Call, number: Dynamic, base: Optional) -> Result {
-        let base = base.as_ref().and_then(as_number);
-        let is_base = |wanted: f64| base == Some(wanted);
-        let logarithm = if is_base(2.0) {
-            f64::log2
-        } else if is_base(10.0) {
-            f64::log10
-        } else {
-            f64::ln
-        };
-        apply(ctx, &number, logarithm)
-    }
-
-    /// Returns the absolute value of a number.
-    ///
-    /// `js::abs(number: any) -> number`
-    ///
-    /// arangosh equivalent: `Math.abs(number)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::abs(-3), 3);
-    /// ```
-    fn abs(ctx: &Call, number: Dynamic) -> Result {
-        apply(ctx, &number, f64::abs)
-    }
-
-    /// Returns the square root of a number.
-    ///
-    /// `js::sqrt(number: any) -> number`
-    ///
-    /// arangosh equivalent: `Math.sqrt(number)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::sqrt(81), 9);
-    /// ```
-    fn sqrt(ctx: &Call, number: Dynamic) -> Result {
-        apply(ctx, &number, f64::sqrt)
-    }
-
-    /// Returns a random number from 0 up to, but not including, 1.
-    ///
-    /// `js::random() -> float`
-    ///
-    /// arangosh equivalent: `Math.random()`.
-    ///
-    /// ```rhai
-    /// assert(js::random() < 1.0);
-    /// ```
-    fn random(run: &Run) -> NativeResult<FLOAT> {
-        with_generator(run, StdRng::random)
+    fn is_finite_number(value: Dynamic) -> bool {
+        as_number(&value).is_some_and(f64::is_finite)
     }
 }

@@ -1,5 +1,6 @@
 //! `JsObject`: a reference to a JavaScript object. Its clones refer to the same object.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use agencysh_runtime::DataHandle;
@@ -32,6 +33,9 @@ pub(crate) struct Content {
     pub(crate) prototype: Option<JsObject>,
     /// Set for the object of a module below `stdlib/arangosh`.
     pub(crate) module: Option<Arc<ArangoshModule>>,
+    /// The names of the properties that are not enumerable.
+    pub(crate) hidden: BTreeSet<ImmutableString>,
+    pub(crate) is_frozen: bool,
 }
 
 /// Class of an object, with its internal state.
@@ -127,6 +131,15 @@ impl JsObject {
         self.with(|content| content.clone())
     }
 
+    /// The name of the built-in class.
+    pub(crate) fn class_name(&self) -> &'static str {
+        self.with(|content| content.kind.name())
+    }
+
+    pub(crate) fn is_frozen(&self) -> bool {
+        self.with(|content| content.is_frozen)
+    }
+
     /// Identifies the object as long as it exists.
     pub(crate) fn id(&self) -> usize {
         Arc::as_ptr(&self.0).addr()
@@ -190,6 +203,13 @@ impl JsObject {
         self.with(|content| content.properties.insert(name, value));
     }
 
+    /// Adds an own property that is not enumerable, or replaces one.
+    pub(crate) fn insert_hidden(&self, name: impl Into<ImmutableString>, value: Dynamic) {
+        let name = name.into();
+        self.with(|content| content.hidden.insert(name.clone()));
+        self.insert(name, value);
+    }
+
     /// An own property, without a call of its getter.
     pub(crate) fn own_property(&self, name: &str) -> Option<Dynamic> {
         self.with(|content| content.properties.get(name).cloned())
@@ -206,7 +226,8 @@ impl JsObject {
         let mut keys: Vec<ImmutableString> = self.with(|content| {
             let is_error = matches!(content.kind, Kind::Error);
             let is_enumerable = |(key, value): &(&ImmutableString, &Dynamic)| {
-                let is_hidden = is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
+                let is_hidden = content.hidden.contains(*key)
+                    || is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
                 // a property that has only a setter would be undefined
                 let accessor = value.read_lock::<Accessor>();
                 !is_hidden && accessor.is_none_or(|accessor| accessor.getter.is_some())

@@ -7,7 +7,7 @@ use agencysh_runtime::to_plain;
 use rhai::{Dynamic, INT, ImmutableString};
 
 use crate::coercion::{self, to_number, to_primitive, to_string};
-use crate::convert::{from_number, to_js};
+use crate::convert::{from_data, from_number, to_js};
 use crate::equality::{compare, is_loosely_equal, is_strictly_equal};
 use crate::{Call, JsObject, Result, date};
 
@@ -45,6 +45,11 @@ pub(crate) fn add(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result {
     calculate(ctx, &a, &b, |a, b| a + b)
 }
 
+/// Unlike in C, no power with the exponent NaN is 1, and an infinite power of 1 or -1 is not either.
+fn power(base: f64, exponent: f64) -> f64 {
+    if base.abs() == 1.0 && !exponent.is_finite() { f64::NAN } else { base.powf(exponent) }
+}
+
 fn calculate(ctx: &Call, a: &Dynamic, b: &Dynamic, operation: fn(f64, f64) -> f64) -> Result {
     Ok(from_number(operation(to_number(ctx, a)?, to_number(ctx, b)?)))
 }
@@ -55,7 +60,7 @@ pub mod natives {
     ///
     /// `js::truthy(value: any) -> boolean`
     ///
-    /// `()`, false, 0, NaN and "" do not; empty lists and objects do.
+    /// `()`, `js::NULL`, false, 0, NaN and "" do not; empty lists and objects do.
     /// arangosh equivalent: `if (value)`, `!!value`.
     ///
     /// ```rhai
@@ -112,7 +117,7 @@ pub mod natives {
     ///
     /// `js::number(value: any) -> number`
     ///
-    /// `()`, and strings that contain no number, become NaN.
+    /// `()`, and strings that contain no number, become NaN; `js::NULL` becomes 0.
     /// arangosh equivalent: `Number(value)`, `+value`.
     ///
     /// ```rhai
@@ -126,7 +131,7 @@ pub mod natives {
     ///
     /// `js::add(a: any, b: any) -> any`
     ///
-    /// The result is a string unless both values are numbers, booleans or `()`.
+    /// The result is a string unless both values are numbers, booleans, `js::NULL` or `()`.
     /// arangosh equivalent: `a + b`.
     ///
     /// ```rhai
@@ -182,6 +187,20 @@ pub mod natives {
         calculate(ctx, &a, &b, |a, b| a - b)
     }
 
+    /// Changes the sign of a number.
+    ///
+    /// `js::negate(value: any) -> number`
+    ///
+    /// Strings, booleans and dates are converted. There is no negative zero.
+    /// arangosh equivalent: `-value`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::negate("5"), -5);
+    /// ```
+    fn negate(ctx: &Call, value: Dynamic) -> Result {
+        Ok(from_number(-to_number(ctx, &value)?))
+    }
+
     /// Multiplies two numbers.
     ///
     /// `js::mul(a: any, b: any) -> number`
@@ -234,7 +253,7 @@ pub mod natives {
     /// assert_eq(js::pow(2, -1), 0.5);
     /// ```
     fn pow(ctx: &Call, base: Dynamic, exponent: Dynamic) -> Result {
-        calculate(ctx, &base, &exponent, f64::powf)
+        calculate(ctx, &base, &exponent, power)
     }
 
     /// Returns whether a value is less than another.
@@ -324,7 +343,7 @@ pub mod natives {
     ///
     /// `js::typeof(value: any) -> string`
     ///
-    /// One of "undefined", "boolean", "number", "string", "function", "object"; `()` is "undefined".
+    /// One of "undefined", "boolean", "number", "string", "function", "object"; `js::NULL` is an "object".
     /// arangosh equivalent: `typeof value`.
     ///
     /// ```rhai
@@ -341,6 +360,7 @@ pub mod natives {
     ///
     /// A method called on the result does not lock the variable, which a callback can therefore use. As the first
     /// argument of a function, it is evaluated before the others; the variable itself would be read last.
+    /// arangosh equivalent: `_.identity(value)`.
     ///
     /// ```rhai
     /// let list = js::list([1, 2, 3]);
@@ -354,7 +374,7 @@ pub mod natives {
     ///
     /// `js::plain(value: any) -> any`
     ///
-    /// Functions in objects are omitted.
+    /// Members that are functions or `()` are omitted; `js::NULL` becomes `()`.
     ///
     /// ```rhai
     /// assert_eq(js::plain(js::object(#{ list: [1] })), #{ list: [1] });
@@ -367,6 +387,8 @@ pub mod natives {
     ///
     /// `js::value(value: any) -> any`
     ///
+    /// This is for data from JSON: `()` inside of an array or map becomes `js::NULL`.
+    ///
     /// ```rhai
     /// let a = js::value(#{ list: [] });
     /// let b = a;
@@ -374,6 +396,6 @@ pub mod natives {
     /// assert_eq(a.list.len, 1);
     /// ```
     fn value(value: Dynamic) -> Dynamic {
-        to_js(value)
+        from_data(value)
     }
 }

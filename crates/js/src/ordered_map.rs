@@ -1,60 +1,77 @@
-//! A hash map that keeps the insertion order and removes entries in constant time.
+//! A hash map that keeps the insertion order, and adds and removes entries in constant time.
 
+use std::borrow::Borrow;
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 use std::hash::Hash;
 
-use indexmap::{Equivalent, IndexMap};
-
-/// A removed entry leaves a tombstone, because closing the gap would move all entries after it.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(crate) struct OrderedMap<K, V> {
-    slots: IndexMap<K, Option<V>>,
-    tombstones: usize,
+    /// A removed entry leaves a gap, because closing it would move all entries after it.
+    slots: Vec<Option<(K, V)>>,
+    /// The slot of each key.
+    indexes: HashMap<K, usize>,
 }
 
-impl<K: Hash + Eq, V> OrderedMap<K, V> {
+impl<K, V> Default for OrderedMap<K, V> {
+    fn default() -> Self {
+        Self { slots: Vec::new(), indexes: HashMap::new() }
+    }
+}
+
+impl<K: Hash + Eq + Clone, V> OrderedMap<K, V> {
     pub(crate) fn len(&self) -> usize {
-        self.slots.len() - self.tombstones
+        self.indexes.len()
     }
 
-    pub(crate) fn get<Q: Hash + Equivalent<K> + ?Sized>(&self, key: &Q) -> Option<&V> {
-        self.slots.get(key)?.as_ref()
+    pub(crate) fn get<Q: Hash + Eq + ?Sized>(&self, key: &Q) -> Option<&V>
+    where
+        K: Borrow<Q>,
+    {
+        self.slots[*self.indexes.get(key)?].as_ref().map(|(_, value)| value)
     }
 
     /// Adds an entry at the end, or replaces the value of an existing one.
     pub(crate) fn insert(&mut self, key: K, value: V) {
-        if self.slots.get(&key).is_some_and(Option::is_none) {
-            self.slots.shift_remove(&key);
-            self.tombstones -= 1;
+        match self.indexes.entry(key.clone()) {
+            Entry::Occupied(index) => self.slots[*index.get()] = Some((key, value)),
+            Entry::Vacant(index) => {
+                index.insert(self.slots.len());
+                self.slots.push(Some((key, value)));
+            }
         }
-        self.slots.insert(key, Some(value));
     }
 
-    pub(crate) fn remove<Q: Hash + Equivalent<K> + ?Sized>(&mut self, key: &Q) -> Option<V> {
-        let removed = self.slots.get_mut(key)?.take()?;
-        self.tombstones += 1;
-        if self.tombstones > self.slots.len() / 2 {
-            self.slots.retain(|_, value| value.is_some());
-            self.tombstones = 0;
+    pub(crate) fn remove<Q: Hash + Eq + ?Sized>(&mut self, key: &Q) -> Option<V>
+    where
+        K: Borrow<Q>,
+    {
+        let (_, removed) = self.slots[self.indexes.remove(key)?].take()?;
+        if self.len() < self.slots.len() / 2 {
+            *self = std::mem::take(self).into_entries().collect();
         }
         Some(removed)
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
-        self.slots.iter().filter_map(|(key, value)| Some((key, value.as_ref()?)))
+        self.slots.iter().flatten().map(|(key, value)| (key, value))
     }
 
     pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut V> {
-        self.slots.values_mut().flatten()
+        self.slots.iter_mut().flatten().map(|(_, value)| value)
     }
 
     pub(crate) fn into_entries(self) -> impl Iterator<Item = (K, V)> {
-        self.slots.into_iter().filter_map(|(key, value)| Some((key, value?)))
+        self.slots.into_iter().flatten()
     }
 }
 
-impl<K: Hash + Eq, V> FromIterator<(K, V)> for OrderedMap<K, V> {
+impl<K: Hash + Eq + Clone, V> FromIterator<(K, V)> for OrderedMap<K, V> {
     fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
-        let slots = entries.into_iter().map(|(key, value)| (key, Some(value))).collect();
-        Self { slots, tombstones: 0 }
+        let mut map = Self::default();
+        for (key, value) in entries {
+            map.insert(key, value);
+        }
+        map
     }
 }

@@ -5,7 +5,7 @@ use rhai::Dynamic;
 use crate::coercion::to_string;
 use crate::convert::{elements_of, to_js, to_object};
 use crate::object::{JsObject, Kind, array_index};
-use crate::{Call, Result, collection, properties};
+use crate::{Call, Result, collection, deep, properties};
 
 /// The keys of a path, which is an array of keys or a string. A string that is the name of a property is one key.
 fn keys(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<Vec<Dynamic>> {
@@ -32,8 +32,7 @@ pub(crate) fn has(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<bool> {
     let mut value = to_js(value.clone());
     for key in keys(ctx, &value, path)? {
         let Some(object) = JsObject::of(&value) else { return Ok(false) };
-        let element = properties::to_index(&key).and_then(|index| object.element(index));
-        if element.is_none() && object.own_property(&to_string(ctx, &key)?).is_none() {
+        if !properties::has_own(&object, &to_string(ctx, &key)?) {
             return Ok(false);
         }
         value = properties::get(ctx, &object, &key)?;
@@ -58,4 +57,18 @@ pub(crate) fn set(ctx: &Call, target: &JsObject, path: &Dynamic, value: Dynamic)
         };
     }
     Ok(())
+}
+
+/// Removes the property at a path from `copy`. The objects on the way are replaced by copies, so that no other changes.
+pub(crate) fn omit(ctx: &Call, copy: &JsObject, path: &Dynamic) -> Result<()> {
+    let mut object = copy.clone();
+    let mut keys = keys(ctx, &copy.clone().into(), path)?;
+    let Some(last) = keys.pop() else { return Ok(()) };
+    for key in keys {
+        let inner = deep::clone(&properties::get(ctx, &object, &key)?);
+        let Some(inner) = JsObject::of(&inner) else { return Ok(()) };
+        properties::set(ctx, &object, &key, inner.clone().into())?;
+        object = inner;
+    }
+    properties::delete(ctx, &object, &to_string(ctx, &last)?)
 }

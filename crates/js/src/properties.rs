@@ -4,9 +4,12 @@ use std::any::TypeId;
 use std::sync::LazyLock;
 
 use agencysh_runtime::DataHandle;
-use rhai::{Array, Dynamic, Engine, FuncRegistration, INT, ImmutableString, Map, Module, Shared};
+use rhai::{
+    Array, Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableString, Map, Module,
+    Shared,
+};
 
-use crate::coercion::{as_number, to_string, truthy};
+use crate::coercion::{as_number, primitive_to_string, to_string};
 use crate::convert::{from_len, to_js};
 use crate::deep::is_equal;
 use crate::equality::same_value_zero;
@@ -14,7 +17,10 @@ use crate::function::{Function, get_property, invoke, set_property};
 use crate::modules::has_property;
 use crate::object::{JsObject, Kind, array_index};
 use crate::operators::OPERATORS;
-use crate::{Call, MAX_ARRAY_LENGTH, Result, add_function, arg, check_size, collection, error};
+use crate::prototypes::Method;
+use crate::{
+    Call, MAX_ARRAY_LENGTH, Result, add_function, arg, builtins, check_size, collection, error,
+};
 
 /// The engine's name for `object[key] = value`. Setters registered in the usual way reject constants, whose objects can be changed.
 const INDEX_SETTER: &str = "index$set$";
@@ -32,10 +38,54 @@ const IMPLICIT: [Implicit; 7] = [
     ("set$tag", 1, |ctx, object, args| {
         set_property(ctx, object, "tag".into(), to_js(args[0].clone())).map(Into::into)
     }),
-    ("contains", 1, |ctx, object, args| contains(ctx, object, &args[0]).map(Into::into)),
-    ("to_string", 0, |ctx, object, _| to_string(ctx, &object.clone().into()).map(Into::into)),
-    ("to_debug", 0, |ctx, object, _| to_string(ctx, &object.clone().into()).map(Into::into)),
+    ("contains", 1, |ctx, object, args| contains(ctx, object, &args[0])),
+    ("to_string", 0, |ctx, object, _| to_text(ctx, object, "to_string")),
+    ("to_debug", 0, |ctx, object, _| to_text(ctx, object, "to_debug")),
 ];
+
+/// Returns whether a method call reaches a function of [`IMPLICIT`].
+pub(crate) fn is_implicit(name: &str, arguments: usize) -> bool {
+    IMPLICIT.iter().any(|(known, count, _)| *known == name && *count == arguments)
+}
+
+/// The string of an object, unless it has a method of its own by the name that Rhai has for this.
+fn to_text(ctx: &Call, object: &JsObject, method: &str) -> Result {
+    match invoke(ctx, object, method, &[])? {
+        Some(result) => Ok(result),
+        None => to_string(ctx, &object.clone().into()).map(Into::into),
+    }
+}
+
+/// An implicit function for `null`, which is `args[0]`.
+fn on_null(ctx: &Call, name: &str, args: &[Dynamic]) -> Result {
+    let (action, key) = match name {
+        "to_string" | "to_debug" => return Ok("null".into()),
+        "get$tag" => ("read", "tag".into()),
+        "set$tag" => ("set", "tag".into()),
+        INDEX_SETTER => ("set", to_string(ctx, &args[1])?),
+        _ => ("read", to_string(ctx, &args[1])?),
+    };
+    Err(no_properties(ctx, action, &args[0], &key))
+}
+
+/// The error for a property of a value that cannot have it, such as `null`.
+pub(crate) fn no_properties(
+    ctx: &Call,
+    action: &str,
+    value: &Dynamic,
+    key: &str,
+) -> Box<EvalAltResult> {
+    let value = primitive_to_string(value);
+    error::type_error(ctx, &format!("cannot {action} property '{key}' of {value}"))
+}
+
+/// Fails for a frozen object, as JavaScript's strict mode does.
+pub(crate) fn check_not_frozen(ctx: &Call, object: &JsObject) -> Result<()> {
+    if object.is_frozen() {
+        return Err(error::type_error(ctx, "a frozen object cannot be changed"));
+    }
+    Ok(())
+}
 
 /// Returns the implicit functions, the operators and the iterator of objects.
 fn module() -> Shared<Module> {
@@ -45,8 +95,10 @@ fn module() -> Shared<Module> {
         let types = [vec![object], vec![any; count]].concat();
         let registration = FuncRegistration::new(name).in_global_namespace();
         add_function(&mut module, registration, &types, move |ctx, args| {
-            let object = JsObject::of(&args[0]).expect("the engine has checked the type");
-            action(&ctx, &object, &args[1..])
+            match JsObject::of(&args[0]) {
+                Some(object) => action(&ctx, &object, &args[1..]),
+                None => on_null(&ctx, name, &args),
+            }
         });
     }
     for (name, operator) in OPERATORS {
@@ -115,6 +167,12 @@ pub(crate) fn get(ctx: &Call, object: &JsObject, key: &Dynamic) -> Result {
 /// `object[key] = value`; an array grows up to the index.
 pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) -> Result<()> {
     let value = to_js(value);
+    // after `object.a.b = 1`, Rhai writes `object.a` back
+    if object.is_frozen() && same_value_zero(&get(ctx, object, key)?, &value) {
+        return Ok(());
+    }
+    check_not_frozen(ctx, object)?;
+
     let is_array = object.is_array();
     if let Some(index) = to_index(key).filter(|_| is_array) {
         if index >= MAX_ARRAY_LENGTH {
@@ -147,8 +205,50 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     check_size(ctx, object)
 }
 
+/// `delete object[name]`; in an array, the element becomes `()`.
+pub(crate) fn delete(ctx: &Call, object: &JsObject, name: &str) -> Result<()> {
+    check_not_frozen(ctx, object)?;
+    object.with(|content| match (&mut content.kind, array_index(name)) {
+        (Kind::Array(elements), Some(index)) => {
+            if let Some(element) = elements.get_mut(index as usize) {
+                *element = Dynamic::UNIT;
+            }
+        }
+        _ => {
+            content.hidden.remove(name);
+            content.properties.remove(name);
+        }
+    });
+    Ok(())
+}
+
+/// `Object.hasOwn(object, name)`
+pub(crate) fn has_own(object: &JsObject, name: &str) -> bool {
+    let is_of_array = object.array_len().is_some_and(|length| {
+        name == "length" || array_index(name).is_some_and(|index| (index as usize) < length)
+    });
+    is_of_array || object.own_property(name).is_some()
+}
+
+/// A property that all values of a built-in class have: a method, or the class itself.
+pub(crate) fn inherited(ctx: &Call, class: &'static str, name: &str) -> Result {
+    if name == "constructor" {
+        return builtins::value(ctx, class);
+    }
+    let method = Method::find(class, name);
+    Ok(method.map(|method| Function::Method(method).into_value()).unwrap_or_default())
+}
+
+/// A property that the script has not given to the object.
+pub(crate) fn built_in(ctx: &Call, object: &JsObject, name: &str) -> Result {
+    match computed(object, name) {
+        value if value.is_unit() => inherited(ctx, object.class_name(), name),
+        value => Ok(value),
+    }
+}
+
 /// A property that is computed from the state of the object.
-pub(crate) fn built_in(object: &JsObject, name: &str) -> Dynamic {
+fn computed(object: &JsObject, name: &str) -> Dynamic {
     object.with(|content| match (&content.kind, name) {
         (Kind::Array(elements), "len" | "length") => from_len(elements.len()),
         (Kind::Set(entries) | Kind::Map(entries), "size") => from_len(entries.len()),
@@ -161,20 +261,19 @@ pub(crate) fn built_in(object: &JsObject, name: &str) -> Dynamic {
             Function::Class(class) => class.prototype().into(),
             _ => Dynamic::UNIT,
         },
-        (kind, "constructor") => kind.name().into(),
         _ => Dynamic::UNIT,
     })
 }
 
 /// `value in object`: whether an array has the element, or any other object the property.
-fn contains(ctx: &Call, object: &JsObject, value: &Dynamic) -> Result<bool> {
+fn contains(ctx: &Call, object: &JsObject, value: &Dynamic) -> Result {
     if let Some(result) = invoke(ctx, object, "contains", std::slice::from_ref(value))? {
-        return Ok(truthy(&result));
+        return Ok(result);
     }
     let value = to_js(value.clone());
     if !object.is_array() {
-        return has_property(ctx, object, &to_string(ctx, &value)?);
+        return has_property(ctx, object, &to_string(ctx, &value)?).map(Into::into);
     }
     let is_same = |element: &Dynamic| same_value_zero(element, &value);
-    Ok(object.with_elements(|elements| elements.iter().any(is_same)))
+    Ok(object.with_elements(|elements| elements.iter().any(is_same)).into())
 }

@@ -50,10 +50,10 @@ impl RegExp {
 
     /// The regular expression that `value` refers to.
     pub(crate) fn of(value: &Dynamic) -> Option<Arc<Self>> {
-        match JsObject::of(value)?.content().kind {
-            Kind::RegExp(regex) => Some(regex),
+        JsObject::of(value)?.with(|content| match &content.kind {
+            Kind::RegExp(regex) => Some(Arc::clone(regex)),
             _ => None,
-        }
+        })
     }
 
     pub(crate) fn source(&self) -> &str {

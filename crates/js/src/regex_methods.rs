@@ -8,6 +8,7 @@ use rhai::{Dynamic, ImmutableString};
 use crate::coercion::{as_number, to_integer, to_string};
 use crate::convert::{from_index, from_len, is_function};
 use crate::function::call as call_function;
+use crate::null::null;
 use crate::object::{JsObject, Kind, new_array, new_object};
 use crate::regex::{Match, RegExp};
 use crate::string_methods::{byte_offset, char_count};
@@ -31,7 +32,7 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
     let found = execute(ctx, object, &text)?;
     Ok(Some(match name {
         "test" => found.is_some().into(),
-        _ => found.map_or(Dynamic::UNIT, |found| match_array(&text, &found)),
+        _ => found.map_or_else(null, |found| match_array(&text, &found)),
     }))
 }
 
@@ -48,7 +49,7 @@ fn execute(ctx: &Call, object: &JsObject, text: &str) -> Result<Option<Match>> {
     let found = regex.find(ctx, text, start)?;
     let found = found.filter(|found| !is_sticky || found.whole.start == start);
     let end = found.as_ref().map_or(0, |found| char_count(&text[..found.whole.end]));
-    object.insert("lastIndex", from_len(end));
+    object.insert_hidden("lastIndex", from_len(end));
     Ok(found)
 }
 
@@ -100,17 +101,17 @@ pub(crate) fn match_pattern(ctx: &Call, text: &str, pattern: &Dynamic) -> Result
     let regex = to_regex(ctx, pattern)?;
     if !regex.has_flag('g') {
         let found = regex.find(ctx, text, 0)?;
-        return Ok(found.map_or(Dynamic::UNIT, |found| match_array(text, &found)));
+        return Ok(found.map_or_else(null, |found| match_array(text, &found)));
     }
     reset_last_index(pattern);
     let matches = find_all(ctx, text, &regex, usize::MAX)?;
     let texts: Vec<Dynamic> = matches.into_iter().map(|found| text[found.whole].into()).collect();
-    Ok(if texts.is_empty() { Dynamic::UNIT } else { new_array(texts) })
+    Ok(if texts.is_empty() { null() } else { new_array(texts) })
 }
 
 fn reset_last_index(pattern: &Dynamic) {
     if let Some(object) = JsObject::of(pattern) {
-        object.insert("lastIndex", from_len(0));
+        object.insert_hidden("lastIndex", from_len(0));
     }
 }
 

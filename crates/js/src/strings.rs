@@ -1,15 +1,13 @@
-//! Functions for strings, and for methods that Rhai has with another meaning; `print`, URLs.
+//! Functions for strings, and for methods that Rhai has with another meaning; URLs.
 
 use agencysh_macros::natives;
-use agencysh_runtime::printing::format_printed;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use rhai::{Dynamic, ImmutableString};
 
-use crate::coercion::{as_number, to_integer, to_string, type_of};
-use crate::convert::{to_js, to_object};
-use crate::{
-    Call, Optional, Rest, Result, collection, error, number, properties, regex_methods, run_of,
-};
+use crate::coercion::{to_integer, to_string};
+use crate::convert::to_js;
+use crate::methods::call_method;
+use crate::{Call, Rest, Result, error};
 
 /// Characters that `encodeURIComponent` escapes.
 const URI_COMPONENT: &AsciiSet = &remove(NON_ALPHANUMERIC, b"-_.!~*'()");
@@ -33,138 +31,79 @@ fn decode(ctx: &Call, text: &str) -> Result<ImmutableString> {
     Ok(decoded.as_ref().into())
 }
 
-fn print(ctx: &Call, values: &[Dynamic]) -> Result<()> {
-    let run = run_of(ctx)?;
-    let mut words = Vec::new();
-    for value in values {
-        // numbers are written as in JavaScript
-        let is_number = as_number(value).is_some();
-        let mut value = if is_number { to_string(ctx, value)?.into() } else { value.clone() };
-        let word = format_printed(&run, &[&mut value]);
-        words.push(word.map_err(|problem| problem.into_engine_error(ctx.call_position()))?);
-    }
-    run.write(&format!("{}\n", words.join(" ")));
-    Ok(())
+/// Calls a method whose name has another meaning for Rhai's strings; objects can have it, too.
+fn method(ctx: &Call, receiver: Dynamic, name: &str, args: &Rest) -> Result {
+    call_method(ctx, &to_js(receiver), name, &args.0)
 }
 
 #[natives("js")]
 pub mod natives {
-    /// Prints values on one line, with numbers as in JavaScript.
-    ///
-    /// `js::print_line(value…: any) -> ()`
-    ///
-    /// arangosh equivalent: `print(value)`.
-    ///
-    /// ```rhai
-    /// assert_eq(term::capture(|| js::print_line(4.0, "a")), "4 a\n");
-    /// ```
-    fn print_line(ctx: &Call, values: Rest) -> Result<()> {
-        print(ctx, &values.0)
-    }
-
-    /// Prints the elements of a list on one line.
-    ///
-    /// `js::apply_print(values: any) -> ()`
-    ///
-    /// arangosh equivalent: `print(...values)`.
-    ///
-    /// ```rhai
-    /// assert_eq(term::capture(|| js::apply_print([1, "a"])), "1 a\n");
-    /// ```
-    fn apply_print(ctx: &Call, values: Dynamic) -> Result<()> {
-        print(ctx, &collection::iterate(ctx, &values)?)
-    }
-
     /// Returns a string without white space at both ends.
     ///
     /// `js::trim(text: any) -> string`
     ///
+    /// For an object, it calls the method of that name.
+    /// Errors: `TypeError` for a value without this method.
     /// arangosh equivalent: `text.trim()`.
     ///
     /// ```rhai
     /// assert_eq(js::trim(" a "), "a");
     /// ```
-    fn trim(ctx: &Call, text: Dynamic) -> Result {
-        Ok(to_string(ctx, &text)?.trim_matches(number::is_white_space).into())
+    fn trim(ctx: &Call, text: Dynamic, args: Rest) -> Result {
+        method(ctx, text, "trim", &args)
     }
 
     /// Returns a string with the first match replaced.
     ///
     /// `js::replace(text: any, pattern: any, replacement: any) -> string`
     ///
-    /// `pattern` is a string or a regular expression, which with the flag "g" replaces all matches. In `replacement`, `$1` is a capture group, `$&` the whole match;
-    /// a function is called with match and groups and returns the replacement.
-    /// Errors: what the function throws.
+    /// `pattern` is a string or a regular expression, which with the flag "g" replaces all matches. In `replacement`,
+    /// `$1` is a capture group, `$&` the whole match; a function is called with match and groups and returns the
+    /// replacement. For an object, it calls the method of that name.
+    /// Errors: what the function throws; `TypeError` for a value without this method.
     /// arangosh equivalent: `text.replace(pattern, replacement)`.
     ///
     /// ```rhai
     /// assert_eq(js::replace("a.b.c", ".", "-"), "a-b.c");
     /// assert_eq(js::replace("s1 s2", js::regex("s(\\d)", "g"), "$1s"), "1s 2s");
     /// ```
-    fn replace(ctx: &Call, text: Dynamic, pattern: Dynamic, replacement: Dynamic) -> Result {
-        regex_methods::replace(ctx, &to_string(ctx, &text)?, &pattern, &replacement, false)
-    }
-
-    /// Returns a string with all matches replaced.
-    ///
-    /// `js::replace_all(text: any, pattern: any, replacement: any) -> string`
-    ///
-    /// Arguments as for `js::replace`.
-    /// Errors: what the function throws.
-    /// arangosh equivalent: `text.replaceAll(pattern, replacement)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::replace_all("a.b.c", ".", "-"), "a-b-c");
-    /// ```
-    fn replace_all(ctx: &Call, text: Dynamic, pattern: Dynamic, by: Dynamic) -> Result {
-        regex_methods::replace(ctx, &to_string(ctx, &text)?, &pattern, &by, true)
+    fn replace(ctx: &Call, text: Dynamic, args: Rest) -> Result {
+        method(ctx, text, "replace", &args)
     }
 
     /// Splits a string.
     ///
     /// `js::split(text: any, separator?: any, limit?: integer) -> List`
     ///
-    /// `separator` is a string or a regular expression; "" separates all characters.
+    /// `separator` is a string or a regular expression; "" separates all characters. For an object, it calls the method
+    /// of that name.
+    /// Errors: `TypeError` for a value without this method.
     /// arangosh equivalent: `text.split(separator, limit)`.
     ///
     /// ```rhai
     /// assert_eq(js::split("a,b", ",").len, 2);
     /// assert_eq(js::split("a1b22c", js::regex("\\d+")).join(), "a,b,c");
     /// ```
-    fn split(ctx: &Call, text: Dynamic, separator: Optional, limit: Optional) -> Result {
-        let (separator, limit) = (separator.unwrap_or_default(), limit.unwrap_or_default());
-        regex_methods::split(ctx, &to_string(ctx, &text)?, &separator, &limit)
+    fn split(ctx: &Call, text: Dynamic, args: Rest) -> Result {
+        method(ctx, text, "split", &args)
     }
 
-    /// Searches a string for a regular expression and returns the match, or `()`.
+    /// Searches a string for a regular expression and returns the match, or `js::NULL`.
     ///
     /// `js::matches(text: any, pattern: any) -> any`
     ///
-    /// The result is a list of the match and its groups, with `index` and `groups`; with the flag "g", a list of all matches.
+    /// The result is a list of the match and its groups, with `index` and `groups`; with the flag "g", a list of all
+    /// matches. For an object, it calls the method `match`.
+    /// Errors: `TypeError` for a value without this method.
     /// arangosh equivalent: `text.match(pattern)`.
     ///
     /// ```rhai
     /// let found = js::matches("term 12", js::regex("term (\\d+)"));
     /// assert_eq(found[1], "12");
-    /// assert_eq(js::matches("abc", js::regex("\\d")), ());
+    /// assert(js::matches("abc", js::regex("\\d")) == js::NULL);
     /// ```
-    fn matches(ctx: &Call, text: Dynamic, pattern: Dynamic) -> Result {
-        regex_methods::match_pattern(ctx, &to_string(ctx, &text)?, &pattern)
-    }
-
-    /// Returns the character at a position, or `()`.
-    ///
-    /// `js::char_at(text: any, index: any) -> any`
-    ///
-    /// Also reads elements of lists and properties of objects.
-    /// arangosh equivalent: `text[index]`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::char_at("abc", 1), "b");
-    /// assert_eq(js::char_at("abc", 3), ());
-    /// ```
-    fn char_at(ctx: &Call, text: Dynamic, index: Dynamic) -> Result {
-        collection::member(ctx, &text, &index)
+    fn matches(ctx: &Call, text: Dynamic, args: Rest) -> Result {
+        method(ctx, text, "match", &args)
     }
 
     /// Creates a string from UTF-16 code units.
@@ -239,28 +178,5 @@ pub mod natives {
             }
         }
         decode(ctx, &text)
-    }
-
-    /// Sets a property of an object, or an element of a list.
-    ///
-    /// `js::set_member(object: any, key: any, value: any) -> any`
-    ///
-    /// Returns the value.
-    /// Errors: `TypeError` if `object` is a string or number.
-    /// arangosh equivalent: `object[key] = value`.
-    ///
-    /// ```rhai
-    /// let list = js::list();
-    /// js::set_member(list, 1, "b");
-    /// assert_eq(list.len, 2);
-    /// ```
-    fn set_member(ctx: &Call, object: Dynamic, key: Dynamic, value: Dynamic) -> Result {
-        let value = to_js(value);
-        let Some(target) = to_object(&object) else {
-            let message = format!("cannot set properties of {}", type_of(&object));
-            return Err(error::type_error(ctx, &message));
-        };
-        properties::set(ctx, &target, &key, value.clone())?;
-        Ok(value)
     }
 }

@@ -3,32 +3,93 @@
 use std::time::{Duration, Instant};
 
 use agencysh_runtime::{Limits, NativeContextBuilder, compact, to_plain};
-use rhai::plugin::ModuleManifest;
 use rhai::{Dynamic, Engine, EvalAltResult};
 
-use crate::lodash::{aggregation, arrays, iteration, objects};
-use crate::{class, constructors, date, error, function, json, number, operators, strings};
+use crate::{builtins, error, function};
 use agencysh_client::deadline::Deadline;
-
-/// The functions of the namespace that the tests call.
-static MANIFESTS: &[&ModuleManifest] = &[
-    &aggregation::natives::RHAI_MANIFEST,
-    &arrays::natives::RHAI_MANIFEST,
-    &class::natives::RHAI_MANIFEST,
-    &constructors::natives::RHAI_MANIFEST,
-    &date::natives::RHAI_MANIFEST,
-    &error::natives::RHAI_MANIFEST,
-    &function::natives::RHAI_MANIFEST,
-    &iteration::natives::RHAI_MANIFEST,
-    &json::natives::RHAI_MANIFEST,
-    &number::natives::RHAI_MANIFEST,
-    &objects::natives::RHAI_MANIFEST,
-    &operators::natives::RHAI_MANIFEST,
-    &strings::natives::RHAI_MANIFEST,
-];
 
 /// The results are in JSON, in which `()` and NaN are null.
 const EXPRESSIONS: &[(&str, &str)] = &[
+    // null and undefined
+    (
+        r#"[js::NULL, (), 0, 0.5, js::div(0, 0), "", 'a', false, || 1, js::list(), [], #{}].map(|x| (x == js::NULL) + "" + (js::NULL != x) + (x == ()))"#,
+        r#"["truefalsefalse","falsetruetrue","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse","falsetruefalse"]"#,
+    ),
+    (
+        r#"[js::typeof(js::NULL), js::text(()), `${js::NULL}`, js::add(js::NULL, 1), js::truthy(js::NULL)]"#,
+        r#"["object","undefined","null",1,false]"#,
+    ),
+    (
+        "[js::same(js::NULL, ()), js::same(js::NULL, 0), js::at_least(js::NULL, 0), js::at_least((), 0)]",
+        "[true,false,true,false]",
+    ),
+    (
+        "[js::object(#{ a: (), b: js::NULL }), js::value(#{ a: () }), js::stringify(()) == ()]",
+        r#"[{"b":null},{"a":null},true]"#,
+    ),
+    (
+        r#"[js::list([js::NULL, (), "z", 1]).sort().map(|x| js::text(x)), js::list([js::NULL, 1]).join()]"#,
+        r#"[["1","null","z","undefined"],",1"]"#,
+    ),
+    (
+        r#"[js::sort_by([(), js::NULL, 2, 1]).map(|x| js::text(x)), js::get(#{ a: js::NULL }, "a", 1), js::min_of([js::NULL, 1])]"#,
+        r#"[["1","2","null","undefined"],null,1]"#,
+    ),
+    (r#"js::regex("a").exec("b") == js::NULL"#, "true"),
+    (r#"compact(js::list([(), js::NULL, js::div(1, 0)]))"#, r#""[ undefined, null, Infinity ]""#),
+    // names of JavaScript as values
+    (r#"js::list(["10", "10", "10"]).map(js::builtin("parseInt"))"#, "[10,null,2]"),
+    (r#"js::apply(js::builtin("Math.max"), (), js::range(100))"#, "99"),
+    (
+        r#"[js::builtin("Math").floor == js::builtin("Math.floor"), js::list().constructor == js::builtin("Array")]"#,
+        "[true,true]",
+    ),
+    (
+        r#"{ let e = js::construct(js::class("E", js::builtin("TypeError"), #{}), "m"); [e.message, js::instance_of(e, js::builtin("Error"))] }"#,
+        r#"["m",true]"#,
+    ),
+    (
+        r#"[js::invoke(js::builtin("Array"), 2), js::construct("Array", 2, 3), js::builtin("errors").ERROR_ARANGO_CONFLICT.code]"#,
+        "[[null,null],[2,3],1200]",
+    ),
+    (
+        r#"[js::call_on("abc", js::builtin("Array.prototype.slice"), 1), js::typeof(js::list().map), js::typeof(js::property("", "trim"))]"#,
+        r#"[["b","c"],"function","function"]"#,
+    ),
+    // members
+    (
+        r#"[js::in_object("length", []), js::in_object(1, [5]), js::in_object("toString", #{}), js::keys_in(js::NULL)]"#,
+        "[true,false,true,[]]",
+    ),
+    (r#"js::keys_in(js::construct(js::class("A", #{ n: 1, method: || 1 })))"#, r#"["n"]"#),
+    (
+        r#"{ let l = js::list([7]); l.name = 8; [js::keys(l), js::values(l)] }"#,
+        r#"[["0","name"],[7,8]]"#,
+    ),
+    (
+        r#"{ let o = js::object(#{ a: 1, b: 2, c: 3 }); js::delete(o, "a"); o.a = 4; js::delete(o, "b"); js::delete(o, "c"); o.b = 5; o }"#,
+        r#"{"a":4,"b":5}"#,
+    ),
+    (
+        "{ let o = js::freeze(#{ inner: #{} }); o.inner.n = 1; try { o.n = 1; } catch {} o }",
+        r#"{"inner":{"n":1}}"#,
+    ),
+    (
+        "{ let s = js::set([1]); for n in js::iterate(s) { if n < 3 { s.add(n + 1); } } s.size }",
+        "3",
+    ),
+    (
+        r#"{ let o = js::object(#{ a: #{ b: 1, c: 2 } }); [js::omit(o, "a.b"), o] }"#,
+        r#"[{"a":{"c":2}},{"a":{"b":1,"c":2}}]"#,
+    ),
+    (
+        r#"js::parse("{\"a\":1,\"b\":[2]}", |k, v| if k == "a" { () } else if v == 2 { 3 } else { v })"#,
+        r#"{"b":[3]}"#,
+    ),
+    (
+        "{ let l = js::list([2, 1]); [l.toSorted(), l.toSpliced(0, 1), js::apply_method(l, `with`, [-1, 5]), l] }",
+        "[[1,2],[1],[2,5],[2,1]]",
+    ),
     // strings
     (r#""abc".charAt(1) + "abc".charAt(9)"#, r#""b""#),
     (r#""abc".charCodeAt(0)"#, "97"),
@@ -46,7 +107,7 @@ const EXPRESSIONS: &[(&str, &str)] = &[
     (r#"js::split("a1b2", js::regex("(\\d)"))"#, r#"["a","1","b","2",""]"#),
     (r#"js::split("a b c", " ", 2)"#, r#"["a","b"]"#),
     (r#"js::replace("a.b.c", ".", "$&$&")"#, r#""a..b.c""#),
-    (r#"js::replace_all("a.b.c", ".", "-")"#, r#""a-b-c""#),
+    (r#""a.b.c".replaceAll(".", "-")"#, r#""a-b-c""#),
     (
         r#"["aaa".lastIndexOf("aa", 0), "abc".at(-9), "abc".codePointAt(9), "abc".slice(2, 1)]"#,
         r#"[0,null,null,""]"#,
@@ -109,7 +170,7 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         "[js::round(2.5), js::round(-2.5), js::trunc(-3.7), js::floor(-3.2), js::pow(2, -1)]",
         "[3,-2,-3,-4,0.5]",
     ),
-    ("[js::max(3, 9, 4), js::min([3, 1])]", "[9,1]"),
+    ("[js::max(3, 9, 4), js::min_of([3, 1])]", "[9,1]"),
     (
         "[2.5.toPrecision(1), 0.00001.toPrecision(2), 1234.5.toExponential(1), 1234567.891.toLocaleString()]",
         r#"["3","0.000010","1.2e+3","1,234,567.891"]"#,
@@ -148,7 +209,7 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         "[js::list([3, 4]).find(|x| x > 3), js::list([3, 4]).findIndex(|x| x > 9), js::list([3, 4]).findLast(|x| x > 1)]",
         "[4,-1,4]",
     ),
-    ("js::list_of(3, |_v, i| i * 2)", "[0,2,4]"),
+    ("js::list_from(#{ length: 3 }, |_v, i| i * 2)", "[0,2,4]"),
     (r#"js::chain("ab", [1], js::set([2, 2]))"#, r#"["a","b",1,2]"#),
     (r#""" + js::list([1, 2]).indexOf(2) + js::list([3]).includes(3)"#, r#""1true""#),
     ("js::list([5, 1, 4]).sort(|a, b| a > b)", "[5,1,4]"),
@@ -196,11 +257,14 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#"js::stringify(js::parse("{\"b\": [1, 2.50, 4.0], \"a\": null}"))"#,
         r#""{\"b\":[1,2.5,4],\"a\":null}""#,
     ),
-    ("js::stringify(#{ a: [1, #{}], f: || 1 }, 2)", r#""{\n  \"a\": [\n    1,\n    {}\n  ]\n}""#),
+    (
+        "js::stringify(#{ a: [1, #{}], f: || 1 }, (), 2)",
+        r#""{\n  \"a\": [\n    1,\n    {}\n  ]\n}""#,
+    ),
     ("js::stringify(#{ at: js::date(0) })", r#""{\"at\":\"1970-01-01T00:00:00.000Z\"}""#),
     ("js::stringify([js::date(js::number(()))])", r#""[null]""#),
     (
-        r#"[js::stringify(#{ a: 1, b: [#{ a: 2, c: 3 }] }, (), ["a", "b"]), js::stringify([1, "x"], (), |k, v| if v == "x" { k } else { v })]"#,
+        r#"[js::stringify(#{ a: 1, b: [#{ a: 2, c: 3 }] }, ["a", "b"]), js::stringify([1, "x"], |k, v| if v == "x" { k } else { v })]"#,
         r#"["{\"a\":1,\"b\":[{\"a\":2}]}","[1,\"1\"]"]"#,
     ),
     // dates
@@ -247,7 +311,10 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         "[true,false,false]",
     ),
     ("[js::range(2, 8, 3), js::range(-3), js::range(1, 4, 0)]", "[[2,5],[0,-1,-2],[1,1,1]]"),
-    ("js::set(js::set(#{}, \"a.b[1].c\", 4), [\"x\"], 5)", r#"{"a":{"b":[null,{"c":4}]},"x":5}"#),
+    (
+        "js::set_path(js::set_path(#{}, \"a.b[1].c\", 4), [\"x\"], 5)",
+        r#"{"a":{"b":[null,{"c":4}]},"x":5}"#,
+    ),
     (
         "{ let m = js::merge(#{ a: #{ b: 1 } }, #{ a: [1], d: js::date(0) }); [m, js::instance_of(m.d, \"Date\")] }",
         r#"[{"a":[1],"d":"1970-01-01T00:00:00.000Z"},true]"#,
@@ -286,7 +353,13 @@ fn engine(context: NativeContextBuilder) -> Engine {
     engine.set_max_expr_depths(0, 0);
     agencysh_runtime::register(&mut engine, context.build());
     crate::register(&mut engine);
-    engine.register_static_module("js", super::module(MANIFESTS.iter().copied()).into());
+    let without_path = [
+        &builtins::natives::RHAI_MANIFEST,
+        &error::natives::RHAI_MANIFEST,
+        &function::natives::RHAI_MANIFEST,
+    ];
+    let manifests = builtins::MANIFESTS.iter().copied().chain(without_path);
+    engine.register_static_module("js", super::module(manifests).into());
     engine.register_fn("compact", |value: Dynamic| compact(&value));
     engine
 }
@@ -312,6 +385,86 @@ fn expressions_have_the_results_of_javascript() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn every_listed_method_can_be_called() {
+    for (class, value) in [
+        ("Array", "js::list([1])"),
+        ("Date", "js::date(0)"),
+        ("Function", "|| 1"),
+        ("Map", "js::map_of()"),
+        ("Number", "1.5"),
+        ("Object", "js::object()"),
+        ("RegExp", "js::regex(`a`)"),
+        ("Set", "js::set()"),
+        ("String", "`a`"),
+    ] {
+        for name in crate::prototypes::Method::all(class).map(|method| method.name) {
+            let call = format!("js::apply_method({value}, `{name}`, [])");
+            let message = text(&format!("try {{ {call}; }} catch (e) {{ return e.message; }}"));
+            assert_ne!(message, format!("{name} is not a function"), "{class}");
+            assert!(!crate::is_missing_method(name), "{name}");
+        }
+    }
+}
+
+#[test]
+fn methods_of_an_object_hide_the_functions_of_rhai() {
+    for call in [
+        "contains(1)",
+        "to_string()",
+        "to_debug()",
+        "query(`.`)",
+        "sleep(0)",
+        "exit(0)",
+        "tag()",
+        "len()",
+        "trim()",
+    ] {
+        let (name, _) = call.split_once('(').unwrap();
+        assert_eq!(text(&format!("js::object(#{{ {name}: || `own` }}).{call}")), "own", "{call}");
+    }
+}
+
+#[test]
+fn null_has_no_members() {
+    for action in [
+        "x.a",
+        "x[0]",
+        "x.a = 1",
+        "x.tag",
+        "x.push(1)",
+        "x.other()",
+        "for y in x { y; }",
+        "js::keys(x)",
+        "js::property(x, 0)",
+        "js::iterate(x)",
+        "js::trim(x)",
+    ] {
+        let script = format!(
+            "let x = js::NULL; try {{ {action}; }} catch (e) {{ return js::caught(e).name; }}"
+        );
+        assert_eq!(text(&script), "TypeError", "{action}");
+    }
+}
+
+#[test]
+fn assertions_compare_as_those_of_jsunity() {
+    for (assertion, failure) in [
+        ("assert_equal(12, `12`)", ""),
+        ("assert_equal([], #{})", ""),
+        ("assert_equal(#{ a: #{ b: 1 }, c: 2 }, #{ a: #{ b: 1, c: 2 } })", ""),
+        ("assert_equal(js::NULL, ())", "undefined is not the expected null"),
+        ("assert_equal([1, 2], [2, 1], `order`)", "order: [ 2, 1 ] is not the expected [ 1, 2 ]"),
+        ("assert_true(#{})", ""),
+        ("assert_true()", "undefined is not true"),
+        ("assert_false(`0`, #{ n: 1 })", r#"{ "n" : 1 }: "0" is not false"#),
+        ("assert_exception(5)", "nothing was thrown"),
+    ] {
+        let script = format!("try {{ js::{assertion}; }} catch (e) {{ return e.message; }}");
+        assert_eq!(text(&script), failure, "{assertion}");
+    }
 }
 
 #[test]

@@ -110,6 +110,7 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
         number.0.into()
     } else if let Some(handle) = DataHandle::of(value) {
         match handle.data() {
+            HandleContent::Null => Value::Null,
             HandleContent::Text(text) => text.as_str().into(),
             HandleContent::Elements(items) => items.iter().map(element).collect::<Result<_>>()?,
             HandleContent::Members(members) => {

@@ -15,6 +15,8 @@ const MAX_PLAIN_DEPTH: usize = 250;
 
 /// The top level of the data behind a handle. Its values can be handles again, also enclosing ones.
 pub enum HandleContent {
+    /// No data: what JSON calls null, and Rhai `()`.
+    Null,
     /// A value without parts, such as a date.
     Text(ImmutableString),
     /// The elements of a list.
@@ -93,6 +95,7 @@ fn to_plain_within(value: &Dynamic, enclosing: &mut Vec<DataHandle>) -> Dynamic 
     enclosing.push(handle);
     let mut convert = |value: &Dynamic| to_plain_within(value, enclosing);
     let plain = match content {
+        HandleContent::Null => Dynamic::UNIT,
         HandleContent::Text(text) => text.into(),
         HandleContent::Elements(elements) => elements.iter().map(convert).collect::<Array>().into(),
         HandleContent::Members(members) => {

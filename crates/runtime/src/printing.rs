@@ -142,11 +142,11 @@ impl<'d> Printer<'d> {
             HandleContent::Elements(elements) => {
                 self.list(elements.iter().map(|element| (None, element)), ['[', ']'], depth, out);
             }
-            HandleContent::Members(mut members) => {
-                members.sort_by(|(a, _), (b, _)| a.as_str().cmp(b.as_str()));
+            HandleContent::Members(members) => {
                 let members = members.iter().map(|(name, value)| (Some(name.as_str()), value));
                 self.list(members, ['{', '}'], depth, out);
             }
+            HandleContent::Null => out.push_str("null"),
             HandleContent::Text(text) => out.push_str(&text),
         }
         self.open.borrow_mut().pop();

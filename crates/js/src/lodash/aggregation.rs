@@ -4,12 +4,12 @@ use std::cmp::Ordering;
 
 use agencysh_macros::natives;
 use agencysh_runtime::merge_sort;
-use rhai::{Dynamic, NativeCallContext};
+use rhai::Dynamic;
 
-use crate::coercion::{to_number, to_string};
-use crate::collection::values_of;
-use crate::convert::{elements_of, from_len, from_number, to_object};
-use crate::iteratee::{Iteratee, order};
+use crate::coercion::to_string;
+use crate::collection::{concat, values_of};
+use crate::convert::{elements_of, from_len, to_object};
+use crate::iteratee::{Iteratee, order, rank};
 use crate::object::{JsObject, Properties, new_array, new_object};
 use crate::operators::add;
 use crate::{Call, Optional, Rest, Result};
@@ -17,6 +17,7 @@ use crate::{Call, Optional, Rest, Result};
 /// The iteratees of a list, or the only one.
 fn iteratees(by: &Dynamic) -> Vec<Iteratee> {
     match to_object(by).and_then(|list| list.elements()) {
+        Some(none) if none.is_empty() => vec![Iteratee::Identity],
         Some(several) => several.iter().map(Iteratee::new).collect(),
         None => vec![Iteratee::new(by)],
     }
@@ -61,14 +62,14 @@ fn group(ctx: &Call, collection: &Dynamic, by: &Dynamic) -> Result<Properties> {
     Ok(groups)
 }
 
-/// The greatest or least element by the result of the iteratee; `()` is ignored.
+/// The greatest or least element by the result of the iteratee; `null`, `undefined` and NaN are ignored.
 fn extreme(ctx: &Call, collection: &Dynamic, by: &Dynamic, wanted: Ordering) -> Result {
     let by = Iteratee::new(by);
     let mut best: Option<(Dynamic, Dynamic)> = None;
     for value in values_of(ctx, collection)? {
         let key = by.of(ctx, &value)?;
         let is_better = match &best {
-            _ if key.is_unit() => false,
+            _ if rank(&key) > 0 => false,
             Some((known, _)) => order(ctx, &key, known)? == wanted,
             None => true,
         };
@@ -79,28 +80,26 @@ fn extreme(ctx: &Call, collection: &Dynamic, by: &Dynamic, wanted: Ordering) -> 
     Ok(best.map(|(_, value)| value).unwrap_or_default())
 }
 
-/// `Math.max(...numbers)`, or `_.max(list)`
-fn extreme_number(ctx: &Call, numbers: &[Dynamic], wanted: Ordering) -> Result {
-    if let [only] = numbers
-        && (only.is_unit() || to_object(only).is_some_and(|list| list.is_array()))
-    {
-        return extreme(ctx, only, &Dynamic::UNIT, wanted);
+/// The sum of the results of the iteratee; `()` is ignored.
+fn total(ctx: &Call, list: &Dynamic, by: &Dynamic) -> Result {
+    let by = Iteratee::new(by);
+    let mut sum = None;
+    for value in values_of(ctx, list)? {
+        let term = by.of(ctx, &value)?;
+        sum = match sum {
+            _ if term.is_unit() => continue,
+            Some(sum) => Some(add(ctx, &sum, &term)?),
+            None => Some(term),
+        };
     }
-    let mut best = if wanted.is_gt() { f64::NEG_INFINITY } else { f64::INFINITY };
-    for number in numbers {
-        let number = to_number(ctx, number)?;
-        if number.is_nan() || number.partial_cmp(&best) == Some(wanted) {
-            best = number;
-        }
-    }
-    Ok(from_number(best))
+    Ok(sum.unwrap_or(Dynamic::ZERO))
 }
 
 #[natives("js")]
 pub mod natives {
     /// Returns the elements sorted by an iteratee.
     ///
-    /// `js::sort_by(collection: any, iteratee?: any) -> List`
+    /// `js::sort_by(collection: any, iteratee…: any) -> List`
     ///
     /// `iteratee` is a function, the path of a property, or a list of them; by default the element itself. `()` comes last.
     /// arangosh equivalent: `_.sortBy(collection, iteratee)`.
@@ -109,8 +108,8 @@ pub mod natives {
     /// let sorted = js::sort_by([#{ id: "b", n: 1 }, #{ id: "a", n: 1 }], ["n", "id"]);
     /// assert_eq(sorted[0].id, "a");
     /// ```
-    fn sort_by(ctx: &Call, collection: Dynamic, iteratee: Optional) -> Result {
-        sort(ctx, &collection, &iteratee.unwrap_or_default(), &Dynamic::UNIT)
+    fn sort_by(ctx: &Call, collection: Dynamic, iteratees: Rest) -> Result {
+        sort(ctx, &collection, &concat(iteratees.0), &Dynamic::UNIT)
     }
 
     /// Returns the elements sorted by several iteratees, each in ascending or descending order.
@@ -176,54 +175,58 @@ pub mod natives {
         Ok(new_object(properties))
     }
 
-    /// Adds all elements, or the results of an iteratee for them.
+    /// Adds all elements.
     ///
-    /// `js::sum(list: any, iteratee?: any) -> number`, `js::sum_by(list: any, iteratee?: any) -> number`
+    /// `js::sum(list: any) -> number`
     ///
-    /// `iteratee` as for `js::map`. `()` is ignored.
-    /// arangosh equivalent: `_.sum(list)`, `_.sumBy(list, iteratee)`.
+    /// `()` is ignored.
+    /// arangosh equivalent: `_.sum(list)`.
     ///
     /// ```rhai
     /// assert_eq(js::sum([1, 2, 3]), 6);
+    /// ```
+    fn sum(ctx: &Call, list: Dynamic) -> Result {
+        total(ctx, &list, &Dynamic::UNIT)
+    }
+
+    /// Adds the results of an iteratee for all elements.
+    ///
+    /// `js::sum_by(list: any, iteratee?: any) -> number`
+    ///
+    /// `iteratee` as for `js::map`. `()` is ignored.
+    /// arangosh equivalent: `_.sumBy(list, iteratee)`.
+    ///
+    /// ```rhai
     /// assert_eq(js::sum_by([#{ size: 1 }, #{ size: 2 }], "size"), 3);
     /// ```
-    #[rhai_fn(name = "sum", name = "sum_by", return_raw)]
-    pub fn sum(ctx: NativeCallContext, list: Dynamic, iteratee: Optional) -> Result {
-        let iteratee = Iteratee::new(&iteratee.unwrap_or_default());
-        let mut sum = Dynamic::from_int(0);
-        for value in values_of(&ctx, &list)? {
-            let term = iteratee.of(&ctx, &value)?;
-            if !term.is_unit() {
-                sum = add(&ctx, &sum, &term)?;
-            }
-        }
-        Ok(sum)
+    fn sum_by(ctx: &Call, list: Dynamic, iteratee: Optional) -> Result {
+        total(ctx, &list, &iteratee.unwrap_or_default())
     }
 
-    /// Returns the greatest of several numbers, or the greatest element of a list.
+    /// Returns the greatest element of a list, or `()`.
     ///
-    /// `js::max(number…: any) -> any`
+    /// `js::max_of(list: any) -> any`
     ///
-    /// arangosh equivalent: `Math.max(a, b)`, `_.max(list)`.
+    /// arangosh equivalent: `_.max(list)`.
     ///
     /// ```rhai
-    /// assert(js::max(3, 9, 4) == 9 && js::max([3, 9, 4]) == 9);
+    /// assert_eq(js::max_of([3, 9, 4]), 9);
     /// ```
-    fn max(ctx: &Call, numbers: Rest) -> Result {
-        extreme_number(ctx, &numbers.0, Ordering::Greater)
+    fn max_of(ctx: &Call, list: Dynamic) -> Result {
+        extreme(ctx, &list, &Dynamic::UNIT, Ordering::Greater)
     }
 
-    /// Returns the least of several numbers, or the least element of a list.
+    /// Returns the least element of a list, or `()`.
     ///
-    /// `js::min(number…: any) -> any`
+    /// `js::min_of(list: any) -> any`
     ///
-    /// arangosh equivalent: `Math.min(a, b)`, `_.min(list)`.
+    /// arangosh equivalent: `_.min(list)`.
     ///
     /// ```rhai
-    /// assert(js::min(3, 9, 4) == 3 && js::min([3, 9, 4]) == 3);
+    /// assert_eq(js::min_of([3, 9, 4]), 3);
     /// ```
-    fn min(ctx: &Call, numbers: Rest) -> Result {
-        extreme_number(ctx, &numbers.0, Ordering::Less)
+    fn min_of(ctx: &Call, list: Dynamic) -> Result {
+        extreme(ctx, &list, &Dynamic::UNIT, Ordering::Less)
     }
 
     /// Returns the element for which an iteratee returns the greatest value, or `()`.

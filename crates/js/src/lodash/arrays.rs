@@ -1,17 +1,18 @@
 //! lodash's functions for arrays.
 
 use agencysh_macros::natives;
-use rhai::{Dynamic, NativeCallContext};
+use rhai::Dynamic;
 
-use crate::coercion::{clamped_index, to_number, truthy};
+use crate::coercion::{to_number, truthy};
 use crate::collection::{self, values_of};
-use crate::convert::{from_number, to_js};
+use crate::convert::{from_number, is_function, to_js};
 use crate::entries::Entries;
 use crate::function::call;
 use crate::iteratee::Iteratee;
 use crate::methods::call_method;
+use crate::null::is_nil;
 use crate::object::new_array;
-use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, error, properties};
+use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, arg, error, properties};
 
 /// The numbers of `_.range(start, end, step)`, of which only `end` is required.
 pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
@@ -56,6 +57,21 @@ fn select(ctx: &Call, list: &Dynamic, others: Vec<Dynamic>, included: bool) -> R
     Ok(new_array(elements.filter(|element| others.contains(element) == included).collect()))
 }
 
+/// Returns whether a function takes one of the elements for equal to a value.
+fn contains_with(
+    ctx: &Call,
+    elements: &[Dynamic],
+    value: &Dynamic,
+    is_equal: &Dynamic,
+) -> Result<bool> {
+    for element in elements {
+        if truthy(&call(ctx, is_equal, None, vec![value.clone(), element.clone()])?) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 /// Lists of the first elements, the second elements, and so on.
 fn zip(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Vec<Dynamic>>> {
     let lists = lists.iter().map(|list| values_of(ctx, list)).collect::<Result<Vec<_>>>()?;
@@ -68,18 +84,29 @@ fn zip(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Vec<Dynamic>>> {
 pub mod natives {
     /// Returns the distinct elements of a list.
     ///
-    /// `js::uniq(list: any, iteratee?: any) -> List`, `js::uniq_by(list: any, iteratee?: any) -> List`
+    /// `js::uniq(list: any) -> List`
     ///
-    /// With an iteratee, as for `js::map`, returns the first element for each of its results.
-    /// arangosh equivalent: `_.uniq(list)`, `_.uniqBy(list, iteratee)`.
+    /// arangosh equivalent: `_.uniq(list)`.
     ///
     /// ```rhai
     /// assert_eq(js::uniq([2, 1, 2]), [2, 1]);
+    /// ```
+    fn uniq(ctx: &Call, list: Dynamic) -> Result {
+        distinct(ctx, values_of(ctx, &list)?, &Dynamic::UNIT)
+    }
+
+    /// Returns the first element for each result of an iteratee.
+    ///
+    /// `js::uniq_by(list: any, iteratee?: any) -> List`
+    ///
+    /// `iteratee` as for `js::map`.
+    /// arangosh equivalent: `_.uniqBy(list, iteratee)`.
+    ///
+    /// ```rhai
     /// assert_eq(js::uniq_by([1, 2, 3], |n| n % 2), [1, 2]);
     /// ```
-    #[rhai_fn(name = "uniq", name = "uniq_by", return_raw)]
-    pub fn uniq(ctx: NativeCallContext, list: Dynamic, iteratee: Optional) -> Result {
-        distinct(&ctx, values_of(&ctx, &list)?, &iteratee.unwrap_or_default())
+    fn uniq_by(ctx: &Call, list: Dynamic, iteratee: Optional) -> Result {
+        distinct(ctx, values_of(ctx, &list)?, &iteratee.unwrap_or_default())
     }
 
     /// Returns the distinct elements of several lists.
@@ -123,19 +150,51 @@ pub mod natives {
 
     /// Returns the distinct elements that are in all lists.
     ///
-    /// `js::intersection(list: any, other…: any) -> List`
+    /// `js::intersection(list…: any) -> List`
     ///
-    /// arangosh equivalent: `_.intersection(list, ...others)`.
+    /// arangosh equivalent: `_.intersection(...lists)`.
     ///
     /// ```rhai
     /// assert_eq(js::intersection([1, 2, 3], [3, 2]), [2, 3]);
     /// ```
-    fn intersection(ctx: &Call, list: Dynamic, others: Rest) -> Result {
-        let mut common = distinct(ctx, values_of(ctx, &list)?, &Dynamic::UNIT)?;
-        for other in &others.0 {
+    fn intersection(ctx: &Call, lists: Rest) -> Result {
+        let mut common = distinct(ctx, values_of(ctx, arg(&lists.0, 0))?, &Dynamic::UNIT)?;
+        for other in lists.0.iter().skip(1) {
             common = select(ctx, &common, values_of(ctx, other)?, true)?;
         }
         Ok(common)
+    }
+
+    /// Returns the distinct elements that are in all lists, as a function compares them.
+    ///
+    /// `js::intersection_with(list…: any) -> List`
+    ///
+    /// The last argument is the function, which returns whether two elements are equal; without it, this is
+    /// `js::intersection`.
+    /// arangosh equivalent: `_.intersectionWith(...lists, isEqual)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::intersection_with([[1], [2]], [[2]], js::builtin("lodash.isEqual")), [[2]]);
+    /// ```
+    fn intersection_with(ctx: &Call, mut lists: Rest) -> Result {
+        let Some(is_equal) = lists.0.pop_if(|last| is_function(last)) else {
+            return intersection(ctx, lists);
+        };
+        let others = lists.0.iter().skip(1).map(|list| values_of(ctx, list));
+        let others = others.collect::<Result<Vec<_>>>()?;
+
+        let mut common = Vec::new();
+        'elements: for element in values_of(ctx, arg(&lists.0, 0))? {
+            for other in &others {
+                if !contains_with(ctx, other, &element, &is_equal)? {
+                    continue 'elements;
+                }
+            }
+            if !contains_with(ctx, &common, &element, &is_equal)? {
+                common.push(element);
+            }
+        }
+        Ok(new_array(common))
     }
 
     /// Concatenates lists and single values to a new list.
@@ -174,7 +233,7 @@ pub mod natives {
     /// assert_eq(js::flatten_deep([[1], [2, [3]]]).len, 3);
     /// ```
     fn flatten_deep(ctx: &Call, list: Dynamic) -> Result {
-        call_method(ctx, &to_js(list), "flat", &[f64::INFINITY.into()])
+        call_method(ctx, &new_array(values_of(ctx, &list)?), "flat", &[f64::INFINITY.into()])
     }
 
     /// Returns lists of the first elements of all lists, of the second ones, and so on.
@@ -190,17 +249,21 @@ pub mod natives {
         Ok(new_array(super::zip(ctx, &lists.0)?.into_iter().map(new_array).collect()))
     }
 
-    /// Combines the elements of two lists with a function.
+    /// Combines the first elements of all lists with a function, then the second ones, and so on.
     ///
-    /// `js::zip_with(a: any, b: any, combine: function) -> List`
+    /// `js::zip_with(list…: any) -> List`
     ///
-    /// arangosh equivalent: `_.zipWith(a, b, combine)`.
+    /// The last argument is the function; without it, this is `js::zip`.
+    /// arangosh equivalent: `_.zipWith(...lists, combine)`.
     ///
     /// ```rhai
     /// assert_eq(js::zip_with([1, 2], [10, 20], |a, b| a + b), [11, 22]);
     /// ```
-    fn zip_with(ctx: &Call, a: Dynamic, b: Dynamic, combine: Dynamic) -> Result {
-        let rows = super::zip(ctx, &[a, b])?.into_iter();
+    fn zip_with(ctx: &Call, mut lists: Rest) -> Result {
+        let Some(combine) = lists.0.pop_if(|last| is_function(last)) else {
+            return zip(ctx, lists);
+        };
+        let rows = super::zip(ctx, &lists.0)?.into_iter();
         rows.map(|row| call(ctx, &combine, None, row)).collect::<Result<_>>().map(new_array)
     }
 
@@ -220,93 +283,6 @@ pub mod natives {
         super::range(ctx, &args).map(new_array)
     }
 
-    /// Returns the first element, or `()`.
-    ///
-    /// `js::head(list: any) -> any`, `js::first(list: any) -> any`
-    ///
-    /// arangosh equivalent: `_.head(list)`, `_.first(list)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::head([7, 8]), 7);
-    /// ```
-    #[rhai_fn(name = "head", name = "first", return_raw)]
-    pub fn head(ctx: NativeCallContext, list: Dynamic) -> Result {
-        collection::member(&ctx, &list, &Dynamic::from_int(0))
-    }
-
-    /// Returns the last element, or `()`.
-    ///
-    /// `js::last(list: any) -> any`
-    ///
-    /// arangosh equivalent: `_.last(list)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::last([7, 8]), 8);
-    /// ```
-    fn last(ctx: &Call, list: Dynamic) -> Result {
-        Ok(values_of(ctx, &list)?.pop().unwrap_or_default())
-    }
-
-    /// Returns all elements except the first.
-    ///
-    /// `js::tail(list: any) -> List`
-    ///
-    /// arangosh equivalent: `_.tail(list)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::tail([7, 8, 9]), [8, 9]);
-    /// ```
-    fn tail(ctx: &Call, list: Dynamic) -> Result {
-        Ok(new_array(values_of(ctx, &list)?.into_iter().skip(1).collect()))
-    }
-
-    /// Returns all elements except the last.
-    ///
-    /// `js::initial(list: any) -> List`
-    ///
-    /// arangosh equivalent: `_.initial(list)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::initial([7, 8, 9]), [7, 8]);
-    /// ```
-    fn initial(ctx: &Call, list: Dynamic) -> Result {
-        let mut elements = values_of(ctx, &list)?;
-        elements.pop();
-        Ok(new_array(elements))
-    }
-
-    /// Returns the first elements.
-    ///
-    /// `js::take(list: any, count?: number) -> List`
-    ///
-    /// `count` is 1 by default.
-    /// arangosh equivalent: `_.take(list, count)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::take([1, 2, 3], 2), [1, 2]);
-    /// ```
-    fn take(ctx: &Call, list: Dynamic, count: Optional) -> Result {
-        let mut elements = values_of(ctx, &list)?;
-        elements.truncate(clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?);
-        Ok(new_array(elements))
-    }
-
-    /// Returns the elements after the first ones.
-    ///
-    /// `js::drop(list: any, count?: number) -> List`
-    ///
-    /// `count` is 1 by default.
-    /// arangosh equivalent: `_.drop(list, count)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::drop([1, 2, 3], 2), [3]);
-    /// ```
-    fn drop(ctx: &Call, list: Dynamic, count: Optional) -> Result {
-        let elements = values_of(ctx, &list)?;
-        let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?;
-        Ok(new_array(elements.into_iter().skip(count).collect()))
-    }
-
     /// Returns the elements that are truthy.
     ///
     /// `js::compact(list: any) -> List`
@@ -320,61 +296,60 @@ pub mod natives {
         Ok(new_array(values_of(ctx, &list)?.into_iter().filter(truthy).collect()))
     }
 
-    /// Splits a list into lists of the same length.
+    /// Returns the index of a value in a list, or -1.
     ///
-    /// `js::chunk(list: any, size?: number) -> List`
+    /// `js::index_of(list: any, value: any, start?: number) -> integer`
     ///
-    /// `size` is 1 by default. The last list can be shorter.
-    /// arangosh equivalent: `_.chunk(list, size)`.
-    ///
-    /// ```rhai
-    /// assert_eq(js::chunk([1, 2, 3], 2)[0], [1, 2]);
-    /// ```
-    fn chunk(ctx: &Call, list: Dynamic, size: Optional) -> Result {
-        let elements = values_of(ctx, &list)?;
-        let size = clamped_index(ctx, &size.unwrap_or_default(), elements.len().max(1), 1)?;
-        // a size of 0 gives no lists
-        let chunks = elements.chunks(size.max(1)).filter(|_| size > 0);
-        Ok(new_array(chunks.map(|chunk| new_array(chunk.to_vec())).collect()))
-    }
-
-    /// Returns the index of a value in a list or string, or -1.
-    ///
-    /// `js::index_of(list: any, value: any) -> integer`
-    ///
-    /// arangosh equivalent: `_.indexOf(list, value)`.
+    /// arangosh equivalent: `_.indexOf(list, value, start)`.
     ///
     /// ```rhai
     /// assert_eq(js::index_of(["a", "b"], "b"), 1);
     /// ```
-    fn index_of(ctx: &Call, list: Dynamic, value: Dynamic) -> Result {
-        if list.is_unit() {
-            return Ok(Dynamic::from_int(-1));
+    fn index_of(ctx: &Call, list: Dynamic, value: Dynamic, start: Optional) -> Result {
+        if is_nil(&list) {
+            return Ok(Dynamic::NEGATIVE_ONE);
         }
-        call_method(ctx, &to_js(list), "indexOf", &[value])
+        call_method(ctx, &to_js(list), "indexOf", &[value, start.unwrap_or_default()])
     }
 
-    /// Sorts a list in place and returns it.
+    /// Replaces the elements of a list by a value, and returns the list.
     ///
-    /// `js::sort(list: any, compare?: function) -> List`
+    /// `js::fill(list: any, value: any, start?: number, end?: number) -> List`
     ///
-    /// Elements are compared as strings by default. `compare` returns a negative number when its first argument comes first.
-    /// Errors: what the function throws.
-    /// arangosh equivalent: `list.sort(compare)`.
+    /// arangosh equivalent: `_.fill(list, value, start, end)`.
     ///
     /// ```rhai
-    /// assert_eq(js::sort([10, 9, 1]), [1, 10, 9]);
-    /// assert_eq(js::sort([10, 9, 1], |a, b| a - b), [1, 9, 10]);
+    /// assert_eq(js::fill([1, 2, 3], 0, 1), [1, 0, 0]);
     /// ```
-    fn sort(ctx: &Call, list: Dynamic, compare: Optional) -> Result {
-        call_method(ctx, &to_js(list), "sort", &[compare.unwrap_or_default()])
+    fn fill(ctx: &Call, list: Dynamic, value: Dynamic, start: Optional, end: Optional) -> Result {
+        let args = [value, start.unwrap_or_default(), end.unwrap_or_default()];
+        call_method(ctx, &to_js(list), "fill", &args)
+    }
+
+    /// Joins the elements of a list to a string.
+    ///
+    /// `js::join(list: any, separator?: any) -> string`
+    ///
+    /// `separator` is a comma by default.
+    /// arangosh equivalent: `_.join(list, separator)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::join([1, 2], "-"), "1-2");
+    /// ```
+    fn join(ctx: &Call, list: Dynamic, separator: Optional) -> Result {
+        call_method(
+            ctx,
+            &new_array(values_of(ctx, &list)?),
+            "join",
+            &[separator.unwrap_or_default()],
+        )
     }
 
     /// Reverses a list in place and returns it.
     ///
     /// `js::reverse(list: any) -> List`
     ///
-    /// arangosh equivalent: `list.reverse()`, `_.reverse(list)`.
+    /// arangosh equivalent: `_.reverse(list)`.
     ///
     /// ```rhai
     /// assert_eq(js::reverse([1, 2]), [2, 1]);

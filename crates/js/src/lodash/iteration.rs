@@ -1,14 +1,16 @@
 //! lodash's functions that call an iteratee for each entry of a collection.
 
 use agencysh_macros::natives;
-use rhai::{Dynamic, ImmutableString, NativeCallContext};
+use rhai::{Dynamic, ImmutableString};
 
-use crate::coercion::{to_string, truthy};
+use crate::coercion::{relative_index, to_string, truthy};
 use crate::collection::{self, IterateeResult, find, values_of, visit};
-use crate::convert::to_js;
+use crate::convert::{elements_of, from_index, from_len, to_js};
 use crate::equality::same_value_zero;
 use crate::iteratee::Iteratee;
 use crate::object::new_array;
+use crate::properties::to_index;
+use crate::string_methods::{byte_offset, char_count};
 use crate::{Call, Optional, Result};
 
 /// The values for which the truthiness of the iteratee is `accepted`, as a list.
@@ -23,11 +25,33 @@ fn find_entry(ctx: &Call, collection: &Dynamic, by: &Dynamic) -> Result<Option<I
     find(ctx, collection, &Iteratee::new(by), true)
 }
 
+/// The first of these indexes of a list for whose element the iteratee is truthy.
+fn find_among(
+    ctx: &Call,
+    list: &Dynamic,
+    by: Optional,
+    indexes: impl Iterator<Item = usize>,
+) -> Result<Option<usize>> {
+    let by = Iteratee::new(&by.unwrap_or_default());
+    for index in indexes {
+        let key = from_len(index);
+        if truthy(&by.apply(ctx, &collection::member(ctx, list, &key)?, &key, list)?) {
+            return Ok(Some(index));
+        }
+    }
+    Ok(None)
+}
+
+/// The length of a list or string; 0 for other values.
+fn length_of(ctx: &Call, list: &Dynamic) -> Result<usize> {
+    Ok(to_index(&collection::member(ctx, list, &"length".into())?).unwrap_or_default())
+}
+
 #[natives("js")]
 pub mod natives {
     /// Calls a function for each element or property, until it returns false.
     ///
-    /// `js::each(collection: any, action: function) -> any`, `js::for_each(collection: any, action: function) -> any`
+    /// `js::each(collection: any, action: function) -> any`
     ///
     /// The function is called with value, key and collection. Returns the collection.
     /// arangosh equivalent: `_.each(collection, action)`, `_.forEach(collection, action)`.
@@ -37,10 +61,9 @@ pub mod natives {
     /// js::each(#{ a: 1, b: 2 }, |value, name| { names.push(name); });
     /// assert_eq(names.join(), "a,b");
     /// ```
-    #[rhai_fn(name = "each", name = "for_each", return_raw)]
-    pub fn each(ctx: NativeCallContext, collection: Dynamic, action: Dynamic) -> Result {
+    fn each(ctx: &Call, collection: Dynamic, action: Dynamic) -> Result {
         let collection = to_js(collection);
-        for visited in visit(&ctx, &collection, &Iteratee::new(&action)) {
+        for visited in visit(ctx, &collection, &Iteratee::new(&action)) {
             if visited?.result.as_bool() == Ok(false) {
                 break;
             }
@@ -60,6 +83,20 @@ pub mod natives {
     /// ```
     fn map(ctx: &Call, collection: Dynamic, iteratee: Dynamic) -> Result {
         collection::map(ctx, &collection, &Iteratee::new(&iteratee))
+    }
+
+    /// Returns the results of an iteratee for each element; those that are lists are concatenated.
+    ///
+    /// `js::flat_map(collection: any, iteratee?: any) -> List`
+    ///
+    /// `iteratee` as for `js::map`.
+    /// arangosh equivalent: `_.flatMap(collection, iteratee)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::flat_map([1, 2], |n| [n, n]), [1, 1, 2, 2]);
+    /// ```
+    fn flat_map(ctx: &Call, collection: Dynamic, iteratee: Optional) -> Result {
+        Ok(collection::concat(elements_of(&map(ctx, collection, iteratee.unwrap_or_default())?)))
     }
 
     /// Returns the elements that fulfil a predicate.
@@ -126,17 +163,36 @@ pub mod natives {
 
     /// Returns the index of the first element that fulfils a predicate, or -1.
     ///
-    /// `js::find_index(list: any, predicate: any) -> integer`
+    /// `js::find_index(list: any, predicate?: any, start?: number) -> integer`
     ///
-    /// `predicate` as for `js::filter`.
-    /// arangosh equivalent: `_.findIndex(list, predicate)`.
+    /// `predicate` as for `js::some`.
+    /// arangosh equivalent: `_.findIndex(list, predicate, start)`.
     ///
     /// ```rhai
     /// assert_eq(js::find_index([1, 2, 3], |n| n > 1), 1);
     /// ```
-    fn find_index(ctx: &Call, list: Dynamic, predicate: Dynamic) -> Result {
-        let found = find_entry(ctx, &list, &predicate)?;
-        Ok(found.map_or_else(|| Dynamic::from_int(-1), |found| found.key))
+    fn find_index(ctx: &Call, list: Dynamic, predicate: Optional, start: Optional) -> Result {
+        let list = to_js(list);
+        let length = length_of(ctx, &list)?;
+        let start = relative_index(ctx, &start.unwrap_or_default(), length, 0)?;
+        find_among(ctx, &list, predicate, start..length).map(from_index)
+    }
+
+    /// Returns the index of the last element that fulfils a predicate, or -1.
+    ///
+    /// `js::find_last_index(list: any, predicate?: any, start?: number) -> integer`
+    ///
+    /// `predicate` as for `js::some`.
+    /// arangosh equivalent: `_.findLastIndex(list, predicate, start)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::find_last_index([1, 2, 3], |n| n < 3), 1);
+    /// ```
+    fn find_last_index(ctx: &Call, list: Dynamic, predicate: Optional, start: Optional) -> Result {
+        let list = to_js(list);
+        let length = length_of(ctx, &list)?;
+        let start = relative_index(ctx, &start.unwrap_or_default(), length, length)?;
+        find_among(ctx, &list, predicate, (0..length.min(start + 1)).rev()).map(from_index)
     }
 
     /// Returns the key of the first property that fulfils a predicate, or `()`.
@@ -200,18 +256,23 @@ pub mod natives {
 
     /// Returns whether a value is an element of a list, the value of a property, or part of a string.
     ///
-    /// `js::includes(collection: any, value: any) -> boolean`
+    /// `js::includes(collection: any, value: any, start?: number) -> boolean`
     ///
-    /// arangosh equivalent: `_.includes(collection, value)`.
+    /// arangosh equivalent: `_.includes(collection, value, start)`.
     ///
     /// ```rhai
     /// assert(js::includes(["a", "b"], "b"));
     /// ```
-    fn includes(ctx: &Call, collection: Dynamic, value: Dynamic) -> Result<bool> {
+    fn includes(ctx: &Call, collection: Dynamic, value: Dynamic, start: Optional) -> Result<bool> {
+        let start = start.unwrap_or_default();
         if let Some(text) = collection.read_lock::<ImmutableString>() {
-            return Ok(text.contains(to_string(ctx, &value)?.as_str()));
+            let start = byte_offset(&text, relative_index(ctx, &start, char_count(&text), 0)?);
+            return Ok(text[start..].contains(to_string(ctx, &value)?.as_str()));
         }
-        Ok(values_of(ctx, &collection)?.iter().any(|one| same_value_zero(one, &value)))
+
+        let values = values_of(ctx, &collection)?;
+        let start = relative_index(ctx, &start, values.len(), 0)?;
+        Ok(values[start..].iter().any(|element| same_value_zero(element, &value)))
     }
 
     /// Calls a function a number of times and returns its results.

@@ -1,13 +1,17 @@
 //! lodash's functions for objects.
 
 use agencysh_macros::natives;
-use rhai::{Dynamic, NativeCallContext};
+use rhai::Dynamic;
 
+use crate::class::class_name;
 use crate::coercion::to_string;
-use crate::collection::{self, concat, entries_of, filter, target_object, values_of, visit};
+use crate::collection::{
+    self, concat, filter, own_entries, own_keys, own_pairs, target_object, visit,
+};
 use crate::convert::{elements_of, from_len, to_js};
 use crate::iteratee::Iteratee;
-use crate::object::{JsObject, Kind, Properties, new_object};
+use crate::methods::call_method;
+use crate::object::{JsObject, Kind, Properties, new_array, new_object};
 use crate::{Call, Optional, Rest, Result, deep, error, path, properties};
 
 /// Maximum depth of `merge`.
@@ -26,10 +30,10 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
             _ => None,
         }
     };
-    for entry in entries_of(ctx, source) {
+    for entry in collection::entries_of(ctx, source) {
         let (key, value) = entry?;
         let Some(kind) = kind_of(&value) else {
-            if !value.is_unit() {
+            if !value.is_unit() || !properties::has_own(target, &to_string(ctx, &key)?) {
                 properties::set(ctx, target, &key, value)?;
             }
             continue;
@@ -53,12 +57,15 @@ fn pick_by(ctx: &Call, object: &Dynamic, predicate: &Dynamic, accepted: bool) ->
     properties.collect::<Result<_>>().map(new_object)
 }
 
-fn size_of(ctx: &Call, value: &Dynamic) -> Result<usize> {
-    let entries = JsObject::of(value).and_then(|object| match object.content().kind {
-        Kind::Set(entries) | Kind::Map(entries) => Some(entries.len()),
-        _ => None,
+fn size_of(value: &Dynamic) -> usize {
+    let elements = JsObject::of(value).and_then(|object| {
+        object.with(|content| match &content.kind {
+            Kind::Array(elements) => Some(elements.len()),
+            Kind::Set(entries) | Kind::Map(entries) => Some(entries.len()),
+            _ => None,
+        })
     });
-    entries.map_or_else(|| Ok(values_of(ctx, value)?.len()), Ok)
+    elements.unwrap_or_else(|| collection::keys(value).len())
 }
 
 #[natives("js")]
@@ -93,20 +100,67 @@ pub mod natives {
         Ok(if found.is_unit() { to_js(default.unwrap_or_default()) } else { found })
     }
 
-    /// Copies the properties of objects to another one.
+    /// Sets the property at a path, and returns the object.
     ///
-    /// `js::assign(target: any, source…: any) -> Object`, `js::extend(target: any, source…: any) -> Object`
+    /// `js::set_path(object: any, path: any, value: any) -> any`
     ///
-    /// `()` has no properties. Returns the target; if it is a map, a changed copy.
-    /// Errors: `TypeError` if the target is no object.
-    /// arangosh equivalent: `Object.assign(target, ...sources)`, `{ ...a, ...b }`, `_.extend(target, ...sources)`.
+    /// `path` as for `js::has`. Missing objects on the path are created, and lists for indexes.
+    /// arangosh equivalent: `_.set(object, path, value)`.
     ///
     /// ```rhai
-    /// assert_eq(js::assign(#{}, #{ a: 1 }, #{ b: 2 }).keys(), ["a", "b"]);
+    /// assert_eq(js::set_path(#{}, "a.b[0]", 1).a.b, [1]);
     /// ```
-    #[rhai_fn(name = "assign", name = "extend", return_raw)]
-    pub fn assign(ctx: NativeCallContext, target: Dynamic, sources: Rest) -> Result {
-        collection::assign(&ctx, target, &sources.0)
+    fn set_path(ctx: &Call, object: Dynamic, path: Dynamic, value: Dynamic) -> Result {
+        let object = to_js(object);
+        if let Some(target) = JsObject::of(&object) {
+            path::set(ctx, &target, &path, value)?;
+        }
+        Ok(object)
+    }
+
+    /// Returns the names of the own enumerable properties of any value.
+    ///
+    /// `js::keys_of(value: any) -> List`
+    ///
+    /// Unlike for `js::keys`, `js::NULL` and `()` have none.
+    /// arangosh equivalent: `_.keys(value)`.
+    ///
+    /// ```rhai
+    /// assert(js::keys_of(#{ a: 1 }) == ["a"] && js::keys_of(()) == []);
+    /// ```
+    fn keys_of(value: Dynamic) -> Dynamic {
+        new_array(own_keys(&value).into_iter().map(Into::into).collect())
+    }
+
+    /// Returns the values of the own enumerable properties of any value, or the elements of a `Set` or `Map`.
+    ///
+    /// `js::values_of(value: any) -> List`
+    ///
+    /// Unlike for `js::values`, `js::NULL` and `()` have none.
+    /// arangosh equivalent: `_.values(value)`, `_.toArray(value)`.
+    ///
+    /// ```rhai
+    /// assert(js::values_of(#{ a: 1 }) == [1] && js::values_of(()) == []);
+    /// ```
+    fn values_of(ctx: &Call, value: Dynamic) -> Result {
+        collection::values(ctx, &value)
+    }
+
+    /// Returns the own enumerable properties of any value, or the entries of a `Map`, as pairs.
+    ///
+    /// `js::entries_of(value: any) -> List`
+    ///
+    /// Unlike for `js::entries`, `js::NULL` and `()` have none.
+    /// arangosh equivalent: `_.toPairs(value)`, `_.entries(value)`.
+    ///
+    /// ```rhai
+    /// assert(js::entries_of(#{ a: 1 }) == [["a", 1]] && js::entries_of(()) == []);
+    /// ```
+    fn entries_of(ctx: &Call, value: Dynamic) -> Result {
+        match class_name(&value) {
+            "Set" | "Map" => call_method(ctx, &value, "entries", &[]),
+            _ => own_pairs(ctx, &value),
+        }
     }
 
     /// Adds the properties that an object lacks.
@@ -123,7 +177,7 @@ pub mod natives {
     fn defaults(ctx: &Call, target: Dynamic, sources: Rest) -> Result {
         let object = target_object(ctx, &to_js(target))?;
         for source in &sources.0 {
-            for entry in entries_of(ctx, source) {
+            for entry in collection::entries_of(ctx, source) {
                 let (key, value) = entry?;
                 if properties::get(ctx, &object, &key)?.is_unit() {
                     properties::set(ctx, &object, &key, value)?;
@@ -207,8 +261,8 @@ pub mod natives {
     /// ```rhai
     /// assert(js::is_empty(#{}) && js::is_empty(()) && !js::is_empty([0]));
     /// ```
-    fn is_empty(ctx: &Call, value: Dynamic) -> Result<bool> {
-        Ok(size_of(ctx, &value)? == 0)
+    fn is_empty(value: Dynamic) -> bool {
+        size_of(&value) == 0
     }
 
     /// Returns the number of elements or properties.
@@ -220,8 +274,8 @@ pub mod natives {
     /// ```rhai
     /// assert_eq(js::size(#{ a: 1, b: 2 }), 2);
     /// ```
-    fn size(ctx: &Call, value: Dynamic) -> Result {
-        size_of(ctx, &value).map(from_len)
+    fn size(value: Dynamic) -> Dynamic {
+        from_len(size_of(&value))
     }
 
     /// Returns an object with the same keys and the results of an iteratee as values.
@@ -284,27 +338,23 @@ pub mod natives {
 
     /// Returns an object without some of the properties.
     ///
-    /// `js::omit(object: any, name…: any) -> Object`, `js::rest(object: any, name…: any) -> Object`
+    /// `js::omit(object: any, name…: any) -> Object`
     ///
-    /// `name` can also be a list of names.
-    /// arangosh equivalent: `_.omit(object, names)`, `const { name, ...rest } = object`.
+    /// `name` can also be a path, or a list of names.
+    /// arangosh equivalent: `_.omit(object, names)`.
     ///
     /// ```rhai
     /// assert_eq(js::omit(#{ a: 1, b: 2 }, ["a"]).keys(), ["b"]);
     /// ```
-    #[rhai_fn(name = "omit", name = "rest", return_raw)]
-    pub fn omit(ctx: NativeCallContext, object: Dynamic, names: Rest) -> Result {
-        let names = elements_of(&concat(names.0));
-        let names = names.iter().map(|name| to_string(&ctx, name)).collect::<Result<Vec<_>>>()?;
-        let mut properties = Properties::default();
-        for entry in entries_of(&ctx, &object) {
-            let (key, value) = entry?;
-            let key = to_string(&ctx, &key)?;
-            if !names.contains(&key) {
-                properties.insert(key, value);
-            }
+    fn omit(ctx: &Call, object: Dynamic, names: Rest) -> Result {
+        let copy = JsObject::with_properties(
+            Kind::Plain,
+            own_entries(ctx, &object)?.into_iter().collect(),
+        );
+        for path in elements_of(&concat(names.0)) {
+            path::omit(ctx, &copy, &path)?;
         }
-        Ok(new_object(properties))
+        Ok(copy.into())
     }
 
     /// Returns an object with the properties that fulfil a predicate.
@@ -345,9 +395,9 @@ pub mod natives {
     /// assert_eq(js::zip_object(["a", "b"], [1, 2]).b, 2);
     /// ```
     fn zip_object(ctx: &Call, keys: Dynamic, values: Dynamic) -> Result {
-        let mut values = values_of(ctx, &values)?.into_iter();
+        let mut values = collection::values_of(ctx, &values)?.into_iter();
         let mut properties = Properties::default();
-        for key in values_of(ctx, &keys)? {
+        for key in collection::values_of(ctx, &keys)? {
             properties.insert(to_string(ctx, &key)?, values.next().unwrap_or_default());
         }
         Ok(new_object(properties))

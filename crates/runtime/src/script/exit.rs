@@ -1,26 +1,32 @@
-//! `exit`: ends a run with an exit code.
+//! Ends a run whatever the script catches: with an exit code, or with an error.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 
 use rhai::{Engine, EvalAltResult};
 
+use super::ScriptError;
+use super::sources::Sources;
 use crate::NativeContext;
 use crate::prelude::*;
 
-/// Exit code that a script gave to `exit`; clones share it.
+/// How a script has asked to end its run; clones share it.
 ///
 /// Needed as scripts can catch the engine's error for an ended run on its way through functions.
 #[derive(Debug, Clone, Default)]
-pub struct ExitRequest(Arc<(AtomicBool, AtomicI64)>);
+pub struct ExitRequest(Arc<(AtomicBool, Mutex<Option<Exit>>)>);
+
+#[derive(Debug)]
+enum Exit {
+    Code(i64),
+    Error(Box<ScriptError>),
+}
 
 impl ExitRequest {
-    /// Requests the end of the run; only the first code counts.
-    pub fn request(&self, code: i64) {
-        if !self.is_set() {
-            self.0.1.store(code, Ordering::Relaxed);
-            self.0.0.store(true, Ordering::Release);
-        }
+    /// Requests the end of the run; only the first request counts.
+    fn request(&self, exit: Exit) {
+        lock(&self.0.1).get_or_insert(exit);
+        self.0.0.store(true, Ordering::Release);
     }
 
     /// Returns whether the run has to end. Cheap, as it is called for each operation of a script.
@@ -30,13 +36,39 @@ impl ExitRequest {
 
     /// The exit code, if a script gave one.
     pub fn exit_code(&self) -> Option<i64> {
-        self.is_set().then(|| self.0.1.load(Ordering::Relaxed))
+        match &*lock(&self.0.1) {
+            Some(Exit::Code(code)) => Some(*code),
+            _ => None,
+        }
+    }
+
+    /// The error of [`abort`], if that has ended the run.
+    pub fn error(&self) -> Option<ScriptError> {
+        match &*lock(&self.0.1) {
+            Some(Exit::Error(error)) => Some(ScriptError::clone(error)),
+            _ => None,
+        }
     }
 
     /// Resets the request for the next run.
     pub fn clear(&self) {
         self.0.0.store(false, Ordering::Relaxed);
+        *lock(&self.0.1) = None;
     }
+}
+
+/// Ends the run with an error: no further operation of the script runs, also none in a `catch` block.
+///
+/// The caller has to return the result. It is an ordinary error, because Rhai collects a stack trace only for those.
+pub fn abort(call: &Call, kind: &str, message: &str) -> Box<EvalAltResult> {
+    let position = call.call_position();
+    if let Ok(run) = NativeContext::of(call) {
+        let mut error = ScriptError::new(kind, message);
+        let sources = run.extension::<Sources>();
+        error.location = call.call_source().and_then(|name| sources.location(name, position));
+        run.extension::<ExitRequest>().request(Exit::Error(error.into()));
+    }
+    NativeError::without_number(kind, ErrorName::Error, message).into_engine_error(position)
 }
 
 /// Ends the run with an exit code, as `exit` and `process::exit` do.
@@ -45,7 +77,7 @@ impl ExitRequest {
 /// Always `ErrorTerminated`, which `try` does not catch.
 pub fn exit(call: &Call, code: i64) -> EngineResult<Dynamic> {
     if let Ok(run) = NativeContext::of(call) {
-        run.extension::<ExitRequest>().request(code);
+        run.extension::<ExitRequest>().request(Exit::Code(code));
     }
     Err(EvalAltResult::ErrorTerminated(Dynamic::UNIT, call.call_position()).into())
 }

@@ -6,11 +6,13 @@
 //! | [`engine`], `runtime_checks`, `exit` | settings of that engine; deadlines, limits and `exit` during a run |
 //! | [`resolver`], [`stdlib`] | imports; the modules and commands that are written in Rhai |
 //! | `script_text`, [`sources`], `error` | script files; their texts for errors; uncaught errors |
+//! | `literals` | the order in which the members of map literals are written |
 
 pub mod engine;
 mod error;
 mod exit;
 pub mod interpreter;
+mod literals;
 pub mod parser;
 pub mod resolver;
 mod runtime_checks;
@@ -19,7 +21,8 @@ pub mod sources;
 pub mod stdlib;
 
 pub use error::{Cause, Frame, Location, ScriptError, split_causes};
-pub use exit::{ExitRequest, exit};
+pub use exit::{ExitRequest, abort, exit};
+pub use literals::Shape;
 pub use script_text::{
     ScriptFileError, read as read_script, read_bytes as read_script_bytes,
     read_from as read_script_from, strip_bom_and_shebang,

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use rhai::{AST, Position};
 
 use super::error::Location;
+use super::literals::{self, Shape};
 use crate::lock;
 
 /// Source texts by the name that errors use for them.
@@ -21,6 +22,8 @@ struct Source {
     text: Arc<str>,
     /// The parameters of its functions and closures, by name; one of each name.
     functions: HashMap<String, Vec<String>>,
+    /// The literals that are the last arguments of calls, by the position of the call.
+    literals: HashMap<Position, Arc<Shape>>,
 }
 
 impl Sources {
@@ -48,8 +51,8 @@ impl Sources {
         repl_inputs.iter().rev().find(defines).cloned()
     }
 
-    /// Stores the functions that the source called `name` defines.
-    pub(super) fn add_functions(&self, name: &str, ast: &AST) {
+    /// Stores the functions and literals of the source called `name`.
+    pub(super) fn add_syntax(&self, name: &str, ast: &AST) {
         if let Some(source) = lock(&self.texts).get_mut(name) {
             let functions = ast.iter_fn_def().map(|function| {
                 (
@@ -58,7 +61,13 @@ impl Sources {
                 )
             });
             source.functions = functions.collect();
+            source.literals = literals::last_arguments(ast);
         }
+    }
+
+    /// Returns the shape of the last argument of the call `namespace::function(…)` at a position, if it has map literals.
+    pub fn last_argument(&self, name: &str, call: Position) -> Option<Arc<Shape>> {
+        lock(&self.texts).get(name)?.literals.get(&call).cloned()
     }
 
     /// Returns the location with the source line of a position in the source called `name`.

@@ -1,0 +1,239 @@
+//! What JavaScript's own names stand for: for the translator, and as values in scripts.
+
+mod table;
+
+use std::collections::HashMap;
+use std::ops::RangeInclusive;
+use std::sync::{LazyLock, Mutex};
+
+use agencysh_agency::error_codes::error_codes;
+use agencysh_macros::natives;
+use agencysh_runtime::lock;
+use rhai::Dynamic;
+use rhai::plugin::ModuleManifest;
+
+use crate::coercion::to_string;
+use crate::convert::from_number;
+use crate::function::{Function, get_property};
+use crate::native::Native;
+use crate::object::{JsObject, Kind};
+use crate::prototypes::Method;
+use crate::{Call, Result, error, run_of};
+
+/// What a name of JavaScript is. `js::builtin(path)` returns each of these as a value.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Builtin {
+    /// A function, which takes the same arguments in `js`.
+    Function {
+        /// Its name in the namespace `js`.
+        name: &'static str,
+        /// The numbers of arguments that a call by this name can have.
+        arguments: RangeInclusive<usize>,
+    },
+    /// A constant, or a method such as `Array.prototype.slice`.
+    Value,
+    /// An object all of whose members have a path.
+    Namespace,
+    /// A class.
+    Class,
+}
+
+/// Finds a name of JavaScript by its path, such as `Math.floor`, `lodash.sortBy` or `assertions.assertEqual`.
+pub fn builtin(path: &str) -> Option<Builtin> {
+    Some(match NODES.get(path)?.definition {
+        Definition::Function(native) => {
+            Builtin::Function { name: native.name(), arguments: native.arguments() }
+        }
+        Definition::Number(_) | Definition::Text(_) | Definition::Method(_) => Builtin::Value,
+        Definition::Namespace => Builtin::Namespace,
+        Definition::Class(_) => Builtin::Class,
+    })
+}
+
+/// The modules with functions that have a path.
+pub(crate) static MANIFESTS: &[&ModuleManifest] = &[
+    &crate::assertions::natives::RHAI_MANIFEST,
+    &crate::bitwise::natives::RHAI_MANIFEST,
+    &crate::class::natives::RHAI_MANIFEST,
+    &crate::console::natives::RHAI_MANIFEST,
+    &crate::constructors::natives::RHAI_MANIFEST,
+    &crate::date::natives::RHAI_MANIFEST,
+    &crate::json::natives::RHAI_MANIFEST,
+    &crate::lodash::aggregation::natives::RHAI_MANIFEST,
+    &crate::lodash::arrays::natives::RHAI_MANIFEST,
+    &crate::lodash::iteration::natives::RHAI_MANIFEST,
+    &crate::lodash::objects::natives::RHAI_MANIFEST,
+    &crate::lodash::random::natives::RHAI_MANIFEST,
+    &crate::lodash::slices::natives::RHAI_MANIFEST,
+    &crate::math::natives::RHAI_MANIFEST,
+    &crate::members::natives::RHAI_MANIFEST,
+    &crate::null::natives::RHAI_MANIFEST,
+    &crate::number::natives::RHAI_MANIFEST,
+    &crate::operators::natives::RHAI_MANIFEST,
+    &crate::predicates::natives::RHAI_MANIFEST,
+    &crate::strings::natives::RHAI_MANIFEST,
+];
+
+#[derive(Clone, Copy)]
+enum Definition {
+    Function(Native),
+    Method(Method),
+    Class(&'static str),
+    Namespace,
+    Number(f64),
+    Text(&'static str),
+}
+
+struct Node {
+    definition: Definition,
+    /// The names of its members.
+    members: Vec<String>,
+}
+
+/// All names, by their paths.
+static NODES: LazyLock<HashMap<String, Node>> = LazyLock::new(|| {
+    let definitions = definitions();
+    let mut nodes: HashMap<String, Node> = HashMap::new();
+    for (path, definition) in &definitions {
+        nodes.insert(path.clone(), Node { definition: *definition, members: Vec::new() });
+    }
+    for (parent, name) in definitions.iter().filter_map(|(path, _)| path.rsplit_once('.')) {
+        if let Some(parent) = nodes.get_mut(parent) {
+            parent.members.push(name.to_owned());
+        }
+    }
+    nodes
+});
+
+fn definitions() -> Vec<(String, Definition)> {
+    let mut all = Vec::new();
+    let mut add = |path: &str, definition| all.push((path.to_owned(), definition));
+
+    for path in table::NAMESPACES {
+        add(path, Definition::Namespace);
+    }
+    for name in table::CLASSES {
+        add(name, Definition::Class(name));
+    }
+    for (path, number) in table::CONSTANTS {
+        add(path, Definition::Number(*number));
+    }
+
+    let entries = MANIFESTS.iter().flat_map(|manifest| manifest.functions());
+    let entries: HashMap<&str, _> = entries.map(|entry| (entry.name(), entry)).collect();
+    for (path, name) in table::FUNCTIONS {
+        if let Some(entry) = entries.get(name) {
+            add(path, Definition::Function(Native::new(entry)));
+        }
+    }
+
+    for class in table::PROTOTYPES {
+        add(&format!("{class}.prototype"), Definition::Namespace);
+        for method in Method::all(class) {
+            add(&format!("{class}.prototype.{}", method.name), Definition::Method(method));
+        }
+    }
+    for error in error_codes() {
+        let path = format!("errors.ERROR_{}", error.name);
+        add(&path, Definition::Namespace);
+        add(&format!("{path}.code"), Definition::Number(error.number.into()));
+        add(&format!("{path}.message"), Definition::Text(error.message));
+    }
+    all
+}
+
+/// Creates the value of a path, with all its members.
+fn create(path: &str) -> Dynamic {
+    let Some(node) = NODES.get(path) else { return Dynamic::UNIT };
+    let value = match node.definition {
+        Definition::Number(number) => from_number(number),
+        Definition::Text(text) => text.into(),
+        Definition::Function(native) => Function::Native(native).into_value(),
+        Definition::Method(method) => Function::Method(method).into_value(),
+        Definition::Class(name) => Function::BuiltInClass(name).into_value(),
+        Definition::Namespace => JsObject::new(Kind::Plain).into(),
+    };
+
+    if let Some(object) = JsObject::of(&value) {
+        // `for…in` over an object that inherits from a prototype does not get its methods
+        let is_enumerable = object.function().is_none() && !path.ends_with(".prototype");
+        let insert = if is_enumerable { JsObject::insert } else { JsObject::insert_hidden };
+        for name in &node.members {
+            insert(&object, name.as_str(), create(&format!("{path}.{name}")));
+        }
+    }
+    value
+}
+
+/// The values of the paths without a dot that the scripts of a host have used.
+#[derive(Default)]
+struct Roots(Mutex<HashMap<String, Dynamic>>);
+
+/// The value of a path; the same object each time.
+pub(crate) fn value(ctx: &Call, path: &str) -> Result {
+    if !NODES.contains_key(path) {
+        return Err(error::unsupported(ctx, &format!("there is no built-in '{path}'")));
+    }
+    let Some((parent, name)) = path.rsplit_once('.') else {
+        let roots = run_of(ctx)?.extension::<Roots>();
+        return Ok(lock(&roots.0).entry(path.to_owned()).or_insert_with(|| create(path)).clone());
+    };
+
+    // a script may have replaced the member
+    let parent = JsObject::of(&value(ctx, parent)?);
+    parent.map_or(Ok(Dynamic::UNIT), |parent| get_property(ctx, &parent, name))
+}
+
+#[natives("js")]
+pub mod natives {
+    /// Returns one of JavaScript's own functions, classes, objects or constants as a value.
+    ///
+    /// `js::builtin(path: string) -> any`
+    ///
+    /// `path` is a name such as "parseInt", "Math.PI", "Error", "console", "lodash.sortBy", "assertions.fail" or
+    /// "errors.ERROR_ARANGO_CONFLICT.code". A function takes any number of arguments; call it with `js::invoke`.
+    /// Errors: `port.unsupported` for an unknown path, which ends the run as `js::unsupported` does.
+    /// arangosh equivalent: the name itself.
+    ///
+    /// ```rhai
+    /// assert_eq(js::list(["1", "2.5"]).map(js::builtin("Number")), [1, 2.5]);
+    /// assert_eq(js::builtin("Math").floor(2.5), 2);
+    /// ```
+    fn builtin(ctx: &Call, path: Dynamic) -> Result {
+        value(ctx, &to_string(ctx, &path)?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_function_of_the_table_exists_and_has_a_parent() {
+        for (path, name) in table::FUNCTIONS {
+            assert!(
+                matches!(builtin(path), Some(Builtin::Function { name: found, .. }) if found == *name),
+                "{path}"
+            );
+            assert!(
+                path.rsplit_once('.').is_none_or(|(parent, _)| builtin(parent).is_some()),
+                "{path}"
+            );
+        }
+    }
+
+    #[test]
+    fn paths_tell_what_a_name_is() {
+        for (path, expected) in [
+            ("JSON.stringify", Some(Builtin::Function { name: "stringify", arguments: 1..=3 })),
+            ("Math.max", Some(Builtin::Function { name: "max", arguments: 0..=12 })),
+            ("Number.MAX_SAFE_INTEGER", Some(Builtin::Value)),
+            ("errors.ERROR_ARANGO_CONFLICT.code", Some(Builtin::Value)),
+            ("lodash", Some(Builtin::Namespace)),
+            ("TypeError", Some(Builtin::Class)),
+            ("errors.ERROR_OF_NO_KIND", None),
+        ] {
+            assert_eq!(builtin(path), expected, "{path}");
+        }
+    }
+}

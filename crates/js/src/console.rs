@@ -1,0 +1,225 @@
+//! `print` and `console`.
+
+use std::collections::HashMap;
+use std::sync::Mutex;
+
+use agencysh_macros::natives;
+use agencysh_runtime::lock;
+use agencysh_runtime::log::{GENERAL_TOPIC, LogLevel, LogLevels, log};
+use agencysh_runtime::printing::format_printed;
+use rhai::{Dynamic, ImmutableString};
+
+use crate::coercion::{to_number, to_string};
+use crate::convert::{printable, to_js};
+use crate::number::{number_to_string, parse_float, parse_int};
+use crate::{Call, Optional, Rest, Result, date, json, run_of};
+
+/// A value as `print` shows it.
+fn printed(ctx: &Call, value: &Dynamic) -> Result<String> {
+    let text = format_printed(&*run_of(ctx)?, &[&mut printable(to_js(value.clone()))]);
+    text.map_err(|problem| problem.into_engine_error(ctx.call_position()))
+}
+
+fn words(ctx: &Call, values: &[Dynamic]) -> Result<Vec<String>> {
+    values.iter().map(|value| printed(ctx, value)).collect()
+}
+
+/// The text for a placeholder such as `%d`; `None` if the letter is none.
+fn placeholder(ctx: &Call, letter: char, value: &Dynamic) -> Result<Option<String>> {
+    Ok(Some(match letter {
+        's' | 'o' | 'O' => printed(ctx, value)?,
+        'd' => number_to_string(to_number(ctx, value)?),
+        'i' => number_to_string(parse_int(&to_string(ctx, value)?, 0.0)),
+        'f' => number_to_string(parse_float(&to_string(ctx, value)?)),
+        'j' => printed(ctx, &json::stringify(ctx, value, &Dynamic::UNIT, Dynamic::UNIT)?)?,
+        _ => return Ok(None),
+    }))
+}
+
+/// The line for the arguments of `console.log`. If there are several, the first one can have placeholders.
+fn format(ctx: &Call, values: &[Dynamic]) -> Result<String> {
+    let (template, mut values) = match values {
+        [template, values @ ..] if template.is_string() && !values.is_empty() => {
+            (to_string(ctx, template)?, values)
+        }
+        _ => return Ok(words(ctx, values)?.join(" ")),
+    };
+
+    let mut line = String::new();
+    let mut letters = template.chars().peekable();
+    while let Some(letter) = letters.next() {
+        if letter != '%' || letters.next_if_eq(&'%').is_some() {
+            line.push(letter);
+        } else if let (Some(kind), [value, rest @ ..]) = (letters.peek(), values)
+            && let Some(text) = placeholder(ctx, *kind, value)?
+        {
+            line.push_str(&text);
+            letters.next();
+            values = rest;
+        } else {
+            line.push('%');
+        }
+    }
+    Ok([vec![line], words(ctx, values)?].concat().join(" "))
+}
+
+fn write_line(ctx: &Call, line: &str) -> Result<()> {
+    run_of(ctx)?.write(&format!("{line}\n"));
+    Ok(())
+}
+
+fn write_log(ctx: &Call, level: LogLevel, topic: &str, values: &[Dynamic]) -> Result<()> {
+    let logged = log(&*run_of(ctx)?, level, topic, &format(ctx, values)?.into());
+    logged.map_err(|problem| problem.into_engine_error(ctx.call_position()))
+}
+
+/// The start times of `console.time` by label, in milliseconds since 1970.
+#[derive(Default)]
+struct Timers(Mutex<HashMap<ImmutableString, f64>>);
+
+fn label_of(ctx: &Call, label: Optional) -> Result<ImmutableString> {
+    label.map_or_else(|| Ok("default".into()), |label| to_string(ctx, &label))
+}
+
+#[natives("js")]
+pub mod natives {
+    /// Prints values on one line, with numbers and `undefined` as in JavaScript.
+    ///
+    /// `js::print_line(value…: any) -> ()`
+    ///
+    /// arangosh equivalent: `print(value)`.
+    ///
+    /// ```rhai
+    /// assert_eq(term::capture(|| js::print_line(4.0, "a", (), js::NULL)), "4 a undefined null\n");
+    /// ```
+    fn print_line(ctx: &Call, values: Rest) -> Result<()> {
+        write_line(ctx, &words(ctx, &values.0)?.join(" "))
+    }
+
+    /// Prints values on one line; the first one can have placeholders for the others.
+    ///
+    /// `js::console_log(value…: any) -> ()`
+    ///
+    /// `%s`, `%o` and `%O` are a value as it is printed, `%d` a number, `%i` an integer, `%f` a float, `%j` JSON, and
+    /// `%%` a percent sign.
+    /// arangosh equivalent: `console.log(format, value)`, `console.info(format, value)`.
+    ///
+    /// ```rhai
+    /// assert_eq(term::capture(|| js::console_log("%s leads %d", "A", 4, "shards")), "A leads 4 shards\n");
+    /// ```
+    fn console_log(ctx: &Call, values: Rest) -> Result<()> {
+        write_line(ctx, &format(ctx, &values.0)?)
+    }
+
+    /// Logs values at the level `error`.
+    ///
+    /// `js::console_error(value…: any) -> ()`
+    ///
+    /// They are formatted as by `js::console_log`.
+    /// arangosh equivalent: `console.error(format, value)`.
+    ///
+    /// ```rhai
+    /// js::console_error("%d servers are left", 2);
+    /// ```
+    fn console_error(ctx: &Call, values: Rest) -> Result<()> {
+        write_log(ctx, LogLevel::Error, GENERAL_TOPIC, &values.0)
+    }
+
+    /// Logs values at the level `warning`.
+    ///
+    /// `js::console_warn(value…: any) -> ()`
+    ///
+    /// They are formatted as by `js::console_log`.
+    /// arangosh equivalent: `console.warn(format, value)`.
+    ///
+    /// ```rhai
+    /// js::console_warn("%d servers are left", 2);
+    /// ```
+    fn console_warn(ctx: &Call, values: Rest) -> Result<()> {
+        write_log(ctx, LogLevel::Warning, GENERAL_TOPIC, &values.0)
+    }
+
+    /// Logs values at the level `debug`.
+    ///
+    /// `js::console_debug(value…: any) -> ()`
+    ///
+    /// They are formatted as by `js::console_log`.
+    /// arangosh equivalent: `console.debug(format, value)`.
+    ///
+    /// ```rhai
+    /// js::console_debug("%d servers are left", 2);
+    /// ```
+    fn console_debug(ctx: &Call, values: Rest) -> Result<()> {
+        write_log(ctx, LogLevel::Debug, GENERAL_TOPIC, &values.0)
+    }
+
+    /// Logs values at the level `trace`.
+    ///
+    /// `js::console_trace(value…: any) -> ()`
+    ///
+    /// They are formatted as by `js::console_log`.
+    /// arangosh equivalent: `console.trace(format, value)`.
+    ///
+    /// ```rhai
+    /// js::console_trace("%d servers are left", 2);
+    /// ```
+    fn console_trace(ctx: &Call, values: Rest) -> Result<()> {
+        write_log(ctx, LogLevel::Trace, GENERAL_TOPIC, &values.0)
+    }
+
+    /// Logs values with a topic and a level.
+    ///
+    /// `js::console_topic(topic: any, value…: any) -> ()`
+    ///
+    /// `topic` is `name=level`, or a name for the level `info`. Unknown topics are `general`, unknown levels `info`.
+    /// The values are formatted as by `js::console_log`.
+    /// arangosh equivalent: `console.topic("agency=info", value)`.
+    ///
+    /// ```rhai
+    /// js::console_topic("agency=debug", "term:", 3);
+    /// ```
+    fn console_topic(ctx: &Call, topic: Dynamic, values: Rest) -> Result<()> {
+        let setting = to_string(ctx, &topic)?;
+        let (topic, level) = setting.split_once('=').unwrap_or((&setting, ""));
+        let is_known = run_of(ctx)?.extension::<LogLevels>().level(topic).is_ok();
+
+        let topic = if is_known { topic } else { GENERAL_TOPIC };
+        write_log(ctx, level.parse().unwrap_or(LogLevel::Info), topic, &values.0)
+    }
+
+    /// Starts a timer for `js::console_time_end`.
+    ///
+    /// `js::console_time(label?: any) -> ()`
+    ///
+    /// arangosh equivalent: `console.time(label)`.
+    ///
+    /// ```rhai
+    /// js::console_time("failover");
+    /// ```
+    fn console_time(ctx: &Call, label: Optional) -> Result<()> {
+        let (label, now) = (label_of(ctx, label)?, date::current_time(ctx)?);
+        lock(&run_of(ctx)?.extension::<Timers>().0).insert(label, now);
+        Ok(())
+    }
+
+    /// Ends a timer, and prints its label and the milliseconds since its start.
+    ///
+    /// `js::console_time_end(label?: any) -> ()`
+    ///
+    /// Logs a warning if there is no such timer.
+    /// arangosh equivalent: `console.timeEnd(label)`.
+    ///
+    /// ```rhai
+    /// js::console_time("failover");
+    /// assert(term::capture(|| js::console_time_end("failover")).starts_with("failover: "));
+    /// ```
+    fn console_time_end(ctx: &Call, label: Optional) -> Result<()> {
+        let label = label_of(ctx, label)?;
+        let start = lock(&run_of(ctx)?.extension::<Timers>().0).remove(&label);
+        let Some(start) = start else {
+            let message = format!("there is no timer '{label}'");
+            return write_log(ctx, LogLevel::Warning, GENERAL_TOPIC, &[message.into()]);
+        };
+        write_line(ctx, &format!("{label}: {}ms", date::current_time(ctx)? - start))
+    }
+}

@@ -1,0 +1,196 @@
+//! lodash's functions that return elements and parts of an array by their position.
+
+use agencysh_macros::natives;
+use rhai::{Dynamic, INT};
+
+use crate::coercion::{clamped_index, to_integer};
+use crate::collection::{find, member, values_of};
+use crate::iteratee::Iteratee;
+use crate::object::new_array;
+use crate::properties::to_index;
+use crate::{Call, Optional, Result};
+
+/// The element at an index, without a copy of the others; a negative index counts from the end.
+fn element(ctx: &Call, list: &Dynamic, index: INT) -> Result {
+    let length = member(ctx, list, &"length".into())?.as_int().unwrap_or_default();
+    let index = if index < 0 { index.saturating_add(length) } else { index };
+    if (0..length).contains(&index) { member(ctx, list, &index.into()) } else { Ok(Dynamic::UNIT) }
+}
+
+/// The elements before the last ones, and these.
+fn split_right(
+    ctx: &Call,
+    list: &Dynamic,
+    count: Optional,
+) -> Result<(Vec<Dynamic>, Vec<Dynamic>)> {
+    let mut elements = values_of(ctx, list)?;
+    let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?;
+    let last = elements.split_off(elements.len().saturating_sub(count));
+    Ok((elements, last))
+}
+
+#[natives("js")]
+pub mod natives {
+    /// Returns the first element, or `()`.
+    ///
+    /// `js::head(list: any) -> any`
+    ///
+    /// arangosh equivalent: `_.head(list)`, `_.first(list)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::head([7, 8]), 7);
+    /// ```
+    fn head(ctx: &Call, list: Dynamic) -> Result {
+        element(ctx, &list, 0)
+    }
+
+    /// Returns the last element, or `()`.
+    ///
+    /// `js::last(list: any) -> any`
+    ///
+    /// arangosh equivalent: `_.last(list)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::last([7, 8]), 8);
+    /// ```
+    fn last(ctx: &Call, list: Dynamic) -> Result {
+        element(ctx, &list, -1)
+    }
+
+    /// Returns the element at an index, or `()`.
+    ///
+    /// `js::nth(list: any, index?: number) -> any`
+    ///
+    /// A negative index counts from the end.
+    /// arangosh equivalent: `_.nth(list, index)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::nth([7, 8, 9], -2), 8);
+    /// ```
+    fn nth(ctx: &Call, list: Dynamic, index: Optional) -> Result {
+        element(ctx, &list, to_integer(ctx, &index.unwrap_or_default())?)
+    }
+
+    /// Returns all elements except the first.
+    ///
+    /// `js::tail(list: any) -> List`
+    ///
+    /// arangosh equivalent: `_.tail(list)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::tail([7, 8, 9]), [8, 9]);
+    /// ```
+    fn tail(ctx: &Call, list: Dynamic) -> Result {
+        Ok(new_array(values_of(ctx, &list)?.into_iter().skip(1).collect()))
+    }
+
+    /// Returns all elements except the last.
+    ///
+    /// `js::initial(list: any) -> List`
+    ///
+    /// arangosh equivalent: `_.initial(list)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::initial([7, 8, 9]), [7, 8]);
+    /// ```
+    fn initial(ctx: &Call, list: Dynamic) -> Result {
+        let mut elements = values_of(ctx, &list)?;
+        elements.pop();
+        Ok(new_array(elements))
+    }
+
+    /// Returns the first elements.
+    ///
+    /// `js::take(list: any, count?: number) -> List`
+    ///
+    /// `count` is 1 by default.
+    /// arangosh equivalent: `_.take(list, count)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::take([1, 2, 3], 2), [1, 2]);
+    /// ```
+    fn take(ctx: &Call, list: Dynamic, count: Optional) -> Result {
+        let mut elements = values_of(ctx, &list)?;
+        elements.truncate(clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?);
+        Ok(new_array(elements))
+    }
+
+    /// Returns the last elements.
+    ///
+    /// `js::take_right(list: any, count?: number) -> List`
+    ///
+    /// `count` is 1 by default.
+    /// arangosh equivalent: `_.takeRight(list, count)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::take_right([1, 2, 3], 2), [2, 3]);
+    /// ```
+    fn take_right(ctx: &Call, list: Dynamic, count: Optional) -> Result {
+        Ok(new_array(split_right(ctx, &list, count)?.1))
+    }
+
+    /// Returns the elements before the first one that does not fulfil a predicate.
+    ///
+    /// `js::take_while(list: any, predicate?: any) -> List`
+    ///
+    /// `predicate` as for `js::some`.
+    /// arangosh equivalent: `_.takeWhile(list, predicate)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::take_while([1, 2, 3, 1], |n| n < 3), [1, 2]);
+    /// ```
+    fn take_while(ctx: &Call, list: Dynamic, predicate: Optional) -> Result {
+        let end = find(ctx, &list, &Iteratee::new(&predicate.unwrap_or_default()), false)?;
+        let mut elements = values_of(ctx, &list)?;
+        elements.truncate(end.and_then(|end| to_index(&end.key)).unwrap_or(usize::MAX));
+        Ok(new_array(elements))
+    }
+
+    /// Returns the elements after the first ones.
+    ///
+    /// `js::drop(list: any, count?: number) -> List`
+    ///
+    /// `count` is 1 by default.
+    /// arangosh equivalent: `_.drop(list, count)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::drop([1, 2, 3], 2), [3]);
+    /// ```
+    fn drop(ctx: &Call, list: Dynamic, count: Optional) -> Result {
+        let elements = values_of(ctx, &list)?;
+        let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?;
+        Ok(new_array(elements.into_iter().skip(count).collect()))
+    }
+
+    /// Returns the elements before the last ones.
+    ///
+    /// `js::drop_right(list: any, count?: number) -> List`
+    ///
+    /// `count` is 1 by default.
+    /// arangosh equivalent: `_.dropRight(list, count)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::drop_right([1, 2, 3], 2), [1]);
+    /// ```
+    fn drop_right(ctx: &Call, list: Dynamic, count: Optional) -> Result {
+        Ok(new_array(split_right(ctx, &list, count)?.0))
+    }
+
+    /// Splits a list into lists of the same length.
+    ///
+    /// `js::chunk(list: any, size?: number) -> List`
+    ///
+    /// `size` is 1 by default. The last list can be shorter.
+    /// arangosh equivalent: `_.chunk(list, size)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::chunk([1, 2, 3], 2)[0], [1, 2]);
+    /// ```
+    fn chunk(ctx: &Call, list: Dynamic, size: Optional) -> Result {
+        let elements = values_of(ctx, &list)?;
+        let size = clamped_index(ctx, &size.unwrap_or_default(), elements.len().max(1), 1)?;
+        // a size of 0 gives no lists
+        let chunks = elements.chunks(size.max(1)).filter(|_| size > 0);
+        Ok(new_array(chunks.map(|chunk| new_array(chunk.to_vec())).collect()))
+    }
+}

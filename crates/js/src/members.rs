@@ -1,0 +1,362 @@
+//! Properties of any value: the operators `[]`, `in` and `delete`, and the functions of `Object`.
+
+use std::collections::HashSet;
+
+use agencysh_macros::natives;
+use rhai::{Dynamic, FnPtr, ImmutableString};
+
+use crate::class::class_name;
+use crate::coercion::{function_name, to_string, truthy};
+use crate::collection::{self, member, own_entries, own_keys, own_pairs, target_object};
+use crate::convert::{elements_of, to_js, to_object};
+use crate::modules::{has_own_property, has_property};
+use crate::null::is_nil;
+use crate::object::{Accessor, JsObject, Properties, new_array, new_object};
+use crate::properties::{self, no_properties};
+use crate::{Call, Rest, Result, error};
+
+/// Fails for `null` and `undefined`, as the functions of `Object` do.
+fn with_properties(ctx: &Call, value: Dynamic) -> Result {
+    if is_nil(&value) {
+        return Err(error::type_error(ctx, "cannot convert undefined or null to an object"));
+    }
+    Ok(to_js(value))
+}
+
+fn list_of_names(names: impl IntoIterator<Item = ImmutableString>) -> Dynamic {
+    new_array(names.into_iter().map(Into::into).collect())
+}
+
+/// `value[key]` of a string, number, boolean or function pointer.
+fn of_primitive(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
+    let name = to_string(ctx, key)?;
+    if let Some(function) = value.read_lock::<FnPtr>().filter(|_| name == "name") {
+        return Ok(function_name(&function).into());
+    }
+    match member(ctx, value, key)? {
+        own if own.is_unit() => properties::inherited(ctx, class_name(value), &name),
+        own => Ok(own),
+    }
+}
+
+/// `Object.defineProperty(object, name, descriptor)`
+fn define(
+    ctx: &Call,
+    object: &JsObject,
+    name: ImmutableString,
+    descriptor: &Dynamic,
+) -> Result<()> {
+    properties::check_not_frozen(ctx, object)?;
+    let field = |name: &str| -> Result<Option<Dynamic>> {
+        Ok(Some(member(ctx, descriptor, &name.into())?).filter(|value| !value.is_unit()))
+    };
+
+    // what the descriptor omits stays as it is
+    let known = object.own_property(&name);
+    let was_hidden = known.is_none() || object.with(|content| content.hidden.contains(&name));
+    let is_hidden = field("enumerable")?.map_or(was_hidden, |enumerable| !truthy(&enumerable));
+    let value = match (field("get")?, field("set")?) {
+        (None, None) => field("value")?.or(known).unwrap_or_default(),
+        (getter, setter) => {
+            let known = known.and_then(Dynamic::try_cast::<Accessor>).unwrap_or_default();
+            Dynamic::from(Accessor {
+                getter: getter.or(known.getter),
+                setter: setter.or(known.setter),
+            })
+        }
+    };
+
+    if is_hidden {
+        object.insert_hidden(name, value);
+    } else {
+        object.with(|content| content.hidden.remove(&name));
+        object.insert(name, value);
+    }
+    Ok(())
+}
+
+#[natives("js")]
+pub mod natives {
+    /// Returns a property of any value, or `()`.
+    ///
+    /// `js::property(value: any, key: any) -> any`
+    ///
+    /// Strings have their characters and `length`.
+    /// Errors: `TypeError` for `js::NULL` and `()`.
+    /// arangosh equivalent: `value[key]`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::property("abc", 1), "b");
+    /// assert_eq(js::property(5, "name"), ());
+    /// ```
+    fn property(ctx: &Call, value: Dynamic, key: Dynamic) -> Result {
+        if is_nil(&value) {
+            return Err(no_properties(ctx, "read", &value, &to_string(ctx, &key)?));
+        }
+        let value = to_js(value);
+        match JsObject::of(&value) {
+            Some(object) => properties::get(ctx, &object, &key),
+            None => of_primitive(ctx, &value, &key),
+        }
+    }
+
+    /// Sets a property of an object, or an element of a list.
+    ///
+    /// `js::set_member(object: any, key: any, value: any) -> any`
+    ///
+    /// Returns the value.
+    /// Errors: `TypeError` if `object` is none.
+    /// arangosh equivalent: `object[key] = value`.
+    ///
+    /// ```rhai
+    /// let list = js::list();
+    /// js::set_member(list, 1, "b");
+    /// assert_eq(list.len, 2);
+    /// ```
+    fn set_member(ctx: &Call, object: Dynamic, key: Dynamic, value: Dynamic) -> Result {
+        let value = to_js(value);
+        let Some(target) = to_object(&object) else {
+            return Err(no_properties(ctx, "set", &object, &to_string(ctx, &key)?));
+        };
+        properties::set(ctx, &target, &key, value.clone())?;
+        Ok(value)
+    }
+
+    /// Returns whether an object has a property, its own or an inherited one.
+    ///
+    /// `js::in_object(key: any, object: any) -> boolean`
+    ///
+    /// The keys of a list are its indexes.
+    /// Errors: `TypeError` if `object` is none.
+    /// arangosh equivalent: `key in object`.
+    ///
+    /// ```rhai
+    /// assert(js::in_object("a", #{ a: () }) && js::in_object(0, ["x"]) && !js::in_object("x", ["x"]));
+    /// ```
+    fn in_object(ctx: &Call, key: Dynamic, object: Dynamic) -> Result<bool> {
+        let name = to_string(ctx, &key)?;
+        let Some(object) = to_object(&object) else {
+            if object.is_fnptr() {
+                return Ok(!of_primitive(ctx, &object, &key)?.is_unit());
+            }
+            return Err(no_properties(ctx, "search for", &object, &name));
+        };
+        Ok(properties::has_own(&object, &name)
+            || !properties::built_in(ctx, &object, &name)?.is_unit()
+            || has_property(ctx, &object, &name)?)
+    }
+
+    /// Returns whether a value has a property of its own.
+    ///
+    /// `js::has_own(value: any, key: any) -> boolean`
+    ///
+    /// Errors: `TypeError` for `js::NULL` and `()`.
+    /// arangosh equivalent: `Object.hasOwn(value, key)`, `Object.prototype.hasOwnProperty.call(value, key)`.
+    ///
+    /// ```rhai
+    /// assert(js::has_own(#{ a: 1 }, "a") && !js::has_own(js::create(#{ a: 1 }), "a"));
+    /// ```
+    fn has_own(ctx: &Call, value: Dynamic, key: Dynamic) -> Result<bool> {
+        let value = with_properties(ctx, value)?;
+        match JsObject::of(&value) {
+            Some(object) => has_own_property(ctx, &object, &to_string(ctx, &key)?),
+            None => Ok(!member(ctx, &value, &key)?.is_unit()),
+        }
+    }
+
+    /// Removes a property, and returns true.
+    ///
+    /// `js::delete(object: any, key: any) -> boolean`
+    ///
+    /// An element of a list becomes `()`.
+    /// Errors: `TypeError` for `js::NULL`, `()` and frozen objects.
+    /// arangosh equivalent: `delete object[key]`.
+    ///
+    /// ```rhai
+    /// let server = js::object(#{ id: "A", port: 8529 });
+    /// js::delete(server, "port");
+    /// assert_eq(js::keys(server), ["id"]);
+    /// ```
+    fn delete(ctx: &Call, object: Dynamic, key: Dynamic) -> Result<bool> {
+        if let Some(object) = JsObject::of(&with_properties(ctx, object)?) {
+            properties::delete(ctx, &object, &to_string(ctx, &key)?)?;
+        }
+        Ok(true)
+    }
+
+    /// Returns the names of the own enumerable properties.
+    ///
+    /// `js::keys(value: any) -> List`
+    ///
+    /// Those of a list are its indexes, as strings.
+    /// Errors: `TypeError` for `js::NULL` and `()`.
+    /// arangosh equivalent: `Object.keys(value)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::keys(js::object(#{ b: 1, a: 2 })), ["b", "a"]);
+    /// ```
+    fn keys(ctx: &Call, value: Dynamic) -> Result {
+        Ok(list_of_names(own_keys(&with_properties(ctx, value)?)))
+    }
+
+    /// Returns the names of the enumerable properties, the own ones and then the inherited ones.
+    ///
+    /// `js::keys_in(value: any) -> List`
+    ///
+    /// `js::NULL` and `()` have none.
+    /// arangosh equivalent: `for (key in value)`, `_.keysIn(value)`.
+    ///
+    /// ```rhai
+    /// let server = js::create(#{ role: "agent" });
+    /// server.id = "A";
+    /// assert_eq(js::keys_in(server), ["id", "role"]);
+    /// ```
+    fn keys_in(value: Dynamic) -> Dynamic {
+        let mut names = own_keys(&value);
+        if let Some(object) = JsObject::of(&value).filter(|object| object.prototype().is_some()) {
+            names.extend(object.prototype_chain().flat_map(|prototype| prototype.own_keys()));
+            let mut known = HashSet::new();
+            names.retain(|name| known.insert(name.clone()));
+        }
+        list_of_names(names)
+    }
+
+    /// Returns the names of the own properties, also of those that are not enumerable.
+    ///
+    /// `js::property_names(value: any) -> List`
+    ///
+    /// Errors: `TypeError` for `js::NULL` and `()`.
+    /// arangosh equivalent: `Object.getOwnPropertyNames(value)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::property_names(["x"]), ["0", "length"]);
+    /// ```
+    fn property_names(ctx: &Call, value: Dynamic) -> Result {
+        let value = with_properties(ctx, value)?;
+        let mut names = own_keys(&value);
+        if matches!(class_name(&value), "Array" | "String") {
+            names.push("length".into());
+        }
+        if let Some(object) = JsObject::of(&value) {
+            let enumerable: HashSet<ImmutableString> = names.iter().cloned().collect();
+            let all = object.content().properties.into_entries().map(|(name, _)| name);
+            names.extend(all.filter(|name| !enumerable.contains(name)));
+        }
+        Ok(list_of_names(names))
+    }
+
+    /// Returns the values of the own enumerable properties.
+    ///
+    /// `js::values(value: any) -> List`
+    ///
+    /// Errors: `TypeError` for `js::NULL` and `()`.
+    /// arangosh equivalent: `Object.values(value)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::values(#{ a: 1, b: 2 }), [1, 2]);
+    /// ```
+    fn values(ctx: &Call, value: Dynamic) -> Result {
+        let entries = own_entries(ctx, &with_properties(ctx, value)?)?;
+        Ok(new_array(entries.into_iter().map(|(_, value)| value).collect()))
+    }
+
+    /// Returns the own enumerable properties as pairs of name and value.
+    ///
+    /// `js::entries(value: any) -> List`
+    ///
+    /// Errors: `TypeError` for `js::NULL` and `()`.
+    /// arangosh equivalent: `Object.entries(value)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::entries(#{ a: 1 })[0], ["a", 1]);
+    /// ```
+    fn entries(ctx: &Call, value: Dynamic) -> Result {
+        own_pairs(ctx, &with_properties(ctx, value)?)
+    }
+
+    /// Creates an object from pairs of key and value.
+    ///
+    /// `js::from_entries(pairs: any) -> Object`
+    ///
+    /// `pairs` is a list or a `Map`. Functions with keys such as `"get name"` are accessors, as in `js::object`.
+    /// arangosh equivalent: `Object.fromEntries(pairs)`, `_.fromPairs(pairs)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::from_entries([["a", 1]]).a, 1);
+    /// ```
+    fn from_entries(ctx: &Call, pairs: Dynamic) -> Result {
+        collection::from_entries(ctx, &pairs)
+    }
+
+    /// Copies the properties of objects to another one.
+    ///
+    /// `js::assign(target: any, source…: any) -> Object`
+    ///
+    /// `js::NULL` and `()` have no properties. Returns the target; if it is a map, a changed copy.
+    /// Errors: `TypeError` if the target is no object.
+    /// arangosh equivalent: `Object.assign(target, ...sources)`, `{ ...a, ...b }`, `_.extend(target, ...sources)`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::assign(#{}, #{ a: 1 }, #{ b: 2 }).keys(), ["a", "b"]);
+    /// ```
+    fn assign(ctx: &Call, target: Dynamic, sources: Rest) -> Result {
+        collection::assign(ctx, target, &sources.0)
+    }
+
+    /// Returns an object with the properties whose names are not given.
+    ///
+    /// `js::rest(value: any, name…: any) -> Object`
+    ///
+    /// Errors: `TypeError` for `js::NULL` and `()`.
+    /// arangosh equivalent: `const { name, ...rest } = value`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::keys(js::rest(#{ a: 1, b: 2 }, "a")), ["b"]);
+    /// ```
+    fn rest(ctx: &Call, value: Dynamic, names: Rest) -> Result {
+        let entries = own_entries(ctx, &with_properties(ctx, value)?)?;
+        let mut properties: Properties = entries.into_iter().collect();
+        for name in elements_of(&collection::concat(names.0)) {
+            properties.remove(&to_string(ctx, &name)?);
+        }
+        Ok(new_object(properties))
+    }
+
+    /// Adds a property to an object, or changes one, and returns the object.
+    ///
+    /// `js::define_property(object: any, key: any, descriptor: any) -> Object`
+    ///
+    /// `descriptor` has `value`, or `get` and `set`; and `enumerable`, which is false by default. All properties can be
+    /// written and deleted.
+    /// Errors: `TypeError` if `object` is none, or frozen.
+    /// arangosh equivalent: `Object.defineProperty(object, key, descriptor)`.
+    ///
+    /// ```rhai
+    /// let server = js::define_property(#{ port: 8529 }, "url", #{ get: || `tcp://:${this.port}` });
+    /// assert(server.url == "tcp://:8529" && js::keys(server) == ["port"]);
+    /// ```
+    fn define_property(ctx: &Call, object: Dynamic, key: Dynamic, descriptor: Dynamic) -> Result {
+        let object = target_object(ctx, &to_js(object))?;
+        define(ctx, &object, to_string(ctx, &key)?, &descriptor)?;
+        Ok(object.into())
+    }
+
+    /// Makes an object or list read-only, and returns it.
+    ///
+    /// `js::freeze(value: any) -> any`
+    ///
+    /// A change is a `TypeError`, as in strict mode. The objects in it can still be changed.
+    /// arangosh equivalent: `Object.freeze(value)`.
+    ///
+    /// ```rhai
+    /// let roles = js::freeze(["agent"]);
+    /// js::assert_exception(|| roles.push("single"));
+    /// ```
+    fn freeze(value: Dynamic) -> Dynamic {
+        let value = to_js(value);
+        if let Some(object) = JsObject::of(&value) {
+            object.with(|content| content.is_frozen = true);
+        }
+        value
+    }
+}

@@ -1,0 +1,74 @@
+//! The functions of the namespace, with their optional and remaining arguments.
+
+use std::any::TypeId;
+use std::ops::RangeInclusive;
+
+use rhai::plugin::FnManifestEntry;
+use rhai::{Dynamic, FuncRegistration, Module, RhaiFunc};
+
+use crate::{Call, Optional, Rest, Result, add_function};
+
+/// Maximum number of arguments that a call by name can give to a [`Rest`].
+const MAX_REST_ARGUMENTS: usize = 12;
+
+/// A function whose parameters are required ones, then [`Optional`] ones, then perhaps a [`Rest`].
+#[derive(Clone, Copy)]
+pub(crate) struct Native {
+    entry: &'static FnManifestEntry,
+    required: usize,
+    optional: usize,
+    has_rest: bool,
+}
+
+impl Native {
+    pub(crate) fn new(entry: &'static FnManifestEntry) -> Self {
+        let mut native = Self { entry, required: 0, optional: 0, has_rest: false };
+        entry.with_param_types(&mut |types| {
+            let count = |wanted: TypeId| types.iter().filter(|id| **id == wanted).count();
+            native.required = count(TypeId::of::<Dynamic>());
+            native.optional = count(TypeId::of::<Optional>());
+            native.has_rest = count(TypeId::of::<Rest>()) > 0;
+        });
+        native
+    }
+
+    pub(crate) fn name(&self) -> &'static str {
+        self.entry.name()
+    }
+
+    /// The numbers of arguments of a call by name.
+    pub(crate) fn arguments(&self) -> RangeInclusive<usize> {
+        let rest = if self.has_rest { MAX_REST_ARGUMENTS } else { 0 };
+        self.required..=self.required + self.optional + rest
+    }
+
+    /// Adds an overload for each number of arguments.
+    pub(crate) fn register(self, module: &mut Module) {
+        for count in self.arguments() {
+            let registration = FuncRegistration::new(self.name());
+            let types = vec![TypeId::of::<Dynamic>(); count];
+            if self.optional == 0 && !self.has_rest {
+                // the fast path
+                let function = RhaiFunc::StaticPlugin { func: self.entry.func() };
+                registration.set_into_module_raw(module, types, function);
+            } else {
+                add_function(module, registration, &types, move |ctx, args| self.call(&ctx, args));
+            }
+        }
+    }
+
+    /// Calls the function with any number of arguments: missing ones are `()`, surplus ones are dropped.
+    pub(crate) fn call(&self, ctx: &Call, args: Vec<Dynamic>) -> Result {
+        let mut given = args.into_iter();
+        let mut args: Vec<Dynamic> =
+            (0..self.required).map(|_| given.next().unwrap_or_default()).collect();
+        args.extend((0..self.optional).map(|_| Dynamic::from(given.next())));
+        if self.has_rest {
+            args.push(Dynamic::from(Rest(given.collect())));
+        }
+
+        let (global, position) = (ctx.global_runtime_state(), ctx.call_position());
+        let ctx = Call::new_with_all_fields(ctx.engine(), self.name(), None, global, position);
+        self.entry.func().call(Some(ctx), &mut args.iter_mut().collect::<Vec<_>>())
+    }
+}

@@ -1,0 +1,92 @@
+//! The names of the methods of JavaScript's classes, and these methods as values.
+
+use rhai::Dynamic;
+
+use crate::class::class_text;
+use crate::coercion::type_of;
+use crate::collection::iterate;
+use crate::convert::to_js;
+use crate::methods::call_built_in;
+use crate::object::{JsObject, new_array};
+use crate::{Call, Result, error};
+
+/// The methods that all values have.
+const OBJECT: &str = "hasOwnProperty isPrototypeOf toLocaleString toString valueOf";
+
+/// Standard methods that this library lacks.
+const MISSING: &str = "anchor big blink bold compile copyWithin fixed fontcolor fontsize getYear isDisjointFrom \
+    isSubsetOf isSupersetOf isWellFormed italics normalize propertyIsEnumerable setYear symmetricDifference toWellFormed";
+
+/// Returns whether JavaScript's arrays, strings, numbers, dates, regular expressions or sets have a method of this name
+/// that this library lacks. Names that scripts also give to their own methods, such as `link` or `union`, do not count.
+pub fn is_missing_method(name: &str) -> bool {
+    MISSING.split_whitespace().any(|missing| missing == name)
+}
+
+/// The methods of a class, without those of all objects; separated by spaces.
+fn own_methods(class: &str) -> &'static str {
+    match class {
+        "Array" => {
+            "at concat entries every fill filter find findIndex findLast findLastIndex flat flatMap forEach includes \
+             indexOf join keys lastIndexOf map pop push reduce reduceRight reverse shift slice some sort splice \
+             toReversed toSorted toSpliced unshift values with"
+        }
+        "Date" => {
+            "getDate getDay getFullYear getHours getMilliseconds getMinutes getMonth getSeconds getTime \
+             getTimezoneOffset getUTCDate getUTCDay getUTCFullYear getUTCHours getUTCMilliseconds getUTCMinutes \
+             getUTCMonth getUTCSeconds setDate setFullYear setHours setMilliseconds setMinutes setMonth setSeconds \
+             setTime setUTCDate setUTCFullYear setUTCHours setUTCMilliseconds setUTCMinutes setUTCMonth setUTCSeconds \
+             toDateString toGMTString toISOString toJSON toLocaleDateString toLocaleTimeString toTimeString toUTCString"
+        }
+        "Function" => "apply bind call",
+        "Map" => "clear delete entries forEach get has keys set values",
+        "Number" => "toExponential toFixed toPrecision",
+        "RegExp" => "exec test",
+        "Set" => "add clear delete entries forEach has keys values",
+        "String" => {
+            "at charAt charCodeAt codePointAt concat endsWith includes indexOf lastIndexOf localeCompare match matchAll \
+             padEnd padStart repeat replace replaceAll search slice split startsWith substr substring \
+             toLocaleLowerCase toLocaleUpperCase toLowerCase toUpperCase trim trimEnd trimLeft trimRight trimStart"
+        }
+        _ => "",
+    }
+}
+
+/// A method of a class of JavaScript.
+#[derive(Clone, Copy)]
+pub(crate) struct Method {
+    class: &'static str,
+    pub(crate) name: &'static str,
+}
+
+impl Method {
+    /// The methods of a class, also the inherited ones.
+    pub(crate) fn all(class: &'static str) -> impl Iterator<Item = Self> {
+        let names = own_methods(class).split_whitespace().chain(OBJECT.split_whitespace());
+        names.map(move |name| Self { class, name })
+    }
+
+    pub(crate) fn find(class: &'static str, name: &str) -> Option<Self> {
+        Self::all(class).find(|method| method.name == name)
+    }
+
+    /// `Class.prototype.name.call(this, ...args)`
+    pub(crate) fn call(self, ctx: &Call, this: &Dynamic, args: &[Dynamic]) -> Result {
+        let mut this = to_js(this.clone());
+        if (self.class, self.name) == ("Object", "toString") {
+            return Ok(class_text(&this).into());
+        }
+        // the methods of arrays also read strings and objects with a `length`
+        if self.class == "Array" && !JsObject::of(&this).is_some_and(|this| this.is_array()) {
+            if crate::array_methods::is_mutating(self.name) {
+                let message = format!("Array.prototype.{} for what is no array", self.name);
+                return Err(error::unsupported(ctx, &message));
+            }
+            this = new_array(iterate(ctx, &this)?);
+        }
+
+        call_built_in(ctx, &this, self.name, args)?.ok_or_else(|| {
+            error::type_error(ctx, &format!("{} cannot be called on {}", self.name, type_of(&this)))
+        })
+    }
+}

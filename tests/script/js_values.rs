@@ -1,0 +1,102 @@
+//! What the library `js` needs a host for: the source of scripts, the end of a run, other namespaces.
+
+use std::sync::{Arc, Mutex};
+
+use agencysh::host::{Host, HostError, Permissions, RunResult};
+use serde_json::json;
+
+/// Runs `main.rhai` next to the module `lib.rhai`. Also returns the output.
+fn run(main: &str, lib: &str) -> (RunResult, String) {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("main.rhai"), main).unwrap();
+    std::fs::write(folder.path().join("lib.rhai"), lib).unwrap();
+
+    let output = Arc::new(Mutex::new(String::new()));
+    let sink = Arc::clone(&output);
+    let builder = Host::builder().permissions(Permissions::all());
+    let host = builder.output(move |text| sink.lock().unwrap().push_str(text)).build().unwrap();
+    let result = host.run_file(folder.path().join("main.rhai"), &[] as &[&str]);
+    (result, output.lock().unwrap().clone())
+}
+
+fn output(main: &str, lib: &str) -> String {
+    let (result, output) = run(main, lib);
+    result.unwrap();
+    output
+}
+
+#[test]
+fn members_keep_the_order_in_which_they_are_written() {
+    let lib = "fn make() { js::object(#{ b: 1, a: 2 }) }
+        fn maker() { || js::object(#{ b: 1, a: 2 }) }
+        fn run(make) { js::invoke(make) }
+        export const MADE = js::object(#{ b: 1, a: 2 });";
+    let own = "fn make() { js::object(#{ b: 1, a: 2 }) }";
+    let import = "import `./lib` as lib;";
+
+    for (before, expression) in [
+        ("", "js::object(#{ b: 1, a: 2 })"),
+        ("", "js::list([5, [#{ inner: #{ b: 1, a: 2 } }]])[1][0].inner"),
+        ("", "js::construct(js::class(`A`, #{ b: 1, a: 2 }))"),
+        ("", "js::list([1]).map(|n| js::object(#{ b: n, a: 2 }))[0]"),
+        ("", "js::object(#{ method: || js::object(#{ b: 1, a: 2 }) }).method()"),
+        (own, "make()"),
+        (own, "js::invoke(make)"),
+        (import, "lib::make()"),
+        (import, "lib::MADE"),
+        (import, "lib::maker().call()"),
+        (import, "lib::run(|| js::object(#{ b: 1, a: 2 }))"),
+        ("", "js::require(`./lib`).make()"),
+    ] {
+        let main = format!("{before} print(js::stringify({expression}));");
+        assert_eq!(output(&main, lib), "{\"b\":1,\"a\":2}\n", "{expression}");
+    }
+}
+
+#[test]
+fn no_catch_gets_the_error_of_a_missing_translation() {
+    let lib = "fn step() {\n js::unsupported(`eval`) }";
+    for action in [
+        "lib::step();",
+        "try { lib::step(); } catch {}",
+        "try { lib::step(); } catch { print(`caught`); } print(`after`);",
+        "try { [1].map(|n| lib::step()); } catch (e) { throw `other`; }",
+        "js::finally(|| lib::step(), || print(`finally`));",
+        "js::assert_exception(|| lib::step()); exit(0);",
+    ] {
+        let (result, output) = run(&format!("import `./lib` as lib; {action}"), lib);
+
+        let Err(HostError::Script(error)) = result else { panic!("{action}: {result:?}") };
+        let location = error.location.clone().unwrap();
+        assert_eq!(
+            (&*error.kind, &*error.message, &*output),
+            ("port.unsupported", "eval", ""),
+            "{action}"
+        );
+        assert!(
+            location.source.ends_with("lib.rhai") && location.line == 2,
+            "{action}: {location}"
+        );
+    }
+}
+
+#[test]
+fn other_namespaces_get_null_and_no_undefined_members() {
+    let script =
+        "json::parse(json::stringify(js::object(#{ a: (), b: js::NULL, c: [(), js::NULL] })))";
+    let (result, _) = run(script, "");
+    assert_eq!(result.unwrap().to_json().unwrap(), json!({"b": null, "c": [null, null]}));
+}
+
+#[test]
+fn console_fills_in_placeholders() {
+    for (arguments, line) in [
+        ("`%s: %d%%`, `A`, `4`", "A: 4%"),
+        ("`%i %f %j`, 2.7, `2.5 s`, #{ a: [1] }", r#"2 2.5 {"a":[1]}"#),
+        ("`%s and %s, 5%x`, ()", "undefined and %s, 5%x"),
+        ("`100%%`", "100%%"),
+        ("1, `%s`, js::NULL", "1 %s null"),
+    ] {
+        assert_eq!(output(&format!("js::console_log({arguments})"), ""), format!("{line}\n"));
+    }
+}
