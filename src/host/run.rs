@@ -494,11 +494,15 @@ impl Host {
         {
             return Err(self.script_error(stop_error(stop)));
         }
-        if let Some(error) = self.exit.error() {
-            // the error of the run also has a stack trace, unless the script has tried to catch it
-            let traced = result.err().map(|uncaught| self.linter().explain_run(&uncaught, name));
-            let traced = traced.filter(|traced| traced.kind == error.kind);
-            return Err(self.script_error(traced.unwrap_or(error)));
+        if let Some(mut error) = self.exit.error() {
+            // the engine's error tells more of the place, unless it is that of a `catch` block that was refused
+            let traced = result.err().map(|last| self.linter().explain_run(&last, name));
+            let traced =
+                traced.filter(|traced| traced.kind == error.kind || error.location.is_none());
+            if let Some(traced) = traced {
+                (error.location, error.trace) = (traced.location, traced.trace);
+            }
+            return Err(self.script_error(error));
         }
         if let Some(code) = self.exit.exit_code() {
             return Ok(ScriptOutcome { value: Dynamic::UNIT, exit_code: Some(code) });

@@ -80,7 +80,7 @@ fn getDeadlineReasonString() { time::deadline_reason() }
 ///
 /// `internal::exit(code?: integer) -> ()`
 fn exit() { exit(()) }
-fn exit(code) { process::exit(js::int32(code)); }
+fn exit(code) { process::exit(js::bit_or(code, 0)); }
 
 /// Returns the options with which the program was started, without secrets.
 ///

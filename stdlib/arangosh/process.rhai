@@ -24,7 +24,7 @@ fn get_env() { environment::variables() }
 ///
 /// `process::exit(code?: integer) -> ()`
 fn exit() { exit(()) }
-fn exit(code) { process::exit(js::int32(code)); }
+fn exit(code) { process::exit(js::bit_or(code, 0)); }
 
 /// Returns the working directory.
 ///

@@ -100,3 +100,11 @@ fn console_fills_in_placeholders() {
         assert_eq!(output(&format!("js::console_log({arguments})"), ""), format!("{line}\n"));
     }
 }
+
+#[test]
+fn a_method_that_a_module_of_arangosh_lacks_is_reported_at_its_call() {
+    let (result, _) = run("let fs = js::require(`arangosh/fs`);\nfs.noSuchMethod();", "");
+
+    let Err(HostError::Script(error)) = result else { panic!("{result:?}") };
+    assert_eq!((&*error.kind, error.location.as_ref().unwrap().line), ("port.unsupported", 2));
+}

@@ -4,6 +4,7 @@ use std::any::TypeId;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
 use agencysh_runtime::{DataHandle, link};
 use rhai::{
@@ -18,7 +19,7 @@ use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array};
 use crate::{
     Call, MethodResult, Result, add_function, arg, array_methods, check_size, collection, date,
-    entries, error, number, properties, regex_methods, string_methods,
+    entries, error, number, properties, regex_methods, run_of, string_methods,
 };
 
 /// Names of methods, separated by spaces; the index is their maximum number of arguments.
@@ -111,15 +112,24 @@ pub(crate) fn register(engine: &mut Engine) {
         };
         // `map` of Rhai's arrays first tries to call its closure as a method of the element
         let is_closure = name.starts_with(CLOSURE_PREFIX);
-        if !is_method || !receiver.is::<DataHandle>() || is_closure || is_registered() {
+        // for `null`, the engine's own error is better than ours, which would have no position
+        if !is_method || JsObject::of(receiver).is_none() || is_closure || is_registered() {
             return Ok(None);
         }
 
         let global = context.global_runtime_state();
         let ctx = Call::new_with_all_fields(context.engine(), name, None, global, Position::NONE);
         let args: Vec<Dynamic> = args.iter().map(|argument| argument.flatten_clone()).collect();
-        find_and_call(&ctx, receiver, name, &args)
+        match find_and_call(&ctx, receiver, name, &args) {
+            // the host reports the error that ends the run, at the position of the engine's error
+            Err(error) if error.position().is_none() && is_ending(&ctx) => Ok(None),
+            result => result,
+        }
     });
+}
+
+fn is_ending(ctx: &Call) -> bool {
+    run_of(ctx).is_ok_and(|run| run.extension::<ExitRequest>().is_set())
 }
 
 /// `receiver.name(...args)`; a `TypeError` if there is no such method.

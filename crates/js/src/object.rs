@@ -221,20 +221,13 @@ impl JsObject {
             .or_else(|| self.prototype_chain().find_map(|object| object.own_property(name)))
     }
 
+    pub(crate) fn has_own_keys(&self) -> bool {
+        self.with(|content| content.keys().next().is_some())
+    }
+
     /// The keys of the own enumerable properties: integers first, in ascending order.
     pub(crate) fn own_keys(&self) -> Vec<ImmutableString> {
-        let mut keys: Vec<ImmutableString> = self.with(|content| {
-            let is_error = matches!(content.kind, Kind::Error);
-            let is_enumerable = |(key, value): &(&ImmutableString, &Dynamic)| {
-                let is_hidden = content.hidden.contains(*key)
-                    || is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
-                // a property that has only a setter would be undefined
-                let accessor = value.read_lock::<Accessor>();
-                !is_hidden && accessor.is_none_or(|accessor| accessor.getter.is_some())
-            };
-            let properties = content.properties.iter().filter(is_enumerable);
-            properties.map(|(key, _)| key.clone()).collect()
-        });
+        let mut keys: Vec<ImmutableString> = self.with(|content| content.keys().cloned().collect());
         if keys.iter().any(|key| array_index(key).is_some()) {
             keys.sort_by_key(|key| array_index(key).map_or(u64::MAX, u64::from));
         }
@@ -262,6 +255,19 @@ impl From<Arc<Inner>> for JsObject {
 }
 
 impl Content {
+    /// The keys of the enumerable properties, in insertion order.
+    fn keys(&self) -> impl Iterator<Item = &ImmutableString> {
+        let is_error = matches!(self.kind, Kind::Error);
+        let enumerable = self.properties.iter().filter(move |(key, value)| {
+            let is_hidden = self.hidden.contains(*key)
+                || is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
+            // a property that has only a setter would be undefined
+            let accessor = value.read_lock::<Accessor>();
+            !is_hidden && accessor.is_none_or(|accessor| accessor.getter.is_some())
+        });
+        enumerable.map(|(key, _)| key)
+    }
+
     /// Moves all references to objects into `into`.
     fn take_objects(&mut self, into: &mut Vec<JsObject>) {
         let mut take = |value: Dynamic| into.extend(JsObject::of(&value));

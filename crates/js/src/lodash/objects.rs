@@ -262,7 +262,10 @@ pub mod natives {
     /// assert(js::is_empty(#{}) && js::is_empty(()) && !js::is_empty([0]));
     /// ```
     fn is_empty(value: Dynamic) -> bool {
-        size_of(&value) == 0
+        match JsObject::of(&value).filter(|object| object.class_name() == "Object") {
+            Some(object) => !object.has_own_keys(),
+            None => size_of(&value) == 0,
+        }
     }
 
     /// Returns the number of elements or properties.

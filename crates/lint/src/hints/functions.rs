@@ -58,9 +58,17 @@ pub(super) fn explain(signature: &str, offset: usize, names: &Names<'_>) -> Diag
 pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     variable_hint(call, names)
         .or_else(|| scripted_hint(call, names))
+        .or_else(|| object_hint(call))
         .or_else(|| built_in_hint(call, names))
         .or_else(|| javascript::construct_hint(&names.source.index, call.offset))
         .or_else(|| similar_name(call, names))
+}
+
+/// For the library `js`, whose `null` has the type of its objects.
+fn object_hint(call: &FailedCall<'_>) -> Option<Hint> {
+    let is_on_object = call.is_method && call.types.first() == Some(&"Object");
+    is_on_object
+        .then(|| Hint::new(format!("the value is null, or it has no method '{}'", call.name)))
 }
 
 /// Returns the hint for `name(…)` if `name`, at these bytes, is a variable.
