@@ -407,6 +407,22 @@ pub mod natives {
         result.ok_or_else(|| error::type_error(ctx, &format!("super.{name} is not a function")))
     }
 
+    /// Calls a method of the parent class, with the arguments in a list.
+    ///
+    /// `js::apply_super(parent: any, name: any, this: any, arguments: any) -> any`
+    ///
+    /// Errors: what the method throws; `TypeError` if there is none.
+    /// arangosh equivalent: `super(...arguments)`, `super.name(...arguments)`.
+    ///
+    /// ```rhai
+    /// let A = js::class("A", #{ sum: |a, b| a + b });
+    /// let B = js::class("B", A, #{ sum: || js::apply_super(A, "sum", this, [1, 2]) });
+    /// assert_eq(js::construct(B).sum(), 3);
+    /// ```
+    fn apply_super(ctx: &Call, parent: Dynamic, name: Dynamic, this: Dynamic, args: Dynamic) -> Result {
+        call_super(ctx, parent, name, this, Rest(elements_of(&args)))
+    }
+
     /// Returns whether a value is an object of a class, or of one that extends it.
     ///
     /// `js::instance_of(value: any, class: any) -> boolean`

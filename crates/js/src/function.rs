@@ -317,4 +317,24 @@ pub mod natives {
         drop(call(ctx, &cleanup, None, Vec::new())?);
         result
     }
+
+    /// Calls a function, then another one in any case, whose result can replace the outcome of the first.
+    ///
+    /// `js::overriding_finally(action: function, cleanup: function) -> any`
+    ///
+    /// Returns the result of `cleanup` unless that is `()`, even if `action` has thrown; else as `js::finally`.
+    /// Errors: what the functions throw.
+    /// arangosh equivalent: `try { … } finally { return … }`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::overriding_finally(|| { throw "lost"; }, || 5), 5);
+    /// assert_eq(js::overriding_finally(|| 1, || ()), 1);
+    /// ```
+    fn overriding_finally(ctx: &Call, action: Dynamic, cleanup: Dynamic) -> Result {
+        let result = call(ctx, &action, None, Vec::new());
+        let replacement = call(ctx, &cleanup, None, Vec::new())?;
+
+        let ends_run = result.as_ref().is_err_and(|error| !error.unwrap_inner().is_catchable());
+        if replacement.is_unit() || ends_run { result } else { Ok(replacement) }
+    }
 }

@@ -1,306 +1,214 @@
-//! Exports: `exports.f = …` becomes a declaration, as in Rhai modules.
+//! What a file exports.
+//!
+//! Most modules assign each export once, at the top level. These assignments become declarations, so that the file is
+//! a module of Rhai, which others `import`. All other modules keep CommonJS's objects, and others `js::require` them.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
-use crate::syntax::{
-    DeclKind, Declarator, Expr, ExprKind, Key, Name, Pattern, Program, Property, Stmt, StmtKind,
-};
-use crate::walk::{self, Visitor};
+use crate::TranslateError;
+use crate::names::export_name;
+use crate::scopes::{BindingId, FILE, Scopes};
+use crate::source::{Edit, Source};
+use crate::syntax::{Expr, ExprKind, Key, MemberKind, Pattern, Property, Span, Stmt, StmtKind};
 
-/// An exported name.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Export {
-    pub(crate) name: String,
-    /// Name inside the file.
-    pub(crate) local: String,
-    /// Offset of the declaration, if the export declares the name.
-    pub(crate) declared_at: Option<usize>,
-}
+/// The function of a file that is loaded, and not required: `internal.load` runs it each time.
+pub(crate) const LOAD_FUNCTION: &str = "run";
 
-/// Export style of a file.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Exports {
-    pub(crate) names: Vec<Export>,
-    /// `module.exports = Name`: the file is that one value.
-    pub(crate) whole: Option<String>,
-    /// `exports` is used in ways that names cannot express; it stays an object.
-    pub(crate) dynamic: bool,
+#[derive(Debug, Clone)]
+pub(crate) enum Exports {
+    /// The name of each export, with that of its declaration.
+    Declared(BTreeMap<String, String>),
+    /// The file uses `module.exports` as an object.
+    Object,
 }
 
 impl Exports {
-    /// Returns the name inside the file of the export `name`.
-    pub(crate) fn local(&self, name: &str) -> Option<&str> {
-        self.names.iter().find(|export| export.name == name).map(|export| export.local.as_str())
+    /// The names under which a declaration of the top level is exported.
+    pub(crate) fn names_of<'e>(&'e self, local: &'e str) -> impl Iterator<Item = &'e str> {
+        let declared = match self {
+            Self::Declared(names) => Some(names),
+            Self::Object => None,
+        };
+        declared.into_iter().flatten().filter(move |(_, other)| *other == local).map(|(name, _)| name.as_str())
+    }
+
+    pub(crate) fn is_module(&self) -> bool {
+        !matches!(self, Self::Declared(names) if names.is_empty())
     }
 }
 
-/// Returns whether an expression is `exports` or `module.exports`.
-fn is_exports(expr: &Expr) -> bool {
-    match &expr.kind {
-        ExprKind::Name(name) => name == "exports",
-        ExprKind::Member { object, name, .. } => {
-            name == "exports" && object.name() == Some("module")
+/// Rewrites the exports of a file. `is_in_cycle`: other modules may use it before it has run to its end.
+pub(crate) fn rewrite(source: Source, is_in_cycle: bool) -> Result<(Source, Exports), TranslateError> {
+    let scopes = Scopes::of(&source.program);
+    let mut rewriter = Rewriter { scopes: &scopes, names: BTreeMap::new(), edits: Vec::new(), seen: HashSet::new() };
+
+    let (edits, exports) = match rewriter.declare_all(&source.program.body, is_in_cycle) {
+        Some(()) => (rewriter.edits, Exports::Declared(rewriter.names)),
+        None => {
+            let first = source.program.body.first().filter(|_| scopes.globals.contains_key("exports"));
+            let declaration = first.map(|first| (at(first.span.start), "var exports = module.exports; ".to_owned()));
+            (declaration.into_iter().collect(), Exports::Object)
         }
-        _ => false,
-    }
-}
-
-/// `exports.name`
-fn exported(expr: &Expr) -> Option<&str> {
-    expr.member().filter(|(object, _)| is_exports(object)).map(|(_, name)| name)
-}
-
-#[derive(Default)]
-struct NameUsage {
-    declared: HashSet<String>,
-    reads: HashSet<String>,
-    names: HashSet<String>,
-    /// Uses of `exports` itself.
-    mentions: usize,
-    members: usize,
-}
-
-impl Visitor for NameUsage {
-    fn expr(&mut self, expr: &mut Expr) {
-        if let Some(name) = exported(expr) {
-            self.reads.insert(name.to_owned());
-            self.members += 1;
-        } else if is_exports(expr) {
-            self.mentions += 1;
-        } else if let Some(name) = expr.name() {
-            self.names.insert(name.to_owned());
-        }
-    }
-
-    fn name(&mut self, name: &mut Name) {
-        self.declared.insert(name.text.clone());
-    }
-}
-
-struct Renamer<'e>(&'e Exports);
-
-impl Visitor for Renamer<'_> {
-    fn expr(&mut self, expr: &mut Expr) {
-        if let Some(local) = exported(expr).map(|name| self.0.local(name)) {
-            expr.kind = local.map_or(ExprKind::Undefined, |local| ExprKind::Name(local.to_owned()));
-        }
-    }
-}
-
-/// `exports.name = value`, or `module.exports = { name: value }` as several of them.
-fn assignments(stmt: &Stmt) -> Option<Vec<(String, Expr)>> {
-    let StmtKind::Expr(Expr { kind: ExprKind::Assign { target, value }, .. }) = &stmt.kind else {
-        return None;
     };
+    Ok((if edits.is_empty() { source } else { source.edited(edits)? }, exports))
+}
+
+/// Makes a file the body of its [`LOAD_FUNCTION`], which returns the value of the last statement.
+pub(crate) fn as_function(text: &str) -> Result<Source, TranslateError> {
+    let source = Source::parse(text)?;
+    // the tree of a source has lost the wrapper, whose result is wanted here
+    let body = crate::parser::parse(&source.text).map(|program| program.body).unwrap_or_default();
+
+    let start = body.first().map_or(source.text.len(), |first| first.span.start);
+    let mut edits = vec![(at(start), format!("exports.{LOAD_FUNCTION} = function () {{ "))];
+    if let Some(last @ Stmt { kind: StmtKind::Expr(_), .. }) = body.iter().rfind(|stmt| !stmt.is_empty()) {
+        edits.push((at(last.span.start), "return ".to_owned()));
+    }
+    edits.push((at(source.text.len()), "\n};".to_owned()));
+    source.edited(edits)
+}
+
+fn at(offset: usize) -> Span {
+    Span { start: offset, end: offset }
+}
+
+struct Rewriter<'a> {
+    scopes: &'a Scopes<'a>,
+    names: BTreeMap<String, String>,
+    edits: Vec<Edit>,
+    /// Offsets of the uses of `exports` and `module` that have been rewritten.
+    seen: HashSet<usize>,
+}
+
+impl<'a> Rewriter<'a> {
+    /// `None` if declarations would not mean the same.
+    fn declare_all(&mut self, body: &'a [Stmt], is_in_cycle: bool) -> Option<()> {
+        let mut functions = HashSet::new();
+        let mut may_have_returned = false;
+        for stmt in body {
+            let Some((target, value)) = assignment(stmt).filter(|(target, _)| self.is_export(target)) else {
+                // Rhai publishes the exports at the end: no code in between may look at them
+                if is_in_cycle && !self.names.is_empty() && !stmt.is_inert() {
+                    return None;
+                }
+                may_have_returned |= crate::syntax::has_return(stmt);
+                continue;
+            };
+            if may_have_returned {
+                return None;
+            }
+
+            self.seen.insert(target.span.start);
+            let members = match target.member() {
+                Some((_, name)) if !self.is_exports(target) => vec![(name, value)],
+                _ if self.names.is_empty() && !self.scopes.globals.contains_key("exports") => members(value)?,
+                _ => return None,
+            };
+            if is_in_cycle && !members.iter().all(|(_, value)| value.is_inert()) {
+                return None;
+            }
+            let declared_functions = members.iter().filter(|(_, value)| self.scopes.function_in(value).is_some());
+            functions.extend(declared_functions.map(|(name, _)| *name));
+            self.declare(stmt, &members)?;
+        }
+
+        self.rename_reads(&functions)?;
+        (!self.scopes.functions[FILE].uses_this).then_some(())
+    }
+
+    /// Replaces a statement by a declaration for each value that is no constant of the file yet.
+    fn declare(&mut self, stmt: &Stmt, members: &[(&str, &'a Expr)]) -> Option<()> {
+        let mut end = stmt.span.start;
+        let mut separator = "";
+        for (name, value) in members {
+            export_name(name)?;
+            let uses_this = self.scopes.function_in(value).is_some_and(|function| self.scopes.info(function).uses_this);
+            if self.names.contains_key(*name) || uses_this && name.starts_with(char::is_lowercase) {
+                return None;
+            }
+
+            let constant = self.scopes.binding_of(value).filter(|id| self.is_constant_named(*id, name));
+            let local = if constant.is_some() { (*name).to_owned() } else { self.unused_name(name) };
+            if constant.is_none() {
+                // the parser drops parentheses, so those of the value are among what is replaced
+                let before = Span { start: end, end: value.span.start };
+                self.edits.push((before, format!("{separator}const {local} = (")));
+                (end, separator) = (value.span.end, "); ");
+            }
+            self.names.insert((*name).to_owned(), local);
+        }
+        self.edits.push((Span { start: end, end: stmt.span.end }, format!("{separator};")));
+        Some(())
+    }
+
+    /// `exports.f` becomes `f`. `None` if the file uses the objects in any other way.
+    fn rename_reads(&mut self, functions: &HashSet<&str>) -> Option<()> {
+        let uses = ["exports", "module"].into_iter().filter_map(|name| self.scopes.globals.get(name)).flatten();
+        for reference in uses.filter(|reference| !self.seen.contains(&reference.at)) {
+            let read = self.scopes.member_of(reference.expr?)?;
+            let read = if self.is_exports(read) { self.scopes.member_of(read)? } else { read };
+            let (object, name) = read.member()?;
+            let local = self.names.get(name).filter(|_| functions.contains(name))?;
+
+            let is_hidden = self.scopes.bindings_named(local).any(|binding| binding.block.start > 0);
+            if !self.is_exports(object) || self.scopes.is_written(read) || is_hidden || reference.function == FILE {
+                return None;
+            }
+            self.edits.push((read.span, local.clone()));
+        }
+        Some(())
+    }
+
+    fn is_constant_named(&self, id: BindingId, name: &str) -> bool {
+        let binding = &self.scopes.bindings[id];
+        binding.name == name && binding.is_constant() && self.scopes.is_top_level(id)
+    }
+
+    fn unused_name(&self, wanted: &str) -> String {
+        let mut name = export_name(wanted).unwrap_or_default();
+        while is_keyword(&name)
+            || self.scopes.globals.contains_key(&name)
+            || self.scopes.bindings_named(&name).any(|binding| binding.function == FILE)
+            || self.names.values().any(|local| *local == name)
+        {
+            name.push('_');
+        }
+        name
+    }
+
+    /// `exports` or `module.exports`
+    fn is_exports(&self, expr: &Expr) -> bool {
+        match expr.member() {
+            Some((object, "exports")) => self.scopes.global_name(object) == Some("module"),
+            _ => self.scopes.global_name(expr) == Some("exports"),
+        }
+    }
+
+    /// `exports.name` or `module.exports`
+    fn is_export(&self, target: &Expr) -> bool {
+        self.is_exports(target) || target.member().is_some_and(|(object, _)| self.is_exports(object))
+    }
+}
+
+/// `object.member = value;`
+fn assignment(stmt: &Stmt) -> Option<(&Expr, &Expr)> {
+    let StmtKind::Expr(Expr { kind: ExprKind::Assign { target, value }, .. }) = &stmt.kind else { return None };
     let Pattern::Target(target) = &**target else { return None };
-    if let Some(name) = exported(target) {
-        return Some(vec![(name.to_owned(), (**value).clone())]);
-    }
-    let ExprKind::Object(properties) = &value.kind else { return None };
-    if !is_exports(target) {
-        return None;
-    }
-    let entries = properties.iter().map(|property| match property {
-        Property::Value { key: Key::Name(name), value, .. } => Some((name.clone(), value.clone())),
+    Some((target, value))
+}
+
+/// The members of an object literal, if all of them have the form `name` or `name: value`.
+fn members(literal: &Expr) -> Option<Vec<(&str, &Expr)>> {
+    let ExprKind::Object(properties) = &literal.kind else { return None };
+    let members = properties.iter().map(|property| match property {
+        Property::Value { key: Key::Name(name), kind: MemberKind::Field, value, .. } => Some((name.as_str(), value)),
         _ => None,
     });
-    entries.collect()
+    members.collect()
 }
 
-/// `module.exports = Name`
-fn whole(stmt: &Stmt) -> Option<&str> {
-    let StmtKind::Expr(Expr { kind: ExprKind::Assign { target, value }, .. }) = &stmt.kind else {
-        return None;
-    };
-    match &**target {
-        Pattern::Target(target) if is_exports(target) => value.name(),
-        _ => None,
-    }
-}
-
-/// Declares a variable for the value of `module.exports = function () { … }`.
-fn name_whole(program: &mut Program) {
-    let mut body = Vec::with_capacity(program.body.len() + 1);
-    for mut stmt in std::mem::take(&mut program.body) {
-        let span = stmt.span;
-        if let StmtKind::Expr(Expr { kind: ExprKind::Assign { target, value }, .. }) =
-            &mut stmt.kind
-            && matches!(&**target, Pattern::Target(target) if is_exports(target))
-        {
-            let own = match &mut value.kind {
-                ExprKind::Function(function) => Some(function.name.take()),
-                ExprKind::Class(class) => Some(class.name.clone()),
-                _ => None,
-            };
-            if let Some(own) = own {
-                let text = own.map_or_else(|| "exported".to_owned(), |name| name.text);
-                let at = crate::syntax::Span {
-                    start: value.span.start.saturating_sub(1),
-                    end: value.span.start,
-                };
-                // the span of the name is the end of the assignment
-                let after = crate::syntax::Span { start: value.span.end, end: span.end };
-                let named = Expr { kind: ExprKind::Name(text.clone()), span: after };
-                let init = std::mem::replace(&mut **value, named);
-                let declarator = Declarator {
-                    pattern: Pattern::Name(Name { text, span: at }),
-                    span: init.span,
-                    init: Some(init),
-                };
-                body.push(Stmt {
-                    kind: StmtKind::Declare(DeclKind::Const, vec![declarator]),
-                    span: crate::syntax::Span { start: span.start, end: after.start },
-                });
-                stmt.span = after;
-            }
-        }
-        body.push(stmt);
-    }
-    program.body = body;
-}
-
-/// Replaces the exports of a file by declarations and [`StmtKind::Export`].
-pub(crate) fn apply(program: &mut Program) -> Exports {
-    name_whole(program);
-    let usages: Vec<NameUsage> = program
-        .body
-        .iter_mut()
-        .map(|stmt| {
-            let mut usage = NameUsage::default();
-            walk::stmt(stmt, &mut usage);
-            usage
-        })
-        .collect();
-    let mentions: usize = usages.iter().map(|usage| usage.mentions).sum();
-    let mut exports = Exports::default();
-    if mentions == 0 {
-        return exports;
-    }
-    let top_level = top_level_names(&program.body);
-    let is_global = |name: &String| {
-        usages.iter().any(|usage| usage.names.contains(name) && !usage.declared.contains(name))
-    };
-    let is_free = |name: &String| {
-        !top_level.contains(name)
-            && !is_global(name)
-            && !usages
-                .iter()
-                .any(|usage| usage.reads.contains(name) && usage.declared.contains(name))
-    };
-    let mut known = 0;
-    for stmt in &program.body {
-        if let Some(name) = whole(stmt) {
-            exports.whole = Some(name.to_owned());
-            known += 1;
-            continue;
-        }
-        let Some(entries) = assignments(stmt) else { continue };
-        if !matches!(&stmt.kind, StmtKind::Expr(Expr { kind: ExprKind::Assign { target, .. }, .. }) if matches!(&**target, Pattern::Target(target) if exported(target).is_some()))
-        {
-            known += 1;
-        }
-        for (name, value) in entries {
-            let local = match value.name() {
-                Some(local) if top_level.contains(local) => local.to_owned(),
-                _ if is_free(&name) => name.clone(),
-                _ => format!("{name}_"),
-            };
-            exports.dynamic |= exports.local(&name).is_some();
-            let declares =
-                value.name().is_none_or(|value| !top_level.contains(value)) && local == name;
-            let declared_at = declares.then(|| value.span.start.saturating_sub(1));
-            exports.names.push(Export { name, local, declared_at });
-        }
-    }
-    let members: usize = usages.iter().map(|usage| usage.members).sum();
-    exports.dynamic |=
-        mentions != members + known || (exports.whole.is_some() && !exports.names.is_empty());
-    if exports.dynamic {
-        return Exports { dynamic: true, ..Exports::default() };
-    }
-    rewrite(program, &exports, &top_level);
-    exports
-}
-
-fn rewrite(program: &mut Program, exports: &Exports, top_level: &HashSet<String>) {
-    let mut body = Vec::with_capacity(program.body.len());
-    for stmt in std::mem::take(&mut program.body) {
-        if let Some(name) = whole(&stmt) {
-            let kind = StmtKind::Export { name: name.to_owned(), local: name.to_owned() };
-            body.push(Stmt { kind, span: stmt.span });
-            continue;
-        }
-        let Some(entries) = assignments(&stmt) else {
-            body.push(stmt);
-            continue;
-        };
-        let is_literal = matches!(
-            &stmt.kind,
-            StmtKind::Expr(Expr { kind: ExprKind::Assign { target, .. }, .. })
-                if matches!(&**target, Pattern::Target(target) if is_exports(target))
-        );
-        for (name, value) in entries {
-            // the members of `module.exports = { … }` are statements of their own
-            let span = match is_literal {
-                true => crate::syntax::Span {
-                    start: value.span.start.saturating_sub(1),
-                    end: value.span.end,
-                },
-                false => stmt.span,
-            };
-            let local = exports.local(&name).unwrap_or(&name).to_owned();
-            // each export has an offset of its own
-            let mut export_span = crate::syntax::Span { start: value.span.start, end: span.end };
-            if value.name().is_none_or(|value| !top_level.contains(value)) {
-                // the offset of the value is taken by the value itself
-                let at = crate::syntax::Span {
-                    start: value.span.start.saturating_sub(1),
-                    end: value.span.start,
-                };
-                let declarator = Declarator {
-                    pattern: Pattern::Name(Name { text: local.clone(), span: at }),
-                    span: value.span,
-                    init: Some(value),
-                };
-                body.push(Stmt {
-                    kind: StmtKind::Declare(DeclKind::Const, vec![declarator]),
-                    span,
-                });
-                if local == name {
-                    continue;
-                }
-                export_span.start = at.start.saturating_sub(1);
-            }
-            body.push(Stmt { kind: StmtKind::Export { name, local }, span: export_span });
-        }
-    }
-    program.body = body;
-    walk::all(&mut program.body, &mut Renamer(exports));
-}
-
-/// The names that the file declares outside of functions and blocks.
-pub(crate) fn top_level_names(body: &[Stmt]) -> HashSet<String> {
-    let mut usage = NameUsage::default();
-    for stmt in body {
-        match &stmt.kind {
-            StmtKind::Declare(kind, declarators) => {
-                let patterns = declarators.iter().map(|one| Declarator {
-                    pattern: one.pattern.clone(),
-                    init: None,
-                    span: one.span,
-                });
-                let mut copy =
-                    Stmt { kind: StmtKind::Declare(*kind, patterns.collect()), span: stmt.span };
-                walk::stmt(&mut copy, &mut usage);
-            }
-            StmtKind::Function(function) => {
-                usage.declared.extend(function.name.as_ref().map(|name| name.text.clone()))
-            }
-            StmtKind::Class(class) => {
-                usage.declared.extend(class.name.as_ref().map(|name| name.text.clone()))
-            }
-            _ => {}
-        }
-    }
-    usage.declared
+/// Words that may be members, but not variables, in JavaScript; and that Rhai does not reserve.
+fn is_keyword(word: &str) -> bool {
+    let words = ["class", "debugger", "delete", "enum", "extends", "finally", "function", "instanceof", "typeof"];
+    words.contains(&word)
 }

@@ -1,15 +1,26 @@
-//! Translates arangosh JavaScript into Rhai.
+//! Translates arangosh JavaScript into Rhai. Begin with [`translate`].
 //!
-//! [`translate`] converts the text of one file to Rhai and lists constructs without a translation.
+//! A file passes through these steps:
+//!
+//! 1. `parser` reads it into the tree of `syntax`; `project` follows its `requires` to the other files.
+//! 2. `wrapper`, `exports` and `suites` bring it into the shape of a Rhai file: declarations at the top level.
+//! 3. `scopes`, `paths`, `types` and `plan` find out what each name is, and what is certain about it. `interface`
+//!    tells what other modules offer, those of arangosh included.
+//! 4. `emit` builds the tree of `rhai`, which prints it.
 
 mod emit;
 mod exports;
-mod modules;
+mod interface;
 mod names;
 mod numbers;
 mod parser;
+mod paths;
 mod plan;
+mod project;
+mod requires;
+mod rhai;
 mod scopes;
+mod source;
 mod suites;
 mod syntax;
 #[cfg(test)]
@@ -18,175 +29,107 @@ mod types;
 mod walk;
 mod wrapper;
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::io;
+use std::path::{Path, PathBuf};
 
-pub use parser::SyntaxError;
-
-use emit::{Analysis, Emitter, Module, Signature};
-use exports::Exports;
-use scopes::Scopes;
-use syntax::{Program, Span};
-use types::Types;
-
-/// A line of the source, counted from 1.
+/// A line of a file, counted from 1.
 pub type Line = usize;
 
-/// A construct without a translation: the script throws an error there.
+/// Access to the source files.
+pub trait Files: Sync {
+    /// Returns the text of a file.
+    ///
+    /// # Errors
+    /// It cannot be read, or must not be.
+    fn read(&self, file: &Path) -> io::Result<String>;
+
+    /// Returns whether a path is a regular file.
+    fn is_file(&self, path: &Path) -> bool;
+
+    /// Returns the regular files directly in a folder.
+    fn list(&self, folder: &Path) -> Vec<PathBuf>;
+}
+
+/// Where modules are found, besides the folder of the file that requires them.
+#[derive(Debug, Clone)]
+pub struct Search {
+    /// The folders for names such as `@arangodb/testutils/helper`.
+    pub module_path: Vec<PathBuf>,
+    /// arangosh's working directory, as an absolute path. All relative paths are relative to it.
+    pub working_dir: PathBuf,
+}
+
+/// A file that was given to [`translate`], or that one of those needs.
+#[derive(Debug)]
+pub struct TranslatedFile {
+    /// Its absolute path, without `.` and `..`.
+    pub source: PathBuf,
+    /// True if it was given, and not just needed.
+    pub is_root: bool,
+    /// Its number of lines.
+    pub lines: usize,
+    /// The script.
+    pub result: Result<Translation, TranslateError>,
+}
+
+/// A file in Rhai.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct UntranslatedConstruct {
+pub struct Translation {
+    /// The script.
+    pub text: String,
+    /// The places without a translation, by line.
+    pub findings: Vec<Finding>,
+    /// For each line of the script, the line of the JavaScript that it comes from.
+    pub source_lines: Vec<Line>,
+}
+
+/// A place without a translation.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Finding {
     /// Line in the JavaScript file.
     pub line: Line,
-    /// The construct.
+    /// What has no translation.
     pub construct: String,
-    /// Suggested replacement.
+    /// What to do about it.
     pub advice: String,
 }
 
-/// A translated file.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Translation {
-    /// The program in Rhai.
-    pub text: String,
-    /// Constructs without a translation, by line.
-    pub findings: Vec<UntranslatedConstruct>,
-    /// Required files, without extension, relative to the folder of this one.
-    pub requires: Vec<String>,
+/// Why there is no script for a file.
+#[derive(Debug, thiserror::Error)]
+pub enum TranslateError {
+    /// The file cannot be read.
+    #[error("{0}")]
+    Read(io::Error),
+    /// The file has a syntax error, or is nested too deeply.
+    #[error("line {line} is not valid JavaScript")]
+    Syntax {
+        /// The line of the first error.
+        line: Line,
+    },
 }
-
-/// Reads the text of another file, as `require` names it; `None` when there is none.
-pub type Loader<'l> = &'l (dyn Fn(&str) -> Option<String> + Sync);
 
 /// Expressions are translated recursively; this is enough for all that the parser lets through.
 const STACK_BYTES: usize = 256 << 20;
 
-/// Translates a file.
-///
-/// `load` returns the required files, whose exports determine how they are used.
-///
-/// # Errors
-/// The source is not JavaScript.
-pub fn translate(source: &str, load: Loader<'_>) -> Result<Translation, SyntaxError> {
+/// Translates files, and all files that they require or load; each of them once, the roots first.
+pub fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
+    let translate = || project::translate(roots, search, files);
     std::thread::scope(|scope| {
-        let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
-        match thread
-            .spawn_scoped(scope, || translate_here(source, load))
-            .map(std::thread::ScopedJoinHandle::join)
-        {
-            Ok(Ok(translation)) => translation,
-            Ok(Err(panic)) => std::panic::resume_unwind(panic),
-            Err(_) => translate_here(source, load),
+        match std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, translate) {
+            Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+            Err(_) => translate(),
         }
     })
 }
 
-fn translate_here(source: &str, load: Loader<'_>) -> Result<Translation, SyntaxError> {
-    let source = &source.replace("\r\n", "\n");
-    let mut program = parser::parse(source)?;
-    wrapper::unwrap(&mut program);
-    let exports = exports::apply(&mut program);
-    let modules = required_files(&program, load);
-    let test_file = suites::test_file(&program).and_then(|test_file| {
-        let titles = test_file.titles;
-        emit(source, &test_file.program, &exports, &modules, Some((&test_file.functions, titles)))
-    });
-    let is_script = || emit(source, &program, &exports, &modules, None);
-    let (text, mut findings) = test_file.or_else(is_script).unwrap_or_default();
-    findings.sort_by_key(|finding| finding.line);
-    findings.dedup();
-    let requires = modules.into_keys().collect();
-    Ok(Translation { text, findings, requires })
+/// Returns the path of the script for a source: `x.rhai` for `x.js`, and `x.inc.rhai` for `x.inc`.
+pub fn script_path(source: &Path) -> PathBuf {
+    let mut path = without_js(source).into_os_string();
+    path.push(".rhai");
+    path.into()
 }
 
-/// Writes a program in Rhai. `tests`: the functions of a test file, and original names of tests.
-///
-/// `None` if one of these functions cannot be written as such.
-fn emit(
-    source: &str,
-    program: &Program,
-    exports: &Exports,
-    modules: &BTreeMap<String, Option<Module>>,
-    tests: Option<(&HashSet<String>, BTreeMap<String, String>)>,
-) -> Option<(String, Vec<UntranslatedConstruct>)> {
-    let mut scopes = Scopes::of(program, exports);
-    // objects from other files can have methods with the names of built-in ones
-    scopes
-        .methods
-        .extend(modules.values().flatten().flat_map(|module| module.methods.iter().cloned()));
-    let plan = plan::Plan::of(&scopes, exports, file_span(program), tests.is_some());
-    if let Some((functions, _)) = &tests {
-        let is_function = |name: &String| {
-            scopes
-                .bindings
-                .iter()
-                .enumerate()
-                .any(|(id, binding)| binding.name == *name && plan.functions.contains(&id))
-        };
-        if !functions.iter().all(is_function) {
-            return None;
-        }
-    }
-    let types = Types::of(&scopes);
-    let titles = tests.map(|(_, titles)| titles).unwrap_or_default();
-    let analysis = Analysis { scopes: &scopes, types: &types, plan: &plan, exports, modules };
-    Some(Emitter::new(source, program, analysis, titles).program(program))
-}
-
-fn file_span(program: &Program) -> Span {
-    Span { start: 0, end: program.body.last().map_or(0, |last| last.span.end) + 1 }
-}
-
-/// Reads the exports of the required files.
-fn required_files(program: &Program, load: Loader<'_>) -> BTreeMap<String, Option<Module>> {
-    let mut files = BTreeSet::new();
-    let mut body = program.body.clone();
-    walk::all(&mut body, &mut Requires(&mut files));
-    files
-        .into_iter()
-        .map(|file| {
-            let module = load(&file).and_then(|source| module(&source));
-            (file, module)
-        })
-        .collect()
-}
-
-struct Requires<'f>(&'f mut BTreeSet<String>);
-
-impl walk::Visitor for Requires<'_> {
-    fn expr(&mut self, expr: &mut syntax::Expr) {
-        if let syntax::ExprKind::Call { callee, args, .. } = &expr.kind
-            && callee.name() == Some("require")
-            && let Some(syntax::Expr { kind: syntax::ExprKind::Str(name), .. }) = args.first()
-            && let modules::Path::File { file, .. } = modules::required(name)
-        {
-            self.0.insert(file);
-        }
-    }
-}
-
-fn module(source: &str) -> Option<Module> {
-    let mut program = parser::parse(source).ok()?;
-    wrapper::unwrap(&mut program);
-    let exports = exports::apply(&mut program);
-    let scopes = Scopes::of(&program, &exports);
-    let plan = plan::Plan::of(&scopes, &exports, file_span(&program), false);
-    let names = walk::Identifiers::of(&program.body).names;
-    let uses_servers = ["arango", "db", "instanceManager"].iter().any(|name| names.contains(*name));
-    let mut module =
-        Module { exports, uses_servers, methods: scopes.methods.clone(), ..Module::default() };
-    for id in plan.functions.iter().copied() {
-        let Some(function) = scopes.function_of(id) else { continue };
-        let params = function.params.len();
-        let signature = Signature {
-            params,
-            required: plan.required(id, params),
-            has_rest: function.rest.is_some(),
-        };
-
-        let name = &scopes.bindings[id].name;
-        let is_whole = module.exports.whole.as_ref() == Some(name);
-        if is_whole || module.exports.local(name) == Some(name) {
-            module.functions.insert(name.clone(), signature);
-        }
-    }
-    Some(module)
+fn without_js(source: &Path) -> PathBuf {
+    let is_js = source.extension().is_some_and(|extension| extension == "js");
+    if is_js { source.with_extension("") } else { source.to_owned() }
 }

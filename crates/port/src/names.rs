@@ -102,31 +102,14 @@ pub(crate) fn rhai_name(name: &str) -> String {
     }
 }
 
-/// The alias of an imported file.
-pub(crate) fn alias(file: &str) -> String {
-    let last = file.trim_end_matches('/').rsplit('/').next().unwrap_or(file);
-    let name: String = last
-        .chars()
-        .map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '_' })
-        .collect();
-    let name = rhai_name(&name);
-    if name.chars().next().is_some_and(|first| first.is_ascii_digit()) {
-        format!("m{name}")
-    } else {
-        name
-    }
+/// The name in Rhai of an export: a reserved word gets a `_`. `None` if `js::require` would find another one.
+pub(crate) fn export_name(name: &str) -> Option<String> {
+    (is_name(name) && member_name(name) == name).then(|| rhai_name(name))
 }
 
-/// `sortBy` becomes `sort_by`.
-pub(crate) fn snake(name: &str) -> String {
-    let mut out = String::with_capacity(name.len() + 4);
-    for letter in name.chars() {
-        if letter.is_ascii_uppercase() {
-            out.push('_');
-        }
-        out.push(letter.to_ascii_lowercase());
-    }
-    out
+/// The name in JavaScript of an export.
+pub(crate) fn member_name(export: &str) -> &str {
+    export.strip_suffix('_').filter(|word| is_reserved(word)).unwrap_or(export)
 }
 
 /// Returns the singular: `servers` becomes `server`.

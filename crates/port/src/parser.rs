@@ -382,11 +382,24 @@ impl Reader<'_> {
                 let (_, is_static) = method_kind(node);
                 let key = self.key(node.child_by_field_name("property")?);
                 let value = node.child_by_field_name("value").map(|value| self.expr(value));
+                let value = value.map(|value| if is_static || value.is_literal() { value } else { initializer(value) });
                 Some(Member { key, kind: MemberKind::Field, is_static, value, span: span(node) })
             }
-            _ => None,
+            _ => {
+                let value = Some(Expr { kind: ExprKind::Unsupported("a static block"), span: span(node) });
+                let key = Key::Name("block".to_owned());
+                Some(Member { key, kind: MemberKind::Field, is_static: true, value, span: span(node) })
+            }
         }
     }
+}
+
+/// The value of a field is evaluated for each object, like the body of a method.
+fn initializer(value: Expr) -> Expr {
+    let span = value.span;
+    let body = Body::Expr(Box::new(value));
+    let function = Function { name: None, params: Vec::new(), rest: None, body, arrow: false, unsupported: None, span };
+    Expr { kind: ExprKind::Function(Box::new(function)), span }
 }
 
 fn block_of(clause: Node<'_>) -> Option<Node<'_>> {

@@ -1,12 +1,13 @@
 //! Suites of jsunity: a file with one suite becomes a test file, with a function for each test.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 
 use crate::syntax::{
-    Body, Expr, ExprKind, Function, Key, Name, Pattern, Program, Property, Span, Stmt, StmtKind,
+    Body, Declarator, Expr, ExprKind, Function, Key, Name, Pattern, Program, Property, Span, Stmt, StmtKind,
     has_return,
 };
 use crate::walk::{self, Identifiers, Visitor};
+use crate::wrapper::{top_level_names, uses_own_this};
 
 /// Functions of jsunity's suites, and of test files.
 const HOOKS: &[(&str, &str)] = &[
@@ -16,91 +17,97 @@ const HOOKS: &[(&str, &str)] = &[
     ("tearDownAll", "tear_down_all"),
 ];
 
-/// A file whose suite has been replaced by functions.
-pub(crate) struct TestFile {
-    pub(crate) program: Program,
-    /// Original names of tests that do not follow from the names of their functions.
-    pub(crate) titles: BTreeMap<String, String>,
-    /// Names of the functions.
-    pub(crate) functions: HashSet<String>,
+/// A suite whose members have become functions of the file.
+pub(crate) struct Suite {
+    /// The names of the functions, with the name of the test in arangosh where it does not follow from that.
+    pub(crate) functions: BTreeMap<String, Option<String>>,
 }
 
-/// Replaces the suite of a file by its functions.
+impl Suite {
+    /// Returns whether the test runner would call a function that is no member of the suite.
+    pub(crate) fn would_run(&self, name: &str) -> bool {
+        let is_special = name.starts_with("test_") || name == "cluster" || HOOKS.iter().any(|(_, hook)| *hook == name);
+        is_special && !self.functions.contains_key(name)
+    }
+}
+
+/// Replaces the suite of a file by its statements and a function for each member.
 ///
 /// `None` if the file has no suite, or several, or one whose tests are not listed in an object literal.
-pub(crate) fn test_file(program: &Program) -> Option<TestFile> {
+pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
     let mut body = program.body.clone();
     let mut runs = RunCallCounter::default();
     walk::all(&mut body, &mut runs);
-    let run_at = body.iter().position(|stmt| run_argument(stmt).is_some())?;
-    if runs.0 != 1 {
-        return None;
-    }
-    let (suite_at, mut function) = match &run_argument(&body[run_at])?.kind {
-        ExprKind::Function(function) => (run_at, (**function).clone()),
-        ExprKind::Name(name) => {
-            let at = body.iter().position(|stmt| {
-                matches!(&stmt.kind, StmtKind::Function(one) if one.name.as_ref().is_some_and(|own| own.text == *name))
-            })?;
-            let StmtKind::Function(function) = &body[at].kind else { return None };
-            (at, function.clone())
-        }
-        _ => return None,
+    let run_at = body.iter().position(|stmt| run_argument(stmt).is_some()).filter(|_| runs.0 == 1)?;
+
+    let argument = run_argument(&body[run_at])?;
+    let name = argument.name().map(str::to_owned);
+    let (suite_at, function) = match &name {
+        Some(name) => body.iter().enumerate().find_map(|(at, stmt)| Some((at, declared_function(stmt, name)?)))?,
+        None => (run_at, argument.function()?),
     };
-    let between = body.get(suite_at + 1..run_at).unwrap_or_default();
-    let Body::Block(statements, _) = &mut function.body else { return None };
-    let is_movable = between.iter().all(is_inert) || statements.iter().rev().skip(1).all(is_inert);
-    if !function.params.is_empty() || function.unsupported.is_some() || !is_movable {
-        return None;
-    }
-    let StmtKind::Return(Some(Expr { kind: ExprKind::Object(members), .. })) =
-        statements.pop()?.kind
-    else {
-        return None;
-    };
-    if statements.iter().any(has_return) {
-        return None;
-    }
-    let declared = crate::exports::top_level_names(statements);
-    let mut titles = BTreeMap::new();
-    let mut functions = HashSet::new();
-    let mut moved = std::mem::take(statements);
+    let (mut moved, members) = statements_and_members(function)?;
+
+    // the statements of the suite now run where it is declared, and not where it is called
+    let is_movable = suite_at <= run_at
+        && (body.iter().take(run_at).skip(suite_at + 1).all(Stmt::is_inert) || moved.iter().all(Stmt::is_inert));
+    let declared = top_level_names(&moved);
+    let mut functions = BTreeMap::new();
     for member in members {
-        let (name, title, stmt) = member_function(member)?;
-        if !functions.insert(name.clone()) {
+        let (name, title, stmt) = member_function(member.clone())?;
+        if functions.insert(name, title).is_some() {
             return None;
         }
-        titles.extend(title.map(|title| (name, title)));
         moved.push(stmt);
     }
-    let inner = Identifiers::of(&moved);
-    let suite_name = function.name.as_ref().map(|name| name.text.clone());
+
     // the rest of the file must not know the names that become its own
-    let mut rest = body.clone();
-    rest.remove(run_at);
-    if suite_at != run_at {
-        rest.remove(suite_at);
-    }
-    let outer = Identifiers::of(&rest);
-    let is_free = |name: &String| !outer.names.contains(name);
-    let is_alone = suite_name.is_none_or(|name| is_free(&name) && !inner.names.contains(&name));
-    if inner.uses_this
-        || !is_alone
-        || !declared.iter().all(is_free)
-        || functions.iter().any(|name| !is_free(name) || declared.contains(name))
+    let others = body.iter().enumerate().filter(|(at, _)| ![suite_at, run_at].contains(at));
+    let outer = Identifiers::of(&others.map(|(_, stmt)| stmt.clone()).collect::<Vec<_>>()).names;
+    let inner = Identifiers::of(std::slice::from_ref(&body[suite_at])).uses;
+    let is_known = |name: &String| outer.contains(name) || inner.contains(name);
+    if !is_movable
+        || name.iter().chain(functions.keys()).any(is_known)
+        || declared.iter().any(|name| outer.contains(name) || functions.contains_key(name))
     {
         return None;
     }
+
     let run = run_tests(&body[run_at]);
     if suite_at == run_at {
         moved.push(run);
-        body.splice(run_at..=run_at, moved);
     } else {
         body[run_at] = run;
-        body.splice(suite_at..=suite_at, moved);
     }
-    let program = Program { body, comments: program.comments.clone() };
-    Some(TestFile { program, titles, functions })
+    body.splice(suite_at..=suite_at, moved);
+    program.body = body;
+    Some(Suite { functions })
+}
+
+/// `function name () { … }` or `const name = function () { … };`
+fn declared_function<'s>(stmt: &'s Stmt, name: &str) -> Option<&'s Function> {
+    match &stmt.kind {
+        StmtKind::Function(function) => function.name.as_ref().filter(|own| own.text == name).map(|_| function),
+        StmtKind::Declare(_, declarators) => match declarators.as_slice() {
+            [Declarator { pattern: Pattern::Name(own), init, .. }] if own.text == name => init.as_ref()?.function(),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+/// The parts of a function that ends by returning an object literal, whose members do not use each other.
+fn statements_and_members(function: &Function) -> Option<(Vec<Stmt>, &[Property])> {
+    let Body::Block(body, _) = &function.body else { return None };
+    let (last, statements) = body.split_last()?;
+    let StmtKind::Return(Some(Expr { kind: ExprKind::Object(members), .. })) = &last.kind else { return None };
+
+    let uses_this = |member: &Property| {
+        let Property::Value { value, .. } = member else { return false };
+        matches!(value.function(), Some(Function { body: Body::Block(body, _), .. }) if uses_own_this(body))
+    };
+    let is_plain = function.params.is_empty() && function.unsupported.is_none() && !statements.iter().any(has_return);
+    (is_plain && !uses_own_this(body) && !members.iter().any(uses_this)).then(|| (statements.to_vec(), &members[..]))
 }
 
 /// `suite` of the statement `jsunity.run(suite);`.
@@ -132,31 +139,6 @@ fn run_tests(stmt: &Stmt) -> Stmt {
     stmt
 }
 
-/// Returns whether the moment at which a statement runs makes no difference.
-fn is_inert(stmt: &Stmt) -> bool {
-    match &stmt.kind {
-        StmtKind::Function(_) | StmtKind::Empty => true,
-        StmtKind::Expr(expr) => matches!(expr.kind, ExprKind::Str(_)),
-        StmtKind::Declare(_, declarators) => declarators.iter().all(|one| match &one.init {
-            None => true,
-            Some(init) => match &init.kind {
-                ExprKind::Call { callee, .. } => callee.name() == Some("require"),
-                ExprKind::Array(items) => items.is_empty(),
-                ExprKind::Object(members) => members.is_empty(),
-                ExprKind::Str(_)
-                | ExprKind::Number(_)
-                | ExprKind::Bool(_)
-                | ExprKind::Null
-                | ExprKind::Undefined
-                | ExprKind::Regex { .. }
-                | ExprKind::Function(_) => true,
-                _ => false,
-            },
-        }),
-        _ => false,
-    }
-}
-
 /// The function of a member of a suite: its name, the name of the test if it differs, and its declaration.
 fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
     let Property::Value { key: Key::Name(key), value, span, .. } = member else { return None };
@@ -169,6 +151,8 @@ fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
     let hook = HOOKS.iter().find(|(name, _)| *name == key).map(|(_, hook)| (*hook).to_owned());
     let max_params = usize::from(matches!(key.as_str(), "setUp" | "tearDown"));
     if function.params.len() > max_params
+        || function.unsupported.is_some()
+        || function.name.as_ref().is_some_and(|own| own.text != key)
         || function.rest.is_some()
         || function.params.iter().any(|param| !matches!(param, Pattern::Name(_)))
         || hook.is_none() && !key.starts_with("test")

@@ -104,11 +104,6 @@ pub(crate) enum StmtKind {
     Labeled(String, Box<Stmt>),
     Block(Vec<Stmt>),
     Empty,
-    /// `exports.name = local`
-    Export {
-        name: String,
-        local: String,
-    },
     /// Syntax without a translation, with its name.
     Unsupported(&'static str),
 }
@@ -287,7 +282,38 @@ pub(crate) enum ExprKind {
     Unsupported(&'static str),
 }
 
+impl Pattern {
+    /// The names that it declares or assigns to.
+    pub(crate) fn names(&self) -> Vec<&Name> {
+        match self {
+            Self::Name(name) => vec![name],
+            Self::Object { entries, rest } => {
+                entries.iter().map(|entry| &entry.value).chain(rest.as_deref()).flat_map(Self::names).collect()
+            }
+            Self::Array { items, rest } => items.iter().flatten().chain(rest.as_deref()).flat_map(Self::names).collect(),
+            Self::Default(inner, _) => inner.names(),
+            Self::Target(_) => Vec::new(),
+        }
+    }
+}
+
 impl Stmt {
+    pub(crate) fn is_empty(&self) -> bool {
+        matches!(self.kind, StmtKind::Empty)
+    }
+
+    /// Returns whether the moment at which it runs makes no difference.
+    pub(crate) fn is_inert(&self) -> bool {
+        match &self.kind {
+            StmtKind::Function(_) | StmtKind::Empty => true,
+            StmtKind::Expr(expr) => expr.is_literal(),
+            StmtKind::Declare(_, declarators) => declarators.iter().all(|declarator| {
+                matches!(declarator.pattern, Pattern::Name(_)) && declarator.init.as_ref().is_none_or(Expr::is_inert)
+            }),
+            _ => false,
+        }
+    }
+
     pub(crate) fn is_loop(&self) -> bool {
         matches!(
             self.kind,
@@ -300,6 +326,55 @@ impl Stmt {
 }
 
 impl Expr {
+    /// Returns whether it is a primitive value.
+    pub(crate) fn is_literal(&self) -> bool {
+        use ExprKind::{Bool, Null, Number, Str, Undefined};
+        matches!(self.kind, Bool(_) | Null | Number(_) | Str(_) | Undefined)
+    }
+
+    /// Returns whether its evaluation runs no code.
+    pub(crate) fn is_inert(&self) -> bool {
+        match &self.kind {
+            ExprKind::Name(_) | ExprKind::Regex { .. } | ExprKind::Function(_) => true,
+            ExprKind::Array(items) => items.is_empty(),
+            ExprKind::Object(members) => members.is_empty(),
+            _ => self.is_literal(),
+        }
+    }
+
+    /// Returns whether it can be repeated: it has no effects and costs nothing.
+    pub(crate) fn is_simple(&self) -> bool {
+        match &self.kind {
+            ExprKind::Name(_) | ExprKind::This => true,
+            ExprKind::Member { object, optional: false, .. } => object.is_simple(),
+            ExprKind::Index { object, index, optional: false } => object.is_simple() && index.is_simple(),
+            _ => self.is_literal(),
+        }
+    }
+
+    pub(crate) fn is_spread(&self) -> bool {
+        matches!(self.kind, ExprKind::Spread(_))
+    }
+
+    /// What a member, an index or a call follows, and whether by `?.`.
+    pub(crate) fn link(&self) -> Option<(&Expr, bool)> {
+        match &self.kind {
+            ExprKind::Member { object, optional, .. }
+            | ExprKind::Index { object, optional, .. }
+            | ExprKind::Call { callee: object, optional, .. } => Some((object, *optional)),
+            _ => None,
+        }
+    }
+
+    /// The name that a chain of members begins with.
+    pub(crate) fn root(&self) -> Option<&Expr> {
+        match &self.kind {
+            ExprKind::Name(_) | ExprKind::This => Some(self),
+            ExprKind::Member { object, .. } | ExprKind::Index { object, .. } => object.root(),
+            _ => None,
+        }
+    }
+
     pub(crate) fn name(&self) -> Option<&str> {
         match &self.kind {
             ExprKind::Name(name) => Some(name),

@@ -11,14 +11,9 @@ pub(crate) trait Visitor {
     fn expr(&mut self, _expr: &mut Expr) {}
     /// A name that is declared or assigned to in a pattern.
     fn name(&mut self, _name: &mut Name) {}
-    /// Called with the operand of each `throw`.
-    fn thrown(&mut self, _value: &Expr) {}
 }
 
 pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
-    if let StmtKind::Throw(value) = &node.kind {
-        visitor.thrown(value);
-    }
     match &mut node.kind {
         StmtKind::Expr(value) | StmtKind::Throw(value) | StmtKind::Return(Some(value)) => {
             expr(value, visitor)
@@ -185,7 +180,8 @@ pub(crate) fn expr(node: &mut Expr, visitor: &mut impl Visitor) {
 #[derive(Default)]
 pub(crate) struct Identifiers {
     pub(crate) names: HashSet<String>,
-    pub(crate) uses_this: bool,
+    /// Those that are read.
+    pub(crate) uses: HashSet<String>,
 }
 
 impl Identifiers {
@@ -199,7 +195,7 @@ impl Identifiers {
 impl Visitor for Identifiers {
     fn expr(&mut self, expr: &mut Expr) {
         self.names.extend(expr.name().map(str::to_owned));
-        self.uses_this |= matches!(expr.kind, ExprKind::This);
+        self.uses.extend(expr.name().map(str::to_owned));
     }
 
     fn name(&mut self, name: &mut Name) {

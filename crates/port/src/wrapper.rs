@@ -1,49 +1,60 @@
 //! Unwraps files that consist of one function that is called at once: `(function () { … }());`.
 
-use crate::exports::top_level_names;
+use std::collections::HashSet;
+
+use crate::scopes::{BindingKind, FILE, Scopes};
 use crate::syntax::{Body, Expr, ExprKind, Program, Stmt, StmtKind, has_return};
 use crate::walk::Identifiers;
 
 /// Replaces the call by the statements of the function, so that its functions are those of the file.
 pub(crate) fn unwrap(program: &mut Program) {
-    let is_call =
-        |stmt: &Stmt| matches!(&stmt.kind, StmtKind::Expr(expr) if called_body(expr).is_some());
-    let Some(at) = program.body.iter().position(is_call) else { return };
-    let StmtKind::Expr(call) = &program.body[at].kind else { return };
-    let Some(body) = called_body(call) else { return };
-    let (last, others) = match body.split_last() {
-        Some((last, others)) => (last, others),
-        None => return,
-    };
-    let mut rest = program.body.clone();
-    rest.remove(at);
-    let outer = Identifiers::of(&rest);
-    // only the end of the file may return
-    let returns = has_return(last)
-        && (at + 1 < program.body.len() || !matches!(last.kind, StmtKind::Return(_)));
-    if rest.iter().any(is_call)
-        || others.iter().any(has_return)
-        || returns
-        || Identifiers::of(body).uses_this
-        || top_level_names(body).iter().any(|name| outer.names.contains(name))
-    {
+    let mut calls = program.body.iter().enumerate().filter_map(|(at, stmt)| Some((at, wrapped(stmt)?)));
+    let (Some((at, body)), None) = (calls.next(), calls.next()) else { return };
+
+    // a `return` would end the file
+    let is_last = at + 1 == program.body.len();
+    if !is_last && body.iter().any(has_return) {
         return;
     }
+
+    let others = [&program.body[..at], &program.body[at + 1..]].concat();
+    let outer = Identifiers::of(&others).names;
+    if top_level_names(body).iter().any(|name| outer.contains(name)) {
+        return;
+    }
+
     let body = body.to_vec();
     program.body.splice(at..=at, body);
 }
 
-/// The statements of a function without parameters that an expression calls.
-fn called_body(call: &Expr) -> Option<&[Stmt]> {
-    let ExprKind::Call { callee, args, .. } = &call.kind else { return None };
-    let function = callee.function().filter(|function| {
-        args.is_empty()
-            && function.params.is_empty()
-            && function.rest.is_none()
-            && function.unsupported.is_none()
-    })?;
-    match &function.body {
-        Body::Block(body, _) => Some(body),
-        Body::Expr(_) => None,
-    }
+/// The statements of a function that a statement calls without arguments, if they mean the same in its place.
+fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
+    let StmtKind::Expr(Expr { kind: ExprKind::Call { callee, args, .. }, .. }) = &stmt.kind else { return None };
+    let (function, keeps_this) = match (callee.member(), args.as_slice()) {
+        (Some((function, "call")), [Expr { kind: ExprKind::This, .. }]) => (function.function()?, true),
+        (None, []) => (callee.function()?, false),
+        _ => return None,
+    };
+
+    let Body::Block(body, _) = &function.body else { return None };
+    let is_plain = function.params.is_empty() && function.rest.is_none() && function.unsupported.is_none();
+    let inner = Identifiers::of(body);
+    let calls_itself = function.name.as_ref().is_some_and(|name| inner.names.contains(&name.text));
+    (is_plain && !calls_itself && (keeps_this || !uses_own_this(body))).then_some(body)
+}
+
+/// Returns whether statements use the `this` of the function that they are in.
+pub(crate) fn uses_own_this(body: &[Stmt]) -> bool {
+    let program = Program { body: body.to_vec(), comments: Vec::new() };
+    Scopes::of(&program).functions[FILE].uses_this
+}
+
+/// The names that statements declare for the function around them.
+pub(crate) fn top_level_names(body: &[Stmt]) -> HashSet<String> {
+    let program = Program { body: body.to_vec(), comments: Vec::new() };
+    let scopes = Scopes::of(&program);
+    let own = scopes.bindings.iter().enumerate().filter(|(id, binding)| {
+        scopes.is_top_level(*id) || binding.function == FILE && binding.kind == BindingKind::Var
+    });
+    own.map(|(_, binding)| binding.name.clone()).collect()
 }

@@ -1,199 +1,115 @@
-//! Callbacks that become the bodies of loops.
+//! Callbacks that become the bodies of loops: `list.forEach(x => { … })` and `_.each(list, function (x) { … })`.
 
-use super::code::{ATOM, Code};
-use super::expressions::is_simple;
-use super::loops::returns_inside_loop;
-use super::{Emitter, Frame};
-use crate::modules::Path;
-use crate::names::singular;
-use crate::scopes::{BindingId, FunctionId, Parent};
-use crate::syntax::{Body, Expr, ExprKind, Function, Pattern, StmtKind};
+use super::Emitter;
+use super::jumps::FrameKind;
+use super::loops::Head;
+use super::patterns::Mode;
+
+use crate::scopes::{FunctionId, Parent};
+use crate::syntax::{Body, Expr, ExprKind, Function, StmtKind};
 use crate::types::ARRAY;
 
 /// A call that loops over a collection.
 pub(super) struct Iteration<'a> {
     collection: &'a Expr,
-    pub(super) callback: &'a Function,
+    callback: &'a Function,
     is_lodash: bool,
 }
 
 impl<'a> Emitter<'a> {
-    /// `list.forEach(x => { … })` and `_.each(list, function (x) { … })` become loops.
+    /// Adds the loop that a call becomes; false if it stays a call.
     pub(super) fn callback_loop(&mut self, call: &'a Expr) -> bool {
-        let Some(iteration) = self.iteration(call) else { return false };
-        let Iteration { collection, callback, is_lodash } = iteration;
+        let Some(iteration) = self.loop_of(call) else { return false };
+        let Iteration { collection, callback, .. } = iteration;
 
-        match callback.params.as_slice() {
-            [entry] if !is_lodash => match self.entries_loop(entry, collection) {
-                Some((key, value, object)) => self.keys_loop(&key, value, object),
-                None => self.elements_loop(&iteration),
-            },
-            [_, _, ..] if is_lodash && !self.types.expr(collection).is(ARRAY) => {
-                self.members_loop(&iteration);
-            }
-            _ => self.elements_loop(&iteration),
-        }
-        self.callback_body(callback, is_lodash);
+        let entries = match callback.params.as_slice() {
+            [entry] => self.entries_head(entry, collection, callback.span, Mode::Declare),
+            _ => None,
+        };
+        let head = entries.unwrap_or_else(|| self.elements_head(&iteration));
+
+        let outer = std::mem::replace(&mut self.at.function, self.scopes.id_of(callback));
+        self.push_for(head, FrameKind::Callback, Vec::new(), |this, tail| match &callback.body {
+            Body::Block(body, span) => this.braces(body, *span, tail),
+            Body::Expr(value) => this.effect(value),
+        });
+        self.at.function = outer;
         true
     }
 
-    /// The loop that a call is certain to become: nothing uses its result.
-    pub(super) fn loop_of(&self, call: &'a Expr) -> Option<Iteration<'a>> {
-        let is_statement = match self.scopes.parent(call) {
-            Parent::Stmt(stmt) => matches!(stmt.kind, StmtKind::Expr(_)),
-            Parent::Result(id) => self.scopes.functions[id]
-                .function
-                .is_some_and(|function| matches!(function.body, Body::Expr(_))),
-            _ => false,
+    fn elements_head(&mut self, iteration: &Iteration<'a>) -> Head {
+        let Iteration { collection, callback, is_lodash } = *iteration;
+        let list = self.value(collection);
+        let list = match self.types.expr(collection).is(ARRAY) {
+            true => list,
+            // lodash takes missing collections for empty ones
+            false if is_lodash => self.call_builtin("lodash.values", [list].into()),
+            // a loop over a `Map` would get pairs
+            false => list.method("values", []),
         };
-        self.iteration(call).filter(|_| is_statement)
+
+        let Some(element) = callback.params.first() else {
+            return Head { element: self.unused_name("_element"), index: None, list, start: Vec::new() };
+        };
+        let mut head = self.head(list, (element, collection), Mode::Declare);
+        if let Some(index) = callback.params.get(1).filter(|index| self.is_used(index)) {
+            let (name, start) = self.loop_variable(index, "index", Mode::Declare);
+            head.index = Some(name);
+            head.start.extend(start);
+        }
+        head
     }
 
     /// Returns whether a function is a callback that becomes the body of a loop.
     pub(super) fn is_loop_body(&self, id: FunctionId) -> bool {
-        let Some(Parent::Expr(call)) =
-            self.scopes.functions[id].expr.map(|expr| self.scopes.parent(expr))
-        else {
+        let Some(Parent::Expr(call)) = self.scopes.functions[id].expr.map(|expr| self.scopes.parent(expr)) else {
             return false;
         };
         self.loop_of(call).is_some_and(|iteration| self.scopes.id_of(iteration.callback) == id)
     }
 
-    /// The loop that a call can become.
-    fn iteration(&self, call: &'a Expr) -> Option<Iteration<'a>> {
-        let ExprKind::Call { callee, args, .. } = &call.kind else { return None };
-        let path = self.scopes.path(callee);
-        let (collection, callback) =
-            match (path.as_ref().and_then(Path::known), &callee.kind, args.as_slice()) {
-                (Some("lodash.each" | "lodash.forEach"), _, [collection, callback]) => {
-                    (collection, callback)
-                }
-                (_, ExprKind::Member { object, name, optional: false }, [callback])
-                    if path.is_none()
-                        && name == "forEach"
-                        && !self.scopes.methods.contains(name) =>
-                {
-                    (&**object, callback)
-                }
-                _ => return None,
-            };
-
-        let (callback, is_lodash) = (callback.function()?, path.is_some());
-        // the callback of a `Map` gets a key where that of an array gets the index
-        let max_params =
-            if self.types.expr(collection).is(ARRAY) { 3 } else { 1 + usize::from(is_lodash) };
-        (callback.params.len() <= max_params && self.can_be_loop(callback)).then_some(Iteration {
-            collection,
-            callback,
-            is_lodash,
-        })
-    }
-
-    /// Returns whether the body of a callback can become the body of a loop.
-    fn can_be_loop(&self, function: &Function) -> bool {
-        let info = self.scopes.info(function);
-        let returns_in_loop = match &function.body {
-            Body::Block(body, _) => body.iter().any(|stmt| returns_inside_loop(stmt, false)),
-            Body::Expr(_) => false,
+    /// The loop that a call becomes.
+    pub(super) fn loop_of(&self, call: &'a Expr) -> Option<Iteration<'a>> {
+        let ExprKind::Call { callee, args, optional: false } = &call.kind else { return None };
+        let (collection, callback, is_lodash) = match (&callee.kind, args.as_slice()) {
+            (ExprKind::Member { object, name, optional: false }, [callback])
+                if name == "forEach" && !self.scopes.methods.contains(name) && self.scopes.path(callee).is_none() =>
+            {
+                (&**object, callback.function()?, false)
+            }
+            (_, [collection, callback])
+                if matches!(self.scopes.builtin(callee).as_deref(), Some("lodash.each" | "lodash.forEach")) =>
+            {
+                (collection, callback.function()?, true)
+            }
+            _ => return None,
         };
-        function.unsupported.is_none()
-            && function.rest.is_none()
+
+        let info = self.scopes.info(callback);
+        let mut links = std::iter::successors(collection.link(), |(object, _)| object.link());
+        // the callback of a `Map` or an object gets a key where that of an array gets the index
+        let max_params = if self.types.expr(collection).is(ARRAY) { 2 } else { 1 };
+        let is_loop = self.is_statement(call)
+            && callback.params.len() <= max_params
+            && callback.unsupported.is_none()
+            && callback.rest.is_none()
+            && callback.name.is_none()
             && !info.uses_arguments
-            && (function.arrow || !info.uses_this)
-            && !returns_in_loop
+            && (callback.arrow || !info.uses_this)
+            // lodash stops at false
+            && !(is_lodash && info.returns.iter().any(Option::is_some))
+            && !collection.is_spread()
+            && !links.any(|(_, optional)| optional)
+            && (collection.root().is_none() || !self.is_mutated_in(collection, callback.span));
+        is_loop.then_some(Iteration { collection, callback, is_lodash })
     }
 
-    /// Begins a loop over the names and values of an object, or the indexes and elements of an array.
-    fn members_loop(&mut self, iteration: &Iteration<'a>) {
-        let (value, key) = (&iteration.callback.params[0], &iteration.callback.params[1]);
-        let collection = self.collection(iteration.collection);
-        let keys;
-        let object = if is_simple(iteration.collection) {
-            keys = format!("{}.keys()", collection.at(ATOM));
-            self.value(iteration.collection).at(ATOM)
-        } else {
-            let name = self.unused_name("all");
-            self.line(&format!("let {name} = {};", collection.text));
-            keys = format!("{name}.keys()");
-            name
-        };
-        let variable = self.variable_of(key);
-        let key = self.param_name(key, iteration.collection);
-        self.line(&format!("for {key} in {keys} {{"));
-        self.copy_loop_variable(variable);
-        if self.pattern_is_used(value) {
-            let member = format!("{object}[{key}]");
-            self.indented(|this| this.destructure(value, &member, true));
+    /// Returns whether an expression becomes a statement: also the result of a callback that becomes a loop does.
+    pub(super) fn is_statement(&self, expr: &Expr) -> bool {
+        match self.scopes.parent(expr) {
+            Parent::Stmt(stmt) => matches!(stmt.kind, StmtKind::Expr(_)),
+            Parent::Result(function) => self.is_loop_body(function),
+            _ => false,
         }
-    }
-
-    /// Begins a loop over the elements of an array, or the values of an object.
-    fn elements_loop(&mut self, iteration: &Iteration<'a>) {
-        let Iteration { collection, callback, is_lodash } = *iteration;
-        let params = &callback.params;
-        let of = self.types.expr(collection);
-        let mut list = if of.is(ARRAY) {
-            self.value(collection)
-        } else {
-            // a loop over a `Map` would get pairs
-            let collection =
-                if is_lodash { self.collection(collection) } else { self.value(collection) };
-            Code::atom(format!("{}.values()", collection.at(ATOM)))
-        };
-        // the third argument is the array itself
-        if let Some(Pattern::Name(whole)) = params.get(2) {
-            let whole = self.declared_name(whole.span.start, &whole.text);
-            self.line(&format!("let {whole} = {};", list.text));
-            list = Code::atom(whole);
-        }
-        let element = match params.first() {
-            Some(element) => self.param_name(element, collection),
-            None => "unused".to_owned(),
-        };
-        match params.get(1).filter(|index| self.pattern_is_used(index)) {
-            Some(index) => {
-                let index = self.param_name(index, collection);
-                self.line(&format!("for ({element}, {index}) in {} {{", list.text));
-            }
-            None => self.line(&format!("for {element} in {} {{", list.text)),
-        }
-        params.iter().take(2).for_each(|param| self.copy_loop_variable(self.variable_of(param)));
-        if let Some(pattern) = params.first().filter(|first| !matches!(first, Pattern::Name(_))) {
-            self.indented(|this| this.destructure(pattern, &element, true));
-        }
-    }
-
-    fn variable_of(&self, param: &Pattern) -> Option<BindingId> {
-        let Pattern::Name(name) = param else { return None };
-        self.scopes.binding_at(name.span.start)
-    }
-
-    /// The name of a callback's parameter; for a pattern, the singular of the collection.
-    fn param_name(&mut self, param: &'a Pattern, collection: &Expr) -> String {
-        match param {
-            Pattern::Name(name) => self.declared_name(name.span.start, &name.text),
-            _ => {
-                let wanted = singular(collection).unwrap_or_else(|| "entry".to_owned());
-                self.unused_name(&wanted)
-            }
-        }
-    }
-
-    /// The body of a callback, as that of a loop. `stops`: `return false` ends the loop.
-    fn callback_body(&mut self, function: &'a Function, stops: bool) {
-        self.frames.push(Frame::Callback { stops });
-        match &function.body {
-            Body::Block(body, span) => {
-                let text = self.block_text(body, *span, true);
-                self.out.push_str(&text);
-            }
-            Body::Expr(value) => self.indented(|this| {
-                if !stops || !this.end_if_false(value) {
-                    this.effect(value);
-                }
-            }),
-        }
-        self.frames.pop();
-        self.line("}");
     }
 }

@@ -6,8 +6,9 @@
 //! * all rounds of a `for` loop have the same variable.
 
 use super::Emitter;
-use super::loops::root;
-use crate::scopes::{BindingId, BindingKind, FILE, FunctionId, Parent};
+use super::effects::is_listed;
+use crate::rhai;
+use crate::scopes::{BindingId, BindingKind, FunctionId, Parent};
 use crate::syntax::{Expr, ExprKind, Function, Property, Span};
 use crate::types::{FUNCTION, INT};
 
@@ -24,10 +25,6 @@ const SIMPLE_METHODS: &str = "add at charAt charCodeAt clear concat delete endsW
 /// Methods that become functions of `js`, which get a copy of the variable.
 const FUNCTION_METHODS: &str = "apply bind call match replace replaceAll split";
 
-fn is_listed(names: &str, name: &str) -> bool {
-    names.split_whitespace().any(|listed| listed == name)
-}
-
 /// The closures through which code can get at a variable.
 #[derive(Default)]
 struct Access {
@@ -42,18 +39,10 @@ impl<'a> Emitter<'a> {
     pub(super) fn is_captured(&self, id: BindingId) -> bool {
         let binding = &self.scopes.bindings[id];
         binding.references.iter().any(|reference| {
-            let mut functions = self.functions_between(reference.function, binding.function);
+            let mut functions = self.scopes.functions_between(reference.function, binding.function);
             !functions.clone().any(|function| self.is_named_function(function))
                 && functions.any(|function| !self.is_loop_body(function))
         })
-    }
-
-    /// Declares a loop variable anew if a closure may use it after its round.
-    pub(super) fn copy_loop_variable(&mut self, id: Option<BindingId>) {
-        if let Some(id) = id.filter(|id| self.outlives_round(*id)) {
-            let name = self.plan.name(id);
-            self.indented(|this| this.line(&format!("let {name} = {name};")));
-        }
     }
 
     /// Returns whether each round of a loop has a variable of its own, and a closure may keep it.
@@ -61,8 +50,7 @@ impl<'a> Emitter<'a> {
         let binding = &self.scopes.bindings[id];
         binding.kind != BindingKind::Var
             && binding.references.iter().any(|reference| {
-                !self
-                    .functions_between(reference.function, binding.function)
+                !self.scopes.functions_between(reference.function, binding.function)
                     .all(|function| self.is_called_at_once(function))
             })
     }
@@ -79,18 +67,9 @@ impl<'a> Emitter<'a> {
         self.chain_races(expr, None)
     }
 
-    /// As [`Self::needs_copy`], for a variable of another file, which Rhai locks only to index it.
-    pub(super) fn needs_copy_of_export(&self, expr: &'a Expr) -> bool {
-        let is_indexed = matches!(
-            self.scopes.parent(expr),
-            Parent::Expr(Expr { kind: ExprKind::Index { .. }, .. })
-        );
-        is_indexed && self.chain_races(expr, None)
-    }
-
     /// Returns whether the value in `object.member = value` may be a closure that has captured the locked variable.
     pub(super) fn assignment_races(&mut self, target: &'a Expr, value: &Expr) -> bool {
-        let Some(root) = root(target) else { return false };
+        let Some(root) = target.root() else { return false };
         let variable = self.scopes.binding_of(root);
         if !self.may_hold_closure(value, variable) {
             return false;
@@ -98,15 +77,15 @@ impl<'a> Emitter<'a> {
 
         match variable {
             Some(id) => self.is_variable(id) && self.is_captured(id) && self.access(id).is_open,
-            None => matches!(root.kind, ExprKind::This) && self.this() == "self",
+            None => matches!(root.kind, ExprKind::This) && self.this() != rhai::Expr::name("this"),
         }
     }
 
     /// Returns whether the variable with a closure may be used again while that closure runs.
-    pub(super) fn is_reentrant(&self, id: BindingId, function: &Function) -> bool {
+    pub(super) fn is_reentrant(&self, id: BindingId, function: &Function, call: Span) -> bool {
         // a function expression that has a name of its own
         let is_own_name = self.scopes.bindings[id].function == self.scopes.id_of(function);
-        is_own_name || self.is_captured(id) && self.is_reached_from(id, function.span)
+        is_own_name || self.is_captured(id) && (self.is_reached_from(id, function.span) || self.is_reached_from(id, call))
     }
 
     /// Returns whether the code in a part of the source may assign to a variable.
@@ -121,24 +100,8 @@ impl<'a> Emitter<'a> {
                 && self.scopes.calls_in(span).any(|call| self.may_run_script(call))
                 && self.is_reached_from(id, span)
         };
-        let references = binding.references.iter();
-        let mut writes = references
-            .filter(|reference| reference.expr.is_none_or(|expr| self.scopes.is_written(expr)));
-        writes.any(|write| {
+        self.writes(id).any(|write| {
             span.contains(write.at) || write.function != binding.function && calls_closure()
-        })
-    }
-
-    /// Returns whether it shows that Rhai evaluates the arguments of a method, or an index, before the object.
-    pub(super) fn must_precede(&self, object: &Expr, operands: &[Expr]) -> bool {
-        let changes = |expr: &Expr, other: &Expr| {
-            let variable = root(other).and_then(|root| self.scopes.binding_of(root));
-            variable.is_some_and(|id| self.is_changed_by(id, expr.span))
-        };
-        operands.iter().filter(|operand| operand.function().is_none()).any(|operand| {
-            self.has_effects(object) && self.has_effects(operand)
-                || changes(operand, object)
-                || changes(object, operand)
         })
     }
 
@@ -215,7 +178,7 @@ impl<'a> Emitter<'a> {
         while let Some(binding) = pending.pop().map(|id| &self.scopes.bindings[id]) {
             let references = binding.references.iter();
             let closures = references
-                .flat_map(|reference| self.functions_between(reference.function, binding.function));
+                .flat_map(|reference| self.scopes.functions_between(reference.function, binding.function));
             for closure in closures.filter(|closure| !self.is_called_at_once(*closure)) {
                 let function = self.scopes.functions[closure].function;
                 let only_called =
@@ -237,31 +200,25 @@ impl<'a> Emitter<'a> {
     fn is_called_at_once(&self, function: FunctionId) -> bool {
         self.scopes.call_with(function).is_some_and(|(callee, _)| match self.scopes.path(callee) {
             Some(path) => {
-                path.known().is_some_and(|path| path.starts_with("lodash.") || path == "Array.from")
+                path.builtin().is_some_and(|path| path.starts_with("lodash.") || path == "Array.from")
             }
             None => self.is_built_in_method(callee, CALLBACK_METHODS),
         })
     }
 
     /// Returns whether a call may run a function of this file, or of another one.
-    fn may_run_script(&self, call: &Expr) -> bool {
+    pub(super) fn may_run_script(&self, call: &Expr) -> bool {
         let (ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args }) = &call.kind
         else {
             return false;
         };
         match self.scopes.path(callee) {
             Some(path) => {
-                path.known().is_none() || args.iter().any(|arg| self.may_hold_closure(arg, None))
+                path.builtin().is_none() && path.library_member().is_none() || args.iter().any(|arg| self.may_hold_closure(arg, None))
             }
             None if self.is_built_in_method(callee, CALLBACK_METHODS) => !args.is_empty(),
             None => !self.is_built_in_method(callee, SIMPLE_METHODS),
         }
-    }
-
-    fn is_built_in_method(&self, callee: &Expr, names: &str) -> bool {
-        callee
-            .member()
-            .is_some_and(|(_, name)| is_listed(names, name) && !self.scopes.methods.contains(name))
     }
 
     /// Returns whether a value may be a closure that has captured a variable, or a literal with one.
@@ -288,17 +245,6 @@ impl<'a> Emitter<'a> {
     pub(super) fn is_named_function(&self, id: FunctionId) -> bool {
         let name =
             self.scopes.functions[id].function.and_then(|function| self.scopes.name_of(function));
-        name.is_some_and(|name| self.plan.functions.contains(&name))
-    }
-
-    /// A function and those around it, up to `outer` and without it.
-    fn functions_between(
-        &self,
-        inner: FunctionId,
-        outer: FunctionId,
-    ) -> impl Iterator<Item = FunctionId> + Clone {
-        let functions =
-            std::iter::successors(Some(inner), |id| Some(self.scopes.functions[*id].parent));
-        functions.take_while(move |id| *id != outer && *id != FILE)
+        name.is_some_and(|name| self.plan.functions.contains_key(&name))
     }
 }

@@ -1,100 +1,98 @@
 //! Classes.
 
-use super::code::{self, Code};
+use agencysh_js::{Builtin, builtin};
+
+use super::Emitter;
+use super::calls::needs_list;
 use super::literals::member_key;
-use super::{Emitter, Frame};
-use crate::syntax::{Class, Expr, ExprKind, Function, Key, MemberKind, Span};
+use crate::rhai::{self, Items, js};
+use crate::syntax::{Class, Expr, Key, Member, MemberKind};
 
 impl<'a> Emitter<'a> {
     /// `class A extends B { … }`
-    pub(crate) fn class(&mut self, class: &'a Class) -> Code {
-        let name = class.name.as_ref().map_or("", |name| name.text.as_str());
-        let parent = class.parent.as_ref().map(|parent| self.plain_value(parent).text);
-        self.parents.push(parent.clone().unwrap_or_else(|| "\"Object\"".to_owned()));
-        let pieces: Vec<_> =
-            class.members.iter().map(|member| (Some(member.span), member)).collect();
-        let start = class.members.first().map_or(class.span.end, |first| first.span.start);
-        let open = self.source[..start].rfind('{').unwrap_or(class.span.start);
-        let span = Span { start: open, end: class.span.end };
-        let members = self.items(span, "#{", "}", &pieces, |this, member| {
-            let (is_initializer, value) = match &member.value {
-                Some(value) if member.kind == MemberKind::Field && !member.is_static => {
-                    this.field(value)
-                }
-                Some(value) => (false, this.member_value(value)),
-                None => (false, "()".to_owned()),
-            };
-            let key = match &member.key {
-                Key::Name(name) if is_initializer => code::quoted(&format!("field {name}")),
-                Key::Name(name) => {
-                    let kind = if member.kind == MemberKind::Method {
-                        MemberKind::Field
-                    } else {
-                        member.kind
-                    };
-                    let accessor = match kind {
-                        MemberKind::Getter => "get ",
-                        MemberKind::Setter => "set ",
-                        _ => "",
-                    };
-                    match member.is_static {
-                        true => code::quoted(&format!("static {accessor}{name}")),
-                        false => member_key(name, kind),
-                    }
-                }
-                Key::Computed(key) => {
-                    this.unsupported(key.span, "a method with a computed name", "give it a name");
-                    this.name_counter += 1;
-                    format!("computed_{}", this.name_counter)
-                }
-            };
-            format!("{key}: {value}")
-        });
-        self.parents.pop();
-        let members = if class.members.is_empty() { "#{}".to_owned() } else { members };
-        let parent = parent.map_or(String::new(), |parent| format!("{parent}, "));
-        Code::atom(format!("js::class({}, {parent}{members})", code::quoted(name)))
+    pub(super) fn class(&mut self, class: &'a Class) -> rhai::Expr {
+        let name = rhai::Expr::string(class.name.as_ref().map_or("", |name| &name.text));
+        let parent = class.parent.as_deref().map(|parent| self.class_value(parent));
+
+        let outer = std::mem::replace(&mut self.at.parent_class, class.parent.as_deref());
+        let members = class.members.iter().map(|member| (member.span, member));
+        let body = rhai::Expr::Map(self.items(class.span, members, Self::class_member));
+        self.at.parent_class = outer;
+
+        js("class", [name].into_iter().chain(parent).chain([body]).collect::<Items>())
     }
 
-    fn member_value(&mut self, value: &'a Expr) -> String {
-        match value.function() {
-            Some(function) => self.function_value(function).text,
-            None => self.plain_value(value).text,
+    fn class_member(&mut self, member: &'a Member) -> (Option<String>, rhai::Expr) {
+        let Key::Name(name) = &member.key else {
+            let stop = self.unsupported(member.span, "a member with a computed name", "give it a name");
+            return (Some(format!("line {}", self.source.line_of(member.span.start))), stop);
+        };
+
+        let is_initializer = member.kind == MemberKind::Field && member.value.as_ref().is_some_and(|value| !value.is_literal());
+        let prefix = match (member.is_static, is_initializer) {
+            (true, _) => "static ",
+            (false, true) => "field ",
+            (false, false) => "",
+        };
+        let value = member.value.as_ref().map_or(rhai::Expr::Unit, |value| self.operand(value));
+        (Some(format!("{prefix}{}", member_key(name, member.kind))), value)
+    }
+
+    /// A class; those of JavaScript are given by their names.
+    pub(super) fn class_value(&mut self, class: &'a Expr) -> rhai::Expr {
+        match self.scopes.builtin(class) {
+            Some(name) if !name.contains('.') && !matches!(builtin(&name), Some(Builtin::Value)) => rhai::Expr::Str(name),
+            _ => self.operand(class),
         }
     }
 
-    /// The value of a field. True: a function that returns it for each object.
-    fn field(&mut self, value: &'a Expr) -> (bool, String) {
-        let id = self.function();
-        self.frames.push(Frame::Function { id, arrow: false, uses_self: false });
-        let text = self.member_value(value);
-        let frame = self.frames.pop();
-        if matches!(frame, Some(Frame::Function { uses_self: true, .. })) {
-            return (true, format!("|| {{ let self = this; {text} }}"));
+    /// `super(…)` and `super.name(…)`
+    pub(super) fn super_call(&mut self, call: &'a Expr, name: &str, args: &'a [Expr]) -> rhai::Expr {
+        let Some(parent) = self.at.parent_class.filter(|parent| parent.is_simple()) else {
+            return self.unsupported(call.span, "super", "let the class extend one that has a name");
+        };
+        let first = [self.class_value(parent), rhai::Expr::string(name), self.this()];
+        if needs_list(args) {
+            return js("apply_super", Items::from([self.argument_list(call, args)]).after(first));
         }
-        match value.function().is_some() || is_constant_data(value) {
-            true => (false, text),
-            false => (true, format!("|| {text}")),
-        }
+        js("call_super", self.operands(call, args).after(first))
     }
 
-    /// `function A (x) { this.x = x; }`, which is used with `new`.
-    pub(crate) fn constructor_function(&mut self, name: &str, function: &'a Function) -> Code {
-        let function = self.function_value(function).text;
-        Code::atom(format!("js::constructor({}, {function})", code::quoted(name)))
-    }
-}
+    /// `new Class(…)`
+    pub(super) fn construct(&mut self, expr: &'a Expr, callee: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
+        if let Some(class) = self.scopes.builtin(callee).filter(|_| !args.iter().any(Expr::is_spread)) {
+            return self.construct_builtin(expr, &class, args);
+        }
 
-/// Returns whether a copy of a value is as good as its evaluation for each object.
-fn is_constant_data(value: &Expr) -> bool {
-    match &value.kind {
-        ExprKind::Array(items) => items.iter().flatten().all(is_constant_data),
-        ExprKind::Object(properties) => properties.is_empty(),
-        ExprKind::Number(_)
-        | ExprKind::Str(_)
-        | ExprKind::Bool(_)
-        | ExprKind::Null
-        | ExprKind::Undefined => true,
-        _ => false,
+        let class = self.value(callee);
+        if needs_list(args) {
+            return js("construct_with", [class, self.argument_list(expr, args)]);
+        }
+        js("construct", self.operands(expr, args).after([class]))
+    }
+
+    pub(super) fn construct_builtin(&mut self, expr: &'a Expr, class: &str, args: &'a [Expr]) -> rhai::Expr {
+        let mut operands = self.operands(expr, args);
+        let (function, max) = match (class, args.len()) {
+            ("Error", _) => ("error", 1),
+            ("ArangoError", 1) => ("arango_error", 1),
+            (_, 0 | 1) if class.ends_with("Error") && class != "ArangoError" => {
+                operands.items.resize(1, rhai::Expr::Unit.into());
+                operands.items.push(rhai::Expr::string(class).into());
+                ("error", 1)
+            }
+            ("Date", _) => ("date", 7),
+            ("Set", _) => ("set", 1),
+            ("Map", _) => ("map_of", 1),
+            ("RegExp", 1 | 2) => ("regex", 2),
+            ("Object", 0) => ("object", 0),
+            ("Array", _) => return self.call_builtin(class, operands),
+            _ => return js("construct", operands.after([js("builtin", [rhai::Expr::string(class)])])),
+        };
+        if args.len() > max {
+            // JavaScript evaluates them, and ignores them
+            return js("construct", operands.after([js("builtin", [rhai::Expr::string(class)])]));
+        }
+        js(function, operands)
     }
 }

@@ -1,124 +1,117 @@
-//! Comments and blank lines.
+//! Comments, blank lines and line breaks.
+//!
+//! All comments become line comments: Rhai's block comments nest, so that JavaScript's could end somewhere else.
 
 use super::Emitter;
-use crate::syntax::Comment;
+use crate::rhai::{self, Item, Items, StmtKind};
+use crate::syntax::{Comment, Span};
 
 impl<'a> Emitter<'a> {
-    fn blank_line(&mut self, start: usize) {
-        let gap = self.source.get(self.last_end..start).unwrap_or_default();
-        let is_first =
-            self.out.is_empty() || self.out.ends_with("{\n") || self.out.ends_with("\n\n");
-        let is_blank = gap.bytes().filter(|byte| *byte == b'\n').count() > 1 || self.pending_blank;
-        self.pending_blank = false;
-        if is_blank && !is_first {
-            self.out.push('\n');
+    /// Takes the next comment, if it fulfils a condition.
+    fn take_comment(&mut self, holds: impl Fn(&Comment) -> bool) -> Option<&'a Comment> {
+        let comment = self.source.program.comments.get(self.out.taken_comments).filter(|comment| holds(comment))?;
+        self.out.taken_comments += 1;
+        Some(comment)
+    }
+
+    /// Adds the comments that begin before `offset`, with the blank lines before them.
+    pub(super) fn comments_before(&mut self, offset: usize) {
+        while let Some(comment) = self.take_comment(|comment| comment.span.start < offset) {
+            self.blank_before(comment.span.start);
+            for text in lines_of(comment) {
+                self.push(StmtKind::Comment(text));
+            }
         }
     }
 
-    /// Writes the comments that begin before `offset`, each on lines of its own.
-    pub(crate) fn comments_before(&mut self, offset: usize) {
-        while let Some(comment) =
-            self.comments.get(self.next_comment).filter(|comment| comment.span.start < offset)
-        {
-            self.next_comment += 1;
-            let Some(text) = translated(&comment.text) else {
-                let gap = self.source.get(self.last_end..comment.span.start).unwrap_or_default();
-                self.pending_blank |= gap.bytes().filter(|byte| *byte == b'\n').count() > 1;
-                self.last_end = self.last_end.max(comment.span.end);
-                continue;
-            };
-            self.blank_line(comment.span.start);
-            for (at, line) in text.lines().enumerate() {
-                // keeps the indentation after the star
-                let line = if at == 0 { line.to_owned() } else { aligned(line) };
-                self.line(line.trim_end());
-            }
-            self.last_end = comment.span.end;
-        }
-        if offset <= self.source.len() {
-            self.blank_line(offset);
-            self.last_end = self.last_end.max(offset);
+    /// Adds the comments that head the file: all before its code, except those that describe its first statement.
+    pub(super) fn heading(&mut self) {
+        let first = self.source.program.body.first().map_or(self.source.text.len(), |first| first.span.start);
+        let comments = self.source.program.comments.iter().map(|comment| comment.span.start);
+        let starts = comments.take_while(|start| *start < first).chain([first]);
+        let last_paragraph = starts.filter(|start| self.source.follows_blank(*start)).last();
+
+        self.comments_before(last_paragraph.unwrap_or(first));
+        self.push(StmtKind::Blank);
+    }
+
+    pub(super) fn blank_before(&mut self, offset: usize) {
+        if self.source.follows_blank(offset) {
+            self.push(StmtKind::Blank);
         }
     }
 
-    /// Writes the comments after a statement on the same line.
-    pub(crate) fn comments_after(&mut self, end: usize) {
-        self.last_end = self.last_end.max(end);
-        while let Some(comment) = self.comments.get(self.next_comment) {
-            let gap = self.source.get(end..comment.span.start).unwrap_or("\n");
-            if gap.contains('\n')
-                || !gap.chars().all(|letter| {
-                    letter.is_whitespace()
-                        || matches!(letter, ';' | ',' | ')' | '/' | '*')
-                        || comment.span.start > end
-                })
-            {
-                return;
-            }
-            let between = self.source.get(self.last_end..comment.span.start).unwrap_or("\n");
-            if !between.chars().all(|letter| letter.is_whitespace() || matches!(letter, ';' | ','))
-            {
-                return;
-            }
-            self.next_comment += 1;
-            self.last_end = comment.span.end;
-            let Some(text) = translated(&comment.text) else { continue };
-            if self.out.ends_with('\n') {
-                self.out.pop();
-            }
-            self.out.push(' ');
-            self.out.push_str(&text);
-            self.out.push('\n');
-        }
+    /// Takes a short comment that follows the code which ends at `end`, on the same line.
+    pub(super) fn comment_after(&mut self, end: usize) -> Option<String> {
+        let source = self.source;
+        let comment = self.take_comment(|comment| {
+            let is_gap = |letter| matches!(letter, ' ' | '\t' | ',' | ';');
+            comment.span.start >= end
+                && !source.breaks(end, comment.span.end)
+                && source.between(end, comment.span.start).chars().all(is_gap)
+        })?;
+        lines_of(comment).pop()
     }
 
-    /// Writes comments inside a translated expression before it.
-    pub(crate) fn inner_comments(&mut self, mark: usize, end: usize) {
-        let is_inside = |comment: &Comment| comment.span.start < end;
-        if !self.comments.get(self.next_comment).is_some_and(is_inside) {
-            return;
+    /// Arguments, elements or members in the layout of the source. `within` begins before their bracket.
+    pub(super) fn items<T>(
+        &mut self,
+        within: Span,
+        parts: impl IntoIterator<Item = (Span, T)>,
+        mut write: impl FnMut(&mut Self, T) -> (Option<String>, rhai::Expr),
+    ) -> Items {
+        let mut items = Items::default();
+        let mut end = within.start;
+        for (span, part) in parts {
+            let starts_line = self.source.breaks(end, span.start).then(|| self.source.line_of(span.start));
+            let comments_before = if starts_line.is_some() { self.comment_lines(span.start) } else { Vec::new() };
+            let follows_blank = self.source.between(end, span.start).lines().skip(1).any(str::is_empty);
+
+            let (key, value) = write(self, part);
+            let comment_after = if starts_line.is_some() { self.comment_after(span.end) } else { None };
+            items.items.push(Item { key, value, starts_line, follows_blank, comments_before, comment_after });
+            end = span.end;
         }
-        let written = self.out.split_off(mark);
-        while let Some(comment) =
-            self.comments.get(self.next_comment).filter(|comment| is_inside(comment))
-        {
-            self.next_comment += 1;
-            if let Some(text) = translated(&comment.text) {
-                for line in text.lines() {
-                    self.line(&aligned(line));
-                }
-            }
+
+        if items.items.iter().any(|item| item.starts_line.is_some()) {
+            items.last_comments = self.comment_lines(within.end);
         }
-        self.out.push_str(&written);
+        items
+    }
+
+    pub(super) fn comment_lines(&mut self, offset: usize) -> Vec<String> {
+        std::iter::from_fn(|| self.take_comment(|comment| comment.span.start < offset)).flat_map(lines_of).collect()
     }
 }
 
-/// A line inside a block comment.
-fn aligned(line: &str) -> String {
-    let trimmed = line.trim_start();
-    if trimmed.starts_with('*') { format!(" {trimmed}") } else { trimmed.to_owned() }
+/// The lines of a comment without its delimiters; none for instructions to linters.
+fn lines_of(comment: &Comment) -> Vec<String> {
+    let words = comment.text.trim_start_matches(['/', '*', '!']).trim_start();
+    let is_block = comment.text.starts_with("/*");
+    let is_instruction = ["jshint", "jslint", "eslint"].iter().any(|linter| words.starts_with(linter))
+        || is_block && ["global ", "globals ", "exported "].iter().any(|directive| words.starts_with(directive));
+    if is_instruction {
+        return Vec::new();
+    }
+
+    let text = comment.text.get(2..).unwrap_or_default();
+    if !is_block {
+        return text.split('\r').map(str::to_owned).collect();
+    }
+
+    let lines = text.strip_suffix("*/").unwrap_or(text).split(['\n', '\r']);
+    let lines: Vec<String> = lines.map(without_star).collect();
+    let start = lines.iter().position(|line| !line.is_empty()).unwrap_or(lines.len());
+    let end = lines.iter().rposition(|line| !line.is_empty()).map_or(start, |last| last + 1);
+    lines[start..end].to_vec()
 }
 
-/// Converts a comment to Rhai; `None` for linter directives.
-fn translated(comment: &str) -> Option<String> {
-    let inner = comment.trim_start_matches(['/', '*', '!']).trim_start();
-    let linters = ["jshint", "jslint", "eslint", "global ", "globals ", "exported "];
-    if linters.iter().any(|word| inner.starts_with(word)) {
-        return None;
+/// A line of a block comment; the indentation after a leading star stays.
+fn without_star(line: &str) -> String {
+    let line = line.trim();
+    match line.strip_prefix('*') {
+        Some(rest) => rest.to_owned(),
+        None if line.is_empty() => String::new(),
+        None => format!(" {line}"),
     }
-    if let Some(rest) = comment.strip_prefix("/*") {
-        let body = rest.strip_suffix("*/").unwrap_or(rest);
-        // in Rhai comments nest, and `/**` documents a function
-        let body = body.replace("/*", "/ *").replace("*/", "* /");
-        let body = body.strip_prefix('*').filter(|body| !body.is_empty()).unwrap_or(&body);
-        let space = if body.starts_with('*') { " " } else { "" };
-        return Some(format!("/*{space}{body}*/"));
-    }
-    if comment.starts_with("///") && !comment.starts_with("////") {
-        return Some(format!("//{}", &comment[3..]));
-    }
-    if let Some(rest) = comment.strip_prefix("//!") {
-        return Some(format!("// {rest}"));
-    }
-    Some(comment.to_owned())
 }

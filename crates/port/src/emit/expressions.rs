@@ -1,457 +1,247 @@
-//! Expressions.
+//! Expressions: names, members and optional chains.
 
-use super::code::{self, ATOM, Code, OPEN};
-use super::loops::root;
-use super::operators::if_else;
-use super::{Emitter, Frame};
-use crate::names;
+use super::Emitter;
+use super::conditions::is_nullish;
+use super::jumps::FrameKind;
+use super::literals::is_sorted;
 use crate::numbers;
+use crate::rhai::{self, Link, js};
 use crate::scopes::{BindingId, Parent, Source};
-use crate::syntax::{Expr, ExprKind, Pattern};
-use crate::types::{FUNCTION, NULLISH, STRING};
+use crate::syntax::{Expr, ExprKind, Pattern, Span};
+use crate::types::{ARRAY, NULL, NULLISH, PRIMITIVE, STRING};
 
 /// Methods that only strings have.
-const STRING_MEMBERS: &[&str] = &[
-    "charAt",
-    "charCodeAt",
-    "endsWith",
-    "split",
-    "startsWith",
-    "substr",
-    "substring",
-    "toLowerCase",
-    "toUpperCase",
-    "trim",
-];
+const STRING_METHODS: &str = "charAt charCodeAt endsWith split startsWith substr substring toLowerCase toUpperCase trim";
+
+/// Maximum number of characters of the source in a report.
+const MAX_EXCERPT: usize = 60;
 
 impl<'a> Emitter<'a> {
-    /// The value of an expression. Array and object literals become JavaScript's, which are shared instead of copied.
-    pub(crate) fn value(&mut self, expr: &'a Expr) -> Code {
+    /// The value of an expression. Array and object literals become those of `js`, which are shared and not copied.
+    pub(super) fn value(&mut self, expr: &'a Expr) -> rhai::Expr {
         match &expr.kind {
-            ExprKind::Array(_) | ExprKind::Object(_) => self.literal(expr, false),
-            _ => self.plain_value(expr),
+            ExprKind::Array(_) | ExprKind::Object(_) => self.literal(expr, self.is_plain(expr)),
+            _ => self.operand(expr),
         }
     }
 
-    /// As `value`, where array and object literals can be Rhai's: they are only read, or converted where they are stored.
-    #[allow(clippy::too_many_lines, reason = "one arm for each kind of expression")]
-    pub(crate) fn plain_value(&mut self, expr: &'a Expr) -> Code {
+    /// As [`Self::value`], for an argument of `js`: it converts Rhai's arrays and maps.
+    pub(super) fn operand(&mut self, expr: &'a Expr) -> rhai::Expr {
+        if let Some((_, variable)) = self.at.evaluated.iter().find(|(other, _)| std::ptr::eq(*other, expr)) {
+            return variable.clone();
+        }
         if let Some(path) = self.scopes.path(expr) {
-            let value = self.path_value(&path, expr);
-            let needs_copy = path.known().is_none() && self.needs_copy_of_export(expr);
-            return if needs_copy { handle(&value.text) } else { value };
+            return self.path_value(&path, expr.span);
         }
-        if let Some(at) = self.hoisted_receivers.iter().position(|(start, _)| {
-            *start == expr.span.start
-                && matches!(expr.kind, ExprKind::Binary(..) | ExprKind::Assign { .. })
-        }) {
-            return self.hoisted_receivers.remove(at).1;
-        }
+
         match &expr.kind {
-            ExprKind::Name(name) => {
-                let variable = self.name(expr, name);
-                let id = self.scopes.binding_of(expr).filter(|id| self.is_variable(*id));
-                if id.is_some_and(|id| self.needs_copy(expr, id)) {
-                    handle(&variable.text)
-                } else {
-                    variable
-                }
-            }
+            ExprKind::Name(name) => self.name(expr, name),
             ExprKind::This => match self.this() {
-                this if this == "self" && self.needs_copy_of_this(expr) => handle(&this),
-                this => Code::atom(this),
+                this if this != rhai::Expr::name("this") && self.needs_copy_of_this(expr) => js("handle", [this]),
+                this => this,
             },
-            ExprKind::Super => self.unsupported(expr.span, "super", "name the parent class"),
-            ExprKind::Undefined | ExprKind::Null => Code::atom("()"),
-            ExprKind::Bool(value) => Code::atom(value.to_string()),
-            ExprKind::Number(literal) => Code::atom(numbers::rhai(literal)),
-            ExprKind::Str(value) => Code::atom(code::quoted(value)),
-            ExprKind::Template(parts) => self.template(parts),
+            ExprKind::Super => self.unsupported(expr.span, "this use of super", "call a method of the parent class"),
+            ExprKind::Undefined => rhai::Expr::Unit,
+            ExprKind::Null => rhai::Expr::null(),
+            ExprKind::Bool(value) => rhai::Expr::Bool(*value),
+            ExprKind::Number(literal) => numbers::rhai(literal).map_or_else(
+                || self.unsupported(expr.span, &format!("the number {literal}"), "use one below 2^63, without n"),
+                rhai::Expr::Number,
+            ),
+            ExprKind::Str(text) => rhai::Expr::string(text),
+            ExprKind::Template(_) => self.concatenation(expr),
+            ExprKind::Regex { pattern, flags } if flags.is_empty() => js("regex", [rhai::Expr::RawStr(pattern.clone())]),
             ExprKind::Regex { pattern, flags } => {
-                let pattern = code::raw(pattern);
-                if flags.is_empty() {
-                    return Code::atom(format!("js::regex({pattern})"));
-                }
-                Code::atom(format!("js::regex({pattern}, \"{flags}\")"))
+                js("regex", [rhai::Expr::RawStr(pattern.clone()), rhai::Expr::string(flags)])
             }
-            ExprKind::Array(_) | ExprKind::Object(_) => self.literal(expr, true),
+            ExprKind::Array(_) | ExprKind::Object(_) => self.literal(expr, is_sorted(expr)),
             ExprKind::Function(function) => self.function_value(function),
             ExprKind::Class(class) => self.class(class),
             ExprKind::Unary(operator, value) => self.unary(expr, operator, value),
             ExprKind::Binary(operator, left, right) => self.binary(expr, operator, left, right),
             ExprKind::Conditional(test, then, otherwise) => {
-                if let Some(access) = self.guarded_access(test, then, otherwise) {
-                    return access;
-                }
-                let mut test = self.head_condition(test);
-                let (mut then, mut otherwise) = (self.value(then), self.value(otherwise));
-                // `list.indexOf(x) === -1 ? a : b`
-                if let Some(found) = test.strip_prefix("!(").and_then(|rest| rest.strip_suffix(')'))
-                    && found.contains(" in ")
-                    && !found.contains(['(', ')'])
-                    && otherwise.precedence != OPEN
-                {
-                    test = found.to_owned();
-                    std::mem::swap(&mut then, &mut otherwise);
-                }
-                if_else(&test, &then, &otherwise)
+                rhai::Expr::choice(self.condition(test), self.value(then), self.value(otherwise))
             }
-            ExprKind::Update { by, prefix, target } => {
-                let mut written = String::new();
-                let lines = self.captured(|this| written = this.count(target, *by));
-                let back = if *by > 0 { "-" } else { "+" };
-                let result = if *prefix { written } else { format!("{written} {back} 1") };
-                Code::new(format!("{{ {}{result} }}", inline(&lines)), OPEN)
+            ExprKind::Update { by, prefix, target } => self.count_value(target, *by, *prefix),
+            ExprKind::Assign { target, value } => self.assignment_value(target, value),
+            ExprKind::Compound { operator, target, value } => {
+                self.block_value(|this| this.compound(operator, target, value))
             }
-            ExprKind::Assign { target, value } => {
-                let statements = self.inline_effects(std::slice::from_ref(expr));
-                let result = match &**target {
-                    Pattern::Name(name) => match self.scopes.binding_at(name.span.start) {
-                        Some(id) => self.binding_name(id),
-                        None => name.text.clone(),
-                    },
-                    Pattern::Target(target) => self.plain_value(target).text,
-                    _ => self.value(value).text,
-                };
-                Code::new(format!("{{ {statements}{result} }}"), OPEN)
-            }
-            ExprKind::Compound { target, .. } => {
-                let statements = self.inline_effects(std::slice::from_ref(expr));
-                let result = self.plain_value(target).text;
-                Code::new(format!("{{ {statements}{result} }}"), OPEN)
-            }
-            ExprKind::Member { object, name, optional } => self.member(object, name, *optional),
-            ExprKind::Index { object, index, optional } => self.index(object, index, *optional),
-            ExprKind::Call { callee, args, optional } => self.call(expr, callee, args, *optional),
+            ExprKind::Member { .. } | ExprKind::Index { .. } | ExprKind::Call { .. } => self.chain(expr),
             ExprKind::New { callee, args } => self.construct(expr, callee, args),
-            ExprKind::Spread(value) => self.value(value),
-            ExprKind::Sequence(items) => {
-                let Some((last, first)) = items.split_last() else { return Code::atom("()") };
-                let statements = self.inline_effects(first);
-                Code::new(format!("{{ {statements}{} }}", self.value(last).text), OPEN)
-            }
-            ExprKind::Unsupported(what) => {
-                self.unsupported(expr.span, what, "rewrite it with supported syntax")
-            }
+            ExprKind::Spread(value) => self.operand(value),
+            ExprKind::Sequence(items) => self.block_value(|this| {
+                let Some((last, first)) = items.split_last() else { return rhai::Expr::Unit };
+                first.iter().for_each(|item| this.effect(item));
+                this.value(last)
+            }),
+            ExprKind::Unsupported(what) => self.unsupported(expr.span, what, "rewrite it with plain functions"),
         }
     }
 
-    /// `x === undefined ? undefined : x.a` becomes `x?.a`.
-    fn guarded_access(
-        &mut self,
-        test: &'a Expr,
-        then: &'a Expr,
-        otherwise: &'a Expr,
-    ) -> Option<Code> {
-        let is_null = |expr: &Expr| matches!(expr.kind, ExprKind::Null | ExprKind::Undefined);
-        let ExprKind::Binary(operator @ ("==" | "===" | "!=" | "!=="), value, null) = &test.kind
-        else {
-            return None;
-        };
-        let (missing, access) =
-            if operator.starts_with('=') { (then, otherwise) } else { (otherwise, then) };
-        if !is_null(null) || !is_null(missing) || !is_simple(value) {
-            return None;
-        }
-        let is_value = |object: &Expr| self.source_of(object.span) == self.source_of(value.span);
-        match &access.kind {
-            ExprKind::Member { object, name, .. } if is_value(object) => {
-                Some(self.member(object, name, true))
-            }
-            ExprKind::Index { object, index, .. } if is_value(object) => {
-                Some(self.index(object, index, true))
-            }
-            _ => None,
-        }
+    /// A part of the source, for a report.
+    pub(super) fn excerpt(&self, span: Span) -> String {
+        let text = self.source.of(span);
+        let start: String = text.chars().take_while(|letter| !letter.is_control()).take(MAX_EXCERPT).collect();
+        if start.len() < text.len() { format!("{start}…") } else { start }
     }
 
-    /// Statements for expressions whose values are not used, each followed by a space.
-    pub(crate) fn inline_effects(&mut self, exprs: &'a [Expr]) -> String {
-        let lines = self.captured(|this| exprs.iter().for_each(|expr| this.effect(expr)));
-        inline(&lines)
-    }
-
-    /// `this`; inside closures the variable that holds it.
-    pub(crate) fn this(&mut self) -> String {
+    /// `this`; inside of closures the variable that holds it.
+    pub(super) fn this(&mut self) -> rhai::Expr {
         let mut is_inner = false;
-        for frame in self.frames.iter_mut().rev() {
-            match frame {
-                Frame::Function { arrow: false, uses_self, .. } => {
+        for frame in self.at.frames.iter_mut().rev() {
+            match &mut frame.kind {
+                FrameKind::Function { is_arrow: false, uses_self } => {
                     *uses_self |= is_inner;
-                    return if is_inner { "self".to_owned() } else { "this".to_owned() };
+                    return rhai::Expr::name(if is_inner { &self.plan.this_name } else { "this" });
                 }
-                Frame::Function { .. } | Frame::Closure { .. } => is_inner = true,
+                FrameKind::Function { .. } | FrameKind::Protected => is_inner = true,
                 _ => {}
             }
         }
-        if self.exports.dynamic { "exports".to_owned() } else { "js::object()".to_owned() }
+        js("module", []).member("exports")
     }
 
-    fn name(&mut self, expr: &Expr, name: &str) -> Code {
-        if let Some(id) = self.scopes.binding_of(expr) {
-            let function = self.binding_value(id);
-            return Code::atom(match self.known_function(id) {
-                Some((params, true, _)) if self.plan.functions.contains(&id) => {
-                    format!("js::variadic({params}, {function})")
-                }
-                _ => function,
-            });
+    fn name(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
+        let Some(id) = self.scopes.binding_of(expr) else { return self.undeclared(expr, name) };
+        let variable = self.variable(id);
+        if !self.is_variable(id) || !self.needs_copy(expr, id) {
+            return variable;
         }
-        match name {
-            "exports" | "arguments" => Code::atom(name),
-            "undefined" => Code::atom("()"),
-            _ => self.unsupported(
-                expr.span,
-                &format!("the name {name}"),
-                "it is not declared in this file; declare or import it",
-            ),
+
+        // a constant is read without a lock, too, if it is not captured
+        if self.plan.constants.contains(&id) {
+            return rhai::Expr::name(format!("global::{}", self.plan.name(id)));
         }
+        js("handle", [variable])
     }
 
-    /// A variable in Rhai.
-    pub(crate) fn binding_name(&self, id: BindingId) -> String {
-        if let Some(alias) = self.aliases.get(&id) {
-            return alias.clone();
-        }
-        let name = self.plan.name(id);
-        let prefix = if self.is_read_as_global(id) { "global::" } else { "" };
-        match self.plan.shared.contains(&id) {
-            true => format!("{prefix}{}{}", self.plan.shared_name, member_access(name)),
-            false => format!("{prefix}{name}"),
-        }
-    }
-
-    /// A variable or function as a value.
-    pub(super) fn binding_value(&self, id: BindingId) -> String {
-        let name = self.binding_name(id);
-        // before its definition, Rhai does not know a function as a value
-        let is_undefined = self.plan.functions.contains(&id) && !self.written.contains(&id);
-        if is_undefined { format!("Fn({})", code::quoted(&name)) } else { name }
-    }
-
-    /// Returns whether a name is a variable of Rhai here, and no function or part of a constant.
+    /// Returns whether a name is a variable of Rhai here, which closures capture and Rhai locks.
     pub(super) fn is_variable(&self, id: BindingId) -> bool {
-        !self.plan.functions.contains(&id)
-            && !self.plan.shared.contains(&id)
-            && !self.is_read_as_global(id)
+        !self.plan.functions.contains_key(&id) && self.variable(id) == rhai::Expr::Name(self.variable_name(id))
     }
 
-    /// Returns whether the current code reads a constant of the file as `global::NAME`.
-    fn is_read_as_global(&self, id: BindingId) -> bool {
-        let outermost = self.frames.iter().find_map(|frame| match frame {
-            Frame::Function { id, .. } => Some(*id),
-            _ => None,
+    fn undeclared(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
+        let is_asked_for =
+            matches!(self.scopes.parent(expr), Parent::Expr(Expr { kind: ExprKind::Unary("typeof", _), .. }));
+        match name {
+            "module" => js("module", []),
+            "__dirname" => js("script_dir", []),
+            "__filename" => js("script_file", []),
+            "arguments" if !self.at.frames.is_empty() => rhai::Expr::name(name),
+            // with these, ArangoDB's runner asks a file for something else than its tests
+            "getOptions" | "runSetup" => rhai::Expr::Bool(false),
+            _ if is_asked_for || self.assigned_globals.contains(name) => js("globals", []).member(name),
+            _ => self.unsupported(expr.span, &format!("the name {name}"), "nothing declares it; declare or require it"),
+        }
+    }
+
+    /// A member, an index or a call, which `?.` further left may skip.
+    fn chain(&mut self, expr: &'a Expr) -> rhai::Expr {
+        let links: Vec<&'a Expr> = std::iter::successors(Some(expr), |link| Some(link.link()?.0)).collect();
+        let is_tested = |object: &Expr| self.at.evaluated.iter().any(|(other, _)| std::ptr::eq(*other, object));
+        let first_test = links.iter().rev().filter_map(|link| link.link()).find(|(object, optional)| {
+            *optional && !is_tested(object) && self.scopes.path(object).is_none()
         });
-        // a closure cannot capture a constant before its declaration, and must not lock the object that tests share
-        let is_out_of_reach = !self.declared.contains(&id) || self.plan.shared.contains(&id);
-        self.plan.is_global(id)
-            && outermost.is_some_and(|function| is_out_of_reach || self.is_named_function(function))
-    }
 
-    /// The target of an assignment.
-    pub(crate) fn assignable(&mut self, target: &'a Expr) -> String {
-        match &target.kind {
-            ExprKind::Name(name) => self.name(target, name).text,
-            ExprKind::Member { object, name, .. } => {
-                if let Some(path) = self.scopes.path(target) {
-                    return self.path_value(&path, target).text;
-                }
-                let object = self.assignable_object(object);
-                let name = if name == "length" && !self.scopes.methods.contains("length") {
-                    "len"
-                } else {
-                    name
-                };
-                format!("{object}{}", member_access(name))
-            }
-            ExprKind::Index { object, index, .. } => {
-                let object = self.assignable_object(object);
-                let index = self.plain_value(index).text;
-                format!("{object}[{index}]")
-            }
-            _ => {
-                self.unsupported(target.span, "this assignment", "assign to a name or a member")
-                    .text
-            }
-        }
-    }
-
-    /// The target of an assignment that also reads it: its parts are evaluated once, in statements before it.
-    pub(super) fn repeatable(&mut self, target: &'a Expr) -> String {
-        let (ExprKind::Member { object, .. } | ExprKind::Index { object, .. }) = &target.kind
-        else {
-            return self.assignable(target);
+        // Rhai's `?.` would evaluate the arguments and indexes that it skips
+        let is_read = |link: &&Expr| match &link.kind {
+            ExprKind::Index { index, .. } => index.is_literal() || index.name().is_some(),
+            ExprKind::Call { .. } => link.span.end <= first_test.map_or(0, |(object, _)| object.span.end),
+            _ => true,
         };
-        if is_simple(target) {
-            return self.assignable(target);
-        }
-
-        let mut holder = self.value(object).text;
-        if !is_simple(object) {
-            let name = self.unused_name("target");
-            self.line(&format!("let {name} = {holder};"));
-            holder = name;
-        }
-        match &target.kind {
-            ExprKind::Index { index, .. } => format!("{holder}[{}]", self.hoisted_index(index)),
-            _ => format!(
-                "{holder}{}",
-                member_access(target.member().map_or("", |(_, member)| member))
-            ),
+        match first_test {
+            Some((object, _)) if !links.iter().all(is_read) => self.tested_chain(expr, object),
+            _ => self.link(expr, first_test.is_some()),
         }
     }
 
-    /// Declares a variable with the value of an index.
-    pub(super) fn hoisted_index(&mut self, index: &'a Expr) -> String {
-        let index = self.plain_value(index).text;
-        let name = self.unused_name("index");
-        self.line(&format!("let {name} = {index};"));
-        name
-    }
+    /// A chain that is `()` if its `object` is missing.
+    fn tested_chain(&mut self, chain: &'a Expr, object: &'a Expr) -> rhai::Expr {
+        // `a.f?.()` still has to be called as a method
+        let is_method = self.scopes.call_of(object).is_some() && object.link().is_some();
+        if is_method && !object.is_simple() {
+            return self.unsupported(chain.span, "this optional call", "assign its object to a variable first");
+        }
 
-    /// The object of a member that is assigned to: `(a[b] = a[b] || {})[c] = 1` assigns twice.
-    pub(super) fn assignable_object(&mut self, object: &'a Expr) -> String {
-        if let Some(assigned) = self.hoisted_assignment(object) {
-            return assigned.at(ATOM);
-        }
-        let code = self.value(object).at(ATOM);
-        if root(object).is_some() && !code.starts_with("js::") {
-            return code;
-        }
-        // Rhai assigns to members of names only
-        let name = self.unused_name("target");
-        self.line(&format!("let {name} = {code};"));
-        name
-    }
+        self.block_value(|this| {
+            let value = this.value(object);
+            let value = if is_method || this.is_constant_name(object) { value } else { this.temporary("value", value) };
+            let test = is_nullish(value.clone(), this.types.expr(object));
 
-    pub(super) fn member(&mut self, object: &'a Expr, name: &str, optional: bool) -> Code {
-        let of = self.types.expr(object);
-        let dot = if optional { "?." } else { "." };
-        if name == "length"
-            && let Some((params, ..)) =
-                self.scopes.binding_of(object).and_then(|id| self.known_function(id))
-        {
-            return Code::atom(params.to_string());
-        }
-        if name == "length" && !self.scopes.methods.contains("length") {
-            let object = self.value(object).at(ATOM);
-            return Code::atom(format!("{object}{dot}len"));
-        }
-        // iterators are lists: `map.keys().next().value`
-        if let ("value", Some(list)) = (name, first_of_iterator(object)) {
-            let list = self.plain_value(list).at(ATOM);
-            return Code::atom(format!("{list}[0]"));
-        }
-        if name == "name" && of.is(FUNCTION) {
-            let object = self.value(object).at(ATOM);
-            return Code::atom(format!("{object}.name"));
-        }
-        if matches!(object.kind, ExprKind::Super) {
-            let span = object.span;
-            return self.unsupported(
-                span,
-                "a member of super",
-                "call a method of the parent class by its name",
-            );
-        }
-        if self.may_be_thrown_string(object) || of.is(STRING) && !optional {
-            return Code::atom(format!(
-                "js::get({}, {})",
-                self.plain_value(object).text,
-                code::quoted(name)
-            ));
-        }
-        let object = self.value(object).at(ATOM);
-        if optional && !names::is_member_name(name) {
-            return Code::atom(format!("{object}?[{}]", code::quoted(name)));
-        }
-        Code::atom(if optional {
-            format!("{object}?.{name}")
-        } else {
-            format!("{object}{}", member_access(name))
+            this.at.evaluated.push((object, value));
+            let rest = this.chain(chain);
+            this.at.evaluated.pop();
+            rhai::Expr::choice(test, rhai::Expr::Unit, rest)
         })
     }
 
-    /// Returns whether the file calls methods of strings on a variable of unknown type.
-    fn is_used_as_text(&self, expr: &Expr) -> bool {
-        let Some(id) = self.scopes.binding_of(expr) else { return false };
-        self.types.binding(id).is_unknown()
-            && self.scopes.bindings[id].references.iter().any(|reference| {
-                let user = reference.expr.map(|expr| self.scopes.parent(expr));
-                matches!(user, Some(Parent::Expr(Expr { kind: ExprKind::Member { name, .. }, .. }))
-                    if STRING_MEMBERS.contains(&name.as_str()) && !self.scopes.methods.contains(name))
-            })
-    }
+    /// The last link of a chain. `may_skip`: the chain has a `?.` that Rhai's takes the place of.
+    fn link(&mut self, expr: &'a Expr, may_skip: bool) -> rhai::Expr {
+        let (object, key, optional) = match &expr.kind {
+            ExprKind::Call { callee, args, .. } => return self.call(expr, callee, args),
+            ExprKind::Member { object, name, optional } => {
+                if let Some(special) = self.special_member(expr, object, name) {
+                    return special;
+                }
+                (object, None, *optional)
+            }
+            ExprKind::Index { object, index, optional } => (object, Some(&**index), *optional),
+            _ => return rhai::Expr::Unit,
+        };
 
-    /// Returns whether it may be a caught string, which has no members.
-    fn may_be_thrown_string(&self, object: &Expr) -> bool {
-        self.throws_strings
-            && self
-                .scopes
-                .binding_of(object)
-                .is_some_and(|id| matches!(self.scopes.bindings[id].sources[0], Source::Caught))
-    }
+        let holder = self.value(object);
+        let is_out_of_order = key.is_some_and(|key| self.order_matters(object, key));
+        let is_length = matches!(expr.member(), Some((_, "length"))) && self.types.expr(object).is(STRING | ARRAY | NULLISH);
+        let key = match (key, expr.member()) {
+            (Some(key), _) => self.operand(key),
+            (None, member) => rhai::Expr::string(member.map_or("", |(_, name)| name)),
+        };
 
-    pub(super) fn index(&mut self, object: &'a Expr, index: &'a Expr, optional: bool) -> Code {
-        let of = self.types.expr(object);
-        let object_code = self.value(object).at(ATOM);
-        let index_code = self.plain_value(index).text;
-        let open = if optional { "?[" } else { "[" };
-        if self.must_precede(object, std::slice::from_ref(index)) {
-            let name = self.unused_name("target");
-            return Code::new(
-                format!("{{ let {name} = {object_code}; {name}{open}{index_code}] }}"),
-                OPEN,
-            );
+        // Rhai's strings and numbers have no members that are missing
+        let needs_js = is_out_of_order || !is_length && self.may_be_primitive(object);
+        if needs_js && !may_skip {
+            return js("property", [holder, key]);
         }
-        if of.is(STRING | NULLISH) && !optional || self.is_used_as_text(object) {
-            return Code::atom(format!("js::char_at({object_code}, {index_code})"));
+        let optional = optional && may_skip;
+        let holder = if optional && self.types.expr(object).may_be(NULL) { js("defined", [holder]) } else { holder };
+        holder.link(Link::to(key), optional)
+    }
+
+    fn special_member(&mut self, expr: &'a Expr, object: &'a Expr, name: &str) -> Option<rhai::Expr> {
+        if name == "length" && self.is_plain_list(object) {
+            return Some(self.value(object).member("len"));
         }
-        Code::atom(format!("{object_code}{open}{index_code}]"))
+        if let ("length", Some(function)) = (name, self.scopes.function_in(object)) {
+            let required = function.params.iter().take_while(|param| !matches!(param, Pattern::Default(..)));
+            return Some(rhai::Expr::position(required.count()));
+        }
+
+        // iterators are lists: `map.keys().next().value`
+        if let ("value", ExprKind::Call { callee, .. }) = (name, &object.kind)
+            && let Some((iterator @ Expr { kind: ExprKind::Call { callee, .. }, .. }, "next")) = callee.member()
+            && self.is_built_in_method(callee, "entries keys values")
+        {
+            return Some(self.value(iterator).index(rhai::Expr::integer(0)));
+        }
+        self.missing_handle_member(expr, object, name)
     }
-}
 
-/// A copy of the value of a variable; lists and objects stay the same ones.
-fn handle(variable: &str) -> Code {
-    Code::call("js::handle", &[variable])
-}
+    /// Returns whether there is a reason to expect a string, a number or a boolean.
+    pub(super) fn may_be_primitive(&self, expr: &Expr) -> bool {
+        let of = self.types.expr(expr);
+        if !of.is_unknown() {
+            return of.may_be(PRIMITIVE & !NULLISH);
+        }
 
-/// Joins statements to one line, each followed by a space.
-fn inline(lines: &str) -> String {
-    // a comment ends with its line
-    let end = if lines.contains("//") { '\n' } else { ' ' };
-    lines.lines().map(|line| format!("{}{end}", line.trim())).collect()
-}
-
-/// `map.keys()` of `map.keys().next()`.
-fn first_of_iterator(expr: &Expr) -> Option<&Expr> {
-    let ExprKind::Call { callee, .. } = &expr.kind else { return None };
-    let (iterator, "next") = callee.member()? else { return None };
-    let ExprKind::Call { callee, .. } = &iterator.kind else { return None };
-    matches!(callee.member()?.1, "entries" | "keys" | "values").then_some(iterator)
-}
-
-/// Returns whether an expression can be repeated: it has no effects and costs nothing.
-pub(crate) fn is_simple(expr: &Expr) -> bool {
-    match &expr.kind {
-        ExprKind::Name(_)
-        | ExprKind::This
-        | ExprKind::Undefined
-        | ExprKind::Null
-        | ExprKind::Bool(_)
-        | ExprKind::Number(_)
-        | ExprKind::Str(_) => true,
-        ExprKind::Member { object, .. } => is_simple(object),
-        ExprKind::Index { object, index, .. } => is_simple(object) && is_simple(index),
-        _ => false,
+        let Some(binding) = self.scopes.binding_of(expr).map(|id| &self.scopes.bindings[id]) else { return false };
+        let mut members = binding.references.iter().filter_map(|reference| self.scopes.member_of(reference.expr?));
+        matches!(binding.sources[0], Source::Caught) && self.scopes.thrown.iter().any(|value| self.may_throw_primitive(value))
+            || members.any(|member| self.is_built_in_method(member, STRING_METHODS))
     }
-}
 
-/// `.name`, or `["name"]` for reserved words.
-pub(crate) fn member_access(name: &str) -> String {
-    if names::is_member_name(name) {
-        format!(".{name}")
-    } else {
-        format!("[{}]", code::quoted(name))
+    fn may_throw_primitive(&self, value: &Expr) -> bool {
+        let of = self.types.expr(value);
+        !of.is_unknown() && of.may_be(PRIMITIVE)
     }
 }

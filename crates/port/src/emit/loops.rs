@@ -1,511 +1,221 @@
-//! Loops and jumps.
+//! Loops.
 
-use super::code::{ATOM, Code, SUM};
-use super::conditions::negated;
-use super::expressions::is_simple;
-use super::{Emitter, Frame};
+use super::Emitter;
+use super::jumps::{FrameKind, Jump, Round};
+use super::patterns::Mode;
+use super::statements::Tail;
 use crate::names::singular;
-use crate::scopes::{BindingId, BindingKind, Parent};
-use crate::syntax::{Expr, ExprKind, Pattern, Span, Stmt, StmtKind, for_each_child};
-use crate::types::{ARRAY, INT, OBJECT, STRING};
+use crate::rhai::{self, js};
+use crate::scopes::{BindingId, BindingKind};
+use crate::syntax::{Expr, ExprKind, Pattern, Span, Stmt, StmtKind};
+use crate::types::{INT, STRING};
 
-/// Methods that change their array.
-pub(super) const MUTATING_METHODS: &[&str] =
-    &["push", "pop", "shift", "unshift", "splice", "sort", "reverse", "fill"];
+/// The head of a `for … in` of Rhai, and the statements with which each round begins.
+pub(super) struct Head {
+    pub(super) element: String,
+    pub(super) index: Option<String>,
+    pub(super) list: rhai::Expr,
+    pub(super) start: rhai::Block,
+}
 
 impl<'a> Emitter<'a> {
-    pub(crate) fn loop_statement(&mut self, stmt: &'a Stmt, label: Option<&str>) {
-        let outward = self.outward_jumps(stmt, label);
-        let jump = (!outward.is_empty()).then(|| self.unused_name("jump"));
-        if let Some(jump) = &jump {
-            self.line(&format!("let {jump} = \"\";"));
-            self.jumps.push(jump.clone());
-        }
-        let label = label.map(str::to_owned);
+    pub(super) fn loop_statement(&mut self, stmt: &'a Stmt, labels: Vec<&'a str>) {
         match &stmt.kind {
-            StmtKind::While { test, body } => {
-                let test = self.head_condition(test);
-                self.line(&match test.as_str() {
-                    "true" => "loop {".to_owned(),
-                    test => format!("while {test} {{"),
-                });
-                self.in_loop(label, None, |this| this.body(body, false));
-                self.line("}");
-            }
+            StmtKind::While { test, body } => self.while_loop(labels, Some(test), Round::default(), body),
             StmtKind::DoWhile { body, test } => {
-                self.line("do {");
-                // Rhai's `continue` does not evaluate the condition
-                self.in_loop(label, Some(test), |this| this.body(body, false));
-                let test = self.condition(test).text;
-                self.line(&format!("}} while {test};"));
+                self.rename_hiding_variables(body, test.span);
+                let round = Round { condition: Some(test), ..Round::default() };
+                let (body, frame) = self.in_frame(FrameKind::Loop(round), labels, |this, position| {
+                    this.body(body, Tail::Before(Jump::Continue(position)));
+                });
+                let test = self.condition(test);
+                self.push_loop(rhai::StmtKind::DoWhile { body, test }, frame);
             }
-            StmtKind::For { init, test, update, body } => {
-                self.for_loop(stmt, label, init.as_deref(), test.as_ref(), update.as_ref(), body);
-            }
-            StmtKind::ForEach { .. } => self.for_each_loop(stmt, label),
-            _ => match label.filter(|label| breaks_out(stmt, label)) {
-                // a block that `break` leaves: a loop that runs once
-                Some(label) if !jumps_past(stmt, false) => {
-                    self.line("loop {");
-                    self.in_loop(Some(label), None, |this| this.body(stmt, false));
-                    self.indented(|this| this.line("break;"));
-                    self.line("}");
-                }
-                Some(label) => {
-                    let construct = format!("break {label}, which leaves a block");
-                    let call =
-                        self.unsupported(stmt.span, &construct, "return from a function instead");
-                    self.line(&format!("{};", call.text));
-                    self.statement(stmt, false);
-                }
-                None => self.statement(stmt, false),
+            StmtKind::For { init, test, update, body } => match self.range(stmt) {
+                Some(head) => self.for_loop(head, labels, body),
+                None => self.three_part_loop(stmt, labels, (init.as_deref(), test.as_ref(), update.as_ref()), body),
             },
-        }
-        if let Some(jump) = jump {
-            self.jumps.pop();
-            for (word, label) in outward {
-                self.line(&format!("if {jump} == \"{word} {label}\" {{"));
-                self.indented(|this| this.jump(word, Some(&label)));
-                self.line("}");
+            StmtKind::ForEach { of, kind, left, right, body } => {
+                let mode = if kind.is_some() { Mode::Declare } else { Mode::Assign };
+                let head = of.then(|| self.entries_head(left, right, body.span, mode)).flatten().unwrap_or_else(|| {
+                    let list = if *of { self.iterable(right) } else { js("keys_in", [self.operand(right)]) };
+                    self.head(list, (left, right), mode)
+                });
+                self.for_loop(head, labels, body);
             }
+            _ => {}
         }
     }
 
-    fn in_loop(
+    fn for_loop(&mut self, head: Head, labels: Vec<&'a str>, body: &'a Stmt) {
+        self.push_for(head, FrameKind::Loop(Round::default()), labels, |this, tail| this.body(body, tail));
+    }
+
+    pub(super) fn push_for(
         &mut self,
-        label: Option<String>,
-        condition: Option<&'a Expr>,
-        write: impl FnOnce(&mut Self),
+        head: Head,
+        kind: FrameKind<'a>,
+        labels: Vec<&'a str>,
+        write: impl FnOnce(&mut Self, Tail),
     ) {
-        self.frames.push(Frame::Loop { label, update: None, condition, copies: Vec::new() });
-        write(self);
-        self.frames.pop();
+        let Head { element, index, list, mut start } = head;
+        let (body, frame) = self.in_frame(kind, labels, |this, position| {
+            this.out.block.append(&mut start);
+            write(this, Tail::Before(Jump::Continue(position)));
+        });
+        self.push_loop(rhai::StmtKind::For { element, index, list, body }, frame);
     }
 
-    /// Jumps in a loop to labels of outer loops.
-    fn outward_jumps(&self, stmt: &Stmt, own: Option<&str>) -> Vec<(&'static str, String)> {
-        let mut found = Vec::new();
-        let mut inner: Vec<String> = own.iter().map(|label| (*label).to_owned()).collect();
-        jumps_of(stmt, &mut inner, &mut found);
-        let outer = |label: &String| {
-            self.frames.iter().any(
-                |frame| matches!(frame, Frame::Loop { label: Some(other), .. } if other == label),
-            )
-        };
-        found.retain(|(_, label)| outer(label));
-        found
+    /// The head of a loop that gives each element of a list to a pattern.
+    pub(super) fn head(&mut self, list: rhai::Expr, (pattern, source): (&'a Pattern, &Expr), mode: Mode) -> Head {
+        let (element, start) = self.loop_variable(pattern, &singular(source).unwrap_or("entry".to_owned()), mode);
+        Head { element, index: None, list, start }
     }
 
-    /// `break` and `continue`.
-    pub(crate) fn jump(&mut self, word: &'static str, label: Option<&str>) {
-        let mut switch_next: Option<String> = None;
-        for at in (0..self.frames.len()).rev() {
-            match &mut self.frames[at] {
-                Frame::Loop { label: own, update, condition, copies } => {
-                    let (condition, copies) = (*condition, copies.clone());
-                    let is_target = label.is_none_or(|label| own.as_deref() == Some(label));
-                    if !is_target {
-                        // the code after this loop continues the jump
-                        if let (Some(jump), Some(label)) = (self.jumps.last().cloned(), label) {
-                            self.line(&format!("{jump} = \"{word} {label}\";"));
-                        }
-                        if let Some(next) = switch_next {
-                            self.line(&format!("{next} = \"break\";"));
-                        }
-                        self.line("break;");
-                        return;
-                    }
-                    let update = *update;
-                    if let Some(next) = switch_next {
-                        self.line(&format!("{next} = \"{word}\";"));
-                        self.line("break;");
-                        return;
-                    }
-                    if word == "continue" {
-                        update.into_iter().for_each(|update| self.update(update, &copies));
-                        if let Some(condition) = condition {
-                            let test = negated(self.condition(condition)).text;
-                            self.line(&format!("if {test} {{ break; }}"));
-                        }
-                    }
-                    self.line(&format!("{word};"));
-                    return;
-                }
-                Frame::SwitchLoop { .. } if word == "break" && label.is_none() => {
-                    self.line("break;");
-                    return;
-                }
-                Frame::SwitchLoop { next } => {
-                    switch_next.get_or_insert_with(|| next.clone());
-                }
-                Frame::Closure { jumps, .. } => {
-                    let jump =
-                        label.map_or_else(|| word.to_owned(), |label| format!("{word} {label}"));
-                    jumps.push(jump.clone());
-                    self.line(&format!("return \"{jump}\";"));
-                    return;
-                }
-                Frame::Function { .. } | Frame::Callback { .. } => return,
-                Frame::Switch => {}
-            }
-        }
-    }
+    /// The variable of a loop for a pattern, and the statements that take its value from there.
+    pub(super) fn loop_variable(&mut self, pattern: &'a Pattern, wanted: &str, mode: Mode) -> (String, rhai::Block) {
+        let own = self.variable_of(pattern).filter(|id| mode == Mode::Declare && self.is_fresh(*id));
+        let name = own.map(|id| self.variable_name(id)).unwrap_or_else(|| self.unused_name(wanted));
 
-    /// `for (let i = 0; i < n; i++)`
-    fn for_loop(
-        &mut self,
-        stmt: &'a Stmt,
-        label: Option<String>,
-        init: Option<&'a Stmt>,
-        test: Option<&'a Expr>,
-        update: Option<&'a Expr>,
-        body: &'a Stmt,
-    ) {
-        if let Some((id, from, to)) = self.range(stmt, init, test, update, body) {
-            let name = self.plan.name(id).to_owned();
-            let from = self.plain_value(from).at(SUM);
-            self.line(&format!("for {name} in {from}{to} {{"));
-            self.copy_loop_variable(Some(id));
-            self.in_loop(label, None, |this| this.body(body, false));
-            self.line("}");
-            return;
-        }
-        let needs_block = init.is_some_and(|init| self.shadows(init, stmt));
-        if needs_block {
-            self.line("{");
-            self.depth += 1;
-        }
-        if let Some(init) = init {
-            self.statement(init, false);
-        }
-        match test {
-            Some(test) => {
-                let test = self.head_condition(test);
-                self.line(&format!("while {test} {{"));
-            }
-            None => self.line("loop {"),
-        }
-        let copies = init.map(|init| self.captured_variables(init, body)).unwrap_or_default();
-        for id in &copies {
-            let name = self.plan.name(*id).to_owned();
-            let copy = self.unused_name(&format!("this_{name}"));
-            self.indented(|this| this.line(&format!("let {copy} = {name};")));
-            self.aliases.insert(*id, copy);
-        }
-        let condition = None;
-        self.frames.push(Frame::Loop { label, update, condition, copies: copies.clone() });
-        self.body(body, false);
-        if let Some(update) = update {
-            self.indented(|this| this.update(update, &copies));
-        }
-        self.frames.pop();
-        for id in &copies {
-            self.aliases.remove(id);
-        }
-        self.line("}");
-        if needs_block {
-            self.depth -= 1;
-            self.line("}");
-        }
-    }
-
-    /// Returns whether a loop's variables would shadow others that are used after it.
-    fn shadows(&self, init: &Stmt, stmt: &Stmt) -> bool {
-        let own = self.scopes.declared_in(self.function(), init.span.start..init.span.end);
-        own.flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[id].name)).any(
-            |binding| {
-                binding.at < stmt.span.start
-                    && binding.block.end > stmt.span.end
-                    && binding.references.iter().any(|reference| reference.at >= stmt.span.end)
-            },
-        )
-    }
-
-    /// The variable, the start and the end of a range, if the loop counts up by 1.
-    fn range(
-        &mut self,
-        stmt: &'a Stmt,
-        init: Option<&'a Stmt>,
-        test: Option<&'a Expr>,
-        update: Option<&'a Expr>,
-        body: &'a Stmt,
-    ) -> Option<(BindingId, &'a Expr, String)> {
-        let StmtKind::Declare(_, declarators) = &init?.kind else { return None };
-        let [declarator] = declarators.as_slice() else { return None };
-        let Pattern::Name(name) = &declarator.pattern else { return None };
-        let id = self.scopes.binding_at(name.span.start)?;
-        let from = declarator.init.as_ref()?;
-        let ExprKind::Binary(operator @ ("<" | "<="), left, right) = &test?.kind else {
-            return None;
-        };
-        let ExprKind::Update { by: 1, target, .. } = &update?.kind else { return None };
-        if self.scopes.binding_of(left) != Some(id) || self.scopes.binding_of(target) != Some(id) {
-            return None;
-        }
-        let binding = &self.scopes.bindings[id];
-        let is_inside = |at: usize| stmt.span.start <= at && at < stmt.span.end;
-        // closures see the final value of a `var`, which exceeds the range
-        let is_written =
-            binding.sources.len() > 2 || binding.kind == BindingKind::Var && binding.is_captured();
-        if is_written
-            || !binding.references.iter().all(|reference| is_inside(reference.at))
-            || self.declared.contains(&id)
-        {
-            return None;
-        }
-        let is_whole = self.types.expr(right).is(INT);
-        if !self.types.expr(from).is(INT)
-            || !is_whole && *operator == "<="
-            || !self.is_stable(right, body)
-        {
-            return None;
-        }
-
-        let to = self.plain_value(right);
-        let to = if is_whole { to } else { Code::call("js::range_end", &[&to.text]) };
-        let dots = if *operator == "<" { ".." } else { "..=" };
-        Some((id, from, format!("{dots}{}", to.at(SUM))))
-    }
-
-    /// Returns whether an expression keeps its value while `body` runs.
-    fn is_stable(&self, expr: &Expr, body: &Stmt) -> bool {
-        match &expr.kind {
-            ExprKind::Number(_) => true,
-            ExprKind::Name(_) => self.scopes.binding_of(expr).is_some_and(|id| {
-                self.scopes.bindings[id].is_constant() || !self.is_changed_in(id, body.span)
-            }),
-            ExprKind::Member { object, .. } => {
-                let Some(root) = root(object).and_then(|root| self.scopes.binding_of(root)) else {
-                    return is_simple(object)
-                        && root(object).is_some_and(|root| matches!(root.kind, ExprKind::This));
-                };
-                is_simple(object) && !self.is_changed_in(root, body.span)
-            }
-            ExprKind::Index { object, index, .. } => {
-                self.is_stable(object, body) && self.is_stable(index, body)
-            }
-            ExprKind::Binary("+" | "-" | "*", left, right) => {
-                self.is_stable(left, body) && self.is_stable(right, body)
-            }
-            _ => false,
-        }
-    }
-
-    /// Returns whether a variable is assigned or mutated in a part of the source.
-    fn is_changed_in(&self, id: BindingId, span: Span) -> bool {
-        self.scopes.bindings[id].references.iter().any(|reference| {
-            // the body may call functions that change it
-            let may_run = (span.start..span.end).contains(&reference.at)
-                || reference.function != self.function();
-            if !may_run {
-                return false;
-            }
-            let Some(mut expr) = reference.expr else { return true };
-            loop {
-                let Parent::Expr(parent) = self.scopes.parent(expr) else { return false };
-                match &parent.kind {
-                    ExprKind::Member { name, .. } if MUTATING_METHODS.contains(&name.as_str()) => {
-                        return matches!(self.scopes.parent(parent), Parent::Expr(Expr { kind: ExprKind::Call { .. }, .. }));
-                    }
-                    ExprKind::Member { object, .. } | ExprKind::Index { object, .. } if std::ptr::eq(&**object, expr) => expr = parent,
-                    ExprKind::Update { .. } | ExprKind::Unary("delete", _) => return true,
-                    ExprKind::Compound { target, .. } => return std::ptr::eq(&**target, expr),
-                    // `list[i] = x` does not change its length while `i` is below it
-                    ExprKind::Assign { target, .. } => {
-                        return match &**target {
-                            Pattern::Target(target) => matches!(&target.kind, ExprKind::Member { name, .. } if name == "length"),
-                            _ => true,
-                        };
-                    }
-                    ExprKind::Call { callee, .. } if !std::ptr::eq(&**callee, expr) => {
-                        // the called function may change it
-                        return self.scopes.path(callee).is_none() && self.types.expr(expr).may_be(ARRAY | OBJECT) && !matches!(callee.kind, ExprKind::Member { .. });
-                    }
-                    _ => return false,
-                }
-            }
-        })
-    }
-
-    /// The update of a `for` loop, which changes the variables themselves and not their copies.
-    fn update(&mut self, update: &'a Expr, copies: &[BindingId]) {
-        let aliases = self.aliases.clone();
-        self.aliases.retain(|id, _| !copies.contains(id));
-        self.effect(update);
-        self.aliases = aliases;
-    }
-
-    /// Variables of a `for` loop that closures keep and that the body does not change.
-    fn captured_variables(&self, init: &Stmt, body: &Stmt) -> Vec<BindingId> {
-        let own = self.scopes.declared_in(self.function(), init.span.start..init.span.end);
-        own.filter(|id| self.outlives_round(*id) && !self.is_changed_in(*id, body.span)).collect()
-    }
-
-    /// `for (const x of list)` and `for (const key in object)`.
-    fn for_each_loop(&mut self, stmt: &'a Stmt, label: Option<String>) {
-        let StmtKind::ForEach { of, left, right, body, kind } = &stmt.kind else { return };
-        let (of, declares) = (*of, kind.is_some());
-        if of && let Some((key, value, object)) = self.entries_loop(left, right) {
-            self.keys_loop(&key, value, object);
-            self.in_loop(label, None, |this| this.body(body, false));
-            self.line("}");
-            return;
-        }
-        let list = if of {
-            self.iterable(right)
-        } else {
-            format!("js::keys({})", self.plain_value(right).text)
-        };
-        let (name, id) = match left {
-            Pattern::Name(name) => {
-                let id = self.scopes.binding_at(name.span.start);
-                (self.declared_name(name.span.start, &name.text), id)
-            }
-            _ => {
-                let wanted = singular(right).unwrap_or_else(|| "entry".to_owned());
-                (self.name_within(&wanted, stmt.span), None)
-            }
-        };
-        // `for (x of list)`, or a `var` that is used after the loop
-        if let Some(id) = id.filter(|id| !declares || self.declared.contains(id)) {
-            let each = self.unused_name("each");
-            self.line(&format!("for {each} in {list} {{"));
-            let name = self.binding_name(id);
-            self.indented(|this| this.line(&format!("{name} = {each};")));
-        } else {
-            self.line(&format!("for {name} in {list} {{"));
-            if let Some(id) = id {
-                self.copy_loop_variable(Some(id));
-            } else {
-                self.indented(|this| this.destructure(left, &name, declares));
-            }
-        }
-        self.in_loop(label, None, |this| this.body(body, false));
-        self.line("}");
-    }
-
-    /// Begins a loop over the keys of an object, with a variable for each value.
-    pub(super) fn keys_loop(
-        &mut self,
-        key: &(usize, String),
-        value: &'a Pattern,
-        object: &'a Expr,
-    ) {
-        let object_code = self.plain_value(object).at(ATOM);
-        let key_at = key.0;
-        let key = self.declared_name(key.0, &key.1);
-        self.line(&format!("for {key} in js::keys({object_code}) {{"));
-        self.copy_loop_variable(self.scopes.binding_at(key_at));
-        let member = format!("{object_code}[{key}]");
-        self.indented(|this| match value {
-            Pattern::Name(_) => this.destructure(value, &member, true),
-            _ => {
-                let name = singular(object).unwrap_or_else(|| "value".to_owned());
-                let name = this.name_within(&name, Span { start: key_at, end: this.block_end });
-                this.line(&format!("let {name} = {member};"));
-                this.destructure(value, &name, true);
+        // all rounds of Rhai's loop have the same variable
+        let is_copied = own.is_none_or(|id| self.outlives_round(id) || !self.scopes.bindings[id].is_constant());
+        let start = self.block(|this| {
+            if is_copied {
+                this.destructure(pattern, rhai::Expr::name(&name), mode);
             }
         });
+        (name, start)
     }
 
-    /// `[key, value]` of `Object.entries(object)`: the key's name, the value's pattern, the object.
-    pub(super) fn entries_loop(
-        &self,
-        left: &'a Pattern,
-        right: &'a Expr,
-    ) -> Option<((usize, String), &'a Pattern, &'a Expr)> {
-        let Pattern::Array { items, rest: None, .. } = left else { return None };
-        let [Some(Pattern::Name(key)), Some(value)] = items.as_slice() else { return None };
-        let ExprKind::Call { callee, args, .. } = &right.kind else { return None };
-        let path = self.scopes.path(callee)?;
-        let [object] = args.as_slice() else { return None };
-        (path.known() == Some("Object.entries") && is_simple(object)).then_some((
-            (key.span.start, key.text.clone()),
-            value,
-            object,
-        ))
+    /// `for (const [key, value] of Object.entries(object))` becomes a loop over the keys.
+    pub(super) fn entries_head(&mut self, pattern: &'a Pattern, list: &'a Expr, body: Span, mode: Mode) -> Option<Head> {
+        let (Pattern::Array { items, rest: None }, ExprKind::Call { callee, args, .. }) = (pattern, &list.kind) else {
+            return None;
+        };
+        let ([Some(key), Some(value)], [object]) = (items.as_slice(), args.as_slice()) else { return None };
+        let is_entries = self.scopes.builtin(callee).as_deref() == Some("Object.entries");
+        if !is_entries || !object.is_simple() || self.may_be_primitive(object) || !self.is_stable(object, body) {
+            return None;
+        }
+
+        let (element, mut start) = self.loop_variable(key, "key", mode);
+        let object = self.value(object);
+        let member = object.clone().index(rhai::Expr::name(&element));
+        start.extend(self.block(|this| this.destructure(value, member, mode)));
+        Some(Head { element, index: None, list: js("keys", [object]), start })
     }
 
-    /// Writes the iterated expression of a loop.
-    fn iterable(&mut self, list: &'a Expr) -> String {
+    fn iterable(&mut self, list: &'a Expr) -> rhai::Expr {
+        // Rhai would loop over characters, which are no strings
         let of = self.types.expr(list);
-        let code = self.value(list);
-        if of.is(STRING) {
-            return format!("js::list({})", code.text);
+        let list = self.value(list);
+        if of.may_be(STRING) && !of.is_unknown() { js("iterate", [list]) } else { list }
+    }
+
+    fn three_part_loop(
+        &mut self,
+        stmt: &'a Stmt,
+        labels: Vec<&'a str>,
+        (init, test, update): (Option<&'a Stmt>, Option<&'a Expr>, Option<&'a Expr>),
+        body: &'a Stmt,
+    ) {
+        let declared = init.map_or(0..0, |init| init.span.start..init.span.end);
+        let own: Vec<BindingId> = self.scopes.declared_in(self.at.function, declared).collect();
+        let copies = own.iter().copied().filter(|id| self.outlives_round(*id)).collect();
+        update.into_iter().for_each(|update| self.rename_hiding_variables(body, update.span));
+
+        let mut code = self.block(|this| {
+            init.into_iter().for_each(|init| this.statements(std::slice::from_ref(init), Tail::Nothing));
+            this.while_loop(labels, test, Round { update, condition: None, copies }, body);
+        });
+
+        // the variables of the loop must not hide others after it
+        let mut others = own.iter().flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[*id].name));
+        let is_used_later = others.any(|binding| {
+            binding.block != stmt.span
+                && binding.block.contains(stmt.span.start)
+                && binding.references.iter().any(|reference| reference.at >= stmt.span.end)
+        });
+        if is_used_later { self.push(rhai::StmtKind::Block(code)) } else { self.out.block.append(&mut code) }
+    }
+
+    fn while_loop(&mut self, labels: Vec<&'a str>, test: Option<&'a Expr>, round: Round<'a>, body: &'a Stmt) {
+        let test = test.map(|test| self.condition(test)).filter(|test| *test != rhai::Expr::Bool(true));
+        let (body, frame) = self.in_frame(FrameKind::Loop(round.clone()), labels, |this, position| {
+            // each round has variables of its own, which closures keep
+            let outer_names = this.at.renamed.clone();
+            for id in &round.copies {
+                let copy = this.unused_name(&format!("this_{}", this.plan.name(*id)));
+                this.push_let(&copy, rhai::Expr::name(this.plan.name(*id)));
+                this.at.renamed.insert(*id, copy);
+            }
+
+            this.body(body, Tail::Before(Jump::Continue(position)));
+            this.end_round(&round);
+            this.at.renamed = outer_names;
+        });
+        self.push_loop(rhai::StmtKind::Loop { test, body }, frame);
+    }
+
+    /// Adds the update of a `for` loop, which changes the variables themselves and not their copies.
+    pub(super) fn end_round(&mut self, round: &Round<'a>) {
+        let inner_names = self.at.renamed.clone();
+        for id in &round.copies {
+            let copy = self.at.renamed.remove(id);
+            let is_changed = self.writes(*id).any(|write| round.update.is_none_or(|update| !update.span.contains(write.at)));
+            if let Some(copy) = copy.filter(|_| is_changed) {
+                self.push_assign(rhai::Expr::name(self.plan.name(*id)), rhai::Expr::Name(copy));
+            }
         }
-        code.text
+        round.update.into_iter().for_each(|update| self.effect(update));
+        self.at.renamed = inner_names;
     }
 
-    /// Returns whether a pattern is not just an unused name.
-    pub(crate) fn pattern_is_used(&self, pattern: &Pattern) -> bool {
-        match pattern {
-            Pattern::Name(name) => self
-                .scopes
-                .binding_at(name.span.start)
-                .is_none_or(|id| !self.scopes.bindings[id].references.is_empty()),
-            _ => true,
+    /// Renames variables of a loop's body that would hide those of the `code` that the translation moves there.
+    fn rename_hiding_variables(&mut self, body: &Stmt, code: Span) {
+        for id in self.scopes.declared_in(self.at.function, body.span.start..body.span.end) {
+            let binding = &self.scopes.bindings[id];
+            let mut others = self.scopes.bindings_named(&binding.name).filter(|other| other.at != binding.at);
+            if others.any(|other| other.references.iter().any(|reference| code.contains(reference.at))) {
+                let name = self.unused_name(&format!("inner_{}", binding.name));
+                self.at.renamed.insert(id, name);
+            }
         }
     }
-}
 
-/// The name that a chain of members begins with.
-pub(crate) fn root(expr: &Expr) -> Option<&Expr> {
-    match &expr.kind {
-        ExprKind::Name(_) | ExprKind::This => Some(expr),
-        ExprKind::Member { object, .. } | ExprKind::Index { object, .. } => root(object),
-        _ => None,
-    }
-}
+    /// `for (let i = from; i < to; i++)` becomes a range, if nothing else changes `i` and `to`.
+    fn range(&mut self, stmt: &'a Stmt) -> Option<Head> {
+        let StmtKind::For { init: Some(init), test: Some(test), update: Some(update), body } = &stmt.kind else {
+            return None;
+        };
+        let StmtKind::Declare(_, declarators) = &init.kind else { return None };
+        let [declarator] = declarators.as_slice() else { return None };
+        let (id, from) = (self.variable_of(&declarator.pattern)?, declarator.init.as_ref()?);
+        let ExprKind::Binary(operator @ ("<" | "<="), counter, to) = &test.kind else { return None };
+        let ExprKind::Update { by: 1, target, .. } = &update.kind else { return None };
 
-/// Returns whether `break label` occurs in a statement.
-fn breaks_out(stmt: &Stmt, label: &str) -> bool {
-    if matches!(&stmt.kind, StmtKind::Break(Some(target)) if target == label) {
-        return true;
-    }
-    let mut found = false;
-    for_each_child(stmt, &mut |one| found |= breaks_out(one, label));
-    found
-}
-
-/// Returns whether a statement that is no loop has jumps to the loop around it.
-fn jumps_past(stmt: &Stmt, in_switch: bool) -> bool {
-    match &stmt.kind {
-        StmtKind::Break(None) => !in_switch,
-        StmtKind::Continue(None) => true,
-        _ if stmt.is_loop() => false,
-        kind => {
-            let in_switch = in_switch || matches!(kind, StmtKind::Switch { .. });
-            let mut found = false;
-            for_each_child(stmt, &mut |one| found |= jumps_past(one, in_switch));
-            found
+        let binding = &self.scopes.bindings[id];
+        let is_whole = self.types.expr(to).is(INT);
+        let is_range = [counter, target].iter().all(|name| self.scopes.binding_of(name) == Some(id))
+            && binding.sources.len() == 2
+            && self.is_fresh(id)
+            // closures see the final value of a `var`, which is beyond the range
+            && !(binding.kind == BindingKind::Var && binding.is_captured())
+            && self.types.expr(from).is(INT)
+            && (is_whole || *operator == "<")
+            && self.is_stable(to, body.span);
+        if !is_range {
+            return None;
         }
-    }
-}
 
-/// Returns whether a `return` is inside of a loop.
-pub(super) fn returns_inside_loop(stmt: &Stmt, in_loop: bool) -> bool {
-    if let StmtKind::Return(_) = stmt.kind {
-        return in_loop;
+        let (from, to) = (self.operand(from), self.operand(to));
+        let to = if is_whole { to } else { js("range_end", [to]) };
+        let element = self.variable_name(id);
+        let start = self.block(|this| {
+            if this.outlives_round(id) {
+                this.push_let(&element, rhai::Expr::name(&element));
+            }
+        });
+        Some(Head { element, index: None, list: from.binary(if *operator == "<" { ".." } else { "..=" }, to), start })
     }
-    let in_loop = in_loop || stmt.is_loop();
-    let mut found = false;
-    for_each_child(stmt, &mut |one| found |= returns_inside_loop(one, in_loop));
-    found
-}
-
-fn jumps_of(stmt: &Stmt, labels: &mut Vec<String>, found: &mut Vec<(&'static str, String)>) {
-    let mut add = |word, label: &Option<String>| {
-        if let Some(label) = label.as_ref().filter(|label| !labels.contains(label))
-            && !found.contains(&(word, label.clone()))
-        {
-            found.push((word, label.clone()));
-        }
-    };
-    match &stmt.kind {
-        StmtKind::Break(label) => add("break", label),
-        StmtKind::Continue(label) => add("continue", label),
-        StmtKind::Labeled(label, _) => labels.push(label.clone()),
-        _ => {}
-    }
-    for_each_child(stmt, &mut |one| jumps_of(one, labels, found));
 }

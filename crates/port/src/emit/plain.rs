@@ -4,13 +4,11 @@
 //! spot, or through one local variable, in the few ways that are the same in both languages.
 
 use super::Emitter;
-use super::assertions::is_assertion;
-use crate::modules::Path;
 use crate::scopes::{BindingId, Parent};
 use crate::syntax::{
     Declarator, Expr, ExprKind, Key, MemberKind, Pattern, Property, Span, StmtKind,
 };
-use crate::types::{FLOAT, STRING, Type};
+use crate::types::{STRING, Type};
 
 /// A use that Rhai's arrays or maps support.
 enum PlainUse<'a> {
@@ -18,7 +16,7 @@ enum PlainUse<'a> {
     /// Rhai loops over a copy.
     Loop(Span),
     Push(&'a Expr),
-    /// Rhai writes floats differently.
+    /// Rhai writes floats and missing values differently.
     Join,
     /// Rhai compares floats with a tolerance, and functions not at all.
     Search,
@@ -47,15 +45,15 @@ impl<'a> Emitter<'a> {
         uses.iter().all(|usage| match usage {
             PlainUse::Read | PlainUse::Push(_) => true,
             PlainUse::Loop(span) => !pushed.clone().any(|value| span.contains(value.span.start)),
-            PlainUse::Join => !elements.may_be(FLOAT),
+            PlainUse::Join => elements.is_plain_text(),
             PlainUse::Search => elements.is(STRING),
         })
     }
 
-    /// Returns whether an expression is a variable with an array or map of Rhai, which does not convert what it stores.
-    pub(super) fn is_plain_variable(&self, expr: &Expr) -> bool {
-        let literal = self.scopes.binding_of(expr).and_then(|id| self.scopes.value_of(id));
-        literal.is_some_and(|literal| self.is_plain(literal))
+    /// Returns whether an expression is an array of Rhai, or a variable with one.
+    pub(super) fn is_plain_list(&self, expr: &'a Expr) -> bool {
+        let literal = self.scopes.binding_of(expr).and_then(|id| self.scopes.value_of(id)).unwrap_or(expr);
+        matches!(literal.kind, ExprKind::Array(_)) && self.is_plain(literal)
     }
 
     /// The variable that a literal initializes, if it keeps its value and only the code of one function sees it.
@@ -66,7 +64,7 @@ impl<'a> Emitter<'a> {
             return None;
         };
         let id = self.scopes.binding_at(name.span.start)?;
-        let is_local = !self.plan.is_global(id) && !self.is_exported(id) && !self.is_captured(id);
+        let is_local = !self.plan.is_global(id) && !self.is_captured(id);
         (is_local && self.scopes.bindings[id].is_constant()).then_some(id)
     }
 
@@ -82,60 +80,39 @@ impl<'a> Emitter<'a> {
         };
 
         match (&user.kind, self.scopes.call_of(user)) {
-            (ExprKind::Spread(_), _) => Some(PlainUse::Read),
+            (ExprKind::Spread(_), _) if is_list => Some(PlainUse::Read),
+            (ExprKind::Member { optional: true, .. }, _) => None,
             (ExprKind::Member { name, .. }, Some((call, args))) if is_list => {
-                self.plain_method(call, name, args)
+                self.plain_method_use(call, name, args)
             }
             (ExprKind::Member { name, .. }, None) => (is_list == (name == "length")
                 && !self.scopes.is_written(user))
             .then_some(PlainUse::Read),
-            (ExprKind::Call { .. }, _) if is_list && self.is_plain_loop(user) => {
+            (ExprKind::Call { .. }, _) if is_list && self.loop_of(user).is_some() => {
                 Some(PlainUse::Loop(user.span))
             }
-            (ExprKind::Call { callee, .. }, _) => {
-                let path = self.scopes.path(callee);
-                let is_reader = match path.as_ref().and_then(Path::known) {
-                    Some(path) => {
-                        matches!(path, "print" | "JSON.stringify" | "assertions.assertEqual")
-                    }
-                    None => {
-                        self.scopes.binding_of(callee).is_none()
-                            && callee.name().is_some_and(is_assertion)
-                    }
-                };
+            (ExprKind::Call { callee, .. }, _) if is_list => {
+                let path = self.scopes.builtin(callee)?;
+                let is_reader = ["print", "JSON.stringify", "assertions.assertEqual"].contains(&path.as_str());
                 is_reader.then_some(PlainUse::Read)
             }
             _ => None,
         }
     }
 
-    fn plain_method(&self, call: &'a Expr, name: &str, args: &'a [Expr]) -> Option<PlainUse<'a>> {
-        if args.iter().any(|arg| matches!(arg.kind, ExprKind::Spread(_))) {
+    fn plain_method_use(&self, call: &'a Expr, name: &str, args: &'a [Expr]) -> Option<PlainUse<'a>> {
+        if args.iter().any(|arg| arg.is_spread() || self.has_effects(arg) && name != "forEach" && name != "push") {
             return None;
         }
 
         match (name, args) {
-            ("forEach", _) if self.is_plain_loop(call) => Some(PlainUse::Loop(call.span)),
+            ("forEach", _) if self.loop_of(call).is_some() => Some(PlainUse::Loop(call.span)),
             // Rhai's `push` does not return the length
             ("push", [value]) if self.is_statement(call) => Some(PlainUse::Push(value)),
             ("join", []) => Some(PlainUse::Join),
             ("join", [separator]) if self.types.expr(separator).is(STRING) => Some(PlainUse::Join),
-            ("includes" | "indexOf", [_]) => Some(PlainUse::Search),
+            ("includes" | "indexOf", [value]) if self.types.expr(value).is(STRING) => Some(PlainUse::Search),
             _ => None,
-        }
-    }
-
-    /// Returns whether a call becomes a loop without a variable for the array.
-    fn is_plain_loop(&self, call: &'a Expr) -> bool {
-        self.loop_of(call).is_some_and(|iteration| iteration.callback.params.len() < 3)
-    }
-
-    /// Returns whether an expression becomes a statement: also the result of a callback that becomes a loop does.
-    fn is_statement(&self, expr: &Expr) -> bool {
-        match self.scopes.parent(expr) {
-            Parent::Stmt(stmt) => matches!(stmt.kind, StmtKind::Expr(_)),
-            Parent::Result(function) => self.is_loop_body(function),
-            _ => false,
         }
     }
 }

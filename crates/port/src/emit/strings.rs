@@ -1,123 +1,105 @@
 //! Template strings and concatenation.
 
 use super::Emitter;
-use super::code::{self, Code, NEWLINE, SUM};
+use crate::rhai::{self, is_verbatim, js};
 use crate::syntax::{Expr, ExprKind, Part};
 use crate::types::STRING;
 
+/// Maximum length in the source of a concatenation that becomes one template string, which cannot be broken.
+const MAX_TEMPLATE: usize = 70;
+
+/// A part of a string.
+struct Piece {
+    value: rhai::Expr,
+    /// It is certain to be a string already, and not just something that Rhai writes as JavaScript does.
+    is_string: bool,
+    starts_line: bool,
+}
+
 impl<'a> Emitter<'a> {
-    /// A chain of `+` with strings: a template string if possible.
-    pub(super) fn concatenation(&mut self, expr: &'a Expr) -> Code {
-        let mut parts = Vec::new();
-        self.operands(expr, &mut parts);
-        let has_literal =
-            parts.iter().any(|part| matches!(part.kind, ExprKind::Str(_) | ExprKind::Template(_)));
-        let fits = |text: &str| code::fits_template(text) && !text.contains('\n');
-        let all_fit = parts.iter().all(|part| match &part.kind {
-            ExprKind::Str(text) => fits(text),
-            ExprKind::Template(inner) => {
-                inner.iter().all(|one| !matches!(one, Part::Str(text) if !fits(text)))
-            }
-            _ => true,
-        });
-        let source = self.source_of(expr.span);
-        let has_lines = ["\n", "=> {", "function"].iter().any(|lines| source.contains(lines));
-        if has_literal && all_fit && !has_lines {
-            let mut written = String::from("`");
-            for part in parts {
-                match &part.kind {
-                    ExprKind::Str(value) => written.push_str(&value.replace('`', "``")),
-                    ExprKind::Template(inner) => self.template_parts(inner, &mut written),
-                    _ => {
-                        let value = self.as_text(part);
-                        written.push_str(&format!("${{{value}}}"));
+    /// A template string, or a chain of `+` with strings.
+    pub(super) fn concatenation(&mut self, expr: &'a Expr) -> rhai::Expr {
+        let is_template = matches!(expr.kind, ExprKind::Template(_));
+        let mut pieces = Vec::new();
+        self.add_pieces(expr, false, &mut pieces);
+
+        let texts = || pieces.iter().filter_map(|piece| literal_text(&piece.value));
+        let has_lines = self.source.breaks(expr.span.start, expr.span.end);
+        let is_short = is_template || expr.span.end - expr.span.start <= MAX_TEMPLATE && !has_lines;
+        // an escaped line break stays one
+        let fits = |text: &str| is_verbatim(text) && (is_template && has_lines || !text.contains('\n'));
+        let has_values = texts().count() < pieces.len();
+        if is_short && texts().all(fits) && (has_values && texts().count() > 0 || is_template && (has_values || has_lines)) {
+            return rhai::Expr::Template(merged(pieces));
+        }
+
+        let mut pieces = pieces.into_iter();
+        let first = match pieces.next() {
+            Some(Piece { value, is_string: true, .. }) => value,
+            Some(Piece { value, .. }) => rhai::Expr::Template(vec![value]),
+            None => rhai::Expr::string(""),
+        };
+        pieces.fold(first, |left, Piece { value, starts_line, .. }| rhai::Expr::Binary {
+            operator: "+",
+            left: Box::new(left),
+            right: Box::new(value),
+            starts_line,
+        })
+    }
+
+    fn add_pieces(&mut self, expr: &'a Expr, starts_line: bool, pieces: &mut Vec<Piece>) {
+        match &expr.kind {
+            ExprKind::Binary("+", left, right) if self.types.expr(expr).is(STRING) => {
+                // a template on a line of its own stays one
+                let is_one_line = !self.source.breaks(expr.span.start, expr.span.end);
+                let breaks = self.source.breaks(left.span.end, right.span.start);
+                for (side, starts_line) in [(left, starts_line), (right, breaks)] {
+                    if is_one_line || !matches!(side.kind, ExprKind::Template(_)) {
+                        self.add_pieces(side, starts_line, pieces);
+                    } else {
+                        pieces.push(self.piece(side, starts_line));
                     }
                 }
             }
-            written.push('`');
-            return Code::atom(written);
-        }
-        let mut all: Option<Code> = None;
-        for part in parts {
-            let piece = self.as_text_operand(part, all.is_none());
-            all = Some(match all {
-                Some(all) => Code::binary(all, "+", piece, SUM),
-                None => piece,
-            });
-        }
-        all.unwrap_or_else(|| Code::atom("\"\""))
-    }
-
-    /// The operands of a chain of `+` that concatenates strings.
-    fn operands(&self, expr: &'a Expr, parts: &mut Vec<&'a Expr>) {
-        if let ExprKind::Binary("+", left, right) = &expr.kind {
-            let (left_type, right_type) = (self.types.expr(left), self.types.expr(right));
-            if left_type.is(STRING) || right_type.is(STRING) {
-                if left_type.is(STRING) {
-                    self.operands(left, parts);
-                } else {
-                    parts.push(left);
+            ExprKind::Template(parts) => {
+                for part in parts {
+                    pieces.push(match part {
+                        Part::Str(text) => Piece { value: rhai::Expr::string(text), is_string: true, starts_line: false },
+                        Part::Value(value) => self.piece(value, false),
+                    });
                 }
-                if right_type.is(STRING) {
-                    self.operands(right, parts);
-                } else {
-                    parts.push(right);
-                }
-                return;
             }
+            _ => pieces.push(self.piece(expr, starts_line)),
         }
-        parts.push(expr);
     }
 
-    fn as_text_operand(&mut self, expr: &'a Expr, first: bool) -> Code {
+    fn piece(&mut self, expr: &'a Expr, starts_line: bool) -> Piece {
         let of = self.types.expr(expr);
-        if of.is(STRING) || !first && of.is_plain_text() {
-            return self.plain_value(expr);
-        }
-        Code::atom(format!("js::text({})", self.plain_value(expr).text))
+        Piece { value: self.text(expr), is_string: of.is(STRING) || !of.is_plain_text(), starts_line }
     }
 
-    /// A value in a template string.
-    pub(crate) fn as_text(&mut self, expr: &'a Expr) -> String {
-        if matches!(expr.kind, ExprKind::Undefined) {
-            return "\"undefined\"".to_owned();
-        }
-        let is_plain = self.types.expr(expr).is_plain_text();
-        let code = self.plain_value(expr);
-        if is_plain { code.text } else { format!("js::text({})", code.text) }
+    /// A value that is appended to a string.
+    pub(super) fn text(&mut self, expr: &'a Expr) -> rhai::Expr {
+        let value = self.operand(expr);
+        if self.types.expr(expr).is_plain_text() { value } else { js("text", [value]) }
     }
+}
 
-    pub(super) fn template(&mut self, parts: &'a [Part]) -> Code {
-        if parts.is_empty() {
-            return Code::atom("\"\"");
-        }
-        if let [Part::Str(value)] = parts
-            && !value.contains('\n')
-        {
-            return Code::atom(code::quoted(value));
-        }
-        let mut written = String::from("`");
-        self.template_parts(parts, &mut written);
-        written.push('`');
-        // Rhai ignores a line break right after the first back-quote
-        if written[1..].starts_with(NEWLINE) {
-            written.insert(1, NEWLINE);
-        }
-        Code::atom(written)
+fn literal_text(value: &rhai::Expr) -> Option<&str> {
+    match value {
+        rhai::Expr::Str(text) => Some(text),
+        _ => None,
     }
+}
 
-    fn template_parts(&mut self, parts: &'a [Part], written: &mut String) {
-        for part in parts {
-            match part {
-                Part::Str(value) if code::fits_template(value) => {
-                    written.push_str(&value.replace('`', "``").replace('\n', &NEWLINE.to_string()));
-                }
-                Part::Str(value) => written.push_str(&format!("${{{}}}", code::quoted(value))),
-                Part::Value(value) => {
-                    let value = self.as_text(value);
-                    written.push_str(&format!("${{{value}}}"));
-                }
-            }
+/// The values of pieces, with one literal for each run of literals.
+fn merged(pieces: Vec<Piece>) -> Vec<rhai::Expr> {
+    let mut values: Vec<rhai::Expr> = Vec::new();
+    for piece in pieces {
+        match (values.last_mut(), piece.value) {
+            (Some(rhai::Expr::Str(last)), rhai::Expr::Str(text)) => last.push_str(&text),
+            (_, value) => values.push(value),
         }
     }
+    values
 }

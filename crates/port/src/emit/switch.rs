@@ -1,232 +1,166 @@
-//! `switch`.
+//! `switch`. Rhai's does not fall through, so a case is followed by copies of those that it falls into.
 
-use super::code::{AND, Code, EQUALITY};
-use super::conditions::differs_in_rhai;
-use super::expressions::is_simple;
-use super::{Emitter, Frame};
+use std::collections::HashSet;
+
+use super::Emitter;
+use super::jumps::{FrameKind, Jump};
+use super::statements::Tail;
+use crate::rhai::{self, Block, js};
 use crate::syntax::{Case, Expr, ExprKind, Stmt, StmtKind, for_each_child};
-use crate::types::{INT, STRING};
+use crate::types::{BOOL, INT, STRING};
 
-impl<'a> Emitter<'a> {
-    pub(crate) fn switch(&mut self, value: &'a Expr, cases: &'a [Case], tail: bool) {
-        let branches = branches(cases);
-        let breaks = branches.iter().any(|branch| branch.body.iter().any(|stmt| has_break(stmt)));
-        if breaks {
-            let next = self.unused_name("next");
-            let text = self.captured(|this| {
-                this.line("loop {");
-                this.frames.push(Frame::SwitchLoop { next: next.clone() });
-                this.indented(|this| {
-                    this.branches(value, &branches, false);
-                    this.line("break;");
-                });
-                this.frames.pop();
-                this.line("}");
-            });
-            // jumps to the loop around the switch
-            let jumps = ["break", "continue"].into_iter();
-            let jumps: Vec<&'static str> =
-                jumps.filter(|jump| text.contains(&format!("{next} = \"{jump}\";"))).collect();
-            if !jumps.is_empty() {
-                self.line(&format!("let {next} = \"\";"));
-            }
-            self.out.push_str(&text);
-            for jump in jumps {
-                self.line(&format!("if {next} == \"{jump}\" {{"));
-                self.indented(|this| this.jump(jump, None));
-                self.line("}");
-            }
-            return;
-        }
-        self.frames.push(Frame::Switch);
-        self.branches(value, &branches, tail);
-        self.frames.pop();
-    }
-
-    fn branches(&mut self, value: &'a Expr, branches: &[Branch<'a>], tail: bool) {
-        let is_literal = |test: &&Expr| matches!(test.kind, ExprKind::Number(_) | ExprKind::Str(_));
-        let default_is_last = branches.iter().rev().skip(1).all(|branch| !branch.default);
-        if branches.iter().all(|branch| branch.tests.iter().all(is_literal)) && default_is_last {
-            self.literal_switch(value, branches, tail);
-        } else {
-            self.chain_of_conditions(value, branches, tail);
-        }
-    }
-
-    fn literal_switch(&mut self, value: &'a Expr, branches: &[Branch<'a>], tail: bool) {
-        // Rhai's `switch` tells characters from strings, and floats from integers
-        let is_plain = self.types.expr(value).is(INT | STRING);
-        let value = self.plain_value(value).text;
-        let value = if is_plain { value } else { format!("js::value({value})") };
-        self.line(&format!("switch {value} {{"));
-        self.indented(|this| {
-            for branch in branches {
-                if branch.body.is_empty() && branch.default {
-                    continue;
-                }
-                this.comments_before(branch.start);
-                let tests: Vec<String> =
-                    branch.tests.iter().map(|test| this.plain_value(test).text).collect();
-                let tests = if branch.default { "_".to_owned() } else { tests.join(" | ") };
-                this.line(&format!("{tests} => {{"));
-                this.branch(branch, tail);
-                this.line("}");
-            }
-        });
-        self.line("}");
-    }
-
-    fn chain_of_conditions(&mut self, value: &'a Expr, branches: &[Branch<'a>], tail: bool) {
-        let is_true = matches!(value.kind, ExprKind::Bool(true));
-        let mut subject = String::new();
-        if !is_true {
-            subject = self.value(value).text;
-            if !is_simple(value) {
-                let name = self.unused_name("value");
-                self.line(&format!("let {name} = {subject};"));
-                subject = name;
-            }
-        }
-        let (defaults, others): (Vec<_>, Vec<_>) =
-            branches.iter().partition(|branch| branch.default);
-        let mut word = "if";
-        for branch in others {
-            let tests: Vec<Code> = branch
-                .tests
-                .iter()
-                .map(|test| match is_true {
-                    true => self.condition(test),
-                    false => {
-                        let differs =
-                            differs_in_rhai(self.types.expr(value), self.types.expr(test));
-                        let test = self.value(test);
-                        if differs {
-                            return Code::call("js::identical", &[&subject, &test.text]);
-                        }
-                        Code::binary(Code::atom(subject.clone()), "==", test, EQUALITY)
-                    }
-                })
-                .collect();
-            let tests: Vec<String> = tests.into_iter().map(|test| test.at(AND)).collect();
-            self.line(&format!("{word} {} {{", tests.join(" || ")));
-            self.branch(branch, tail);
-            word = "} else if";
-        }
-        for branch in defaults.iter().filter(|branch| !branch.body.is_empty()) {
-            if word == "if" {
-                self.line("{");
-            } else {
-                self.line("} else {");
-            }
-            self.branch(branch, tail);
-            word = "} else if";
-        }
-        if word != "if" {
-            self.line("}");
-        }
-    }
-
-    fn branch(&mut self, branch: &Branch<'a>, tail: bool) {
-        let body: &[&'a Stmt] = &branch.body;
-        let is_block = body.iter().skip(1).all(|stmt| is_break(stmt));
-        // without `break`, an earlier branch has the same declarations
-        let declared = self.declared.clone();
-        self.indented(|this| {
-            for (at, stmt) in body.iter().enumerate() {
-                let is_last = at + 1 == body.len();
-                match &stmt.kind {
-                    StmtKind::Break(None) if is_last => this.comments_after(stmt.span.end),
-                    // `case 'a': { … }`: the branch has braces of its own
-                    StmtKind::Block(inner) if inner.last().is_some_and(is_break) => {
-                        let rest = &inner[..inner.len() - 1];
-                        this.statements(rest, false);
-                        this.comments_before(stmt.span.end.saturating_sub(1));
-                    }
-                    StmtKind::Block(inner) if is_block => {
-                        this.statements(inner, tail && is_last);
-                        this.comments_before(stmt.span.end.saturating_sub(1));
-                    }
-                    _ => this.statement(stmt, tail && is_last),
-                }
-            }
-        });
-        self.declared = declared;
-    }
-}
-
-/// Cases that share a body, and all that is done from there on.
+/// Cases that share their statements.
+#[derive(Default)]
 struct Branch<'a> {
     tests: Vec<&'a Expr>,
-    default: bool,
-    body: Vec<&'a Stmt>,
-    start: usize,
+    is_default: bool,
+    body: Block,
+    falls_through: bool,
 }
 
-fn branches(cases: &[Case]) -> Vec<Branch<'_>> {
-    let mut found = Vec::new();
-    let mut tests = Vec::new();
-    let mut default = false;
-    let mut start = None;
-    for (at, case) in cases.iter().enumerate() {
-        start = start.or(Some(case.span.start));
-        match &case.test {
-            Some(test) => tests.push(test),
-            None => default = true,
+impl<'a> Emitter<'a> {
+    pub(super) fn switch(&mut self, stmt: &'a Stmt, value: &'a Expr, cases: &'a [Case]) {
+        let is_loop = cases.iter().any(|case| breaks_early(&case.body));
+        let (mut body, frame) = self.in_frame(FrameKind::Switch { is_loop }, Vec::new(), |this, position| {
+            let subject = this.value(value);
+            let has_variables = this.declare_shared_by_cases(stmt, cases);
+            let branches = this.branches(cases, Jump::Break(position));
+            if has_literal_cases(&branches) && !has_variables {
+                this.literal_switch(value, subject, branches);
+            } else {
+                this.chain_of_conditions(value, subject, branches);
+            }
+        });
+
+        if is_loop {
+            body.extend(self.block(|this| this.push(rhai::StmtKind::Break)));
+            self.push_loop(rhai::StmtKind::Loop { test: None, body }, frame);
+        } else if body.len() > 1 {
+            self.push(rhai::StmtKind::Block(body));
+        } else {
+            self.out.block.append(&mut body);
         }
-        if case.body.is_empty() && at + 1 < cases.len() {
-            continue;
-        }
-        // without `break`, execution continues with the next case
-        let mut body = Vec::new();
-        for next in &cases[at..] {
-            body.extend(next.body.iter());
-            if next.body.last().is_some_and(ends) {
-                break;
+    }
+
+    /// Declares the variables of one case that others use. Returns whether there are any.
+    fn declare_shared_by_cases(&mut self, stmt: &Stmt, cases: &[Case]) -> bool {
+        let count = self.out.block.len();
+        for case in cases {
+            for id in self.scopes.declared_in(self.at.function, case.span.start..case.span.end) {
+                let binding = &self.scopes.bindings[id];
+                let is_shared = binding.references.iter().any(|reference| !case.span.contains(reference.at));
+                if binding.block == stmt.span && is_shared && !self.plan.is_global(id) && self.out.declared.insert(id) {
+                    self.push_let(self.plan.name(id), rhai::Expr::Unit);
+                }
             }
         }
-        found.push(Branch {
-            tests: std::mem::take(&mut tests),
-            default,
-            body,
-            start: start.take().unwrap_or(case.span.start),
-        });
-        default = false;
+        self.out.block.len() > count
     }
-    found
-}
 
-fn is_break(stmt: &Stmt) -> bool {
-    matches!(stmt.kind, StmtKind::Break(None))
-}
+    fn branches(&mut self, cases: &'a [Case], exit: Jump) -> Vec<Branch<'a>> {
+        let mut branches: Vec<Branch<'a>> = Vec::new();
+        let mut next = Branch::default();
+        for (at, case) in cases.iter().enumerate() {
+            next.tests.extend(&case.test);
+            next.is_default |= case.test.is_none();
+            if case.body.is_empty() && at + 1 < cases.len() {
+                continue;
+            }
 
-fn ends(stmt: &Stmt) -> bool {
-    match &stmt.kind {
-        StmtKind::Break(_) | StmtKind::Return(_) | StmtKind::Throw(_) | StmtKind::Continue(_) => {
-            true
+            next.falls_through = !case.body.last().is_some_and(ends_case);
+            let tail = if next.falls_through { Tail::Nothing } else { Tail::Before(exit) };
+            next.body = self.block(|this| match case.body.as_slice() {
+                [block] => this.body(block, tail),
+                body => this.statements(body, tail),
+            });
+            branches.push(std::mem::take(&mut next));
         }
-        StmtKind::Block(body) => body.last().is_some_and(ends),
-        StmtKind::If { then, otherwise: Some(otherwise), .. } => ends(then) && ends(otherwise),
+
+        for at in (1..branches.len()).rev() {
+            if branches[at - 1].falls_through {
+                let following = branches[at].body.clone();
+                branches[at - 1].body.extend(following);
+            }
+        }
+        branches
+    }
+
+    fn literal_switch(&mut self, value: &Expr, subject: rhai::Expr, mut branches: Vec<Branch<'a>>) {
+        // Rhai's `switch` tells characters from strings, and floats from integers
+        let is_plain = self.types.expr(value).is(INT | STRING);
+        let value = if is_plain { subject } else { js("value", [subject]) };
+
+        branches.sort_by_key(|branch| branch.is_default);
+        let cases = branches.into_iter().map(|branch| {
+            let tests = branch.tests.iter().filter(|_| !branch.is_default);
+            (tests.map(|test| self.value(test)).collect(), branch.body)
+        });
+        let cases = cases.collect();
+        self.push(rhai::StmtKind::Switch { value, cases });
+    }
+
+    fn chain_of_conditions(&mut self, value: &Expr, subject: rhai::Expr, branches: Vec<Branch<'a>>) {
+        let is_fixed = value.is_literal() || self.is_constant_name(value);
+        let subject = if is_fixed { subject } else { self.temporary("value", subject) };
+
+        let mut otherwise = Vec::new();
+        let mut conditions = Vec::new();
+        for branch in branches {
+            if branch.is_default {
+                otherwise.clone_from(&branch.body);
+            }
+            let tests = branch.tests.iter().map(|test| match value.kind {
+                ExprKind::Bool(true) if self.types.expr(test).is(BOOL) => self.condition(test),
+                _ => {
+                    let case = self.value(test);
+                    self.strict_equality((value, subject.clone()), (test, case))
+                }
+            });
+            conditions.extend(tests.reduce(|all, test| all.binary("||", test)).map(|test| (test, branch.body)));
+        }
+
+        for (test, then) in conditions.into_iter().rev() {
+            otherwise = self.block(|this| this.push(rhai::StmtKind::If { test, then, otherwise }));
+        }
+        self.out.block.append(&mut otherwise);
+    }
+}
+
+/// Returns whether all cases are different strings or integers.
+fn has_literal_cases(branches: &[Branch<'_>]) -> bool {
+    let mut seen = HashSet::new();
+    branches.iter().flat_map(|branch| &branch.tests).all(|test| match &test.kind {
+        ExprKind::Str(text) => seen.insert((true, text)),
+        ExprKind::Number(text) => text.parse::<u32>().is_ok() && seen.insert((false, text)),
+        _ => false,
+    })
+}
+
+/// Returns whether a statement never gets to its end.
+fn ends_case(stmt: &Stmt) -> bool {
+    match &stmt.kind {
+        StmtKind::Break(_) | StmtKind::Continue(_) | StmtKind::Return(_) | StmtKind::Throw(_) => true,
+        StmtKind::Block(body) => body.last().is_some_and(ends_case),
+        StmtKind::If { then, otherwise: Some(otherwise), .. } => ends_case(then) && ends_case(otherwise),
         _ => false,
     }
 }
 
-/// Returns whether a `break` of the switch is not the end of a case.
-fn has_break(stmt: &Stmt) -> bool {
-    match &stmt.kind {
-        StmtKind::Break(_) => false,
-        StmtKind::Block(body) => body.iter().any(has_break),
-        _ => breaks_inside(stmt),
-    }
+/// Returns whether a case has a `break` other than its last statement.
+fn breaks_early(body: &[Stmt]) -> bool {
+    let Some((last, others)) = body.split_last() else { return false };
+    others.iter().any(has_break)
+        || match &last.kind {
+            StmtKind::Break(_) => false,
+            StmtKind::Block(body) => breaks_early(body),
+            _ => has_break(last),
+        }
 }
 
-fn breaks_inside(stmt: &Stmt) -> bool {
-    if matches!(stmt.kind, StmtKind::Break(None)) {
-        return true;
+fn has_break(stmt: &Stmt) -> bool {
+    let mut found = matches!(stmt.kind, StmtKind::Break(None));
+    if !stmt.is_loop() && !matches!(stmt.kind, StmtKind::Switch { .. }) {
+        for_each_child(stmt, &mut |child| found |= has_break(child));
     }
-    if stmt.is_loop() || matches!(stmt.kind, StmtKind::Switch { .. }) {
-        return false;
-    }
-    let mut found = false;
-    for_each_child(stmt, &mut |one| found |= breaks_inside(one));
     found
 }

@@ -5,7 +5,9 @@ mod builder;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use crate::exports::Exports;
-use crate::syntax::{Declarator, Expr, ExprKind, Function, Pattern, Program, Span, Stmt};
+use crate::paths::Path;
+use crate::requires::Required;
+use crate::syntax::{Declarator, Expr, ExprKind, Function, Pattern, Program, Span, Stmt, StmtKind};
 
 pub(crate) type BindingId = usize;
 pub(crate) type FunctionId = usize;
@@ -93,8 +95,6 @@ pub(crate) struct FunctionInfo<'a> {
     pub(crate) free: BTreeSet<BindingId>,
     pub(crate) uses_this: bool,
     pub(crate) uses_arguments: bool,
-    /// It, or a function inside it, uses `exports`.
-    pub(crate) uses_exports: bool,
     pub(crate) returns: Vec<Option<&'a Expr>>,
 }
 
@@ -108,6 +108,8 @@ pub(crate) enum Parent<'a> {
     Result(FunctionId),
     /// A pattern in an assignment that assigns to it: `[a.b, c] = d`.
     Target,
+    /// The class that it is the parent of.
+    Class,
     /// The default of a pattern, a class member, …
     Other,
 }
@@ -126,10 +128,18 @@ pub(crate) struct Scopes<'a> {
     /// Declarations of each function, in source order.
     by_owner: HashMap<FunctionId, Vec<BindingId>>,
     by_name: HashMap<String, Vec<BindingId>>,
-    /// Names that nothing declares.
-    pub(crate) globals: HashSet<String>,
-    /// Names of methods that the file calls, and with how many arguments.
-    pub(crate) called_methods: HashSet<(String, usize)>,
+    /// The uses of names that nothing declares.
+    pub(crate) globals: HashMap<String, Vec<Reference<'a>>>,
+    /// The members that the file assigns to or deletes.
+    pub(crate) written_members: Vec<&'a Expr>,
+    /// Calls of `require` and `internal.load` for files, by their offset.
+    pub(crate) requires: HashMap<usize, Required>,
+    /// Members of modules that this or another file assigns to.
+    pub(crate) assigned_members: Vec<Path>,
+    /// The operands of `throw`.
+    pub(crate) thrown: Vec<&'a Expr>,
+    /// The statements of the file itself.
+    statements: &'a [Stmt],
     /// Names of members that hold functions of the file, or of a file that it requires.
     pub(crate) methods: HashSet<String>,
     /// Names of members that have a getter or a setter.
@@ -141,9 +151,97 @@ pub(crate) struct Scopes<'a> {
 }
 
 impl<'a> Scopes<'a> {
-    pub(crate) fn of(program: &'a Program, exports: &Exports) -> Self {
-        let exported = exports.names.iter().map(|export| export.local.clone()).collect();
-        Self { exported, ..builder::build(program) }
+    pub(crate) fn of(program: &'a Program) -> Self {
+        Self { statements: &program.body, ..builder::build(program) }
+    }
+
+    pub(crate) fn with_exports(self, exports: &Exports) -> Self {
+        let Exports::Declared(names) = exports else { return self };
+        Self { exported: names.values().cloned().collect(), ..self }
+    }
+
+    /// Returns whether a name is declared outside of functions and blocks.
+    pub(crate) fn is_top_level(&self, id: BindingId) -> bool {
+        let binding = &self.bindings[id];
+        binding.function == FILE && binding.block.end > self.statements.last().map_or(0, |last| last.span.end)
+    }
+
+    /// Returns whether a part of the source is a statement of the file itself, or a part of one of its declarations.
+    pub(crate) fn is_top_level_code(&self, span: Span) -> bool {
+        self.statements.iter().any(|stmt| match &stmt.kind {
+            StmtKind::Declare(_, declarators) => declarators.iter().any(|declarator| declarator.span == span),
+            StmtKind::Expr(_) => stmt.span == span,
+            _ => false,
+        })
+    }
+
+    pub(crate) fn is_exported(&self, id: BindingId) -> bool {
+        self.is_top_level(id) && self.exported.contains(&self.bindings[id].name)
+    }
+
+    /// The name that an expression is, if nothing declares it.
+    pub(crate) fn global_name<'e>(&self, expr: &'e Expr) -> Option<&'e str> {
+        expr.name().filter(|_| self.binding_of(expr).is_none())
+    }
+
+    /// The undeclared names that the file assigns to.
+    pub(crate) fn assigned_globals(&self) -> impl Iterator<Item = String> {
+        let assigned = self.globals.iter().filter(|(_, uses)| uses.iter().any(|usage| usage.expr.is_none()));
+        assigned.map(|(name, _)| name.clone())
+    }
+
+    /// `expr.name`, if that is how an expression is used.
+    pub(crate) fn member_of(&self, expr: &Expr) -> Option<&'a Expr> {
+        let Parent::Expr(user) = self.parent(expr) else { return None };
+        user.member().is_some_and(|(object, _)| std::ptr::eq(object, expr)).then_some(user)
+    }
+
+    /// All calls, in source order.
+    pub(crate) fn all_calls(&self) -> impl Iterator<Item = &'a Expr> {
+        self.call_sites.iter().copied()
+    }
+
+    /// A function and those around it, up to `outer` and without it.
+    pub(crate) fn functions_between(
+        &self,
+        inner: FunctionId,
+        outer: FunctionId,
+    ) -> impl Iterator<Item = FunctionId> + Clone {
+        let functions = std::iter::successors(Some(inner), |id| Some(self.functions[*id].parent));
+        functions.take_while(move |id| *id != outer && *id != FILE)
+    }
+
+    /// Returns whether a variable is a function that Rhai can call itself: it has a fixed number of parameters, no
+    /// `this`, and no members.
+    pub(crate) fn is_called_plainly(&self, id: BindingId) -> bool {
+        self.function_of(id).is_some_and(|function| {
+            let info = self.info(function);
+            function.unsupported.is_none()
+                && function.rest.is_none()
+                && !info.uses_arguments
+                && !info.uses_this
+                && !self.is_class_like(id)
+        })
+    }
+
+    /// Returns whether a function is used as an object: `new f()`, `f.prototype`, `f.member = …`.
+    pub(crate) fn is_class_like(&self, id: BindingId) -> bool {
+        let binding = &self.bindings[id];
+        let is_use = |expr: &Expr| match (self.parent(expr), self.member_of(expr)) {
+            (_, Some(member)) => matches!(member.member(), Some((_, "prototype"))) || self.is_written(member),
+            (Parent::Expr(user), None) => match &user.kind {
+                ExprKind::New { callee: class, .. } | ExprKind::Binary("instanceof", _, class) => {
+                    std::ptr::eq(&**class, expr)
+                }
+                _ => false,
+            },
+            (parent, None) => matches!(parent, Parent::Class),
+        };
+
+        // other files may construct it
+        let is_constructor = binding.name.starts_with(char::is_uppercase)
+            && self.function_of(id).is_some_and(|function| !function.arrow && self.info(function).uses_this);
+        is_constructor || binding.references.iter().filter_map(|reference| reference.expr).any(is_use)
     }
 
     pub(crate) fn binding_at(&self, offset: usize) -> Option<BindingId> {
@@ -285,24 +383,12 @@ impl<'a> Scopes<'a> {
         if !binding.is_constant() {
             return None;
         }
-        let is_exported = binding.function == FILE && self.exported.contains(&binding.name);
+        let is_exported = self.is_exported(self.name_of(function)?);
         let calls =
             binding.references.iter().map(|reference| Some(self.call_of(reference.expr?)?.0));
         calls.collect::<Option<_>>().filter(|_| !is_exported)
     }
 
-    /// Returns whether `inner` is `outer` or inside it.
-    pub(crate) fn is_inside(&self, mut inner: FunctionId, outer: FunctionId) -> bool {
-        loop {
-            if inner == outer {
-                return true;
-            }
-            if inner == FILE {
-                return false;
-            }
-            inner = self.functions[inner].parent;
-        }
-    }
 }
 
 fn address<T>(node: &T) -> usize {

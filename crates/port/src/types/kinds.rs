@@ -2,7 +2,6 @@
 
 pub(crate) const UNDEFINED: u16 = 1;
 pub(crate) const NULL: u16 = 2;
-/// Both are `()` in Rhai.
 pub(crate) const NULLISH: u16 = UNDEFINED | NULL;
 pub(crate) const BOOL: u16 = 4;
 pub(crate) const INT: u16 = 8;
@@ -59,16 +58,11 @@ impl Type {
         self.is(STRING | INT | BOOL)
     }
 
-    /// Returns whether it can be `null` as well as `undefined`, as far as something is known.
-    pub(crate) fn mixes_null(self) -> bool {
-        !self.is_unknown() && self.bits & NULLISH == NULLISH
-    }
-
     pub(super) fn without(self, bits: u16) -> Self {
         Self { bits: self.bits & !bits, ..self }
     }
 
-    pub(super) fn or(self, other: Self) -> Self {
+    pub(crate) fn or(self, other: Self) -> Self {
         Self { bits: self.bits | other.bits, elements: self.elements | other.elements }
     }
 

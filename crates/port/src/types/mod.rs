@@ -3,7 +3,6 @@
 mod kinds;
 mod results;
 
-use crate::modules::Path;
 use crate::numbers;
 use crate::scopes::{BindingId, FunctionId, Parent, Scopes, Source};
 use crate::syntax::{Body, Expr, ExprKind, Function, Pattern, Stmt, StmtKind, for_each_child};
@@ -12,7 +11,7 @@ pub(crate) use kinds::{
     ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NULLISH, NUMBER, OBJECT, OTHER, PRIMITIVE, STRING,
     Type, UNDEFINED,
 };
-use results::path_type;
+use results::builtin_type;
 
 /// The types of all names.
 pub(crate) struct Types<'a> {
@@ -105,12 +104,12 @@ impl<'a> Types<'a> {
             return Type::any();
         };
         let is_entry =
-            self.scopes.path(callee).as_ref().and_then(Path::known) == Some("Object.entries");
+            self.scopes.builtin(callee).as_deref() == Some("Object.entries");
         if is_entry && self.scopes.part_keys[&id] == ["0"] { Type::of(STRING) } else { Type::any() }
     }
 
     /// `list` of `list.map(callback)`.
-    fn receiver_of(&self, callback: FunctionId) -> Option<&'a Expr> {
+    pub(crate) fn receiver_of(&self, callback: FunctionId) -> Option<&'a Expr> {
         let (callee, _) = self.scopes.call_with(callback)?;
         callee.member().filter(|(_, name)| ELEMENT_METHODS.contains(name)).map(|(list, _)| list)
     }
@@ -147,7 +146,7 @@ impl<'a> Types<'a> {
         };
 
         match declared.params.get(at) {
-            Some(Pattern::Default(_, default)) => passed.without(NULLISH).or(self.expr(default)),
+            Some(Pattern::Default(_, default)) => passed.without(UNDEFINED).or(self.expr(default)),
             _ => passed,
         }
     }
@@ -159,22 +158,13 @@ impl<'a> Types<'a> {
         args.get(at).map_or(Type::of(UNDEFINED), |arg| self.expr(arg))
     }
 
-    /// Returns whether a call passes `null` to a parameter, for which Rhai's default would replace it.
-    pub(crate) fn passes_null(&self, function: &Function, at: usize) -> bool {
-        let calls = self.scopes.calls(function).unwrap_or_default();
-        calls.into_iter().filter_map(|args| args.get(at)).any(|arg| {
-            let of = self.expr(arg);
-            !of.is_unknown() && of.bits & NULL != 0
-        })
-    }
-
     fn callback_argument(&self, callee: &Expr, args: &[Expr], at: usize) -> Type {
-        let path = self.scopes.path(callee);
+        let path = self.scopes.builtin(callee);
         let lodash =
-            path.as_ref().and_then(Path::known).and_then(|path| path.strip_prefix("lodash."));
+            path.as_deref().and_then(|path| path.strip_prefix("lodash."));
         let (list, method, args) = match (lodash, callee.member(), args) {
             (Some(name), _, [list, args @ ..]) => (self.expr(list), name, args),
-            (_, Some((list, name)), _) if path.is_none() && !self.scopes.methods.contains(name) => {
+            (_, Some((list, name)), _) if self.scopes.path(callee).is_none() && !self.scopes.methods.contains(name) => {
                 (self.expr(list), name, args)
             }
             _ => return Type::any(),
@@ -212,7 +202,12 @@ impl<'a> Types<'a> {
 
     pub(crate) fn expr(&self, expr: &Expr) -> Type {
         if let Some(path) = self.scopes.path(expr) {
-            return path_type(&path);
+            return path.builtin().map_or(Type::any(), builtin_type);
+        }
+        // `a?.b.c` is undefined as a whole
+        let mut links = std::iter::successors(expr.link(), |(object, _)| object.link());
+        if links.any(|(_, optional)| optional) {
+            return Type::any();
         }
 
         match &expr.kind {
@@ -251,21 +246,21 @@ impl<'a> Types<'a> {
             ExprKind::Compound { operator, target, value } => {
                 arithmetic(operator, self.expr(target), self.expr(value))
             }
-            ExprKind::Member { object, name, optional } if name == "length" => {
-                let is_length =
-                    self.expr(object).is(STRING | ARRAY) || !self.scopes.methods.contains("length");
-                let missing = if *optional { UNDEFINED } else { 0 };
-                if is_length { Type::of(INT | missing) } else { Type::any() }
+            ExprKind::Member { object, name, .. } if name == "length" => {
+                // what is known to be something else has no length; of all else, the author expects one
+                let of = self.expr(object);
+                let is_length = of.bits == 0 || of.is(STRING | ARRAY | NULLISH) || of.is_unknown() && !self.scopes.methods.contains("length");
+                if is_length { Type::of(INT) } else { Type::any() }
             }
             ExprKind::Index { object, index, .. } if self.expr(index).is(INT) => {
                 self.expr(object).element().or(Type::of(UNDEFINED))
             }
-            ExprKind::Call { callee, args, optional: false } => self.call(callee, args),
+            ExprKind::Call { callee, args, .. } => self.call(callee, args),
             ExprKind::New { callee, .. } => {
-                match self.scopes.path(callee).as_ref().and_then(Path::known) {
+                match self.scopes.builtin(callee).as_deref() {
                     Some("Array") => Type::of(ARRAY),
                     Some("Date" | "RegExp" | "Set" | "Map") => Type::of(OTHER),
-                    _ => Type::of(OBJECT),
+                    _ => Type::of(OBJECT | ARRAY | OTHER),
                 }
             }
             ExprKind::Sequence(items) => items.last().map_or(Type::any(), |last| self.expr(last)),

@@ -1,7 +1,8 @@
 //! Types of the results of calls, and of names of arangosh and JavaScript.
 
-use super::{ARRAY, BOOL, FLOAT, INT, NULL, NUMBER, OBJECT, STRING, Type, Types, UNDEFINED};
-use crate::modules::Path;
+use super::{ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NUMBER, OBJECT, STRING, Type, Types, UNDEFINED};
+use crate::interface::Member;
+use crate::paths::Path;
 use crate::syntax::{Expr, ExprKind};
 
 impl Types<'_> {
@@ -16,12 +17,9 @@ impl Types<'_> {
         }
 
         match &callee.kind {
-            ExprKind::Member { object, name, optional } if !self.scopes.methods.contains(name) => {
-                let missing = if *optional { UNDEFINED } else { 0 };
-                self.method(self.expr(object), name, args).or(Type::of(missing))
+            ExprKind::Member { object, name, .. } if !self.scopes.methods.contains(name) => {
+                self.method(self.expr(object), name, args)
             }
-            // the assertions of jsunity
-            ExprKind::Name(_) if self.scopes.binding_of(callee).is_none() => Type::of(UNDEFINED),
             _ => Type::any(),
         }
     }
@@ -70,8 +68,19 @@ impl Types<'_> {
 
     fn path_result(&self, path: &Path, args: &[Expr]) -> Type {
         let first = || args.first().map_or(Type::any(), |arg| self.expr(arg));
-        match path.known().unwrap_or_default() {
-            "Object.keys" | "lodash.keys" | "fs.list" | "fs.listTree" => {
+        if let Path::Member(module, name) = path
+            && let Some(Member::Function(function)) = module.member(name)
+        {
+            return match function.result.as_str() {
+                "()" => Type::of(UNDEFINED),
+                "boolean" => Type::of(BOOL),
+                "string" => Type::of(STRING),
+                _ => Type::any(),
+            };
+        }
+
+        match path.builtin().unwrap_or_default() {
+            "Object.keys" | "lodash.keys" => {
                 Type::list(Type::of(STRING))
             }
             "lodash.sortBy" | "lodash.filter" | "lodash.reject" | "lodash.uniq"
@@ -79,35 +88,23 @@ impl Types<'_> {
             "lodash.map" => Type::list(self.callback_result(args.get(1))),
             "Array" | "Array.from" | "Object.entries" | "Object.values" | "lodash.flatten"
             | "lodash.range" | "lodash.values" => Type::of(ARRAY),
-            "lodash.each" | "lodash.forEach" => Type::of(ARRAY | OBJECT | STRING | UNDEFINED),
             "Error" | "ArangoError" | "lodash.countBy" | "lodash.groupBy" => Type::of(OBJECT),
-            "String"
-            | "JSON.stringify"
-            | "fs.read"
-            | "fs.readFileSync"
-            | "fs.join"
-            | "fs.getTempPath"
-            | "fs.getTempFile"
-            | "fs.makeAbsolute"
-            | "encodeURIComponent"
-            | "String.fromCharCode"
-            | "arango.getEndpoint"
-            | "db._name" => Type::of(STRING),
-            "Boolean" | "isNaN" | "Array.isArray" | "fs.exists" | "fs.isFile"
-            | "fs.isDirectory" | "lodash.has" | "lodash.includes" | "lodash.some"
-            | "lodash.every" | "internal.isCluster" => Type::of(BOOL),
+            "String" | "encodeURIComponent" | "String.fromCharCode" => Type::of(STRING),
+            "JSON.stringify" if first().may_be(UNDEFINED | FUNCTION) => Type::of(STRING | UNDEFINED),
+            "JSON.stringify" => Type::of(STRING),
+            "Boolean" | "isNaN" | "Array.isArray" | "lodash.has" | "lodash.includes" | "lodash.some" | "lodash.every" => Type::of(BOOL),
             path if path.starts_with("lodash.is") || path.starts_with("Number.is") => {
                 Type::of(BOOL)
             }
-            path if path == "print" || path.starts_with("assertions.") => Type::of(UNDEFINED),
-            "lodash.size" | "lodash.indexOf" | "Date.now" | "fs.size" => Type::of(INT),
+            path if path == "print" || path.starts_with("console.") || path.starts_with("assertions.") => Type::of(UNDEFINED),
+            "lodash.size" | "lodash.indexOf" | "Date.now" => Type::of(INT),
             "Math.abs" | "Math.min" | "Math.max"
-                if args.iter().map(|arg| self.expr(arg)).collect::<Type>().is(INT) =>
+                if !args.is_empty() && args.iter().map(|arg| self.expr(arg)).collect::<Type>().is(INT) =>
             {
                 Type::of(INT)
             }
             path if path.starts_with("Math.") => Type::of(NUMBER),
-            "Number" | "parseFloat" | "parseInt" | "Date.parse" | "internal.time" => {
+            "Number" | "parseFloat" | "parseInt" | "Date.parse" => {
                 Type::of(NUMBER)
             }
             _ => Type::any(),
@@ -115,16 +112,10 @@ impl Types<'_> {
     }
 }
 
-pub(super) fn path_type(path: &Path) -> Type {
-    match path.known() {
-        Some(path) if path.starts_with("env.") => Type::of(STRING | UNDEFINED),
-        Some(path) if path.starts_with("errors.") && path.ends_with(".code") => Type::of(INT),
-        Some(
-            "__dirname" | "__filename" | "fs.pathSeparator" | "internal.platform"
-            | "internal.version",
-        ) => Type::of(STRING),
-        Some("Infinity" | "NaN") => Type::of(FLOAT),
-        Some("ARGUMENTS") => Type::list(Type::of(STRING)),
+pub(super) fn builtin_type(path: &str) -> Type {
+    match path {
+        "Infinity" | "NaN" => Type::of(FLOAT),
+        _ if path.starts_with("errors.") && path.ends_with(".code") => Type::of(INT),
         _ => Type::any(),
     }
 }

@@ -41,22 +41,6 @@ impl<'a> Walker<'a> {
         id
     }
 
-    pub(super) fn names_of<'p>(pattern: &'p Pattern, names: &mut Vec<&'p Name>) {
-        match pattern {
-            Pattern::Name(name) => names.push(name),
-            Pattern::Object { entries, rest, .. } => {
-                entries.iter().for_each(|entry| Self::names_of(&entry.value, names));
-                rest.iter().for_each(|rest| Self::names_of(rest, names));
-            }
-            Pattern::Array { items, rest, .. } => {
-                items.iter().flatten().for_each(|item| Self::names_of(item, names));
-                rest.iter().for_each(|rest| Self::names_of(rest, names));
-            }
-            Pattern::Default(inner, _) => Self::names_of(inner, names),
-            Pattern::Target(_) => {}
-        }
-    }
-
     /// Declares the `var`s of a function, which belong to all of it.
     pub(super) fn hoist_vars(&mut self, body: &'a [Stmt]) {
         let block = self.block;
@@ -67,9 +51,7 @@ impl<'a> Walker<'a> {
 
     fn hoist_var(&mut self, stmt: &'a Stmt, block: Span) {
         let mut declare = |pattern: &'a Pattern, block| {
-            let mut names = Vec::new();
-            Self::names_of(pattern, &mut names);
-            for name in names {
+            for name in pattern.names() {
                 let before = self.scopes.bindings.len();
                 let id = self.declare(name, BindingKind::Var);
                 if id == before {
@@ -131,9 +113,7 @@ impl<'a> Walker<'a> {
                         BindingKind::Let
                     };
                     for declarator in declarators {
-                        let mut names = Vec::new();
-                        Self::names_of(&declarator.pattern, &mut names);
-                        for name in names {
+                        for name in declarator.pattern.names() {
                             self.declare(name, kind);
                         }
                     }

@@ -33,7 +33,15 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
     let mut ids: Vec<BindingId> = (0..scopes.bindings.len()).collect();
     ids.sort_by_key(|id| scopes.bindings[*id].at);
     for id in ids {
-        let binding = &scopes.bindings[id];
+        let binding = &mut scopes.bindings[id];
+        // a `var` is undefined until its declaration has run
+        let is_early = |reference: &Reference<'_>| {
+            !binding.block.contains(reference.at) || reference.function == binding.function && reference.at < binding.at
+        };
+        if binding.kind == BindingKind::Var && binding.references.iter().any(is_early) {
+            binding.sources.push(Source::Uninitialized);
+        }
+
         scopes.by_owner.entry(binding.function).or_default().push(id);
         scopes.by_name.entry(binding.name.clone()).or_default().push(id);
     }
@@ -57,7 +65,8 @@ impl<'a> Walker<'a> {
     fn reference(&mut self, name: &str, at: usize, expr: Option<&'a Expr>) -> Option<BindingId> {
         let found = self.blocks.iter().rev().find_map(|block| block.names.get(name)).copied();
         let Some(id) = found else {
-            self.scopes.globals.insert(name.to_owned());
+            let reference = Reference { at, function: self.function, expr };
+            self.scopes.globals.entry(name.to_owned()).or_default().push(reference);
             return None;
         };
         self.scopes.by_offset.insert(at, id);
@@ -107,7 +116,8 @@ impl<'a> Walker<'a> {
             }
             Pattern::Default(inner, default) => {
                 self.expr(default, Parent::Other);
-                let keys = keys.filter(|keys| keys.is_empty());
+                // the types know the default of a parameter, but no other
+                let keys = keys.filter(|keys| keys.is_empty() && matches!(source, Source::Argument(..)));
                 self.bind_part(inner, source, keys, declares);
             }
             Pattern::Object { entries, rest, .. } => {
@@ -147,7 +157,11 @@ impl<'a> Walker<'a> {
     fn stmt(&mut self, stmt: &'a Stmt) {
         let here = Parent::Stmt(stmt);
         match &stmt.kind {
-            StmtKind::Expr(expr) | StmtKind::Throw(expr) => self.expr(expr, here),
+            StmtKind::Expr(expr) => self.expr(expr, here),
+            StmtKind::Throw(expr) => {
+                self.scopes.thrown.push(expr);
+                self.expr(expr, here);
+            }
             StmtKind::Declare(_, declarators) => {
                 for one in declarators {
                     let source = match &one.init {
@@ -191,9 +205,7 @@ impl<'a> Walker<'a> {
                 self.expr(right, here);
                 self.open(stmt.span);
                 if kind.is_some_and(|kind| kind != DeclKind::Var) {
-                    let mut names = Vec::new();
-                    Self::names_of(left, &mut names);
-                    for name in names {
+                    for name in left.names() {
                         self.declare(name, BindingKind::Let);
                     }
                 }
@@ -225,9 +237,7 @@ impl<'a> Walker<'a> {
                 if let Some(handler) = handler {
                     self.open(handler.span);
                     if let Some(param) = &handler.param {
-                        let mut names = Vec::new();
-                        Self::names_of(param, &mut names);
-                        for name in names {
+                        for name in param.names() {
                             self.declare(name, BindingKind::Catch);
                         }
                         self.bind(param, Source::Caught, true);
@@ -242,9 +252,6 @@ impl<'a> Walker<'a> {
             }
             StmtKind::Labeled(_, body) => self.stmt(body),
             StmtKind::Block(body) => self.block_of(body, stmt.span),
-            StmtKind::Export { local, .. } => {
-                self.reference(local, stmt.span.start, None);
-            }
             StmtKind::Break(_)
             | StmtKind::Continue(_)
             | StmtKind::Empty
@@ -282,9 +289,7 @@ impl<'a> Walker<'a> {
         }
         let patterns = function.params.iter().chain(function.rest.as_deref());
         for pattern in patterns {
-            let mut names = Vec::new();
-            Self::names_of(pattern, &mut names);
-            for name in names {
+            for name in pattern.names() {
                 self.declare(name, BindingKind::Param);
             }
         }
@@ -311,7 +316,7 @@ impl<'a> Walker<'a> {
 
     fn class(&mut self, class: &'a Class) {
         if let Some(parent) = &class.parent {
-            self.expr(parent, Parent::Other);
+            self.expr(parent, Parent::Class);
         }
         for member in &class.members {
             if let Key::Computed(key) = &member.key {
@@ -345,6 +350,10 @@ impl<'a> Walker<'a> {
 
     fn expr(&mut self, expr: &'a Expr, parent: Parent<'a>) {
         self.scopes.parents.insert(address(expr), parent);
+        if expr.member().is_some() && self.scopes.is_written(expr) {
+            self.scopes.written_members.push(expr);
+        }
+
         let here = Parent::Expr(expr);
         match &expr.kind {
             ExprKind::Name(name) => {
@@ -356,14 +365,7 @@ impl<'a> Walker<'a> {
                     }
                     self.scopes.functions[id].uses_arguments = true;
                 }
-                let found = self.reference(name, expr.span.start, Some(expr));
-                if found.is_none() && matches!(name.as_str(), "exports" | "module") {
-                    let mut id = self.function;
-                    while id != FILE {
-                        self.scopes.functions[id].uses_exports = true;
-                        id = self.scopes.functions[id].parent;
-                    }
-                }
+                self.reference(name, expr.span.start, Some(expr));
             }
             ExprKind::This | ExprKind::Super => self.this(),
             ExprKind::Template(parts) => {
@@ -446,9 +448,6 @@ impl<'a> Walker<'a> {
             }
             ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => {
                 self.scopes.call_sites.push(expr);
-                if let ExprKind::Member { name, .. } = &callee.kind {
-                    self.scopes.called_methods.insert((name.clone(), args.len()));
-                }
                 self.expr(callee, here);
                 args.iter().for_each(|arg| self.expr(arg, here));
             }

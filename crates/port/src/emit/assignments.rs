@@ -1,0 +1,197 @@
+//! Assignments.
+//!
+//! Rhai evaluates the value before the target, assigns only to members of variables, and locks the variable meanwhile.
+//! Where that may show, the assignment is a call of `js::set_member`.
+
+use super::Emitter;
+use super::conditions::{is_nullish, truth};
+use super::operators::operator_function;
+use super::patterns::Mode;
+use crate::paths::Path;
+use crate::rhai::{self, StmtKind, js};
+use crate::syntax::{Expr, ExprKind, Name, Pattern, Span};
+use crate::types::{INT, STRING, arithmetic};
+
+impl<'a> Emitter<'a> {
+    /// `target = value;`
+    pub(super) fn assign(&mut self, target: &'a Pattern, value: &'a Expr) {
+        match target {
+            Pattern::Target(target) => self.assign_to(target, value),
+            // scripts without declarations begin so: `db = require('internal').db`
+            Pattern::Name(name)
+                if self.variable_of(target).is_none()
+                    && Path::global(&name.text).is_some_and(|global| self.scopes.path(value) == Some(global)) => {}
+            _ => self.destructure_expr(target, value, Mode::Assign),
+        }
+    }
+
+    /// `target = value` as an expression.
+    pub(super) fn assignment_value(&mut self, target: &'a Pattern, value: &'a Expr) -> rhai::Expr {
+        if let Pattern::Target(target) = target
+            && let Some((object, key)) = self.object_and_key(target)
+        {
+            return js("set_member", [object, key, self.operand(value)]);
+        }
+
+        self.block_value(|this| {
+            if let Some(id) = this.variable_of(target) {
+                this.assign(target, value);
+                return this.variable(id);
+            }
+            let value = this.value(value);
+            let value = this.temporary("value", value);
+            this.destructure(target, value.clone(), Mode::Assign);
+            value
+        })
+    }
+
+    pub(super) fn assign_name(&mut self, name: &Name, value: rhai::Expr) {
+        match self.scopes.binding_at(name.span.start) {
+            Some(id) => self.push_assign(self.variable(id), value),
+            None if Path::global(&name.text).is_some() => self.reject_assignment(name.span),
+            None => self.set(js("globals", []), rhai::Expr::string(&name.text), value),
+        }
+    }
+
+    /// Assigns a value that is known already to a member.
+    pub(super) fn assign_member(&mut self, target: &'a Expr, value: rhai::Expr) {
+        match self.object_and_key(target) {
+            Some((object, key)) => self.push_effect(js("set_member", [object, key, value])),
+            None => self.reject_assignment(target.span),
+        }
+    }
+
+    fn assign_to(&mut self, target: &'a Expr, value: &'a Expr) {
+        let Some((object, key)) = self.object_and_key(target) else { return self.reject_assignment(target.span) };
+        let is_direct = !self.target_depends_on(target, value) && !self.assignment_races(target, value);
+
+        // members convert arrays and maps
+        let value = self.operand(value);
+        if is_direct { self.set(object, key, value) } else { self.push_effect(js("set_member", [object, key, value])) }
+    }
+
+    fn set(&mut self, object: rhai::Expr, key: rhai::Expr, value: rhai::Expr) {
+        if object.is_place() {
+            return self.push_assign(object.index(key), value);
+        }
+        self.push_effect(js("set_member", [object, key, value]));
+    }
+
+    fn reject_assignment(&mut self, target: Span) {
+        let construct = format!("a new value for {}", self.excerpt(target));
+        self.push_unsupported(target, &construct, "use a variable or function of your own instead");
+    }
+
+    /// The parts of a member that can be assigned to.
+    pub(super) fn object_and_key(&mut self, target: &'a Expr) -> Option<(rhai::Expr, rhai::Expr)> {
+        if self.scopes.path(target).is_some_and(|path| !matches!(path, Path::Missing(_))) {
+            return None;
+        }
+        match &target.kind {
+            ExprKind::Member { object, name, .. } => Some((self.value(object), rhai::Expr::string(name))),
+            ExprKind::Index { object, index, .. } => Some((self.value(object), self.operand(index))),
+            _ => None,
+        }
+    }
+
+    /// Returns whether it matters that the object and the key of a target are evaluated first, and in this order.
+    fn target_depends_on(&self, target: &Expr, value: &Expr) -> bool {
+        match &target.kind {
+            ExprKind::Index { object, index, .. } => {
+                self.order_matters(object, index) || self.order_matters(object, value) || self.order_matters(index, value)
+            }
+            _ => target.link().is_some_and(|(object, _)| self.order_matters(object, value)),
+        }
+    }
+
+    /// A target that can be read and then assigned to. Its parts are evaluated once, before `value`.
+    fn place(&mut self, target: &'a Expr, value: Option<&Expr>) -> Option<rhai::Expr> {
+        if let Some(id) = self.scopes.binding_of(target) {
+            return Some(self.variable(id));
+        }
+
+        let (object, key) = match self.scopes.global_name(target) {
+            Some(name) if Path::global(name).is_none() => (js("globals", []), rhai::Expr::string(name)),
+            _ => self.object_and_key(target)?,
+        };
+        let is_repeatable = target.is_simple() && value.is_none_or(|value| !self.target_depends_on(target, value));
+        let object = if is_repeatable && object.is_place() { object } else { self.temporary("target", object) };
+        let key = if is_repeatable || matches!(key, rhai::Expr::Str(_)) { key } else { self.temporary("key", key) };
+        Some(object.index(key))
+    }
+
+    /// `target += value;` and its kin. Returns the target.
+    pub(super) fn compound(&mut self, operator: &'static str, target: &'a Expr, value: &'a Expr) -> rhai::Expr {
+        let Some(place) = self.place(target, Some(value)) else {
+            self.reject_assignment(target.span);
+            return rhai::Expr::Unit;
+        };
+
+        let types = (self.types.expr(target), self.types.expr(value));
+        let Some(function) = operator_function(operator) else {
+            let test = match operator {
+                "??" => is_nullish(place.clone(), types.0),
+                "||" => truth(place.clone(), types.0).negated(),
+                _ => truth(place.clone(), types.0),
+            };
+            let value = self.value(value);
+            self.push_if(test, |this| this.push_assign(place.clone(), value));
+            return place;
+        };
+
+        // Rhai's `+=` reads the target after the value
+        let is_changed = self.scopes.binding_of(target).is_none_or(|id| self.is_changed_by(id, value.span));
+        let is_text = operator == "+" && types.0.is(STRING);
+        let is_whole = arithmetic(operator, types.0, types.1).is(INT);
+        let own = [("+", "+="), ("-", "-="), ("*", "*=")].into_iter().find(|(other, _)| *other == operator);
+        match own.filter(|_| !is_changed && (is_text || is_whole)) {
+            Some((_, operator)) => {
+                let value = if is_text { self.text(value) } else { self.operand(value) };
+                self.push(StmtKind::Assign { target: place.clone(), operator, value });
+            }
+            None => {
+                let is_variable = matches!(place, rhai::Expr::Name(_));
+                let old = if is_changed && is_variable { js("handle", [place.clone()]) } else { place.clone() };
+                let value = js(function, [old, self.operand(value)]);
+                self.push_assign(place.clone(), value);
+            }
+        }
+        place
+    }
+
+    /// `target++;` and `target--;`
+    pub(super) fn count(&mut self, target: &'a Expr, by: i8) {
+        match self.place(target, None) {
+            Some(place) => self.step(target, place, by),
+            None => self.reject_assignment(target.span),
+        }
+    }
+
+    /// `++target` and `target++` as expressions.
+    pub(super) fn count_value(&mut self, target: &'a Expr, by: i8, is_prefix: bool) -> rhai::Expr {
+        self.block_value(|this| {
+            let Some(place) = this.place(target, None) else {
+                this.reject_assignment(target.span);
+                return rhai::Expr::Unit;
+            };
+            let result = if is_prefix {
+                place.clone()
+            } else if this.types.expr(target).is(INT) {
+                place.clone().binary(if by > 0 { "-" } else { "+" }, rhai::Expr::integer(1))
+            } else {
+                this.temporary("before", js("number", [place.clone()]))
+            };
+            this.step(target, place, by);
+            result
+        })
+    }
+
+    fn step(&mut self, target: &Expr, place: rhai::Expr, by: i8) {
+        let one = rhai::Expr::integer(1);
+        if self.types.expr(target).is(INT) {
+            return self.push(StmtKind::Assign { target: place, operator: if by > 0 { "+=" } else { "-=" }, value: one });
+        }
+        let value = if by > 0 { js("increment", [place.clone()]) } else { js("sub", [place.clone(), one]) };
+        self.push_assign(place, value);
+    }
+}

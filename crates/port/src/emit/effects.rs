@@ -1,0 +1,153 @@
+//! What code may change, and so whether it may be evaluated at another moment than in the original.
+
+use super::Emitter;
+use crate::scopes::{BindingId, Parent, Reference};
+use crate::syntax::{Body, Expr, ExprKind, Key, Part, Property, Span};
+use crate::types::PRIMITIVE;
+
+/// Methods that change their array, `Set` or `Map`.
+const MUTATING_METHODS: &str = "add clear copyWithin delete fill pop push reverse set shift sort splice unshift";
+
+/// Built-in methods that change nothing, unless their callback does.
+const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries every filter find findIndex flat get \
+    getTime has hasOwnProperty includes indexOf join keys lastIndexOf map match padEnd padStart reduce repeat replace \
+    slice some split startsWith substr substring toFixed toLowerCase toString toUpperCase trim values";
+
+/// Beginnings of the names of built-in functions that change nothing.
+const READING_FUNCTIONS: &str = "Array Boolean Error JSON. Math. Number Object.entries Object.keys Object.values \
+    String lodash.is lodash.size parse";
+
+pub(super) fn is_listed(names: &str, name: &str) -> bool {
+    names.split_whitespace().any(|listed| listed == name)
+}
+
+impl<'a> Emitter<'a> {
+    /// Returns whether an expression may change something.
+    pub(super) fn has_effects(&self, expr: &Expr) -> bool {
+        let any = |exprs: &[&Expr]| exprs.iter().any(|expr| self.has_effects(expr));
+        match &expr.kind {
+            _ if expr.is_inert() || self.scopes.path(expr).is_some() => false,
+            ExprKind::This => false,
+            ExprKind::Member { object, name, .. } => self.scopes.accessors.contains(name) || any(&[object]),
+            ExprKind::Index { object: left, index: right, .. } | ExprKind::Binary(_, left, right) => any(&[left, right]),
+            ExprKind::Unary(operator, value) => *operator == "delete" || any(&[value]),
+            ExprKind::Spread(value) => any(&[value]),
+            ExprKind::Conditional(test, then, otherwise) => any(&[test, then, otherwise]),
+            ExprKind::Template(parts) => parts.iter().any(|part| matches!(part, Part::Value(value) if any(&[value]))),
+            ExprKind::Array(items) => items.iter().flatten().any(|item| any(&[item])),
+            ExprKind::Object(properties) => properties.iter().any(|property| match property {
+                Property::Value { key: Key::Computed(key), value, .. } => any(&[key, value]),
+                Property::Value { value, .. } | Property::Spread(value) => any(&[value]),
+            }),
+            ExprKind::Call { callee, args, .. } => {
+                let is_reading = match self.scopes.builtin(callee) {
+                    Some(path) => READING_FUNCTIONS.split_whitespace().any(|start| path.starts_with(start)),
+                    None => self.is_built_in_method(callee, READING_METHODS) && !any(&[callee]),
+                };
+                !is_reading || args.iter().any(|arg| any(&[arg]) || self.calls_back_with_effects(arg))
+            }
+            _ => true,
+        }
+    }
+
+    fn calls_back_with_effects(&self, argument: &Expr) -> bool {
+        self.scopes.function_in(argument).is_some_and(|function| match &function.body {
+            // a function that is named here could be this very code
+            Body::Expr(result) if argument.function().is_some() => self.has_effects(result),
+            _ => true,
+        })
+    }
+
+    pub(super) fn is_built_in_method(&self, callee: &Expr, names: &str) -> bool {
+        callee.member().is_some_and(|(_, name)| is_listed(names, name) && !self.scopes.methods.contains(name))
+            && self.scopes.path(callee).is_none()
+    }
+
+    /// Returns whether an expression has the same value whenever it is evaluated.
+    pub(super) fn is_fixed(&self, expr: &Expr) -> bool {
+        match &expr.kind {
+            ExprKind::This | ExprKind::Function(_) | ExprKind::Regex { .. } => true,
+            ExprKind::Unary("-", value) => value.is_literal(),
+            ExprKind::Array(items) => items.iter().flatten().all(|item| self.is_fixed(item)),
+            ExprKind::Object(properties) => properties.iter().all(|property| {
+                matches!(property, Property::Value { key: Key::Name(_), value, .. } if self.is_fixed(value))
+            }),
+            _ => expr.is_literal() || self.is_constant_name(expr) || self.scopes.path(expr).is_some(),
+        }
+    }
+
+    pub(super) fn is_constant_name(&self, expr: &Expr) -> bool {
+        self.scopes.binding_of(expr).is_some_and(|id| self.scopes.bindings[id].is_constant())
+    }
+
+    /// Returns whether it shows if `second` is evaluated before `first`.
+    pub(super) fn order_matters(&self, first: &Expr, second: &Expr) -> bool {
+        let is_affected = |read: &Expr, code: &Expr| match self.scopes.binding_of(read) {
+            Some(id) => self.is_changed_by(id, code.span),
+            None if self.is_fixed(read) => false,
+            // Members are assumed to stay, unless the code names their object: else each `a.b.f(g())` would need a detour.
+            None if read.is_simple() => self.is_mutated_in(read, code.span) || self.index_is_changed(read, code.span),
+            None => self.has_effects(code),
+        };
+        is_affected(first, second) || is_affected(second, first)
+    }
+
+    fn index_is_changed(&self, place: &Expr, span: Span) -> bool {
+        let mut links = std::iter::successors(Some(place), |link| Some(link.link()?.0));
+        links.any(|link| matches!(&link.kind, ExprKind::Index { index, .. } if !self.is_stable(index, span)))
+    }
+
+    /// The places that assign to a variable, except its declaration.
+    pub(super) fn writes(&self, id: BindingId) -> impl Iterator<Item = &Reference<'a>> {
+        let references = self.scopes.bindings[id].references.iter();
+        references.filter(|reference| reference.expr.is_none_or(|expr| self.scopes.is_written(expr)))
+    }
+
+    /// Returns whether an expression keeps its value while a part of the source runs.
+    pub(super) fn is_stable(&self, expr: &Expr, span: Span) -> bool {
+        match &expr.kind {
+            ExprKind::Binary("+" | "-" | "*", left, right) => self.is_stable(left, span) && self.is_stable(right, span),
+            _ if expr.is_literal() => true,
+            _ => expr.is_simple() && !self.is_mutated_in(expr, span) && !self.index_is_changed(expr, span),
+        }
+    }
+
+    /// Returns whether a part of the source may change the variable that `place` begins with, or what is in it.
+    pub(super) fn is_mutated_in(&self, place: &Expr, span: Span) -> bool {
+        let Some(id) = place.root().and_then(|root| self.scopes.binding_of(root)) else {
+            return self.scopes.calls_in(span).any(|call| self.has_effects(call)) && self.scopes.path(place).is_none();
+        };
+        if self.is_changed_by(id, span) {
+            return true;
+        }
+        if self.types.binding(id).is(PRIMITIVE) {
+            return false;
+        }
+
+        // the code may call other functions that use the variable
+        let has_calls = self.scopes.calls_in(span).any(|call| self.may_run_script(call));
+        let binding = &self.scopes.bindings[id];
+        let may_run = |reference: &&Reference<'_>| {
+            span.contains(reference.at) || has_calls && reference.function != binding.function && !span.contains(binding.at)
+        };
+        binding.references.iter().filter(may_run).any(|reference| reference.expr.is_none_or(|expr| self.is_mutation(expr)))
+    }
+
+    /// Returns whether a use of a variable changes a part of it, or gives the whole to a function that could.
+    fn is_mutation(&self, name: &Expr) -> bool {
+        let mut expr = name;
+        while let Parent::Expr(user) = self.scopes.parent(expr) {
+            match &user.kind {
+                ExprKind::Member { name, .. } if is_listed(MUTATING_METHODS, name) => return true,
+                ExprKind::Member { object, .. } | ExprKind::Index { object, .. } if std::ptr::eq(&**object, expr) => {
+                    expr = user;
+                }
+                ExprKind::Call { callee, .. } if !std::ptr::eq(&**callee, expr) => {
+                    return std::ptr::eq(expr, name) && self.scopes.builtin(callee).is_none() && self.has_effects(user);
+                }
+                _ => break,
+            }
+        }
+        self.scopes.is_written(expr)
+    }
+}

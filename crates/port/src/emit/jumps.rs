@@ -1,0 +1,234 @@
+//! `break`, `continue` and `return`.
+//!
+//! Rhai's jumps leave one loop, and no closure. A jump that goes further is passed on: it leaves the innermost frame
+//! with a note of where it is going, and the code after that frame jumps again.
+
+use super::Emitter;
+use super::statements::Tail;
+use crate::rhai::{self, Block, StmtKind};
+use crate::scopes::BindingId;
+use crate::syntax::{self, Expr, Span, Stmt};
+
+/// A jump; the numbers are positions among the frames.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Jump {
+    Break(usize),
+    Continue(usize),
+    Return,
+}
+
+/// A construct around a statement.
+pub(super) struct Frame<'a> {
+    pub(super) kind: FrameKind<'a>,
+    pub(super) labels: Vec<&'a str>,
+    /// The jumps that pass through it.
+    pub(super) passing: Vec<Jump>,
+    /// The variable in which they note their target, if it is a loop.
+    note: Option<String>,
+}
+
+pub(super) enum FrameKind<'a> {
+    /// `uses_self`: closures inside use its `this`.
+    Function { is_arrow: bool, uses_self: bool },
+    /// The closure around a block of `try … finally`. It returns the note of a jump; a result is in an array.
+    Protected,
+    Loop(Round<'a>),
+    /// A callback that has become the body of a loop.
+    Callback,
+    /// `is_loop`: a loop that runs once lets `break` leave it.
+    Switch { is_loop: bool },
+    /// A statement with a label, in a loop that runs once.
+    Labeled,
+}
+
+/// What happens between two rounds of a loop, and so before each `continue`.
+#[derive(Default, Clone)]
+pub(super) struct Round<'a> {
+    pub(super) update: Option<&'a Expr>,
+    /// Rhai's `continue` skips the condition of `do … while`.
+    pub(super) condition: Option<&'a Expr>,
+    /// Variables of which the body has copies, with their own names.
+    pub(super) copies: Vec<BindingId>,
+}
+
+impl<'a> Emitter<'a> {
+    /// Returns the statements that `write` adds inside of a frame, which gets its position.
+    pub(super) fn in_frame(
+        &mut self,
+        kind: FrameKind<'a>,
+        labels: Vec<&'a str>,
+        write: impl FnOnce(&mut Self, usize),
+    ) -> (Block, Frame<'a>) {
+        let position = self.at.frames.len();
+        self.at.frames.push(Frame { kind, labels, passing: Vec::new(), note: None });
+        let block = self.block(|this| write(this, position));
+        (block, self.at.frames.remove(position))
+    }
+
+    /// Adds a loop whose body is a frame, and passes on the jumps through it.
+    pub(super) fn push_loop(&mut self, kind: StmtKind, frame: Frame<'a>) {
+        let Some(note) = frame.note else { return self.push(kind) };
+        self.at.temporaries.push(note.clone());
+        self.push_let(&note, rhai::Expr::Unit);
+        self.push(kind);
+        self.pass_on(&frame.passing, &rhai::Expr::Name(note));
+    }
+
+    /// Continues the jump that a variable has noted.
+    pub(super) fn pass_on(&mut self, jumps: &[Jump], note: &rhai::Expr) {
+        for jump in jumps.iter().filter(|jump| **jump != Jump::Return) {
+            let test = note.clone().binary("==", self.note_of(*jump));
+            self.push_if(test, |this| this.jump(*jump));
+        }
+        if jumps.contains(&Jump::Return) {
+            let result = note.clone().index(rhai::Expr::integer(0));
+            self.push_if(note.clone().binary("!=", rhai::Expr::Unit), |this| this.leave_function(Some(result)));
+        }
+    }
+
+    /// A statement with labels.
+    pub(super) fn labeled(&mut self, stmt: &'a Stmt, mut labels: Vec<&'a str>) {
+        match &stmt.kind {
+            syntax::StmtKind::Labeled(label, inner) => {
+                labels.push(label);
+                self.labeled(inner, labels);
+            }
+            _ if stmt.is_loop() => self.loop_statement(stmt, labels),
+            _ => {
+                let (body, frame) = self.in_frame(FrameKind::Labeled, labels, |this, position| {
+                    this.body(stmt, Tail::Before(Jump::Break(position)));
+                    this.push(StmtKind::Break);
+                });
+                self.push_loop(StmtKind::Loop { test: None, body }, frame);
+            }
+        }
+    }
+
+    pub(super) fn break_statement(&mut self, span: Span, label: Option<&str>, tail: Tail) {
+        let target = self.target(label, |kind| matches!(kind, FrameKind::Loop(_) | FrameKind::Switch { .. }));
+        self.jump_statement(span, target.map(Jump::Break), tail);
+    }
+
+    pub(super) fn continue_statement(&mut self, span: Span, label: Option<&str>, tail: Tail) {
+        let target = self.target(label, |kind| matches!(kind, FrameKind::Loop(_)));
+        self.jump_statement(span, target.map(Jump::Continue), tail);
+    }
+
+    fn jump_statement(&mut self, span: Span, jump: Option<Jump>, tail: Tail) {
+        match jump {
+            Some(jump) if tail == Tail::Before(jump) => {}
+            Some(jump) => self.jump(jump),
+            None => self.push_unsupported(span, "this jump", "it has no loop or label to go to; remove it"),
+        }
+    }
+
+    fn target(&self, label: Option<&str>, is_target: impl Fn(&FrameKind<'a>) -> bool) -> Option<usize> {
+        let frames = self.at.frames.iter().enumerate().rev();
+        let mut own = frames.take_while(|(_, frame)| !frame.is_function());
+        let found = own.find(|(_, frame)| label.map_or(is_target(&frame.kind), |label| frame.labels.contains(&label)));
+        found.map(|(position, _)| position)
+    }
+
+    pub(super) fn return_statement(&mut self, value: Option<&'a Expr>, tail: Tail) {
+        let function = self.at.frames.iter().rposition(Frame::is_function);
+        if let Some(position) = function.filter(|position| matches!(self.at.frames[*position].kind, FrameKind::Callback)) {
+            value.into_iter().for_each(|value| self.effect(value));
+            if tail != Tail::Before(Jump::Continue(position)) {
+                self.jump(Jump::Continue(position));
+            }
+            return;
+        }
+
+        let value = value.map(|value| self.value(value));
+        match (tail, value) {
+            (Tail::File, None) => {}
+            (Tail::File, Some(value)) => self.push_effect(value),
+            (Tail::Function, value) => self.push(StmtKind::Value(value.unwrap_or(rhai::Expr::Unit))),
+            (_, value) => self.leave_function(value),
+        }
+    }
+
+    fn leave_function(&mut self, value: Option<rhai::Expr>) {
+        let is_closure = |frame: &Frame<'_>| {
+            matches!(frame.kind, FrameKind::Function { .. } | FrameKind::Protected)
+        };
+        match self.at.frames.iter().rposition(is_closure) {
+            Some(position) if !self.at.frames[position].is_function() => {
+                self.at.frames[position].pass(Jump::Return);
+                self.push(StmtKind::Return(Some(rhai::Expr::Array([value.unwrap_or(rhai::Expr::Unit)].into()))));
+            }
+            _ => self.push(StmtKind::Return(value)),
+        }
+    }
+
+    fn jump(&mut self, jump: Jump) {
+        let (Jump::Break(target) | Jump::Continue(target)) = jump else { return self.leave_function(None) };
+        let is_in_the_way = |frame: &Frame<'_>| !matches!(frame.kind, FrameKind::Switch { is_loop: false });
+        let innermost = self.at.frames.iter().rposition(is_in_the_way).filter(|position| *position > target);
+        if let Some(position) = innermost {
+            return self.pass_through(position, jump);
+        }
+
+        if jump == Jump::Break(target) {
+            return self.push(StmtKind::Break);
+        }
+        if let FrameKind::Loop(round) = &self.at.frames[target].kind {
+            let round = round.clone();
+            self.end_round(&round);
+            if let Some(condition) = round.condition {
+                let test = self.condition(condition).negated();
+                self.push_if(test, |this| this.push(StmtKind::Break));
+            }
+        }
+        self.push(StmtKind::Continue);
+    }
+
+    fn pass_through(&mut self, position: usize, jump: Jump) {
+        let note = self.note_of(jump);
+        self.at.frames[position].pass(jump);
+        if matches!(self.at.frames[position].kind, FrameKind::Protected) {
+            return self.push(StmtKind::Return(Some(note)));
+        }
+
+        let variable = self.at.frames[position].note.clone().unwrap_or_else(|| {
+            // each level has a name of its own, since inner loops assign to those of outer ones
+            let level = self.at.frames[..position].iter().filter(|frame| frame.passes_jumps()).count();
+            self.unused_name(&format!("{}jump", "inner_".repeat(level.saturating_sub(1))))
+        });
+        self.at.frames[position].note = Some(variable.clone());
+        self.push_assign(rhai::Expr::Name(variable), note);
+        self.push(StmtKind::Break);
+    }
+
+    /// `"break outer"`
+    fn note_of(&self, jump: Jump) -> rhai::Expr {
+        let (word, target) = match jump {
+            Jump::Break(target) => ("break", target),
+            Jump::Continue(target) => ("continue", target),
+            Jump::Return => return rhai::Expr::Unit,
+        };
+        let frame = &self.at.frames[target];
+        rhai::Expr::string(match (frame.labels.first(), &frame.kind) {
+            (Some(label), _) => format!("{word} {label}"),
+            (None, FrameKind::Callback) => "return".to_owned(),
+            (None, _) => word.to_owned(),
+        })
+    }
+}
+
+impl Frame<'_> {
+    /// Returns whether it is a function in the source.
+    fn is_function(&self) -> bool {
+        matches!(self.kind, FrameKind::Function { .. } | FrameKind::Callback)
+    }
+
+    fn passes_jumps(&self) -> bool {
+        !matches!(self.kind, FrameKind::Function { .. } | FrameKind::Switch { is_loop: false })
+    }
+
+    fn pass(&mut self, jump: Jump) {
+        if !self.passing.contains(&jump) {
+            self.passing.push(jump);
+        }
+    }
+}

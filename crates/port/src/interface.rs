@@ -1,0 +1,165 @@
+//! What a module offers: one of arangosh, which the standard library has, one of the user in Rhai, or a translated one.
+//!
+//! The modules of arangosh are read from their source, so that they are declared once. `stdlib/arangosh/README.md` has
+//! the conventions for their properties and variadic functions.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock};
+
+use agencysh_runtime::script::stdlib;
+use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
+
+use crate::names::member_name;
+
+/// The folder of arangosh's modules in the standard library.
+const LIBRARY: &str = "arangosh/";
+
+/// A module as a file refers to it.
+#[derive(Debug, Clone)]
+pub(crate) struct Module {
+    /// The path in its `import`.
+    pub(crate) path: String,
+    pub(crate) interface: Arc<Interface>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Interface {
+    /// By their names in JavaScript.
+    pub(crate) members: BTreeMap<String, Member>,
+    /// The function that a call of the module itself means.
+    pub(crate) call: Option<Function>,
+    /// The function that returns all other members by their name.
+    pub(crate) other_members: Option<Function>,
+    pub(crate) is_library: bool,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) enum Member {
+    Function(Function),
+    /// A property that a function computes.
+    Getter(Function),
+    /// An exported variable, with its name in Rhai.
+    Value(String),
+    /// Another module of arangosh, with its path.
+    Module(String),
+    /// A name of JavaScript.
+    Builtin(String),
+}
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Function {
+    /// Its name in Rhai.
+    pub(crate) name: String,
+    /// The numbers of parameters of its overloads.
+    pub(crate) counts: Vec<usize>,
+    /// The last parameter is a list of all remaining arguments.
+    pub(crate) has_rest: bool,
+    /// The type of the result in its documentation.
+    pub(crate) result: String,
+}
+
+impl Function {
+    /// Returns whether it has a parameter for each of so many arguments.
+    pub(crate) fn uses(&self, arguments: usize) -> bool {
+        self.has_rest || self.counts.iter().any(|count| *count >= arguments)
+    }
+}
+
+impl PartialEq for Module {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.interface, &other.interface)
+    }
+}
+
+impl Module {
+    /// A module of the standard library, by its name below `arangosh/`.
+    pub(crate) fn library(name: &str) -> Option<Self> {
+        static INTERFACES: LazyLock<BTreeMap<String, Arc<Interface>>> = LazyLock::new(|| {
+            let paths = stdlib::module_names().into_iter().filter(|path| path.starts_with(LIBRARY));
+            let read = |path: String| {
+                let interface = Interface::of_library(&path, stdlib::module_source(&path)?);
+                Some((path, Arc::new(interface)))
+            };
+            paths.filter_map(read).collect()
+        });
+
+        let path = format!("{LIBRARY}{}", name.strip_prefix(LIBRARY).unwrap_or(name));
+        Some(Self { interface: Arc::clone(INTERFACES.get(&path)?), path })
+    }
+
+    /// The last part of its path.
+    pub(crate) fn name(&self) -> &str {
+        self.path.rsplit('/').next().unwrap_or_default()
+    }
+
+    pub(crate) fn member(&self, name: &str) -> Option<&Member> {
+        self.interface.members.get(name)
+    }
+}
+
+impl Interface {
+    /// Reads the functions and variables that a script exports; `None` if it exports an object.
+    pub(crate) fn of_script(text: &str) -> Option<Self> {
+        let index = ScriptIndex::new(text.to_owned());
+        (!index.has_tokens(&["js", "::", "module"])).then(|| Self::of_index(&index, false))
+    }
+
+    fn of_library(path: &str, text: &str) -> Self {
+        let index = ScriptIndex::new(text.to_owned());
+        let mut interface = Self::of_index(&index, true);
+
+        for (name, member) in std::mem::take(&mut interface.members) {
+            let (name, member) = match (member, name.strip_prefix("get_")) {
+                (Member::Function(function), Some(property)) => (property.to_owned(), Member::Getter(function)),
+                (Member::Function(function), None) if name == "member" => {
+                    // other functions of this name know a few names only, and would hide the missing ones
+                    interface.other_members = Some(function).filter(|function| function.result == "collection");
+                    continue;
+                }
+                (Member::Function(function), None) if path.rsplit('/').next() == Some(&name) => {
+                    interface.call = Some(function.clone());
+                    (name, Member::Function(function))
+                }
+                (member, _) => (name, member),
+            };
+            interface.members.insert(name, member);
+        }
+
+        for constant in index.exports().filter(|declaration| !declaration.is_function()) {
+            let tokens: Vec<&str> = constant.value.clone().map(|at| index.token(at)).collect();
+            let member = match tokens[..] {
+                ["js", "::", "require", "(", path, ")"] => Member::Module(path.trim_matches('"').to_owned()),
+                ["js", "::", "builtin", "(", path, ")"] => Member::Builtin(path.trim_matches('"').to_owned()),
+                _ => continue,
+            };
+            interface.members.insert(member_name(&constant.name).to_owned(), member);
+        }
+        interface
+    }
+
+    fn of_index(index: &ScriptIndex, is_library: bool) -> Self {
+        let variables = index.exported_variables();
+        let mut members: BTreeMap<String, Member> =
+            variables.map(|name| (member_name(name).to_owned(), Member::Value(name.to_owned()))).collect();
+
+        for declaration in index.exports() {
+            let DeclarationKind::Function { parameters, .. } = &declaration.kind else { continue };
+            let new = || Member::Function(Function { name: declaration.name.clone(), ..Function::default() });
+            let member = members.entry(member_name(&declaration.name).to_owned()).or_insert_with(new);
+            if let Member::Function(function) = member {
+                function.counts.push(parameters.len());
+                function.has_rest |= is_library && parameters.last().is_some_and(|last| last == "rest");
+                if let Some(result) = documented_result(declaration) {
+                    result.clone_into(&mut function.result);
+                }
+            }
+        }
+        Self { members, is_library, ..Self::default() }
+    }
+}
+
+/// `collection` in the signature `` `db::_create(name: string) -> collection` ``.
+fn documented_result(function: &Declaration) -> Option<&str> {
+    let signature = function.comment.lines().find_map(|line| line.trim().strip_suffix('`')?.rsplit_once(") -> "))?;
+    signature.1.split(' ').next()
+}

@@ -1,0 +1,201 @@
+//! Resolves the names that are known at translation: `Math.floor`, `fs.read`, `helper.waitFor`.
+//!
+//! A variable that only stands for such a name is an *alias*, and has no translation of its own: after
+//! `const { time } = require('internal')`, `time` is `internal.time`.
+
+use agencysh_js::{Builtin, builtin};
+
+use crate::interface::{Member, Module};
+use crate::requires::Required;
+use crate::scopes::{BindingId, BindingKind, Scopes, Source};
+use crate::syntax::{Expr, ExprKind};
+
+/// Maximum number of aliases between a name and its path; `var a = b, b = a` has no end.
+const MAX_ALIASES: usize = 16;
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Path {
+    /// A name that the library `js` has, such as `Math`, `Math.floor` or `errors.ERROR_FAILED.code`.
+    Builtin(String),
+    /// `global`
+    Global,
+    Require,
+    /// `internal.load`
+    Load,
+    Module(Module),
+    /// A member of a module, which the module may lack.
+    Member(Module, String),
+    Missing(Missing),
+}
+
+/// Something without a translation, and all its members.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Missing {
+    Module(String),
+    Builtin(String),
+}
+
+impl Path {
+    pub(crate) fn builtin(&self) -> Option<&str> {
+        match self {
+            Self::Builtin(path) => Some(path),
+            _ => None,
+        }
+    }
+
+    /// The names of the module and of the member, for a member of one of arangosh's modules.
+    pub(crate) fn library_member(&self) -> Option<(&str, &str)> {
+        match self {
+            Self::Member(module, name) if module.interface.is_library => Some((module.name(), name)),
+            _ => None,
+        }
+    }
+
+    /// A global variable of JavaScript or arangosh.
+    pub(crate) fn global(name: &str) -> Option<Self> {
+        let library = |module| Module::library(module).map(Self::Module);
+        match name {
+            "global" | "GLOBAL" | "globalThis" => Some(Self::Global),
+            "require" => Some(Self::Require),
+            "arango" | "db" | "fs" | "internal" | "jsunity" | "process" => library(name),
+            "instanceManager" | "theInstanceManager" => library("instance_manager"),
+            "ARGUMENTS" => library("internal")?.member(name),
+            "_" => Some(Self::Builtin("lodash".to_owned())),
+            // these are known under their names only after a `require`
+            "assertions" | "errors" | "lodash" => None,
+            _ => [name.to_owned(), format!("assertions.{name}")]
+                .into_iter()
+                .find(|path| builtin(path).is_some())
+                .map(Self::Builtin),
+        }
+    }
+
+    /// A module that arangosh has, by its name in `require`.
+    pub(crate) fn library(name: &str) -> Option<Self> {
+        let module = match name {
+            "lodash" | "underscore" => return Some(Self::Builtin("lodash".to_owned())),
+            "console" => return Some(Self::Builtin(name.to_owned())),
+            "@arangodb" => "arangodb",
+            "assert" | "fs" | "internal" | "jsunity" | "path" | "process" | "semver" | "util" => name,
+            _ => name.strip_prefix("@arangodb/")?,
+        };
+        Module::library(&module.replace('-', "_")).map(Self::Module)
+    }
+
+    /// The path of a member; `None` if it is one of a value, which is only known at run time.
+    pub(crate) fn member(&self, name: &str) -> Option<Self> {
+        match self {
+            Self::Builtin(path) => builtin_member(path, name),
+            Self::Global => Self::global(name),
+            Self::Module(module) if name == "load" && module.path == "arangosh/internal" => Some(Self::Load),
+            Self::Module(module) if name.starts_with("ERROR_") && module.path == "arangosh/arangodb" => {
+                builtin_member(&format!("errors.{name}"), "code")
+            }
+            Self::Module(module) => Some(match module.member(name) {
+                Some(Member::Module(path)) => Self::Module(Module::library(path)?),
+                Some(Member::Builtin(path)) => Self::Builtin(path.clone()),
+                None if is_inherited(name) => return None,
+                _ => Self::Member(module.clone(), name.to_owned()),
+            }),
+            Self::Member(module, member) if is_missing(module, member) => Some(self.clone()),
+            Self::Require => Some(Self::Missing(Missing::Builtin(format!("require.{name}")))),
+            Self::Missing(_) => Some(self.clone()),
+            Self::Member(..) | Self::Load => None,
+        }
+    }
+
+    /// Returns whether it is the same wherever it is evaluated, so that a variable with it can be an alias.
+    fn is_constant(&self) -> bool {
+        match self {
+            Self::Builtin(path) => !matches!(builtin(path), Some(Builtin::Value)) || path.starts_with("errors."),
+            Self::Member(module, name) => {
+                matches!(module.member(name), Some(Member::Function(_))) || is_missing(module, name)
+            }
+            _ => true,
+        }
+    }
+}
+
+/// Returns whether arangosh's module may have a member that ours lacks.
+fn is_missing(module: &Module, name: &str) -> bool {
+    module.interface.is_library && module.interface.other_members.is_none() && module.member(name).is_none()
+}
+
+/// Members that all objects or functions have.
+pub(crate) fn is_inherited(name: &str) -> bool {
+    matches!(name, "apply" | "bind" | "call" | "hasOwnProperty" | "toString" | "valueOf")
+}
+
+fn builtin_member(path: &str, name: &str) -> Option<Path> {
+    let member = format!("{path}.{name}");
+    if builtin(&member).is_some() {
+        return Some(Path::Builtin(member));
+    }
+
+    let is_value = matches!(builtin(path), Some(Builtin::Value));
+    (!is_value && !is_inherited(name) && name != "name").then_some(Path::Missing(Missing::Builtin(member)))
+}
+
+impl Scopes<'_> {
+    /// The path that an expression is, without calling anything but `require`.
+    pub(crate) fn path(&self, expr: &Expr) -> Option<Path> {
+        self.path_within(expr, MAX_ALIASES)
+    }
+
+    /// The name of JavaScript that an expression is.
+    pub(crate) fn builtin(&self, expr: &Expr) -> Option<String> {
+        match self.path(expr)? {
+            Path::Builtin(path) => Some(path),
+            _ => None,
+        }
+    }
+
+    /// The path that a variable is an alias of.
+    pub(crate) fn alias(&self, id: BindingId) -> Option<Path> {
+        self.alias_within(id, MAX_ALIASES)
+    }
+
+    fn path_within(&self, expr: &Expr, aliases: usize) -> Option<Path> {
+        if let Some((object, name)) = expr.member() {
+            return self.member_path(&self.path_within(object, aliases)?, name);
+        }
+        match &expr.kind {
+            ExprKind::Name(name) => match self.binding_of(expr) {
+                Some(id) => self.alias_within(id, aliases.checked_sub(1)?),
+                None => Path::global(name),
+            },
+            ExprKind::Call { callee, args, .. } if self.path_within(callee, aliases) == Some(Path::Require) => {
+                match (self.requires.get(&expr.span.start), args.as_slice()) {
+                    (Some(Required::Module(module)), _) => Some(Path::Module(module.clone())),
+                    (Some(Required::Missing(name)), _) => Some(Path::Missing(Missing::Module(name.clone()))),
+                    (None, [Expr { kind: ExprKind::Str(name), .. }]) => Path::library(name),
+                    _ => None,
+                }
+            }
+            _ => None,
+        }
+    }
+
+    /// A member that any file assigns to is no longer known.
+    pub(crate) fn member_path(&self, object: &Path, name: &str) -> Option<Path> {
+        let member = object.member(name)?;
+        (!self.assigned_members.contains(&member)).then_some(member)
+    }
+
+    fn alias_within(&self, id: BindingId, aliases: usize) -> Option<Path> {
+        let binding = &self.bindings[id];
+        if !binding.is_constant() || binding.kind == BindingKind::Param || self.is_exported(id) {
+            return None;
+        }
+
+        let path = match binding.sources[0] {
+            Source::Value(value) => self.path_within(value, aliases)?,
+            Source::Part(value) => {
+                let whole = self.path_within(value, aliases)?;
+                self.part_keys.get(&id)?.iter().try_fold(whole, |path, key| self.member_path(&path, key))?
+            }
+            _ => return None,
+        };
+        path.is_constant().then_some(path)
+    }
+}

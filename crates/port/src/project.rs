@@ -1,0 +1,212 @@
+//! Translates files together with all that they need.
+
+use std::collections::{HashMap, HashSet};
+use std::path::{Path as FilePath, PathBuf};
+use std::sync::Arc;
+
+use crate::emit::{self, Analysis};
+use crate::exports::{self, Exports};
+use crate::interface::{Interface, Module};
+use crate::paths::Path;
+use crate::plan::Plan;
+use crate::requires::{Finder, Request, Required, Target, normalized};
+use crate::scopes::Scopes;
+use crate::source::Source;
+use crate::suites::{self, Suite};
+use crate::types::Types;
+use crate::{Files, Search, TranslateError, TranslatedFile, Translation};
+
+/// A file's position among all files.
+type FileId = usize;
+
+pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
+    let finder = Finder { search, files };
+    let mut graph = Graph::default();
+    for root in roots {
+        graph.add(normalized(&search.working_dir.join(root)));
+    }
+    let root_count = graph.paths.len();
+    let sources = graph.discover(&finder);
+
+    let lines: Vec<usize> =
+        sources.iter().map(|source| source.as_ref().map_or(0, |source| source.text.lines().count())).collect();
+    let units = sources.into_iter().enumerate().map(|(id, source)| Unit::new(source?, id, &graph)).collect();
+    let mut project = Project { finder, graph, units, assigned_members: Vec::new(), assigned_globals: HashSet::new() };
+    project.find_assignments();
+
+    let translations: Vec<_> = (0..lines.len()).map(|id| project.translate(id)).collect();
+    let outcomes = project.units.into_iter().zip(translations).zip(project.graph.paths).enumerate();
+    outcomes
+        .map(|(id, ((unit, translation), source))| TranslatedFile {
+            source,
+            is_root: id < root_count,
+            lines: lines[id],
+            result: unit.map(|_| translation.expect("each unit has a translation")),
+        })
+        .collect()
+}
+
+/// Which files need which.
+#[derive(Default)]
+struct Graph {
+    paths: Vec<PathBuf>,
+    ids: HashMap<PathBuf, FileId>,
+    needs: Vec<Vec<FileId>>,
+    /// Files that `internal.load` runs.
+    loaded: HashSet<FileId>,
+}
+
+impl Graph {
+    fn add(&mut self, path: PathBuf) -> FileId {
+        *self.ids.entry(path).or_insert_with_key(|path| {
+            self.paths.push(path.clone());
+            self.paths.len() - 1
+        })
+    }
+
+    /// Reads the files that have been added, and adds those that they need.
+    fn discover(&mut self, finder: &Finder<'_>) -> Vec<Result<Source, TranslateError>> {
+        let mut sources = Vec::new();
+        while let Some(path) = self.paths.get(sources.len()).cloned() {
+            let source = finder.files.read(&path).map_err(TranslateError::Read).and_then(|text| Source::parse(&text));
+
+            let mut needs = Vec::new();
+            if let Ok(source) = &source {
+                for request in finder.requests(&path, &Scopes::of(&source.program)) {
+                    let files = match request.target {
+                        Target::File { file, .. } => vec![file],
+                        Target::AnyOf(files) => files,
+                        _ => continue,
+                    };
+                    let ids: Vec<FileId> = files.into_iter().map(|file| self.add(file)).collect();
+                    self.loaded.extend(ids.iter().filter(|_| request.is_load));
+                    needs.extend(ids);
+                }
+            }
+            self.needs.push(needs);
+            sources.push(source);
+        }
+        sources
+    }
+
+    /// Returns whether a file needs another one, also by way of others.
+    fn reaches(&self, from: FileId, to: FileId) -> bool {
+        let mut seen = HashSet::new();
+        let mut pending = self.needs[from].clone();
+        while let Some(id) = pending.pop() {
+            if seen.insert(id) {
+                pending.extend(&self.needs[id]);
+            }
+        }
+        seen.contains(&to)
+    }
+}
+
+/// A file in the shape of a Rhai file.
+struct Unit {
+    source: Source,
+    exports: Exports,
+    suite: Option<Suite>,
+    /// `None` if others cannot import it.
+    interface: Option<Arc<Interface>>,
+    /// Names of the methods of its objects and classes.
+    methods: HashSet<String>,
+}
+
+impl Unit {
+    fn new(source: Source, id: FileId, graph: &Graph) -> Result<Self, TranslateError> {
+        let source = if graph.loaded.contains(&id) { exports::as_function(&source.text)? } else { source };
+        let (mut source, exports) = exports::rewrite(source, graph.reaches(id, id))?;
+        let suite = if exports.is_module() { None } else { suites::flatten(&mut source.program) };
+
+        let scopes = Scopes::of(&source.program).with_exports(&exports);
+        let interface = Plan::of(&scopes, &exports, suite.as_ref()).interface(&scopes, &exports).map(Arc::new);
+        let methods = scopes.methods;
+        Ok(Self { source, exports, suite, interface, methods })
+    }
+}
+
+struct Project<'a> {
+    finder: Finder<'a>,
+    graph: Graph,
+    units: Vec<Result<Unit, TranslateError>>,
+    /// Members of modules that any file assigns to.
+    assigned_members: Vec<Path>,
+    /// Undeclared variables that any file assigns to.
+    assigned_globals: HashSet<String>,
+}
+
+impl Project<'_> {
+    fn find_assignments(&mut self) {
+        let (mut members, mut globals) = (Vec::new(), HashSet::new());
+        for id in 0..self.units.len() {
+            let Some((_, scopes)) = self.scopes(id) else { continue };
+            globals.extend(scopes.assigned_globals());
+
+            for (object, name) in scopes.written_members.iter().filter_map(|target| target.member()) {
+                match scopes.path(object) {
+                    Some(Path::Global) => drop(globals.insert(name.to_owned())),
+                    Some(module @ Path::Module(_)) => {
+                        members.extend(module.member(name).filter(|member| matches!(member, Path::Member(..))));
+                    }
+                    _ => {}
+                }
+            }
+        }
+        (self.assigned_members, self.assigned_globals) = (members, globals);
+    }
+
+    /// The scopes of a file, with all that it knows about the others.
+    fn scopes(&self, id: FileId) -> Option<(&Unit, Scopes<'_>)> {
+        let unit = self.units[id].as_ref().ok()?;
+        let mut scopes = Scopes::of(&unit.source.program).with_exports(&unit.exports);
+
+        let requests = self.finder.requests(&self.graph.paths[id], &scopes);
+        let requires = requests.iter().map(|request| (request.call.span.start, self.required(id, request, &scopes)));
+        scopes.requires = requires.collect();
+        scopes.assigned_members.clone_from(&self.assigned_members);
+
+        // objects from other files can have methods with the names of built-in ones
+        let needed = self.graph.needs[id].iter().filter_map(|other| self.units[*other].as_ref().ok());
+        scopes.methods.extend(needed.flat_map(|unit| unit.methods.iter().cloned()));
+        Some((unit, scopes))
+    }
+
+    fn required(&self, id: FileId, request: &Request<'_>, scopes: &Scopes<'_>) -> Required {
+        let (interface, path) = match &request.target {
+            Target::File { file, import_path } => (self.importable(id, file), import_path),
+            Target::Script { file, import_path } => {
+                let text = self.finder.files.read(file).ok();
+                (text.and_then(|text| Interface::of_script(&text)).map(Arc::new), import_path)
+            }
+            Target::AnyOf(_) => return Required::Computed,
+            Target::Unknown => return Required::Unknown,
+            Target::Missing(name) => return Required::Missing(name.clone()),
+        };
+
+        // an import runs the module at once, so it can only stand where the `require` is certain to be reached
+        match interface.filter(|_| !request.is_load && request.is_top_level(scopes)) {
+            Some(interface) => Required::Module(Module { path: path.clone(), interface }),
+            None => Required::Object(path.clone()),
+        }
+    }
+
+    /// The interface of a file that another one can import: imports must not form a cycle.
+    fn importable(&self, importer: FileId, file: &FilePath) -> Option<Arc<Interface>> {
+        let id = *self.graph.ids.get(file).filter(|id| !self.graph.reaches(**id, importer))?;
+        self.units[id].as_ref().ok()?.interface.clone()
+    }
+
+    fn translate(&self, id: FileId) -> Option<Translation> {
+        let (unit, scopes) = self.scopes(id)?;
+        Some(emit::script(Analysis {
+            source: &unit.source,
+            scopes: &scopes,
+            types: &Types::of(&scopes),
+            plan: &Plan::of(&scopes, &unit.exports, unit.suite.as_ref()),
+            exports: &unit.exports,
+            suite: unit.suite.as_ref(),
+            assigned_globals: &self.assigned_globals,
+        }))
+    }
+}

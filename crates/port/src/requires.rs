@@ -1,0 +1,225 @@
+//! Finds the files that `require` and `internal.load` mean.
+
+use std::path::{Component, Path as FilePath, PathBuf};
+
+use agencysh_runtime::script::stdlib;
+
+use crate::interface::Module;
+use crate::paths::Path;
+use crate::scopes::{Parent, Scopes};
+use crate::syntax::{Expr, ExprKind, Part};
+use crate::{Files, Search, script_path, without_js};
+
+/// Maximum number of variables through which a path is followed.
+const MAX_VARIABLES: usize = 16;
+
+/// How a call of `require` or `internal.load` is translated, unless it names a module of arangosh.
+#[derive(Debug, Clone)]
+pub(crate) enum Required {
+    /// An `import`.
+    Module(Module),
+    /// `js::require` with this path.
+    Object(String),
+    /// `js::require` with the argument as it is; all files of the folder that it names have been translated.
+    Computed,
+    /// The same, but nothing is known about the argument.
+    Unknown,
+    Missing(String),
+}
+
+/// A call of `require` or `internal.load`.
+pub(crate) struct Request<'a> {
+    pub(crate) call: &'a Expr,
+    pub(crate) is_load: bool,
+    pub(crate) target: Target,
+}
+
+pub(crate) enum Target {
+    /// `import_path` is the path by which the script finds the file's script.
+    File { file: PathBuf, import_path: String },
+    /// A module that exists in Rhai only.
+    Script { file: PathBuf, import_path: String },
+    /// One of these files; the name is computed.
+    AnyOf(Vec<PathBuf>),
+    Unknown,
+    Missing(String),
+}
+
+pub(crate) struct Finder<'a> {
+    pub(crate) search: &'a Search,
+    pub(crate) files: &'a dyn Files,
+}
+
+/// The beginning of a string that is computed from constants.
+#[derive(Default)]
+struct Prefix {
+    text: String,
+    /// Something unknown follows.
+    is_open: bool,
+}
+
+impl Finder<'_> {
+    /// All requests of a file, except those for modules of arangosh.
+    pub(crate) fn requests<'a>(&self, file: &FilePath, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
+        let folder = file.parent().unwrap_or(file);
+        let request = |call: &'a Expr| {
+            let ExprKind::Call { callee, args, .. } = &call.kind else { return None };
+            let is_load = match scopes.path(callee)? {
+                Path::Require if scopes.path(call).is_none() => false,
+                Path::Load => true,
+                _ => return None,
+            };
+
+            let target = match args.as_slice() {
+                [name] => self.target(&prefix(scopes, name, folder, MAX_VARIABLES), folder, is_load),
+                _ => Target::Unknown,
+            };
+            Some(Request { call, is_load, target })
+        };
+        scopes.all_calls().filter_map(request).collect()
+    }
+
+    fn target(&self, name: &Prefix, folder: &FilePath, is_load: bool) -> Target {
+        if name.is_open {
+            let Some((known, _)) = name.text.rsplit_once('/').filter(|_| !is_load) else { return Target::Unknown };
+            let mut folders = self.bases(&name.text, folder, false).into_iter().map(|base| normalized(&base.join(known)));
+            let sources = folders.find_map(|folder| {
+                let mut files = self.files.list(&folder);
+                files.retain(|file| file.extension().is_some_and(|extension| extension == "js"));
+                files.sort();
+                (!files.is_empty()).then_some(files)
+            });
+            return sources.map_or(Target::Unknown, Target::AnyOf);
+        }
+
+        let name = name.text.as_str();
+        for base in self.bases(name, folder, is_load) {
+            let path = normalized(&base.join(name));
+            let import_path = |file: &FilePath| {
+                let is_by_name = !is_load && !is_file_path(name);
+                import_path(file, folder, is_by_name.then_some(&base))
+            };
+
+            let with_js = PathBuf::from(format!("{}.js", path.display()));
+            let sources = [path.clone(), with_js, path.join("index.js")];
+            let is_source = |file: &&PathBuf| {
+                self.files.is_file(file) && file.extension().is_none_or(|extension| extension != "json")
+            };
+            if let Some(file) = sources.iter().find(is_source) {
+                return Target::File { import_path: import_path(file), file: file.clone() };
+            }
+            if self.files.is_file(&script_path(&path)) {
+                return Target::Script { import_path: import_path(&path), file: script_path(&path) };
+            }
+        }
+        Target::Missing(name.to_owned())
+    }
+
+    /// The folders to which a name may be relative.
+    fn bases(&self, name: &str, folder: &FilePath, is_load: bool) -> Vec<PathBuf> {
+        let working_dir = &self.search.working_dir;
+        if !is_load && !is_file_path(name) {
+            return self.search.module_path.iter().map(|base| normalized(&working_dir.join(base))).collect();
+        }
+
+        // arangosh runs a test as a script, whose paths are relative to the root of the source tree
+        let mut bases: Vec<PathBuf> = folder.ancestors().map(FilePath::to_owned).collect();
+        bases.insert(usize::from(!is_load).min(bases.len()), working_dir.clone());
+        bases
+    }
+}
+
+impl Request<'_> {
+    /// Returns whether the call runs once, as a statement of the file or the value of one of its declarations.
+    pub(crate) fn is_top_level(&self, scopes: &Scopes<'_>) -> bool {
+        let mut expr = self.call;
+        while let Some(member) = scopes.member_of(expr) {
+            expr = member;
+        }
+        match scopes.parent(expr) {
+            Parent::Declarator(declarator) => scopes.is_top_level_code(declarator.span),
+            Parent::Stmt(stmt) => std::ptr::eq(expr, self.call) && scopes.is_top_level_code(stmt.span),
+            _ => false,
+        }
+    }
+}
+
+fn is_file_path(name: &str) -> bool {
+    name == "." || name == ".." || ["./", "../", "/"].iter().any(|start| name.starts_with(start))
+}
+
+/// The path of a file in an `import`: its name below `module_folder`, or relative to the importing `folder`.
+fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBuf>) -> String {
+    let file = without_js(file);
+    let name = module_folder.and_then(|base| file.strip_prefix(base).ok()).map(|name| name.to_string_lossy());
+    if let Some(name) = name.filter(|name| stdlib::module_source(name).is_none()) {
+        return name.into_owned();
+    }
+
+    let common = file.components().zip(folder.components()).take_while(|(a, b)| a == b).count();
+    let up = "../".repeat(folder.components().count() - common);
+    let down: PathBuf = file.components().skip(common).collect();
+    format!("{}{}", if up.is_empty() { "./" } else { &up }, down.display())
+}
+
+/// Removes `.` and `..` from an absolute path, without access to the file system.
+pub(crate) fn normalized(path: &FilePath) -> PathBuf {
+    let mut parts = PathBuf::new();
+    for part in path.components() {
+        match part {
+            Component::CurDir => {}
+            Component::ParentDir => drop(parts.pop()),
+            other => parts.push(other),
+        }
+    }
+    parts
+}
+
+/// Evaluates a path as far as it consists of literals, constants, `__dirname` and functions that join paths.
+fn prefix(scopes: &Scopes<'_>, expr: &Expr, folder: &FilePath, variables: usize) -> Prefix {
+    let known = |text: &str| Prefix { text: text.to_owned(), is_open: false };
+    let unknown = Prefix { text: String::new(), is_open: true };
+    let of = |expr: &Expr| prefix(scopes, expr, folder, variables);
+
+    match &expr.kind {
+        ExprKind::Str(text) => known(text),
+        ExprKind::Binary("+", left, right) => joined([of(left), of(right)], ""),
+        ExprKind::Template(parts) => {
+            let parts = parts.iter().map(|part| match part {
+                Part::Str(text) => known(text),
+                Part::Value(value) => of(value),
+            });
+            joined(parts, "")
+        }
+        ExprKind::Name(_) if scopes.global_name(expr) == Some("__dirname") => known(&folder.to_string_lossy()),
+        ExprKind::Name(_) => match scopes.binding_of(expr).and_then(|id| scopes.value_of(id)) {
+            Some(value) if variables > 0 => prefix(scopes, value, folder, variables - 1),
+            _ => unknown,
+        },
+        ExprKind::Call { callee, args, .. } => {
+            match (scopes.path(callee).as_ref().and_then(Path::library_member), args.as_slice()) {
+                (Some(("fs" | "path", "join") | ("path", "resolve") | ("fs", "makeAbsolute")), _) => {
+                    joined(args.iter().map(of), "/")
+                }
+                (Some(("internal", "pathForTesting")), [path]) => joined([known("tests/js"), of(path)], "/"),
+                (Some(("internal", "pathForTesting")), [path, part]) => {
+                    joined([known("tests"), of(part), of(path)], "/")
+                }
+                _ => unknown,
+            }
+        }
+        _ => unknown,
+    }
+}
+
+fn joined(parts: impl IntoIterator<Item = Prefix>, separator: &str) -> Prefix {
+    let mut whole = Prefix::default();
+    for (at, part) in parts.into_iter().enumerate() {
+        whole.text.push_str(if at == 0 { "" } else { separator });
+        whole.text.push_str(&part.text);
+        if part.is_open {
+            return Prefix { is_open: true, ..whole };
+        }
+    }
+    whole
+}

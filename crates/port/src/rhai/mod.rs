@@ -1,0 +1,251 @@
+//! The syntax tree of the translation.
+//!
+//! Nothing reads the text of a translation: it is built as this tree, and `print` alone knows about quotes,
+//! parentheses, comments and line breaks.
+
+mod print;
+mod text;
+
+pub(crate) use print::print;
+pub(crate) use text::is_verbatim;
+
+use crate::Line;
+use crate::names::is_member_name;
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Stmt {
+    pub(crate) kind: StmtKind,
+    /// The line of the JavaScript that it comes from.
+    pub(crate) line: Line,
+    /// The comment after it.
+    pub(crate) comment: Option<String>,
+}
+
+pub(crate) type Block = Vec<Stmt>;
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum StmtKind {
+    Blank,
+    /// One line, without the slashes.
+    Comment(String),
+    Import { path: String, alias: String },
+    /// `keywords`: `let`, `const` or `export const`.
+    Declare { keywords: &'static str, name: String, value: Expr },
+    Export { local: String, name: String },
+    /// `title` is the name of a test in arangosh.
+    Function { is_private: bool, title: Option<String>, name: String, params: Vec<String>, body: Block },
+    Assign { target: Expr, operator: &'static str, value: Expr },
+    /// At the end of a function, Rhai returns its value unless that `is_unit`.
+    Effect { expr: Expr, is_unit: bool },
+    /// The value of its block.
+    Value(Expr),
+    Return(Option<Expr>),
+    Throw(Expr),
+    Break,
+    Continue,
+    Block(Block),
+    If { test: Expr, then: Block, otherwise: Block },
+    /// `while`, or `loop` without a test.
+    Loop { test: Option<Expr>, body: Block },
+    DoWhile { body: Block, test: Expr },
+    For { element: String, index: Option<String>, list: Expr, body: Block },
+    /// The case without values is the default.
+    Switch { value: Expr, cases: Vec<(Vec<Expr>, Block)> },
+    Try { body: Block, error: Option<String>, handler: Block },
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Expr {
+    Unit,
+    Bool(bool),
+    Number(String),
+    Str(String),
+    /// A string with many backslashes.
+    RawStr(String),
+    /// Strings are written as text, all else in `${…}`.
+    Template(Vec<Expr>),
+    /// A variable, also of a module: `global::limit`.
+    Name(String),
+    Array(Items),
+    Map(Items),
+    Closure { params: Vec<String>, body: Box<Expr> },
+    Call { function: String, args: Items },
+    Link { object: Box<Expr>, link: Link, optional: bool },
+    Unary(&'static str, Box<Expr>),
+    Binary { operator: &'static str, left: Box<Expr>, right: Box<Expr>, starts_line: bool },
+    If { test: Box<Expr>, then: Box<Expr>, otherwise: Box<Expr> },
+    /// `is_inline`: it may stand on one line.
+    Block { body: Block, is_inline: bool },
+}
+
+/// What follows an object in a chain.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Link {
+    Member(String),
+    Index(Box<Expr>),
+    Method { name: String, args: Items, starts_line: bool },
+}
+
+/// Arguments, elements or members, with the layout of the original.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub(crate) struct Items {
+    pub(crate) items: Vec<Item>,
+    /// Comments between the last item and the bracket.
+    pub(crate) last_comments: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Item {
+    pub(crate) key: Option<String>,
+    pub(crate) value: Expr,
+    /// The line of the JavaScript, if the item is the first on it.
+    pub(crate) starts_line: Option<Line>,
+    pub(crate) follows_blank: bool,
+    pub(crate) comments_before: Vec<String>,
+    pub(crate) comment_after: Option<String>,
+}
+
+impl From<Expr> for Item {
+    fn from(value: Expr) -> Self {
+        Self {
+            key: None,
+            value,
+            starts_line: None,
+            follows_blank: false,
+            comments_before: Vec::new(),
+            comment_after: None,
+        }
+    }
+}
+
+impl FromIterator<Expr> for Items {
+    fn from_iter<I: IntoIterator<Item = Expr>>(values: I) -> Self {
+        Self { items: values.into_iter().map(Item::from).collect(), last_comments: Vec::new() }
+    }
+}
+
+impl<const N: usize> From<[Expr; N]> for Items {
+    fn from(values: [Expr; N]) -> Self {
+        values.into_iter().collect()
+    }
+}
+
+impl Items {
+    pub(crate) fn len(&self) -> usize {
+        self.items.len()
+    }
+
+    /// These items after some others.
+    pub(crate) fn after<const N: usize>(mut self, first: [Expr; N]) -> Self {
+        self.items.splice(0..0, first.map(Item::from));
+        self
+    }
+}
+
+/// A call of a function of the library `js`.
+pub(crate) fn js(function: &str, args: impl Into<Items>) -> Expr {
+    Expr::call(format!("js::{function}"), args)
+}
+
+impl Expr {
+    pub(crate) fn name(name: impl Into<String>) -> Self {
+        Self::Name(name.into())
+    }
+
+    pub(crate) fn string(text: impl Into<String>) -> Self {
+        Self::Str(text.into())
+    }
+
+    pub(crate) fn integer(number: impl Into<i64>) -> Self {
+        Self::Number(number.into().to_string())
+    }
+
+    pub(crate) fn position(index: usize) -> Self {
+        Self::Number(index.to_string())
+    }
+
+    pub(crate) fn null() -> Self {
+        Self::name("js::NULL")
+    }
+
+    pub(crate) fn call(function: impl Into<String>, args: impl Into<Items>) -> Self {
+        Self::Call { function: function.into(), args: args.into() }
+    }
+
+    pub(crate) fn closure(params: Vec<String>, body: Block) -> Self {
+        Self::Closure { params, body: Box::new(Self::Block { body, is_inline: false }) }
+    }
+
+    pub(crate) fn choice(test: Self, then: Self, otherwise: Self) -> Self {
+        Self::If { test: Box::new(test), then: Box::new(then), otherwise: Box::new(otherwise) }
+    }
+
+    pub(crate) fn binary(self, operator: &'static str, right: Self) -> Self {
+        Self::Binary { operator, left: Box::new(self), right: Box::new(right), starts_line: false }
+    }
+
+    pub(crate) fn link(self, link: Link, optional: bool) -> Self {
+        Self::Link { object: Box::new(self), link, optional }
+    }
+
+    pub(crate) fn member(self, name: &str) -> Self {
+        self.index(Self::string(name))
+    }
+
+    pub(crate) fn index(self, key: Self) -> Self {
+        self.link(Link::to(key), false)
+    }
+
+    pub(crate) fn method(self, name: &str, args: impl Into<Items>) -> Self {
+        self.link(Link::Method { name: name.to_owned(), args: args.into(), starts_line: false }, false)
+    }
+
+    /// The opposite of a condition.
+    pub(crate) fn negated(self) -> Self {
+        match self {
+            Self::Bool(value) => Self::Bool(!value),
+            Self::Unary("!", inner) => *inner,
+            Self::Binary { operator: "==", left, right, .. } => left.binary("!=", *right),
+            Self::Binary { operator: "!=", left, right, .. } => left.binary("==", *right),
+            other => Self::Unary("!", Box::new(other)),
+        }
+    }
+
+    /// Returns whether Rhai can assign to it: a variable, or a member of one at any depth.
+    pub(crate) fn is_place(&self) -> bool {
+        match self {
+            Self::Name(_) => true,
+            Self::Link { object, link: Link::Member(_) | Link::Index(_), optional: false } => object.is_place(),
+            _ => false,
+        }
+    }
+}
+
+impl Link {
+    /// `.name`, or `[key]` for computed keys and reserved words.
+    pub(crate) fn to(key: Expr) -> Self {
+        match key {
+            Expr::Str(name) if is_member_name(&name) => Self::Member(name),
+            key => Self::Index(Box::new(key)),
+        }
+    }
+}
+
+impl Stmt {
+    pub(crate) fn is_code(&self) -> bool {
+        !matches!(self.kind, StmtKind::Blank | StmtKind::Comment(_))
+    }
+}
+
+/// Returns whether a function that ends with this block may return something else than `()` without `return`.
+pub(crate) fn leaks_value(block: &[Stmt]) -> bool {
+    block.iter().rfind(|stmt| stmt.is_code()).is_some_and(|last| match &last.kind {
+        StmtKind::Effect { is_unit, .. } => !is_unit,
+        StmtKind::Block(body) => leaks_value(body),
+        StmtKind::If { then: first, otherwise: second, .. } | StmtKind::Try { body: first, handler: second, .. } => {
+            leaks_value(first) || leaks_value(second)
+        }
+        StmtKind::Switch { cases, .. } => cases.iter().any(|(_, body)| leaks_value(body)),
+        _ => false,
+    })
+}

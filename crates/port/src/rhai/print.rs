@@ -1,0 +1,567 @@
+//! Prints the tree. Lines break where the original's do, and where they would be too long.
+//!
+//! To learn whether something fits, it is printed with a *probe*: a printer that breaks only where it must, and stops
+//! at the end of its first line.
+
+use super::text::{comment, is_verbatim, quoted, raw};
+use super::{Block, Expr, Item, Items, Link, Stmt, StmtKind};
+use crate::Line;
+use crate::names::is_member_name;
+
+const MAX_WIDTH: usize = 120;
+const INDENT: &str = "    ";
+
+// Precedences, with Rhai's numbers. Closures, blocks and `if` extend as far as they can.
+const OPEN: u8 = 0;
+const PREFIX: u8 = 220;
+const ATOM: u8 = 255;
+
+/// Returns the text of a script, and for each of its lines that of the JavaScript.
+pub(crate) fn print(script: &[Stmt], has_shebang: bool) -> (String, Vec<Line>) {
+    let mut printer = Printer { line: 1, ..Printer::default() };
+    if has_shebang {
+        printer.text.push_str("#!/usr/bin/env agencysh\n");
+        printer.lines.push(1);
+    }
+    // only probes stop
+    let _ = printer.statements(script);
+    (printer.text, printer.lines)
+}
+
+#[derive(Default)]
+struct Printer {
+    text: String,
+    /// The source line of each line that has been begun.
+    lines: Vec<Line>,
+    line: Line,
+    column: usize,
+    depth: usize,
+    /// Columns for the brackets and the semicolon that will follow on this line.
+    reserved: usize,
+    is_probe: bool,
+    /// Set inside of template strings, which are never broken.
+    is_flat: bool,
+    /// The address of the items at whose opening bracket a probe assumes a line break.
+    break_at: Option<usize>,
+}
+
+/// Why a probe has stopped.
+enum Stop {
+    EndOfLine,
+    TooLong,
+}
+
+type Printed = Result<(), Stop>;
+
+impl Printer {
+    fn write(&mut self, text: &str) -> Printed {
+        if self.lines.is_empty() || self.text.ends_with('\n') {
+            self.begin_line(self.depth);
+        }
+        self.text.push_str(text);
+        self.column += text.chars().count();
+        if self.is_probe && self.column > MAX_WIDTH { Err(Stop::TooLong) } else { Ok(()) }
+    }
+
+    fn begin_line(&mut self, depth: usize) {
+        self.lines.push(self.line);
+        self.text.push_str(&INDENT.repeat(depth));
+        self.column += depth * INDENT.len();
+    }
+
+    fn end_line(&mut self) -> Printed {
+        if self.is_probe {
+            return Err(Stop::EndOfLine);
+        }
+        if self.text.ends_with('\n') {
+            self.lines.push(self.line);
+        }
+        self.text.push('\n');
+        self.column = 0;
+        Ok(())
+    }
+
+    fn fits(&self, print: impl FnOnce(&mut Self) -> Printed) -> bool {
+        if self.is_probe || self.is_flat {
+            return true;
+        }
+        let column = self.column.max(self.depth * INDENT.len());
+        let mut probe = Self { column, is_probe: true, lines: vec![0], ..Self::default() };
+        match print(&mut probe) {
+            Ok(()) => probe.column + self.reserved <= MAX_WIDTH,
+            Err(stop) => matches!(stop, Stop::EndOfLine),
+        }
+    }
+
+    /// Prints one level deeper, and with so many columns `reserved` at the end of the last line.
+    fn nested(&mut self, levels: usize, reserved: usize, print: impl FnOnce(&mut Self) -> Printed) -> Printed {
+        let outer = (self.depth, self.reserved);
+        (self.depth, self.reserved) = (self.depth + levels, reserved);
+        let printed = print(self);
+        (self.depth, self.reserved) = outer;
+        printed
+    }
+
+    fn statements(&mut self, block: &[Stmt]) -> Printed {
+        let mut previous: Option<&Stmt> = None;
+        let mut is_apart = false;
+        for stmt in block {
+            if stmt.kind == StmtKind::Blank {
+                is_apart = true;
+                continue;
+            }
+            if previous.is_some_and(|previous| is_apart || needs_blank(previous, stmt)) {
+                self.end_line()?;
+            }
+            (previous, is_apart) = (Some(stmt), false);
+
+            self.line = stmt.line;
+            self.nested(0, 2, |this| this.statement(&stmt.kind))?;
+            self.trailing_comment(stmt.comment.as_deref())?;
+            self.end_line()?;
+        }
+        Ok(())
+    }
+
+    /// A comment after code; on the next line if it is too long.
+    fn trailing_comment(&mut self, text: Option<&str>) -> Printed {
+        let Some(text) = text.map(comment) else { return Ok(()) };
+        if self.column + 1 + text.chars().count() > MAX_WIDTH {
+            self.end_line()?;
+            return self.write(&text);
+        }
+        self.write(&format!(" {text}"))
+    }
+
+    fn statement(&mut self, kind: &StmtKind) -> Printed {
+        match kind {
+            StmtKind::Blank => Ok(()),
+            StmtKind::Comment(text) => self.write(&comment(text)),
+            StmtKind::Import { path, alias } => self.write(&format!("import {} as {alias};", quoted(path))),
+            StmtKind::Export { local, name } => self.write(&format!("export {local} as {name};")),
+            StmtKind::Declare { keywords, name, value } => self.terminated(&format!("{keywords} {name} = "), value),
+            StmtKind::Function { is_private, title, name, params, body } => {
+                if let Some(title) = title {
+                    self.write(&format!("/// `{title}`"))?;
+                    self.end_line()?;
+                }
+                self.write(if *is_private { "private fn " } else { "fn " })?;
+                self.write(name)?;
+                self.items("(", &params.iter().map(Expr::name).collect(), ")")?;
+                self.block(" ", body)
+            }
+            StmtKind::Assign { target, operator, value } => {
+                self.expr(target, OPEN)?;
+                self.terminated(&format!(" {operator} "), value)
+            }
+            StmtKind::Effect { expr, .. } => self.terminated("", expr),
+            StmtKind::Value(value) => self.expr(value, OPEN),
+            StmtKind::Return(Some(value)) => self.terminated("return ", value),
+            StmtKind::Return(None) => self.write("return;"),
+            StmtKind::Throw(value) => self.terminated("throw ", value),
+            StmtKind::Break => self.write("break;"),
+            StmtKind::Continue => self.write("continue;"),
+            StmtKind::Block(body) => self.block("", body),
+            StmtKind::If { test, then, otherwise } => self.if_statement(test, then, otherwise),
+            StmtKind::Loop { test: None, body } => self.block("loop ", body),
+            StmtKind::Loop { test: Some(test), body } => {
+                self.head("while ", test)?;
+                self.block(" ", body)
+            }
+            StmtKind::DoWhile { body, test } => {
+                self.block("do ", body)?;
+                self.head(" while ", test)?;
+                self.write(";")
+            }
+            StmtKind::For { element, index, list, body } => {
+                let variables = index.as_ref().map_or(element.clone(), |index| format!("({element}, {index})"));
+                self.head(&format!("for {variables} in "), list)?;
+                self.block(" ", body)
+            }
+            StmtKind::Switch { value, cases } => self.switch(value, cases),
+            StmtKind::Try { body, error, handler } => {
+                self.block("try ", body)?;
+                self.block(&error.as_ref().map_or(" catch ".to_owned(), |name| format!(" catch ({name}) ")), handler)
+            }
+        }
+    }
+
+    fn terminated(&mut self, before: &str, value: &Expr) -> Printed {
+        self.write(before)?;
+        self.expr(value, OPEN)?;
+        self.write(";")
+    }
+
+    /// An expression before a block, where a brace would begin that block.
+    fn head(&mut self, keyword: &str, value: &Expr) -> Printed {
+        self.write(keyword)?;
+        self.expr(value, OPEN + 1)
+    }
+
+    fn block(&mut self, before: &str, body: &[Stmt]) -> Printed {
+        self.write(before)?;
+        if body.iter().all(|stmt| stmt.kind == StmtKind::Blank) {
+            return self.write("{}");
+        }
+        self.write("{")?;
+        self.end_line()?;
+
+        let line = self.line;
+        self.nested(1, 0, |this| this.statements(body))?;
+        self.line = line;
+        self.write("}")
+    }
+
+    fn if_statement(&mut self, test: &Expr, then: &[Stmt], otherwise: &[Stmt]) -> Printed {
+        self.head("if ", test)?;
+        self.block(" ", then)?;
+        match otherwise {
+            [] => Ok(()),
+            [Stmt { kind: kind @ StmtKind::If { .. }, line, comment: None }] => {
+                self.line = *line;
+                self.lines.pop();
+                self.lines.push(*line);
+                self.write(" else ")?;
+                self.statement(kind)
+            }
+            _ => self.block(" else ", otherwise),
+        }
+    }
+
+    fn switch(&mut self, value: &Expr, cases: &[(Vec<Expr>, Block)]) -> Printed {
+        self.head("switch ", value)?;
+        self.write(" {")?;
+        self.end_line()?;
+        for (values, body) in cases {
+            self.nested(1, 0, |this| {
+                this.write(if values.is_empty() { "_" } else { "" })?;
+                for (at, value) in values.iter().enumerate() {
+                    this.write(if at == 0 { "" } else { " | " })?;
+                    this.expr(value, OPEN)?;
+                }
+                this.block(" => ", body)?;
+                this.end_line()
+            })?;
+        }
+        self.write("}")
+    }
+
+    /// An expression, in parentheses if its precedence is below `minimum`.
+    fn expr(&mut self, expr: &Expr, minimum: u8) -> Printed {
+        if precedence(expr) < minimum {
+            self.write("(")?;
+            self.nested(0, self.reserved + 1, |this| this.expr(expr, OPEN))?;
+            return self.write(")");
+        }
+
+        match expr {
+            Expr::Unit => self.write("()"),
+            Expr::Bool(value) => self.write(&value.to_string()),
+            Expr::Number(text) | Expr::Name(text) => self.write(text),
+            Expr::Str(text) => self.write(&quoted(text)),
+            Expr::RawStr(text) => self.write(&raw(text)),
+            Expr::Template(parts) => self.template(parts),
+            Expr::Array(items) => self.items("[", items, "]"),
+            Expr::Map(items) => self.items("#{", items, "}"),
+            Expr::Closure { params, body } => {
+                self.write(&format!("|{}| ", params.join(", ")))?;
+                self.expr(body, OPEN)
+            }
+            Expr::Call { function, args } => {
+                self.write(function)?;
+                self.items("(", args, ")")
+            }
+            Expr::Link { .. } => self.chain(expr, self.depth),
+            Expr::Unary(operator, value) => {
+                self.write(operator)?;
+                self.expr(value, PREFIX + 1)
+            }
+            Expr::Binary { operator, left, right, starts_line } => {
+                self.expr(left, precedence(expr))?;
+                self.right_operand(operator, right, precedence(expr) + 1, *starts_line)
+            }
+            Expr::If { .. } => self.choice(expr, self.fits(|probe| probe.choice(expr, true))),
+            Expr::Block { body, is_inline } => {
+                let is_inline = *is_inline
+                    && body.iter().all(is_one_liner)
+                    && self.fits(|probe| probe.inline_block(body));
+                if is_inline { self.inline_block(body) } else { self.block("", body) }
+            }
+        }
+    }
+
+    fn right_operand(&mut self, operator: &str, right: &Expr, minimum: u8, starts_line: bool) -> Printed {
+        if operator.starts_with("..") {
+            self.write(operator)?;
+            return self.expr(right, minimum);
+        }
+
+        let print = |this: &mut Self, space: &str| {
+            this.write(&format!("{space}{operator} "))?;
+            this.expr(right, minimum)
+        };
+        if (self.is_flat || !starts_line) && self.fits(|probe| print(probe, " ")) {
+            return print(self, " ");
+        }
+        self.end_line()?;
+        self.nested(1, self.reserved, |this| print(this, ""))
+    }
+
+    /// Members and methods. Once a method begins a line, the rest of the chain is indented.
+    fn chain(&mut self, expr: &Expr, depth: usize) -> Printed {
+        let printed = self.links(expr, depth);
+        self.depth = depth;
+        printed
+    }
+
+    fn links(&mut self, expr: &Expr, depth: usize) -> Printed {
+        let Expr::Link { object, link, optional } = expr else {
+            // Rhai takes the dot after a number for its fraction
+            let is_number = matches!(expr, Expr::Number(_));
+            self.write(if is_number { "(" } else { "" })?;
+            self.expr(expr, if is_number { OPEN } else { ATOM })?;
+            return self.write(if is_number { ")" } else { "" });
+        };
+        self.links(object, depth)?;
+
+        let mark = if *optional { "?" } else { "" };
+        match link {
+            Link::Member(name) => self.write(&format!("{mark}.{name}")),
+            Link::Index(key) => {
+                self.write(&format!("{mark}["))?;
+                self.expr(key, OPEN)?;
+                self.write("]")
+            }
+            Link::Method { name, args, starts_line } => {
+                let print = |this: &mut Self| {
+                    this.write(&format!("{mark}.{name}"))?;
+                    this.items("(", args, ")")
+                };
+                let follows_call = !object.is_place();
+                if !self.is_flat && *starts_line || follows_call && !self.fits(print) {
+                    self.end_line()?;
+                    self.depth = depth + 1;
+                }
+                print(self)
+            }
+        }
+    }
+
+    fn choice(&mut self, expr: &Expr, is_inline: bool) -> Printed {
+        let Expr::If { test, then, otherwise } = expr else { return self.branch(expr, is_inline) };
+        self.head("if ", test)?;
+        self.write(" ")?;
+        self.branch(then, is_inline)?;
+        self.write(" else ")?;
+        self.choice(otherwise, is_inline)
+    }
+
+    fn branch(&mut self, value: &Expr, is_inline: bool) -> Printed {
+        if matches!(value, Expr::Block { .. }) {
+            return self.expr(value, OPEN);
+        }
+        if is_inline {
+            self.write("{ ")?;
+            self.expr(value, OPEN)?;
+            return self.write(" }");
+        }
+
+        self.write("{")?;
+        self.end_line()?;
+        self.nested(1, 0, |this| this.expr(value, OPEN))?;
+        self.end_line()?;
+        self.write("}")
+    }
+
+    fn inline_block(&mut self, body: &[Stmt]) -> Printed {
+        if body.is_empty() {
+            return self.write("{}");
+        }
+        self.write("{")?;
+        for stmt in body {
+            self.write(" ")?;
+            self.statement(&stmt.kind)?;
+        }
+        self.write(" }")
+    }
+
+    fn template(&mut self, parts: &[Expr]) -> Printed {
+        self.write("`")?;
+        for (at, part) in parts.iter().enumerate() {
+            match part {
+                Expr::Str(text) if is_verbatim(text) => {
+                    // Rhai ignores a line break right after the first back-quote
+                    if at == 0 && text.starts_with('\n') {
+                        self.end_line()?;
+                    }
+                    self.verbatim(text)?;
+                }
+                _ => {
+                    self.verbatim("${")?;
+                    let was_flat = std::mem::replace(&mut self.is_flat, true);
+                    self.expr(part, OPEN + 1)?;
+                    self.is_flat = was_flat;
+                    self.write("}")?;
+                }
+            }
+        }
+        self.verbatim("`")
+    }
+
+    /// Text whose lines must not be indented.
+    fn verbatim(&mut self, text: &str) -> Printed {
+        for (at, line) in text.split('\n').enumerate() {
+            if at > 0 {
+                self.end_line()?;
+            }
+            if !line.is_empty() {
+                let depth = std::mem::take(&mut self.depth);
+                self.write(line)?;
+                self.depth = depth;
+            }
+        }
+        Ok(())
+    }
+
+    fn items(&mut self, open: &str, items: &Items, close: &str) -> Printed {
+        self.write(open)?;
+        if self.break_at == Some(address(items)) {
+            return self.end_line();
+        }
+
+        let has_layout = !items.last_comments.is_empty() || items.items.iter().any(has_layout);
+        let is_joined = !has_layout
+            && (items.items.is_empty()
+                || self.fits(|probe| probe.joined(items, close))
+                || last_bracket(items).is_some_and(|inner| {
+                    // `f(a, #{` can stay together if only the map is broken
+                    self.fits(|probe| {
+                        probe.break_at = Some(address(inner));
+                        probe.joined(items, close)
+                    })
+                }));
+        if is_joined { self.joined(items, close) } else { self.broken(items, has_layout, close) }
+    }
+
+    fn joined(&mut self, items: &Items, close: &str) -> Printed {
+        let padding = if close == "}" && !items.items.is_empty() { " " } else { "" };
+        for (at, item) in items.items.iter().enumerate() {
+            self.write(if at == 0 { padding } else { ", " })?;
+            self.nested(0, self.reserved + close.len() + padding.len(), |this| this.item(item))?;
+        }
+        self.write(padding)?;
+        self.write(close)
+    }
+
+    /// Items on lines of their own: as in the original if that `has_layout`.
+    fn broken(&mut self, items: &Items, has_layout: bool, close: &str) -> Printed {
+        let is_data = items.items.iter().all(|item| item.key.is_none() && is_short(&item.value));
+        let shares_lines = has_layout || is_data;
+
+        let line = self.line;
+        self.nested(1, 1, |this| {
+            let mut is_line_full = true;
+            for (at, item) in items.items.iter().enumerate() {
+                let follows = |this: &mut Self| {
+                    this.write(" ")?;
+                    this.item(item)
+                };
+                if is_line_full || !shares_lines || item.starts_line.is_some() || !this.fits(follows) {
+                    this.line = item.starts_line.unwrap_or(this.line);
+                    this.end_line()?;
+                    if item.follows_blank && at > 0 {
+                        this.end_line()?;
+                    }
+                    this.comment_lines(&item.comments_before)?;
+                    this.item(item)?;
+                } else {
+                    follows(this)?;
+                }
+
+                // Rhai allows no comma after the last argument
+                let is_last_argument = close == ")" && at + 1 == items.len();
+                this.write(if is_last_argument { "" } else { "," })?;
+                this.trailing_comment(item.comment_after.as_deref())?;
+                is_line_full = item.comment_after.is_some();
+            }
+            this.end_line()?;
+            this.comment_lines(&items.last_comments)
+        })?;
+        self.line = line;
+        self.write(close)
+    }
+
+    fn comment_lines(&mut self, lines: &[String]) -> Printed {
+        for text in lines {
+            self.write(&comment(text))?;
+            self.end_line()?;
+        }
+        Ok(())
+    }
+
+    fn item(&mut self, item: &Item) -> Printed {
+        if let Some(key) = &item.key {
+            self.write(&if is_member_name(key) { format!("{key}: ") } else { format!("{}: ", quoted(key)) })?;
+        }
+        self.expr(&item.value, OPEN)
+    }
+}
+
+fn precedence(expr: &Expr) -> u8 {
+    match expr {
+        Expr::Closure { .. } | Expr::If { .. } | Expr::Block { .. } => OPEN,
+        Expr::Unary(..) => PREFIX,
+        Expr::Number(text) if text.starts_with('-') => PREFIX,
+        Expr::Binary { operator, .. } => match *operator {
+            "||" => 30,
+            "&&" => 60,
+            "==" | "!=" => 90,
+            "<" | ">" | "<=" | ">=" => 130,
+            "??" => 135,
+            ".." | "..=" => 140,
+            "+" | "-" => 150,
+            "**" => 190,
+            _ => 180,
+        },
+        _ => ATOM,
+    }
+}
+
+/// Functions stand apart, and so do imports.
+fn needs_blank(previous: &Stmt, next: &Stmt) -> bool {
+    match (&previous.kind, &next.kind) {
+        (StmtKind::Comment(_), _) | (StmtKind::Import { .. }, StmtKind::Import { .. } | StmtKind::Comment(_)) => false,
+        (StmtKind::Function { .. } | StmtKind::Import { .. }, _) | (_, StmtKind::Function { .. }) => true,
+        _ => false,
+    }
+}
+
+fn is_one_liner(stmt: &Stmt) -> bool {
+    use StmtKind::{Assign, Declare, Effect, Value};
+    stmt.comment.is_none() && matches!(stmt.kind, Assign { .. } | Declare { .. } | Effect { .. } | Value(_))
+}
+
+fn has_layout(item: &Item) -> bool {
+    item.starts_line.is_some() || item.comment_after.is_some()
+}
+
+fn is_short(value: &Expr) -> bool {
+    matches!(value, Expr::Unit | Expr::Bool(_) | Expr::Number(_) | Expr::Str(_) | Expr::Name(_))
+}
+
+/// The innermost array or map with which some items end, if a break there leaves all others on one line.
+fn last_bracket(items: &Items) -> Option<&Items> {
+    let (last, others) = items.items.split_last()?;
+    if last.key.is_some() || !others.iter().all(|item| is_short(&item.value)) {
+        return None;
+    }
+    match &last.value {
+        Expr::Array(inner) | Expr::Map(inner) if !inner.items.is_empty() => Some(last_bracket(inner).unwrap_or(inner)),
+        Expr::Call { args, .. } => last_bracket(args),
+        _ => None,
+    }
+}
+
+fn address(items: &Items) -> usize {
+    std::ptr::from_ref(items).addr()
+}

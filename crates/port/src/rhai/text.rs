@@ -1,0 +1,42 @@
+//! Strings and comments as tokens of Rhai, whatever they contain.
+
+pub(super) fn quoted(text: &str) -> String {
+    let mut token = String::from('"');
+    for letter in text.chars() {
+        match letter {
+            '"' => token.push_str("\\\""),
+            '\\' => token.push_str("\\\\"),
+            '\n' => token.push_str("\\n"),
+            '\t' => token.push_str("\\t"),
+            '\r' => token.push_str("\\r"),
+            _ if letter.is_control() => token.push_str(&format!("\\u{:04x}", u32::from(letter))),
+            _ => token.push(letter),
+        }
+    }
+    token + "\""
+}
+
+/// A raw string, where that saves backslashes and is possible.
+pub(super) fn raw(text: &str) -> String {
+    if text.contains('\\') && !text.contains('"') && !text.contains(char::is_control) {
+        return format!("#\"{text}\"#");
+    }
+    quoted(text)
+}
+
+/// Returns whether a text means itself between back-quotes, also before `${`.
+pub(crate) fn is_verbatim(text: &str) -> bool {
+    let is_special = |letter: char| matches!(letter, '`' | '\\') || letter.is_control() && letter != '\n';
+    !text.contains(is_special) && !text.contains("${") && !text.ends_with('$')
+}
+
+/// A line comment. Rhai takes `///` and `//!` for documentation, which may stand in a few places only.
+pub(super) fn comment(text: &str) -> String {
+    let text = text.trim_end();
+    match text.strip_prefix(['/', '!']) {
+        Some(rest) if !rest.starts_with(['/', '!']) => format!("//{rest}"),
+        _ if text.starts_with("//") => format!("//{text}"),
+        Some(_) => format!("// {text}"),
+        None => format!("//{text}"),
+    }
+}

@@ -1,0 +1,70 @@
+//! A JavaScript file: its text with its syntax tree.
+
+use crate::syntax::{Program, Span};
+use crate::{Line, TranslateError, parser, wrapper};
+
+pub(crate) struct Source {
+    pub(crate) text: String,
+    pub(crate) program: Program,
+    line_starts: Vec<usize>,
+}
+
+/// A part of the source, and the JavaScript that replaces it.
+pub(crate) type Edit = (Span, String);
+
+impl Source {
+    pub(crate) fn parse(text: &str) -> Result<Self, TranslateError> {
+        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+        let line_ends = text.match_indices('\n').map(|(at, _)| at + 1);
+        let line_starts: Vec<usize> = std::iter::once(0).chain(line_ends).collect();
+
+        match parser::parse(&text) {
+            Ok(mut program) => {
+                wrapper::unwrap(&mut program);
+                Ok(Self { text, program, line_starts })
+            }
+            Err(error) => {
+                Err(TranslateError::Syntax { line: line_starts.partition_point(|start| *start <= error.offset) })
+            }
+        }
+    }
+
+    /// Returns the file with some parts replaced, which must not overlap. All other code stays on its line.
+    pub(crate) fn edited(&self, mut edits: Vec<Edit>) -> Result<Self, TranslateError> {
+        edits.sort_by_key(|(span, _)| (span.start, span.end));
+
+        let mut text = String::with_capacity(self.text.len());
+        let mut copied = 0;
+        for (span, replacement) in edits {
+            text.push_str(self.between(copied, span.start));
+            text.extend(self.of(span).matches('\n'));
+            text.push_str(&replacement);
+            copied = span.end;
+        }
+        text.push_str(self.between(copied, self.text.len()));
+        Self::parse(&text)
+    }
+
+    pub(crate) fn of(&self, span: Span) -> &str {
+        self.between(span.start, span.end)
+    }
+
+    pub(crate) fn between(&self, start: usize, end: usize) -> &str {
+        self.text.get(start..end).unwrap_or_default()
+    }
+
+    pub(crate) fn line_of(&self, offset: usize) -> Line {
+        self.line_starts.partition_point(|start| *start <= offset)
+    }
+
+    /// Returns whether there is a line break between two offsets.
+    pub(crate) fn breaks(&self, start: usize, end: usize) -> bool {
+        self.line_of(start) < self.line_of(end)
+    }
+
+    /// Returns whether an offset is the first on its line that is not white space, and the line before is empty.
+    pub(crate) fn follows_blank(&self, offset: usize) -> bool {
+        let before = self.between(0, offset);
+        before[before.trim_end().len()..].matches('\n').count() > 1
+    }
+}
