@@ -154,6 +154,11 @@ impl ConnectionArgs {
         self.processes.map(|_| Backend::Processes).or(embedded)
     }
 
+    /// The numbers of servers after --processes or --embedded, unless they are the default of these options.
+    pub(super) fn cluster_size(&self) -> Option<ClusterSize> {
+        self.processes.or(self.embedded).filter(|size| size.agents != 3 || size.has_members())
+    }
+
     /// Running servers selected by options or environment; `None` if servers have to be started.
     pub(super) fn existing_target(&self) -> CommandResult<Option<Target>> {
         if self.arangod.is_some() {

@@ -42,7 +42,7 @@ impl ExitCode {
         }
     }
 
-    /// Like [`Self::of_value`], but an integer is the code. Only 0 is success, also if the low byte of another one is 0.
+    /// Like [`Self::of_value`], but an integer is the code. Only 0 is success: 256, whose low byte is 0, fails.
     pub fn of_integer(outcome: &ScriptOutcome) -> Self {
         match (outcome.exit_code, outcome.value.as_int()) {
             (None, Ok(number)) if number != 0 && number % 256 == 0 => Self::FAILED,

@@ -7,26 +7,33 @@ use std::sync::Arc;
 use agencysh_lint::Diagnostic;
 use agencysh_lsp::ScriptHost;
 
+use super::project::ProjectHosts;
 use super::{CommandResult, ExitCode, GlobalOptions};
-use crate::host::Host;
+use crate::host::ScriptError;
 
 /// Serves an editor until it exits.
 pub(super) fn run(options: &GlobalOptions) -> CommandResult {
-    let host = Arc::new(EditorHost(options.offline_host()?));
+    let host = Arc::new(EditorHost(ProjectHosts::new(options.offline_builder()?)));
     Ok(match agencysh_lsp::serve(host, BufReader::new(stdin()), stdout()) {
         true => ExitCode::OK,
         false => ExitCode::FAILED,
     })
 }
 
-struct EditorHost(Host);
+struct EditorHost(ProjectHosts);
 
 impl ScriptHost for EditorHost {
     fn check(&self, path: &Path, text: &str) -> Vec<Diagnostic> {
-        self.0.diagnostics(path, text).unwrap_or_default()
+        match self.0.host_for(path) {
+            Ok(host) => host.diagnostics(path, text).unwrap_or_default(),
+            Err(problem) => {
+                let error = ScriptError::new("usage.project", problem);
+                vec![Diagnostic { error, range: 0..0, fix: None }]
+            }
+        }
     }
 
     fn module(&self, importer: &Path, path: &str) -> Option<(String, String)> {
-        self.0.module_text(importer, path)
+        self.0.host_for(importer).ok()?.module_text(importer, path)
     }
 }

@@ -16,6 +16,7 @@ mod lsp;
 mod options;
 mod output;
 mod port;
+mod project;
 mod reference_page;
 mod repl;
 mod replay;

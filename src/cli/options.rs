@@ -47,7 +47,7 @@ pub(super) struct GlobalOptions {
     #[arg(long, value_name = "SECONDS", env = "AGENCYSH_DEADLINE", allow_negative_numbers = true)]
     #[arg(alias = "javascript.execution-deadline", value_parser = parse_seconds)]
     pub(super) deadline: Option<Duration>,
-    /// Folder that `import` searches after the script's own; repeatable
+    /// Folder that `import` and `require` search after the script's own, before those of agencysh.toml; repeatable
     #[arg(long, value_name = "DIR", env = "AGENCYSH_MODULE_PATH", value_delimiter = ':')]
     module_path: Vec<PathBuf>,
     /// Folder for temporary files, not removed at the end [default: a new one, removed if empty]
@@ -125,19 +125,19 @@ impl GlobalOptions {
         ExitCode::OK
     }
 
-    /// A host for the selected servers that writes to stdout and stderr.
-    pub(super) fn host(&self) -> CommandResult<Host> {
-        build(self.host_builder(self.connection.target()?)?)
+    /// The builder of hosts for the selected servers that write to stdout and stderr.
+    pub(super) fn target_builder(&self) -> CommandResult<HostBuilder> {
+        self.host_builder(self.connection.target()?)
     }
 
-    /// A host for `run` and `eval`.
+    /// A host for `eval` and scripts from stdin.
     pub(super) fn script_host(&self) -> CommandResult<Host> {
         build(self.script_builder()?.leak_data())
     }
 
     /// The builder of [`Self::script_host`]: logs a note on a terminal when the host starts an agency of its own.
     pub(super) fn script_builder(&self) -> CommandResult<HostBuilder> {
-        let builder = self.host_builder(self.connection.target()?)?;
+        let builder = self.target_builder()?;
         self.connection.announce_target();
         if self.connection.selected_target()?.is_none() && std::io::stderr().is_terminal() {
             return Ok(builder.on_start(|| {
@@ -166,7 +166,12 @@ impl GlobalOptions {
 
     /// A host without an agency.
     pub(super) fn offline_host(&self) -> CommandResult<Host> {
-        build(self.builder_for_data(Target::None)?)
+        build(self.offline_builder()?)
+    }
+
+    /// The builder of [`Self::offline_host`].
+    pub(super) fn offline_builder(&self) -> CommandResult<HostBuilder> {
+        self.builder_for_data(Target::None)
     }
 
     /// The output of a command, unlike that of a user's script, never needs control characters.

@@ -3,16 +3,19 @@
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
+use super::project::{Project, ProjectHosts};
 use super::watch::FileWatch;
 use super::{
-    CommandResult, ExitCode, GlobalOptions, OutputFormat, full_command, interrupt, options,
+    CommandResult, ExitCode, GlobalOptions, OutputFormat, full_command, interrupt, options, output,
 };
+use crate::host::testing::{ClusterRequirements, LaunchOverrides, is_ported_suite};
 use crate::host::{
-    Cluster, Host, HostError, RunResult, ScriptError, ScriptFileError, ScriptOutcome, Target,
-    read_script, read_script_from,
+    Cluster, Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target,
+    read_script_from,
 };
 use crate::natives::from_json;
 use agencysh_runtime::nearest;
+use agencysh_runtime::script::translation::is_javascript;
 
 const STDIN: &str = "<stdin>";
 
@@ -25,11 +28,15 @@ pub(super) fn run_file(
     if file == Path::new("-") {
         return run_stdin(options, arguments);
     }
+    let host = options::build(file_builder(options, file)?.leak_data())?;
     let result = read_and_run(
         options,
-        || read_script(file),
-        |host, text| host.run_script(file, text, arguments),
-    )?;
+        &host,
+        || read_file(&host, file),
+        |text| host.run_script(file, text, arguments),
+    );
+    drop(host);
+
     if let Err(error) = &result
         && error.kind() == "script.missing"
     {
@@ -39,6 +46,39 @@ pub(super) fn run_file(
         return Ok(if is_word { ExitCode::USAGE } else { ExitCode::of_error(error) });
     }
     Ok(exit_code(options, &result, ExitCode::of_exit_call))
+}
+
+/// The builder of the host for a script file, with the settings of its project.
+fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuilder> {
+    let builder = options.script_builder()?;
+    let project = Project::of(file, &builder)?;
+    let builder = project.modules.apply(builder);
+
+    // agents alone are of no use to code for arangosh: it gets the cluster that `test` would start
+    if options.connection.selected_target()?.is_some()
+        || !(is_javascript(file) || is_ported_suite(file))
+    {
+        return Ok(builder);
+    }
+    let requirements = ClusterRequirements::by_default(project.cluster, true);
+    let target = LaunchOverrides::default().target(&requirements, &builder.restrictions());
+    Ok(builder.target(
+        target.map_err(|error| format!("[cluster] of agencysh.toml: {}", error.message()))?,
+    ))
+}
+
+/// Returns the Rhai of a script file. Places without translation get only a note, as the run may never reach them.
+fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
+    let text = host.script_text(file)?;
+
+    let count = host.untranslated_places(file).len();
+    if count > 0 {
+        let (places, file) = (output::plural(count, "place"), file.display());
+        output::note(&format!(
+            "note: {places} without translation; see `agencysh port --stdout {file}`"
+        ));
+    }
+    Ok(text)
 }
 
 /// Runs a script file, again after each change of it or its modules, until Ctrl-C. Its own servers stay up while all of them run.
@@ -61,9 +101,9 @@ pub(super) fn watch_file(
     let starts_servers = options.connection.existing_target()?.is_none();
     let mut cluster: Option<Cluster> = None;
     loop {
+        watch.add_project_files(file);
         let imports = watch.clone();
-        let mut builder = options
-            .script_builder()?
+        let mut builder = file_builder(options, file)?
             .on_import(move |importer, file| imports.add_import(importer, file));
         if let Some(cluster) = cluster {
             builder = builder.target(Target::Shared(cluster));
@@ -73,7 +113,9 @@ pub(super) fn watch_file(
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
         }
-        exit_code(options, &host.run_file(file, arguments), ExitCode::of_exit_call);
+        let result =
+            read_file(&host, file).and_then(|text| host.run_script(file, &text, arguments));
+        exit_code(options, &result, ExitCode::of_exit_call);
         cluster = host.cluster().ok().filter(|one| starts_servers && one.is_reusable());
         drop(host);
         if watch.wait(|| scripts.to_vec()).is_none() {
@@ -96,29 +138,32 @@ fn suggest_command(file: &Path) -> String {
 
 /// Runs a script from stdin.
 pub(super) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> CommandResult {
+    let host = options.script_host()?;
     let result = read_and_run(
         options,
-        || read_script_from(std::io::stdin().lock(), Path::new(STDIN)),
-        |host, text| host.run_str(STDIN, text, arguments),
-    )?;
+        &host,
+        || Ok(read_script_from(std::io::stdin().lock(), Path::new(STDIN))?),
+        |text| host.run_str(STDIN, text, arguments),
+    );
+    drop(host);
+
     Ok(exit_code(options, &result, ExitCode::of_exit_call))
 }
 
 /// Reads a script and runs it.
 fn read_and_run(
     options: &GlobalOptions,
-    read: impl FnOnce() -> Result<String, ScriptFileError>,
-    run: impl FnOnce(&Host, &str) -> RunResult,
-) -> CommandResult<RunResult> {
-    let host = options.script_host()?;
+    host: &Host,
+    read: impl FnOnce() -> Result<String, HostError>,
+    run: impl FnOnce(&str) -> RunResult,
+) -> RunResult {
     interrupt::on_ctrl_c(host.interrupt_handle());
     // reading from a pipe may block forever
     interrupt::exit_on_next();
     let text = read();
     interrupt::reset();
     let (handle, reporter) = (host.interrupt_handle(), options.reporter());
-    let run = |text: String| interrupt::run_script(handle, reporter, || run(&host, &text));
-    Ok(text.map_err(HostError::from).and_then(run))
+    text.and_then(|text| interrupt::run_script(handle, reporter, || run(&text)))
 }
 
 /// Runs code and prints its value, which determines the exit code.
@@ -167,14 +212,14 @@ pub(super) fn exit_code(
 
 /// Reports all findings in all files; those of readable files as data if `--format` requests it.
 pub(super) fn check(options: &GlobalOptions, files: &[PathBuf]) -> CommandResult {
-    let host = options.host()?;
+    let hosts = ProjectHosts::new(options.target_builder()?);
     let reporter = options.reporter();
     let mut code = ExitCode::OK;
     let mut rows = Vec::new();
     // files may import the same modules
     let (mut checked, mut reported) = (HashSet::new(), HashSet::new());
     for file in files {
-        match host.check_new_files(file, &mut checked) {
+        match hosts.host_for(file)?.check_new_files(file, &mut checked) {
             Ok(findings) => {
                 for finding in &findings {
                     if !reported.insert(reporter.render(finding)) {

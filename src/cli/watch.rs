@@ -7,7 +7,9 @@ use std::time::{Duration, Instant, SystemTime};
 
 use agencysh_client::lock;
 
+use super::project::Project;
 use super::{interrupt, output};
+use crate::host::{absolute_file, shortest_path};
 
 /// Time between two comparisons. Scripts run again after one without further changes, because editors write files in several steps.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -46,6 +48,13 @@ impl FileWatch {
         let mut files = lock(&self.0);
         files.versions.entry(file.to_owned()).or_insert_with(|| version_of(file));
         files.imports.insert((importer.to_owned(), file.to_owned()));
+    }
+
+    /// Adds the files `agencysh.toml` of a script.
+    pub(super) fn add_project_files(&self, script: &Path) {
+        for file in Project::possible_files(script) {
+            self.add_import(script, &shortest_path(&file));
+        }
     }
 
     /// Waits for changes and returns the scripts that they affect; `None` after Ctrl-C. `find_scripts` returns the current scripts.
@@ -126,6 +135,9 @@ fn version_of(file: &Path) -> FileVersion {
 }
 
 fn name_list(files: &BTreeSet<PathBuf>) -> String {
+    // imports and the translator spell the same file differently
+    let files: BTreeSet<PathBuf> =
+        files.iter().map(|file| shortest_path(&absolute_file(file))).collect();
     let names: Vec<String> =
         files.iter().take(MAX_LISTED_FILES).map(|file| file.display().to_string()).collect();
     match files.len().saturating_sub(MAX_LISTED_FILES) {

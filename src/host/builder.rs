@@ -56,6 +56,8 @@ pub struct HostBuilder {
     pub(super) log: Option<LogFunction>,
     pub(super) log_levels: LogLevels,
     pub(super) module_folders: Vec<PathBuf>,
+    #[cfg(feature = "cli")]
+    pub(super) javascript_working_dir: Option<PathBuf>,
     pub(super) on_import: Option<ImportHook>,
     pub(super) temp_dir: Option<PathBuf>,
     pub(super) options: serde_json::Map<String, serde_json::Value>,
@@ -182,6 +184,20 @@ impl HostBuilder {
     /// Adds a folder for `import`, which is searched after the folder of the importing script.
     pub fn module_folder(mut self, folder: impl Into<PathBuf>) -> Self {
         self.module_folders.push(folder.into());
+        self
+    }
+
+    /// Adds folders that are searched before those of [`Self::module_folder`].
+    #[cfg(feature = "cli")]
+    pub(crate) fn prepend_module_folders(mut self, folders: Vec<PathBuf>) -> Self {
+        self.module_folders.splice(..0, folders);
+        self
+    }
+
+    /// The working directory of JavaScript files, as far as the translator needs it; by default that of the process.
+    #[cfg(feature = "cli")]
+    pub(crate) fn javascript_working_dir(mut self, folder: impl Into<PathBuf>) -> Self {
+        self.javascript_working_dir = Some(folder.into());
         self
     }
 
@@ -336,11 +352,17 @@ impl HostBuilder {
         let settings = SharedTargetSettings { hosts: permissions.hosts(), ..self.target_settings };
         let context = self.target.register(context, settings).build();
 
+        #[cfg(feature = "cli")]
+        let translator = Arc::new(super::javascript::CachingTranslator::new(&builder));
         let search = ModuleSearch {
             host_modules: self.module_sources,
             folders: self.module_folders,
             namespaces: NAMESPACES.iter().map(|(name, _)| *name).collect(),
             on_import: self.on_import,
+            #[cfg(feature = "cli")]
+            translator: Some(Arc::clone(&translator) as _),
+            #[cfg(not(feature = "cli"))]
+            translator: None,
         };
         let mut interpreter = Interpreter::new(Arc::clone(&context), search);
         agencysh_natives::register(&mut interpreter.engine, Arc::clone(&context));
@@ -354,6 +376,8 @@ impl HostBuilder {
             builder,
             stack: ScriptStack::default(),
             interpreter: Arc::new(interpreter),
+            #[cfg(feature = "cli")]
+            translator,
             context,
             timeout: self.timeout,
             exit,

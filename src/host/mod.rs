@@ -26,6 +26,7 @@
 //! * `target`: the agency and the cluster that scripts use
 //! * `cluster`: clusters for Rust programs; `clusters`: the backends that run the servers
 //! * `run`: runs of scripts; `run_lock`: one at a time; `script_stack`: their stack
+//! * `javascript`: JavaScript files, translated in memory
 //! * `future`: runs for async programs; `hints`: hints for embedding programs
 //! * `handles`: interrupts, the agency, the cluster and test runs of a host
 //! * `session`: a REPL session and quick requests to its agency
@@ -41,6 +42,8 @@ mod error;
 mod future;
 mod handles;
 mod hints;
+#[cfg(feature = "cli")]
+mod javascript;
 mod run;
 mod run_lock;
 mod script_stack;
@@ -72,6 +75,8 @@ pub use cluster::Cluster;
 pub use error::HostError;
 pub use future::HostFuture;
 pub use handles::InterruptHandle;
+#[cfg(feature = "cli")]
+pub(crate) use javascript::{SourceFiles, absolute_file, shortest_path};
 pub use run::{RunResult, ScriptOutcome};
 /// The former name of [`Permission`].
 #[doc(hidden)]
@@ -132,6 +137,8 @@ pub struct Host {
     builder: HostBuilder,
     stack: script_stack::ScriptStack,
     interpreter: Arc<Interpreter>,
+    #[cfg(feature = "cli")]
+    translator: Arc<javascript::CachingTranslator>,
     context: Arc<NativeContext>,
     timeout: Option<Duration>,
     exit: ExitRequest,

@@ -89,6 +89,7 @@ fn is_data(value: &Dynamic, rest: &mut usize) -> bool {
 
 impl Host {
     /// Runs a script file. Without arguments it gets those of [`HostBuilder::arguments`](super::HostBuilder::arguments).
+    /// With the feature `cli`, a file `*.js` is arangosh's JavaScript, and is translated in memory.
     ///
     /// ```
     /// let folder = tempfile::tempdir()?;
@@ -104,8 +105,23 @@ impl Host {
     /// # Errors
     /// The file cannot be read, or the script fails.
     pub fn run_file(&self, path: impl AsRef<Path>, arguments: &[impl AsRef<str>]) -> RunResult {
-        let text = read_script(path.as_ref())?;
+        let text = self.script_text(path.as_ref())?;
         self.run_script(path, &text, arguments)
+    }
+
+    /// Returns the Rhai of a script file: its text, or the translation of its JavaScript.
+    pub(crate) fn script_text(&self, path: &Path) -> Result<String, HostError> {
+        #[cfg(feature = "cli")]
+        self.translator.clear();
+
+        // a missing file has the same error in both languages
+        if path.exists() {
+            let translated = self.interpreter.resolver.translate(path, Some(path));
+            if let Some(text) = translated.map_err(|error| self.script_error(error.into()))? {
+                return Ok(text);
+            }
+        }
+        Ok(read_script(path)?)
     }
 
     /// Runs the text of a script file that [`read_script`] has read.
@@ -180,16 +196,16 @@ impl Host {
     ) -> Result<Vec<ScriptError>, HostError> {
         let mut is_new =
             |path: &Path| checked.insert(path.canonicalize().unwrap_or_else(|_| path.to_owned()));
-        let text = read_script(path)?;
+        let text = self.script_text(path)?;
         if !is_new(path) {
             return Ok(Vec::new());
         }
-        let mut findings = self.check_script(path, &text)?;
+        let mut findings = self.check_with_translation(path, &text)?;
         for (name, text) in self.linter().imported_files(&path.to_string_lossy(), &text) {
             if !is_new(Path::new(&name)) {
                 continue;
             }
-            for finding in self.check_script(name, &text)? {
+            for finding in self.check_with_translation(Path::new(&name), &text)? {
                 // the first syntax error of a module is also one of the script
                 if !findings
                     .iter()
@@ -199,6 +215,18 @@ impl Host {
                 }
             }
         }
+        Ok(findings)
+    }
+
+    /// As [`Self::check_script`]; for a JavaScript file that has been read, also the places without translation.
+    fn check_with_translation(
+        &self,
+        path: &Path,
+        text: &str,
+    ) -> Result<Vec<ScriptError>, HostError> {
+        let findings = self.check_script(path, text)?;
+        #[cfg(feature = "cli")]
+        let findings = [self.untranslated_places(path), findings].concat();
         Ok(findings)
     }
 
@@ -212,7 +240,13 @@ impl Host {
         text: &str,
     ) -> Result<Vec<ScriptError>, HostError> {
         let found = self.diagnostics(path.as_ref(), &strip_bom_and_shebang(text.to_owned()))?;
-        Ok(found.into_iter().map(|diagnostic| diagnostic.error).collect())
+
+        // warnings are advice for authors of Rhai
+        let sources = &self.interpreter.sources;
+        let is_translated = sources.is_translated(&path.as_ref().to_string_lossy());
+        let errors = found.into_iter().map(|diagnostic| diagnostic.error);
+        let errors = errors.filter(|error| !(is_translated && error.is_warning()));
+        Ok(errors.map(|error| sources.with_original_locations(error)).collect())
     }
 
     /// As [`Self::check_script`], with ranges and fixes, for a text without byte order mark and shebang.
@@ -462,6 +496,7 @@ impl Host {
         let has_try = |text: &str| tokenize(text).iter().any(|token| token.text(text) == "try");
         let is_tried = files.iter().any(|(_, text)| has_try(text));
 
+        files.retain(|(name, _)| !self.interpreter.sources.is_translated(name));
         for (name, text) in files.into_iter().filter(|(name, text)| sink.is_new(name, text)) {
             let warnings = self.run_on_script_stack(move |interpreter| {
                 Linter::new(interpreter).warnings(&name, &text, is_tried)

@@ -15,9 +15,11 @@ use crate::natives::agency::AgencyTarget;
 use agencysh_client::lock;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
-use agencysh_runtime::script::read_script;
 use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
 use agencysh_syntax::tokens::tokenize;
+
+/// Global variables of arangosh; each is the module of its name in `arangosh/`.
+const ARANGOSH_GLOBALS: [&str; 2] = ["db", "arango"];
 
 /// A REPL session.
 pub struct Session {
@@ -77,13 +79,40 @@ impl Session {
 
     /// Returns whether the input is incomplete, such as an open block or string.
     pub fn is_incomplete(&self, text: &str) -> bool {
+        matches!(self.parse(text), Ok((_, Err(error))) if is_error_at_end(text, &error))
+    }
+
+    /// Returns the inputs that declare the variables of arangosh, `db` and `arango`, that `text` uses without a
+    /// declaration.
+    pub fn missing_declarations(&self, text: &str) -> Vec<String> {
+        let (globals, _) = self.parse(text).unwrap_or((Vec::new(), Ok(())));
+        globals
+            .iter()
+            .map(|name| format!("let {name} = js::require(\"arangosh/{name}\");"))
+            .collect()
+    }
+
+    /// Parses an input as if the variables of arangosh were declared, and returns those that it needs.
+    fn parse(&self, text: &str) -> Result<(Vec<&'static str>, Result<(), ParseError>), HostError> {
         self.host.start_run(None, self.host.timeout);
         let (scope, input) = (Arc::clone(&self.scope), text.to_owned());
-        let parsed = self.host.run_on_script_stack(move |interpreter| {
-            let parse = || interpreter.parse_input(&lock(&scope), &input);
-            interpreter.repl_input.while_compiling(&input, parse)
-        });
-        matches!(parsed, Ok(Err(error)) if is_error_at_end(text, &error))
+
+        self.host.run_on_script_stack(move |interpreter| {
+            let scope = &mut *lock(&scope);
+            let (declared, mut globals) = (scope.len(), Vec::new());
+            loop {
+                let parse = || interpreter.parse_input(scope, &input);
+                let parsed = interpreter.repl_input.while_compiling(&input, parse);
+                let global = parsed.as_ref().err().and_then(undeclared_global);
+                // functions do not see the variables around them
+                let Some(name) = global.filter(|name| !scope.contains(name)) else {
+                    scope.rewind(declared);
+                    return (globals, parsed);
+                };
+                scope.push(name, ());
+                globals.push(name);
+            }
+        })
     }
 
     /// Runs an input and keeps its definitions. A value other than `()` is also available as `_last` or `_`.
@@ -101,7 +130,7 @@ impl Session {
     /// # Errors
     /// The file cannot be read, or it fails; its earlier definitions are kept.
     pub fn run_file(&mut self, path: &Path) -> RunResult {
-        let text = read_script(path)?;
+        let text = self.host.script_text(path)?;
         self.run(&path.to_string_lossy(), &text, Some(path))
     }
 
@@ -209,6 +238,11 @@ impl Session {
     pub fn type_name<'a>(&'a self, value: &'a Dynamic) -> &'a str {
         self.host.interpreter.engine.map_type_name(value.type_name())
     }
+}
+
+fn undeclared_global(error: &ParseError) -> Option<&'static str> {
+    let ParseErrorType::VariableUndefined(name) = error.err_type() else { return None };
+    ARANGOSH_GLOBALS.into_iter().find(|global| global == name)
 }
 
 /// Returns whether the parser failed at the end of the text, so that more input may complete it.

@@ -273,3 +273,25 @@ fn neovim_uses_the_server() {
     let expected = "let numbers = [1];\nnumbers.push(2);\nprint(fs::exists(\"é\"), lits);";
     assert_eq!(results["text"], expected);
 }
+
+#[test]
+fn modules_are_found_along_the_module_path_of_the_project() {
+    let folder = Folder::new();
+    folder.file("lib/helper.rhai", "fn twice(n) { n * 2 }");
+    let text = "import \"helper\" as helper;\nhelper::twice(1);\n";
+    let mut editor = Editor::start(folder.path());
+    editor.request("initialize", json!({ "capabilities": {} })).unwrap();
+    editor.notify("initialized", json!({}));
+
+    let mut diagnostics_with = |version: i32, settings: &str| {
+        folder.file(&format!("{version}/agencysh.toml"), settings);
+        let main = uri(folder.file(&format!("{version}/main.rhai"), text));
+        let document =
+            json!({ "uri": main, "languageId": "rhai", "version": version, "text": text });
+        editor.notify("textDocument/didOpen", json!({ "textDocument": document }));
+        editor.diagnostics(version)
+    };
+    assert_eq!(diagnostics_with(1, "module-path = [\"../lib\"]"), json!([]));
+    assert_eq!(diagnostics_with(2, "")[0]["code"], "import.not_found");
+    assert!(diagnostics_with(3, "modules = 1").to_string().contains("agencysh.toml:1"));
+}

@@ -23,6 +23,7 @@ mod files;
 mod fmt;
 mod foreign_data;
 mod invalid_input;
+mod javascript;
 mod lsp;
 #[cfg(feature = "emulator")]
 mod maintenance;
@@ -32,6 +33,7 @@ mod port;
 #[cfg(feature = "emulator")]
 mod port_cases;
 mod processes;
+mod project;
 mod readme;
 mod repl;
 mod repl_commands;

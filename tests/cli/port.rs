@@ -1,6 +1,7 @@
 //! `port`: JavaScript is translated, and the result runs.
 
-use crate::support::{Folder, agencysh};
+use crate::javascript::UNTRANSLATABLE;
+use crate::support::{Folder, agencysh, agencysh_in};
 
 /// Translates a file, runs the result and returns its output.
 #[track_caller]
@@ -130,10 +131,10 @@ return jsunity.done();
 #[test]
 fn leftovers_are_listed_and_fail_a_strict_run() {
     let folder = Folder::new();
-    let file = folder.file("query.js", "print(1);\ndb._query('RETURN 1');\n");
+    let file = folder.file("query.js", format!("print(1);\n{UNTRANSLATABLE}"));
     let output = agencysh(&["port", "--strict", &file]);
     assert_eq!(output.code, Some(1));
-    assert!(output.stdout.contains("query.js:2: db._query"), "{}", output.stdout);
+    assert!(output.stdout.contains("query.js:2: "), "{}", output.stdout);
     let again = agencysh(&["port", &file]);
     assert_eq!(again.code, Some(1), "existing files are not overwritten");
     assert_eq!(agencysh(&["port", "--force", &file]).code, Some(0));
@@ -175,4 +176,91 @@ fn nothing_is_written_outside_of_the_output_folder() {
     assert!(at("work/out/a.rhai").is_file());
     let entries = ["lib", "work"].map(|name| at(name).read_dir().unwrap().count());
     assert_eq!(entries, [2, 1]);
+}
+
+#[test]
+fn modules_are_translated_once_and_their_findings_count_until_they_are_completed() {
+    let folder = Folder::new();
+    folder.file("agencysh.toml", "module-path = [\"lib\"]");
+    folder.file(
+        "lib/shop/tax.js",
+        format!("exports.rate = () => 19;\nexports.old = () => {{ {UNTRANSLATABLE} }};\n"),
+    );
+    folder.file("tests/a.js", "print(require('shop/tax').rate());\n");
+    let port = || agencysh_in(&folder, &["port", "--force", "--strict", "tests"]);
+
+    for summary in ["0 failed\n", "0 failed; 1 existing module script kept\n"] {
+        let result = port();
+        assert_eq!(result.code, Some(1));
+        assert!(
+            result.stdout.starts_with("lib/shop/tax.js:2: ") && result.stdout.ends_with(summary),
+            "{result:?}"
+        );
+    }
+    assert!(folder.path().join("lib/shop/tax.rhai").is_file());
+
+    let script = folder.file("lib/shop/tax.rhai", "fn rate() { 7 }\n");
+    let result = port();
+    assert!(result.code == Some(0) && !result.stdout.contains("older"), "{result:?}");
+    assert_eq!(agencysh_in(&folder, &["tests/a.rhai"]).stdout, "7\n");
+
+    let file = std::fs::File::options().write(true).open(script).unwrap();
+    file.set_modified(std::time::SystemTime::UNIX_EPOCH).unwrap();
+    assert!(port().stdout.contains("lib/shop/tax.js: its script is older"));
+}
+
+#[test]
+fn modules_of_the_module_path_go_below_the_output_folder_by_their_names() {
+    let folder = Folder::new();
+    folder.file("lib/shop/tax.js", "exports.rate = () => 19;\n");
+    folder.file("in/deep/a.js", "print(require('shop/tax').rate());\n");
+
+    let result = agencysh_in(
+        &folder,
+        &["port", "--strict", "--module-path", "lib", "--output", "out", "in"],
+    );
+    assert_eq!(result.code, Some(0), "{result:?}");
+    assert_eq!(agencysh_in(&folder, &["--module-path", "out", "out/deep/a.rhai"]).stdout, "19\n");
+    assert!(!folder.path().join("lib/shop/tax.rhai").exists());
+
+    folder.file("other/deep/a.js", "print(2);\n");
+    let result = agencysh_in(
+        &folder,
+        &["port", "--force", "--module-path", "lib", "--output", "out", "in", "other"],
+    );
+    assert!(result.stdout.contains("is the script of 'in/deep/a.js' already"), "{result:?}");
+}
+
+#[test]
+fn an_error_of_check_is_a_finding_at_the_line_of_the_javascript() {
+    let folder = Folder::new();
+    folder.file("tax.js", "exports.rate = function () { return 19; };\n");
+    folder.file("tax.rhai", "fn renamed() { 19 }\n");
+    folder.file("a.js", "const tax = require('./tax');\n\n\n\nprint(tax.rate());\n");
+
+    let result = agencysh_in(&folder, &["port", "--strict", "a.js"]);
+    assert_eq!(result.code, Some(1));
+    assert!(result.stdout.starts_with("a.js:5: code that `check` rejects"), "{result:?}");
+}
+
+#[test]
+fn the_report_of_a_large_tree_is_short_and_a_syntax_error_stops_no_other_file() {
+    let folder = Folder::new();
+    folder.file("a.js", "let = = 2;\n");
+    for number in 0..30 {
+        folder.file(&format!("b{number:02}.js"), UNTRANSLATABLE.repeat(10));
+    }
+
+    let result = agencysh_in(&folder, &["port", "."]);
+    assert_eq!(result.code, Some(1));
+    assert_eq!(result.stdout.lines().count(), 7, "{}", result.stdout);
+    for part in [
+        "  also at b00.js:2\n",
+        "  and 297 more places in 30 files\n",
+        "a.js: not translated",
+        "(300 places), 1 failed",
+    ] {
+        assert!(result.stdout.contains(part), "{part}: {}", result.stdout);
+    }
+    assert!(folder.path().join("b29.rhai").is_file());
 }

@@ -241,3 +241,20 @@ fn s9_ctrl_c_aborts_a_hanging_request() {
     assert!(begin.elapsed() < Duration::from_secs(10), "{:?}", begin.elapsed());
     leave(repl);
 }
+
+#[test]
+fn the_variables_of_arangosh_are_declared_on_first_use() {
+    let folder = Folder::new();
+    let saved = folder.path().join("saved.rhai");
+    let mut repl = Repl::start_with(&["--embedded=1,1,1"]);
+    assert!(!repl.run(":vars").contains("db:"));
+
+    assert!(repl.run("db._databases()").contains("_system"));
+    assert!(repl.run("arango.GET(\"/_api/version\").server").contains("\"arango\""));
+    assert!(repl.run("fn f() { db }").contains("unknown variable 'db'"));
+
+    repl.run(&format!(":save {}", saved.display()));
+    leave(repl);
+    let script = std::fs::read_to_string(saved).unwrap();
+    assert_eq!(script.matches("let db = js::require(\"arangosh/db\");").count(), 1, "{script}");
+}

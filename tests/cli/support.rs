@@ -76,6 +76,11 @@ impl Folder {
 /// Clusters of script tests that only need an agency.
 pub(crate) const AGENT: &str = "fn cluster() { #{ agents: 1 } }\n";
 
+/// Runs the program in a folder.
+pub(crate) fn agencysh_in(folder: &Folder, args: &[&str]) -> ProgramOutput {
+    output_of(program().current_dir(folder.path()).args(args))
+}
+
 /// Runs `agencysh test` in a folder.
 pub(crate) fn test(folder: &Folder, args: &[&str]) -> ProgramOutput {
     output_of(program().current_dir(folder.path()).arg("test").args(args))

@@ -119,3 +119,27 @@ fn options_that_contradict_watch_are_rejected() {
         assert!(result.stderr.contains(problem), "{result:?}");
     }
 }
+
+#[test]
+fn a_suite_in_javascript_runs_again_after_a_change_of_its_module_or_project() {
+    let folder = Folder::new();
+    folder.file("agencysh.toml", "[cluster]\nagents = 1");
+    folder.file("helper.js", "exports.one = () => 1;\n");
+    folder.file(
+        "suite.js",
+        "const jsunity = require('jsunity');\nconst helper = require('./helper');\n\
+         function Suite () { return { testOne: function () { assertEqual(1, helper.one()); } }; }\n\
+         jsunity.run(Suite);\nreturn jsunity.done();\n",
+    );
+    let mut watch = Watch::start(&folder, &["test", "--watch", "--no-dump"]);
+    watch.wait_for_run(1);
+    assert!(!watch.read("stdout").contains("FAILED"));
+
+    folder.file("helper.js", "exports.one = () => 22;\n");
+    assert!(watch.wait_for_run(2).contains("changed: helper.js\n"));
+    assert!(watch.read("stdout").contains("FAILED"));
+
+    folder.file("agencysh.toml", "[cluster]\nagents = 1 # enough");
+    assert!(watch.wait_for_run(3).contains("changed: agencysh.toml\n"));
+    assert_eq!(watch.interrupt(), Some(130));
+}

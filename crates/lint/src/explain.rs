@@ -65,7 +65,7 @@ impl Linter<'_> {
 
         explained.location = user_location(explained.location, &trace);
         explained.trace = trace;
-        explained
+        self.interpreter.sources.with_original_locations(explained)
     }
 
     /// Returns the innermost error, the name of its source, and the calls and imports around it.

@@ -5,6 +5,7 @@ use rhai::Module;
 use agencysh_agency::error_codes::{ErrorCode, error_code, error_code_named, error_codes};
 use agencysh_runtime::error::{format_error, is_error_map};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::script::sources::Sources;
 use agencysh_runtime::tree::expand_trees;
 use agencysh_runtime::{EngineError, check_keys};
 
@@ -146,11 +147,11 @@ pub(super) mod natives {
     /// ```rhai
     /// assert_eq(errors::text(errors::make(10, "no")), "ArangoError 10: no");
     /// ```
-    fn text(error: Dynamic) -> Result<String> {
+    fn text(run: &Run, error: Dynamic) -> Result<String> {
         let location = EngineError::from_caught(&error).and_then(|error| {
             let position = error.position();
-            let (line, column) = (position.line()?, position.position().unwrap_or(1));
-            Some(format!("{}:{line}:{column}", error.source?))
+            let sources = run.extension::<Sources>();
+            Some(sources.original_location(sources.location(&error.source?, position)?))
         });
         let text = format_error(&normalize(error));
         Ok(location.map_or_else(|| text.clone(), |location| format!("{text} ({location})")))

@@ -52,7 +52,7 @@ pub(super) struct ReplArgs {
 pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     options.connection.announce_target();
-    let session = Session::new(options.host()?);
+    let session = Session::new(super::options::build(options.target_builder()?)?);
     interrupt::on_ctrl_c(session.interrupt_handle());
     let probe = session.agency_probe(target.exists);
     let session = Rc::new(RefCell::new(session));

@@ -152,6 +152,15 @@ impl<'o> EntryRunner<'o> {
 
     /// Runs code and passes its value to `show`.
     fn run_code(&mut self, code: &str, show: impl FnOnce(&Self, &Dynamic)) -> ControlFlow<()> {
+        // entries of their own, so that the file of `:save` has them
+        let declarations = self.session.borrow().missing_declarations(code);
+        for declaration in declarations {
+            match self.evaluate(|session| session.eval(&declaration)) {
+                Ok(_) => self.entries.push(declaration),
+                failed => return self.finish(failed, show),
+            }
+        }
+
         let result = self.evaluate(|session| session.eval(code));
         if result.is_ok() {
             self.entries.push(code.trim().to_owned());

@@ -15,13 +15,15 @@ mod report;
 mod tap;
 mod text;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use super::project::Project;
 use super::watch::FileWatch;
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::host::HostBuilder;
 use crate::host::testing::{
-    Event, Observer, Selection, StopReason, TestRun, TestRunner, TestTarget, find_files,
+    Event, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner, TestTarget,
+    find_files,
 };
 use crate::natives::with_causes;
 use jsonl::JsonLines;
@@ -56,6 +58,7 @@ pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
         let imports = watch.clone();
         let builder =
             options.builder()?.on_import(move |importer, file| imports.add_import(importer, file));
+        files.iter().for_each(|file| watch.add_project_files(file));
         run_files(options, args, builder, servers.clone(), &files, &selection)?;
         // the folder may have been removed
         match watch.wait(|| find_files(&paths).unwrap_or_default()) {
@@ -75,7 +78,11 @@ fn run_files(
     selection: &Selection,
 ) -> CommandResult {
     let restrictions = &builder.restrictions();
-    let runner = TestRunner::new(builder, servers, args.settings(options));
+    let mut runner = TestRunner::new(builder.clone(), servers, args.settings(options));
+    for file in files {
+        runner.configure_file(file.clone(), file_settings(options, &builder, file)?);
+    }
+
     if let Some(folder) = &args.legacy_reports {
         let argv: Vec<String> = std::env::args().skip(1).collect();
         legacy::write_initial(folder, &argv.join(" "), restrictions)
@@ -117,6 +124,27 @@ fn run_files(
         ExitCode::OK if !problems.is_empty() => ExitCode::FAILED,
         code => code,
     })
+}
+
+/// The settings of a file's project, below those of the command line.
+fn file_settings(
+    options: &GlobalOptions,
+    builder: &HostBuilder,
+    file: &Path,
+) -> CommandResult<FileSettings> {
+    let Project { modules, mut cluster } = Project::of(file, builder)?;
+
+    if let Some(size) = options.connection.cluster_size() {
+        let counts = [
+            ("agents", size.agents),
+            ("dbservers", size.dbservers),
+            ("coordinators", size.coordinators),
+        ];
+        cluster
+            .get_or_insert_default()
+            .extend(counts.map(|(role, count)| (role.to_owned(), count.into())));
+    }
+    Ok(FileSettings { builder: modules.apply(builder.clone()), cluster })
 }
 
 fn exit_code(run: &TestRun) -> ExitCode {

@@ -21,7 +21,7 @@ const REPORTS: &str = "Reports";
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct TestArgs {
-    /// Test scripts, and folders with files `*_test.rhai` in them [default: the working directory]
+    /// Test scripts, and folders with files `*_test.rhai` or suites of jsunity in them [default: the working directory]
     pub(super) paths: Vec<PathBuf>,
     /// Run the servers of each file in this process or as processes [default: as configured in the file, or embedded]
     #[arg(long, alias = "world", value_enum, value_name = "BACKEND")]

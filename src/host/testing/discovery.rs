@@ -3,12 +3,18 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::host::read_script;
+use agencysh_runtime::script::read_script_bytes;
+use agencysh_syntax::index::ScriptIndex;
+
+use super::script::TEST_PREFIX;
 
 const TEST_SUFFIX: &str = "_test.rhai";
 
-/// The line that imports the module for ported suites.
-const JSUNITY_IMPORT: &str = "import \"arangosh/jsunity\"";
+/// The module for ported suites.
+const JSUNITY_MODULE: &str = "arangosh/jsunity";
+
+/// Folders of built and installed files.
+const SKIPPED_FOLDERS: [&str; 2] = ["target", "node_modules"];
 
 /// A file or folder of tests does not exist or cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -20,8 +26,9 @@ pub struct DiscoveryError {
     pub source: io::Error,
 }
 
-/// Finds test scripts: files as they are named, and all `*_test.rhai` and ported suites below folders, sorted. Each file occurs once.
-/// Folders whose names begin with a dot, and `target`, are skipped.
+/// Finds test scripts: files as they are named, and all `*_test.rhai` and suites of jsunity below folders,
+/// sorted. Each file occurs once. Of a suite in JavaScript and its translation beside it, only the latter is taken.
+/// Folders whose names begin with a dot, `target` and `node_modules` are skipped.
 ///
 /// # Errors
 /// A path does not exist, or a folder cannot be read.
@@ -52,21 +59,80 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
         let path = if folder == Path::new(".") { PathBuf::from(&name) } else { entry.path() };
         // links to folders are not followed, because they may form a cycle
         if entry.file_type().map_err(unreadable)?.is_dir() {
-            if !name.starts_with('.') && name != "target" {
+            if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
                 collect(&path, files)?;
             }
-        } else if path.is_file() && (name.ends_with(TEST_SUFFIX) || is_ported_suite(&path)) {
+        } else if path.is_file() && (name.ends_with(TEST_SUFFIX) || is_suite_to_run(&path)) {
             files.push(path);
         }
     }
     Ok(())
 }
 
-/// Returns whether a script was translated from a suite of jsunity: `agencysh port` keeps the names of files.
-fn is_ported_suite(path: &Path) -> bool {
-    path.extension().is_some_and(|extension| extension == "rhai")
-        && read_script(path)
-            .is_ok_and(|text| text.lines().any(|line| line.starts_with(JSUNITY_IMPORT)))
+fn is_suite_to_run(path: &Path) -> bool {
+    // only the feature `cli` has the translator
+    let is_left_out = has_extension(path, "js")
+        && (cfg!(not(feature = "cli")) || path.with_extension("rhai").is_file());
+    !is_left_out && is_ported_suite(path)
+}
+
+/// Returns whether a file is a suite of jsunity, or the translation of one. Their names follow no rule.
+pub(crate) fn is_ported_suite(path: &Path) -> bool {
+    let is_script = has_extension(path, "rhai");
+    if !is_script && !has_extension(path, "js") {
+        return false;
+    }
+
+    // a part that suites load, `NAME.inc`, may run tests too, but not by itself
+    let is_loaded_part = is_script && has_extension(&path.with_extension(""), "inc");
+    match text_of(&path.with_extension("js")) {
+        Some(source) if is_javascript_suite(&source) => true,
+        _ => is_script && !is_loaded_part && text_of(path).is_some_and(is_rhai_suite),
+    }
+}
+
+fn has_extension(path: &Path, extension: &str) -> bool {
+    path.extension().is_some_and(|found| found == extension)
+}
+
+/// The text of a regular file: a device or a pipe may never end.
+fn text_of(path: &Path) -> Option<String> {
+    let bytes = path.is_file().then(|| read_script_bytes(path).ok())??;
+    Some(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Helper modules require jsunity too, for its assertions or to run the suites of others; but they have exports.
+///
+/// This looks at the text only, so that a suite with a syntax error is found and fails.
+fn is_javascript_suite(source: &str) -> bool {
+    let code = || source.lines().map(str::trim_start).filter(|line| !line.starts_with(['/', '*']));
+    let has = |text: &str| code().any(|line| line.contains(text));
+
+    let requires_jsunity = has("\"jsunity\"") || has("'jsunity'");
+    let has_exports =
+        code().any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
+    let is_done_at_top_level = source.lines().any(|line| line.starts_with("return jsunity.done("));
+    requires_jsunity
+        && (is_done_at_top_level || !has_exports && (has(".run(") || has("jsunity.done(")))
+}
+
+/// A suite imports jsunity, and has tests or runs some while it is loaded.
+fn is_rhai_suite(text: String) -> bool {
+    if !text.contains(JSUNITY_MODULE) {
+        return false;
+    }
+    let index = ScriptIndex::new(text);
+
+    let has_tests = index.functions().any(|function| function.name.starts_with(TEST_PREFIX));
+    let runs_tests = |at: usize| {
+        let offset = index.token_range(at).start;
+        index.token(at + 1) == "::"
+            && ["run", "run_tests", "done"].contains(&index.token(at + 2))
+            && index.import_path(index.token(at)) == Some(JSUNITY_MODULE)
+            && !index.functions().any(|function| function.full_range.contains(&offset))
+    };
+    index.imports().any(|(path, _)| path == JSUNITY_MODULE)
+        && (has_tests || (0..index.code.len()).any(runs_tests))
 }
 
 #[cfg(test)]

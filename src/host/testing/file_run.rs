@@ -184,7 +184,7 @@ impl<'a> FileRun<'a> {
         let settings = &self.runner.settings;
         let limit = settings.time_limit_from_now();
         let requirements = &script.requirements;
-        let restrictions = self.runner.builder.restrictions();
+        let restrictions = self.file.builder.restrictions();
         let target = self.runner.target.target(requirements, &restrictions).map_err(|error| {
             let mut rejected = ScriptError::new(error.kind(), error.message());
             if rejected.kind != SKIPPED_KIND {
@@ -194,7 +194,7 @@ impl<'a> FileRun<'a> {
             }
             failed(Phase::Cluster)(rejected.into())
         })?;
-        let builder = self.runner.builder.clone().target(target);
+        let builder = self.file.builder.clone().target(target);
         let host = TestHost::build(builder, &self.runner.cancel).map_err(failed(Phase::Cluster))?;
         host.connect(limit.duration).map_err(failed(Phase::Cluster))?;
         if self.runner.target.is_shared()

@@ -42,7 +42,7 @@ impl FileTags {
 /// Parts of the file name after the first `-`.
 fn tags_of(file: &Path) -> Vec<String> {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
-    let name = name.strip_suffix(".rhai").unwrap_or(&name);
+    let name = name.strip_suffix(".rhai").or(name.strip_suffix(".js")).unwrap_or(&name);
     let name = name.strip_suffix("_test").unwrap_or(name);
     name.split('-').skip(1).map(str::to_owned).collect()
 }
@@ -64,6 +64,7 @@ mod tests {
         let usual = FileTags::default();
         assert!(runs(&usual, "a-nightly/b-cluster_test.rhai", false));
         assert!(!runs(&usual, "a-cluster-nightly_test.rhai", false));
+        assert!(!runs(&usual, "a-nightly.js", false));
         assert!(runs(&usual, "nightly_test.rhai", false), "what comes first is the name");
         let skipping = tags(&["grey"], &[]);
         assert!(

@@ -12,7 +12,7 @@ use super::cancel::TestRunCancelHandle;
 use super::harness_options::HarnessOptions;
 use super::results::{Event, Failure, FileResult, Observer, TestResult, Verdict};
 use super::script::TestScript;
-use super::{Selection, TestSettings, find_files};
+use super::{ClusterRequirements, Selection, TestSettings, find_files};
 use crate::host::{Host, HostBuilder, HostError, Permissions};
 
 /// Exit code of Rust's test programs after failures.
@@ -145,7 +145,8 @@ impl Harness {
         let mut found = Vec::new();
         for file in find_files(std::slice::from_ref(&self.folder))? {
             let cancel = TestRunCancelHandle::default();
-            match TestScript::read(&file, &self.builder, &self.settings, &cancel) {
+            let requirements = ClusterRequirements::default();
+            match TestScript::read(&file, &self.builder, requirements, &self.settings, &cancel) {
                 Ok(script) => {
                     found.extend(script.tests.into_iter().map(|test| (file.clone(), test)));
                 }

@@ -50,7 +50,7 @@ impl LaunchOverrides {
         }
     }
 
-    pub(super) fn target(
+    pub(crate) fn target(
         &self,
         requirements: &ClusterRequirements,
         run: &NativeContext,

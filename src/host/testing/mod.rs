@@ -37,6 +37,8 @@ mod test_markers;
 
 pub use cancel::TestRunCancelHandle;
 pub use cluster_source::TestTarget;
+#[cfg(feature = "cli")]
+pub(crate) use discovery::is_ported_suite;
 pub use discovery::{DiscoveryError, find_files};
 pub use file_tags::FileTags;
 pub use harness::Harness;
@@ -47,7 +49,7 @@ pub use requirements::ClusterRequirements;
 pub use results::{
     Event, Failure, FileResult, Observer, Phase, StopReason, TestResult, TestRun, Verdict,
 };
-pub use runner::TestRunner;
+pub use runner::{FileSettings, TestRunner};
 pub use script::list_tests;
 pub use selection::{Glob, Selection, TestShard};
 pub use settings::TestSettings;

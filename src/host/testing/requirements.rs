@@ -9,6 +9,9 @@ use crate::cluster::LaunchOptions;
 use crate::natives::with_causes;
 use crate::natives::{NativeError, NativeResult, to_json};
 
+/// The servers for code that was written for arangosh, which expects a coordinator.
+const ARANGOSH_CLUSTER: [(&str, usize); 3] = [("agents", 3), ("dbservers", 3), ("coordinators", 1)];
+
 /// Result of `fn cluster()` in a test file: options of `cluster::launch`.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ClusterRequirements {
@@ -16,6 +19,17 @@ pub struct ClusterRequirements {
 }
 
 impl ClusterRequirements {
+    /// The requirements of a file without `fn cluster()`. `configured` are its default options, if it has any.
+    pub(crate) fn by_default(configured: Option<JsonMap<String, Value>>, is_ported: bool) -> Self {
+        let for_arangosh = || {
+            ARANGOSH_CLUSTER
+                .iter()
+                .map(|(role, count)| ((*role).to_owned(), (*count).into()))
+                .collect()
+        };
+        Self { options: configured.or_else(|| is_ported.then(for_arangosh)).unwrap_or_default() }
+    }
+
     /// Converts the result of `fn cluster()`.
     ///
     /// # Errors

@@ -1,18 +1,21 @@
 //! Runs test files, several at a time.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock};
 use std::time::Instant;
 
 use agencysh_client::lock;
+use serde_json::{Map, Value};
 
 use super::cancel::TestRunCancelHandle;
 use super::cluster_source::TestTarget;
+use super::discovery::is_ported_suite;
 use super::file_run::{FileRun, panicked_file, skipped_file};
 use super::isolation::LEFT_BEHIND_KIND;
+use super::requirements::ClusterRequirements;
 use super::results::{Event, Failure, FileResult, Observer, StopReason, TestRun};
 use super::script::TestScript;
 use super::selection::Selection;
@@ -22,7 +25,8 @@ use crate::host::{HostBuilder, ScriptError};
 
 /// Runs test files.
 pub struct TestRunner {
-    pub(super) builder: HostBuilder,
+    builder: HostBuilder,
+    file_settings: HashMap<PathBuf, FileSettings>,
     pub(super) target: TestTarget,
     pub(super) settings: TestSettings,
     pub(super) cancel: TestRunCancelHandle,
@@ -30,9 +34,18 @@ pub struct TestRunner {
     broken_cluster: Mutex<Option<String>>,
 }
 
+/// Settings of one test file.
+pub struct FileSettings {
+    /// Replaces the builder of the runner.
+    pub builder: HostBuilder,
+    /// Options of `cluster::launch`, in case that the file has no `fn cluster()` and gets a cluster of its own.
+    pub cluster: Option<Map<String, Value>>,
+}
+
 /// A selected file.
 pub(super) struct TestFile {
     pub(super) path: PathBuf,
+    pub(super) builder: HostBuilder,
     pub(super) script: Result<TestScript, Box<ScriptError>>,
     /// Selected tests.
     pub(super) tests: Vec<String>,
@@ -57,8 +70,19 @@ impl TestFile {
 impl TestRunner {
     /// Creates a runner. Its hosts have the settings of `builder`, except for target and output.
     pub fn new(builder: HostBuilder, target: TestTarget, settings: TestSettings) -> Self {
-        let broken_cluster = Mutex::default();
-        Self { builder, target, settings, cancel: TestRunCancelHandle::default(), broken_cluster }
+        Self {
+            builder,
+            file_settings: HashMap::new(),
+            target,
+            settings,
+            cancel: TestRunCancelHandle::default(),
+            broken_cluster: Mutex::default(),
+        }
+    }
+
+    /// Gives a file settings of its own; `file` is spelled as in [`Self::run`].
+    pub fn configure_file(&mut self, file: PathBuf, settings: FileSettings) {
+        self.file_settings.insert(file, settings);
     }
 
     /// Handle that cancels the run.
@@ -138,6 +162,15 @@ impl TestRunner {
         result
     }
 
+    fn default_requirements(&self, file: &Path) -> ClusterRequirements {
+        // running servers were chosen for this run: a default is no reason to skip the file
+        if self.target.is_shared() {
+            return ClusterRequirements::default();
+        }
+        let configured = self.file_settings.get(file).and_then(|own| own.cluster.clone());
+        ClusterRequirements::by_default(configured, is_ported_suite(file))
+    }
+
     /// Files with selected tests, and files that cannot be read.
     fn select(&self, files: &[PathBuf], selection: &Selection) -> Vec<TestFile> {
         let mut sorted: Vec<&PathBuf> = files.iter().collect();
@@ -151,13 +184,17 @@ impl TestRunner {
             if !selection.may_select_from(&name) {
                 return None;
             }
-            let script = TestScript::read(path, &self.builder, &self.settings, &self.cancel);
+            let builder = self.file_settings.get(path).map_or(&self.builder, |own| &own.builder);
+            let requirements = self.default_requirements(path);
+            let script =
+                TestScript::read(path, builder, requirements, &self.settings, &self.cancel);
             let tests = script.as_ref().map(|script| script.tests.clone()).unwrap_or_default();
             let tests: Vec<String> =
                 tests.into_iter().filter(|test| selection.selects(&name, test)).collect();
             let adds_suites = script.as_ref().is_ok_and(|script| script.adds_suites);
             (script.is_err() || adds_suites || !tests.is_empty()).then(|| TestFile {
                 path: path.clone(),
+                builder: builder.clone(),
                 script,
                 tests,
                 selection: selection.clone(),

@@ -10,7 +10,7 @@ use super::isolation;
 use super::requirements::ClusterRequirements;
 use super::settings::TestSettings;
 use super::test_host::{test_error, to_script_error};
-use crate::host::{Host, HostBuilder, Location, ScriptError, Target, read_script, stdlib};
+use crate::host::{Host, HostBuilder, Location, ScriptError, Target, stdlib};
 use crate::natives::test::TEST_HOOKS;
 
 pub(super) const TEST_PREFIX: &str = "test_";
@@ -37,9 +37,9 @@ pub(super) struct TestFunction {
 /// # Errors
 /// The file cannot be read or compiled, or a test has parameters.
 pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
-    let (_, _, functions) = compile(path, Host::builder())?;
+    let (text, host, functions) = compile(path, Host::builder())?;
     let tests = functions.into_iter().filter(|function| function.name.starts_with(TEST_PREFIX));
-    Ok(tests.map(|test| (test.name, test.line.max(1))).collect())
+    Ok(tests.map(|test| (test.name.clone(), test.location(&host, path, &text).line)).collect())
 }
 
 /// Returns the text of a file, a host that can call its functions, and these functions.
@@ -47,16 +47,16 @@ fn compile(
     path: &Path,
     builder: HostBuilder,
 ) -> Result<(String, Host, Vec<TestFunction>), Box<ScriptError>> {
-    let text = read_script(path).map_err(|error| to_script_error(error.into()))?;
     let host = builder.build().map_err(to_script_error)?;
+    let text = host.script_text(path).map_err(to_script_error)?;
     let functions = functions_of(&host.load(path, &text).map_err(to_script_error)?);
-    functions.iter().try_for_each(|function| function.check(path, &text))?;
+    functions.iter().try_for_each(|function| function.check(&host, path, &text))?;
     Ok((text, host, functions))
 }
 
 impl TestFunction {
     /// Fails if a test or hook has too many parameters.
-    fn check(&self, path: &Path, text: &str) -> Result<(), Box<ScriptError>> {
+    fn check(&self, host: &Host, path: &Path, text: &str) -> Result<(), Box<ScriptError>> {
         let (max_parameters, expected) = match self.name.as_str() {
             "set_up" | "tear_down" => (1, "the name of the test, or nothing"),
             name if name.starts_with(TEST_PREFIX) || TEST_HOOKS.contains(&name) => {
@@ -64,10 +64,21 @@ impl TestFunction {
             }
             _ => return Ok(()),
         };
-        match self.parameters <= max_parameters {
-            true => Ok(()),
-            false => Err(error_at(path, text, self, &format!("{} takes {expected}", self.name))),
+        if self.parameters > max_parameters {
+            let message = format!("{} takes {expected}", self.name);
+            return Err(error_at(self.location(host, path, text), &message));
         }
+        Ok(())
+    }
+
+    fn location(&self, host: &Host, path: &Path, text: &str) -> Location {
+        let line = self.line.max(1);
+        host.interpreter.sources.original_location(Location {
+            source: path.to_string_lossy().into_owned(),
+            line,
+            column: None,
+            text: text.lines().nth(line - 1).map(str::to_owned),
+        })
     }
 }
 
@@ -87,12 +98,14 @@ pub(super) struct TestScript {
 
 impl TestScript {
     /// Reads and compiles a file, and calls its functions `cluster` and `unchecked`. Nothing else of it runs.
+    /// `requirements` apply if it has no function `cluster`.
     ///
     /// # Errors
     /// The file cannot be read or compiled, a test has parameters, or these functions fail.
     pub(super) fn read(
         path: &Path,
         builder: &HostBuilder,
+        mut requirements: ClusterRequirements,
         settings: &TestSettings,
         cancel: &TestRunCancelHandle,
     ) -> Result<Self, Box<ScriptError>> {
@@ -104,7 +117,6 @@ impl TestScript {
                 .map(|outcome| outcome.value)
                 .map_err(|error| test_error(&host, error, function, limit))
         };
-        let mut requirements = ClusterRequirements::default();
         let mut skipped_checks = Vec::new();
         let (mut tests, mut hooks) = (Vec::new(), Vec::new());
         for function in functions {
@@ -113,13 +125,16 @@ impl TestScript {
                 (name, _) if TEST_HOOKS.contains(&name) => hooks.push(function),
                 (CLUSTER_FUNCTION, 0) => {
                     let value = call(CLUSTER_FUNCTION)?;
-                    requirements = ClusterRequirements::read(&value)
-                        .map_err(|error| error_at(path, &text, &function, error.message()))?;
+                    requirements = ClusterRequirements::read(&value).map_err(|error| {
+                        error_at(function.location(&host, path, &text), error.message())
+                    })?;
                 }
                 (UNCHECKED_FUNCTION, 0) => {
                     let value = call(UNCHECKED_FUNCTION)?;
-                    skipped_checks = isolation::parse_skipped_checks(&value)
-                        .map_err(|problem| error_at(path, &text, &function, &problem))?;
+                    skipped_checks =
+                        isolation::parse_skipped_checks(&value).map_err(|problem| {
+                            error_at(function.location(&host, path, &text), &problem)
+                        })?;
                 }
                 _ => {}
             }
@@ -159,14 +174,7 @@ fn functions_of(ast: &AST) -> Vec<TestFunction> {
 }
 
 /// Error of an invalid function.
-fn error_at(path: &Path, text: &str, function: &TestFunction, message: &str) -> Box<ScriptError> {
-    let line = function.line.max(1);
-    let location = Location {
-        source: path.to_string_lossy().into_owned(),
-        line,
-        column: None,
-        text: text.lines().nth(line - 1).map(str::to_owned),
-    };
+fn error_at(location: Location, message: &str) -> Box<ScriptError> {
     let mut error = ScriptError::new("test.bad_function", message);
     error.location = Some(location);
     Box::new(error)

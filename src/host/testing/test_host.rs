@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::lock;
+use agencysh_runtime::script::translation::is_javascript;
 use rhai::{EvalAltResult, Position};
 
 use super::cancel::TestRunCancelHandle;
@@ -51,8 +52,10 @@ impl TestHost {
     ) -> Result<Vec<TestSuite>, Box<ScriptError>> {
         self.test_registry().begin_suite_registration();
         let result = self.run("the file", limit, |host, timeout| {
-            let name = path.to_string_lossy();
-            host.run_with_timeout(&name, &script.text, Some(path), Vec::new(), timeout)
+            // the host needs the modules and the lines that belong to a translation
+            let text =
+                if is_javascript(path) { host.script_text(path)? } else { script.text.clone() };
+            host.run_with_timeout(&path.to_string_lossy(), &text, Some(path), Vec::new(), timeout)
         });
         let suites = self.test_registry().take_suites(&script.tests);
         result.map(|()| suites)

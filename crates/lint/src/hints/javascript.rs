@@ -46,6 +46,11 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
     (&["^Math"], "write max(a, b), x.floor(), x.abs(); random:: has random numbers"),
     (&["^Object"], "maps have methods: map.keys(), map.values()"),
     (&["^Date"], "write time::now(), time::iso8601()"),
+    (&["^db ."], "this declares arangosh's object: let db = js::require(\"arangosh/db\");"),
+    (
+        &["^arango ."],
+        "this declares arangosh's object: let arango = js::require(\"arangosh/arango\");",
+    ),
     (
         &["^db/arango/internal ./::"],
         "`agencysh doc arango.GET`, for example, shows what replaces a function of arangosh",
@@ -136,6 +141,7 @@ mod tests {
             ("Date.now();", "time::now()"),
             ("internal::time();", "agencysh doc"),
             ("db._create(\"a\");", "agencysh port"),
+            ("db._databases()", "let db = js::require(\"arangosh/db\");"),
         ]);
     }
 

@@ -72,6 +72,12 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
         }
     };
 
+    // advice about Rhai is of no use to the author of JavaScript
+    if names.linter.interpreter.sources.is_translated(&source.name) {
+        let command = format!("agencysh port --stdout {}", source.name);
+        return diagnostic
+            .with_hint(Hint::new(format!("`{command}` shows the Rhai that this file runs as")));
+    }
     if source.name.ends_with(".js") {
         return diagnostic
             .with_hint(Hint::new(format!("this is a host of Rhai: {}", javascript::PORT_ADVICE)));

@@ -5,6 +5,7 @@
 //! | [`interpreter`] | the engine of a host; compiles scripts with the [`parser`] |
 //! | [`engine`], `runtime_checks`, `exit` | settings of that engine; deadlines, limits and `exit` during a run |
 //! | [`resolver`], [`stdlib`] | imports; the modules and commands that are written in Rhai |
+//! | [`translation`] | JavaScript files, which a translator of the host turns into scripts |
 //! | `script_text`, [`sources`], `error` | script files; their texts for errors; uncaught errors |
 //! | `literals` | the order in which the members of map literals are written |
 
@@ -19,6 +20,7 @@ mod runtime_checks;
 mod script_text;
 pub mod sources;
 pub mod stdlib;
+pub mod translation;
 
 pub use error::{Cause, Frame, Location, ScriptError, split_causes};
 pub use exit::{ExitRequest, abort, exit};

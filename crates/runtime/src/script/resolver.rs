@@ -16,6 +16,7 @@ use rhai::{
 use super::engine::{self, ReplInput};
 use super::parser::Parser;
 use super::sources::Sources;
+use super::translation::{Translator, is_javascript};
 use super::{script_text, stdlib};
 use crate::lock;
 use crate::{ErrorName, FinalSymlink, NativeContext, NativeError, with_causes};
@@ -39,6 +40,8 @@ pub struct ModuleSearch {
     pub namespaces: Vec<&'static str>,
     /// Called with each file where a module is searched, before it is read.
     pub on_import: Option<ImportHook>,
+    /// With it, JavaScript files are modules, too.
+    pub translator: Option<Arc<dyn Translator>>,
 }
 
 /// The modules of a host, loaded on their first import.
@@ -135,7 +138,7 @@ impl Resolver {
     /// It is not found, or cannot be read.
     pub fn read_module(&self, importer: &str, path: &str) -> Result<(String, String), NativeError> {
         let module = self.locate(Some(importer), path)?;
-        let text = Self::read(&module)?;
+        let text = self.read(&module)?;
         Ok((module.name, text))
     }
 
@@ -156,7 +159,7 @@ impl Resolver {
         if module.name.starts_with(stdlib::SOURCE_PREFIX) || !seen.insert(module.id.clone()) {
             return Ok(());
         }
-        let Ok(text) = Self::read(&module) else { return Ok(()) };
+        let Ok(text) = self.read(&module) else { return Ok(()) };
         let name = module.name.clone();
         lock(&self.loading).push(module);
         let inner = imports(&text);
@@ -180,20 +183,21 @@ impl Resolver {
         {
             return Ok(ModuleSource::text(format!("<{name}>"), text));
         }
-        let file = if path.ends_with(".rhai") { path.to_owned() } else { format!("{path}.rhai") };
+        let files = self.file_names(importer, path);
         let beside = importer
             .filter(|importer| !importer.starts_with('<'))
             .and_then(|importer| Path::new(importer).parent())
             .unwrap_or_else(|| Path::new(""));
         let folders =
             std::iter::once(beside).chain(self.search.folders.iter().map(PathBuf::as_path));
-        let candidates: Vec<PathBuf> = folders.map(|folder| folder.join(&file)).collect();
+        let candidates: Vec<PathBuf> =
+            folders.flat_map(|folder| files.iter().map(|file| folder.join(file))).collect();
         for candidate in &candidates {
             if let (Some(hook), Some(importer)) = (&self.search.on_import, importer) {
                 hook(Path::new(importer), candidate);
             }
             if candidate.is_file() {
-                self.check_readable(candidate)?;
+                self.check_readable(candidate, self.context.invocation().script.as_deref())?;
                 return Ok(ModuleSource::file(candidate.clone()));
             }
         }
@@ -206,8 +210,11 @@ impl Resolver {
             )
             .with_context("module", path.to_owned()));
         }
-        let mut tried: Vec<String> =
-            candidates.iter().map(|path| format!("'{}'", path.display())).collect();
+        let mut tried: Vec<String> = candidates
+            .iter()
+            .step_by(files.len())
+            .map(|path| format!("'{}'", path.display()))
+            .collect();
         tried.dedup();
         let message = format!(
             "module '{path}' not found: it is not in the standard library ({}), and there is no file {}",
@@ -218,10 +225,55 @@ impl Resolver {
             .with_context("module", path.to_owned()))
     }
 
-    /// Allows modules beside the running script, in module folders, and where the run has file access.
-    fn check_readable(&self, file: &Path) -> Result<(), NativeError> {
-        let script = self.context.invocation().script;
-        let beside = script.as_deref().map(|script| match script.parent() {
+    /// Returns the names that the file of a module may have. The language of the importer comes first, so that a tree
+    /// can be converted file by file.
+    fn file_names(&self, importer: Option<&str>, path: &str) -> Vec<String> {
+        if path.ends_with(".rhai") {
+            return vec![path.to_owned()];
+        }
+        if self.search.translator.is_none() {
+            return vec![format!("{path}.rhai")];
+        }
+
+        let script = format!("{}.rhai", path.strip_suffix(".js").unwrap_or(path));
+        let source =
+            if is_javascript(Path::new(path)) { path.to_owned() } else { format!("{path}.js") };
+        if importer.is_some_and(|importer| is_javascript(Path::new(importer))) {
+            vec![source, script]
+        } else {
+            vec![script, source]
+        }
+    }
+
+    /// Returns the translation of a JavaScript file that is `script`, or one of its modules; `None` for other files,
+    /// and without a translator.
+    ///
+    /// # Errors
+    /// The file cannot be read, or is not JavaScript.
+    pub fn translate(
+        &self,
+        file: &Path,
+        script: Option<&Path>,
+    ) -> Result<Option<String>, NativeError> {
+        let Some(translator) = self.search.translator.as_ref().filter(|_| is_javascript(file))
+        else {
+            return Ok(None);
+        };
+
+        let check = |other: &Path| {
+            if let Some(hook) = &self.search.on_import {
+                hook(file, other);
+            }
+            self.check_readable(other, script)
+        };
+        let translated = translator.translate(file, &check)?;
+        self.sources.add_translation(&file.to_string_lossy(), Arc::clone(&translated));
+        Ok(Some(translated.text.clone()))
+    }
+
+    /// Allows modules beside the running `script`, in module folders, and where the run has file access.
+    fn check_readable(&self, file: &Path, script: Option<&Path>) -> Result<(), NativeError> {
+        let beside = script.map(|script| match script.parent() {
             Some(folder) if folder != Path::new("") => folder,
             _ => Path::new("."),
         });
@@ -235,9 +287,14 @@ impl Resolver {
     }
 
     #[expect(clippy::disallowed_methods, reason = "`locate` has checked the file")]
-    fn read(module: &ModuleSource) -> Result<String, NativeError> {
+    fn read(&self, module: &ModuleSource) -> Result<String, NativeError> {
         if let Some(text) = &module.text {
             return Ok(text.to_string());
+        }
+        if let Some(text) =
+            self.translate(&module.path, self.context.invocation().script.as_deref())?
+        {
+            return Ok(text);
         }
         script_text::read(&module.path).map_err(|error| {
             NativeError::without_number(error.kind(), ErrorName::Error, with_causes(&error))
@@ -263,7 +320,7 @@ impl Resolver {
         module: &ModuleSource,
     ) -> Result<Shared<Module>, Box<EvalAltResult>> {
         let name = &module.name;
-        let text = Self::read(module).map_err(|error| error.into_engine_error(Position::NONE))?;
+        let text = self.read(module).map_err(|error| error.into_engine_error(Position::NONE))?;
         self.sources.add_text(name, &text);
 
         // a module does not see the variables of the importing script

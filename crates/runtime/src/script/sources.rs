@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex};
 
 use rhai::{AST, Position};
 
-use super::error::Location;
+use super::error::{Location, ScriptError};
 use super::literals::{self, Shape};
+use super::translation::TranslatedScript;
 use crate::lock;
 
 /// Source texts by the name that errors use for them.
@@ -15,6 +16,8 @@ pub struct Sources {
     texts: Mutex<HashMap<String, Source>>,
     /// Names of the REPL inputs, oldest first.
     repl_inputs: Mutex<Vec<String>>,
+    /// The sources that were translated from JavaScript.
+    translations: Mutex<HashMap<String, Arc<TranslatedScript>>>,
 }
 
 #[derive(Debug, Default)]
@@ -31,6 +34,35 @@ impl Sources {
     pub(super) fn add_text(&self, name: &str, text: &str) {
         lock(&self.texts)
             .insert(name.to_owned(), Source { text: text.into(), ..Source::default() });
+    }
+
+    /// Stores from which JavaScript the source called `name` was translated.
+    pub(super) fn add_translation(&self, name: &str, script: Arc<TranslatedScript>) {
+        lock(&self.translations).insert(name.to_owned(), script);
+    }
+
+    /// Returns whether the source called `name` was translated from JavaScript.
+    pub fn is_translated(&self, name: &str) -> bool {
+        lock(&self.translations).contains_key(name)
+    }
+
+    /// Returns the location in the file that the user has: for a translated script, that in its JavaScript.
+    pub fn original_location(&self, location: Location) -> Location {
+        match lock(&self.translations).get(&location.source) {
+            Some(script) => {
+                script.source_location(&location.source, script.source_line(location.line))
+            }
+            None => location,
+        }
+    }
+
+    /// Applies [`Self::original_location`] to an error and its stack trace. It must be applied only once.
+    pub fn with_original_locations(&self, mut error: ScriptError) -> ScriptError {
+        let frames = error.trace.iter_mut().map(|frame| &mut frame.location);
+        for location in frames.chain([&mut error.location]) {
+            *location = location.take().map(|location| self.original_location(location));
+        }
+        error
     }
 
     /// Marks a source as REPL input, whose functions are visible in all later input.

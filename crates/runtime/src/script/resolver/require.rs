@@ -53,7 +53,7 @@ impl Resolver {
         path: &str,
     ) -> Result<(String, String), NativeError> {
         let module = self.locate_required(importer, path)?;
-        let text = Self::read(&module)?;
+        let text = self.read(&module)?;
         Ok((module.name, text))
     }
 

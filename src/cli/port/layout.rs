@@ -1,0 +1,103 @@
+//! Where the scripts go: beside their sources, or below --output.
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+
+use agencysh_port::script_path;
+
+use crate::host::{absolute_file, shortest_path};
+
+/// The places of the scripts of one run of `port`. The paths of sources are canonical.
+pub(super) struct Layout {
+    /// The folders of the command line.
+    folders: Vec<PathBuf>,
+    /// The folders of the files of the command line.
+    parents: Vec<PathBuf>,
+    output: Option<PathBuf>,
+    /// The source of each script so far.
+    sources: HashMap<PathBuf, PathBuf>,
+}
+
+impl Layout {
+    pub(super) fn new(paths: &[PathBuf], output: Option<&Path>) -> Self {
+        let (folders, files): (Vec<_>, Vec<_>) = paths.iter().partition(|path| path.is_dir());
+        Self {
+            folders: folders.iter().filter_map(|folder| folder.canonicalize().ok()).collect(),
+            parents: files
+                .iter()
+                .filter_map(|file| Some(absolute_file(file).parent()?.to_owned()))
+                .collect(),
+            output: output.map(Path::to_owned),
+            sources: HashMap::new(),
+        }
+    }
+
+    pub(super) fn is_in_given_folder(&self, source: &Path) -> bool {
+        relative_to(&self.folders, source).is_some()
+    }
+
+    /// Returns the path for the script of a source.
+    ///
+    /// # Errors
+    /// The script has no place below --output, or that of another one.
+    pub(super) fn script_path(
+        &mut self,
+        source: &Path,
+        module_path: &[PathBuf],
+    ) -> Result<PathBuf, String> {
+        let script = script_path(source);
+        let path = match &self.output {
+            None => shortest_path(&script),
+            Some(output) => {
+                let bases = [&self.folders[..], module_path, &self.parents];
+                let relative = bases.iter().find_map(|folders| relative_to(folders, &script));
+                let remedy = "name a folder that contains this module, too";
+                below(
+                    output,
+                    relative
+                        .ok_or_else(|| format!("its script is outside of --output; {remedy}"))?,
+                )?
+            }
+        };
+
+        let owner = self.sources.entry(path.clone()).or_insert_with(|| source.to_owned());
+        if owner != source {
+            let other = shortest_path(owner);
+            return Err(format!(
+                "'{}' is the script of '{}' already",
+                path.display(),
+                other.display()
+            ));
+        }
+        Ok(path)
+    }
+
+    /// Returns the folders below --output that have the scripts of the modules in `module_path`.
+    pub(super) fn output_module_path(&self, module_path: &[PathBuf]) -> Vec<PathBuf> {
+        let Some(output) = &self.output else { return Vec::new() };
+        let place = |folder: &PathBuf| {
+            output.join(relative_to(&self.folders, folder).unwrap_or(Path::new("")))
+        };
+        module_path.iter().map(place).collect()
+    }
+}
+
+/// Returns a path relative to the first folder that contains it.
+fn relative_to<'a>(folders: &[PathBuf], path: &'a Path) -> Option<&'a Path> {
+    folders.iter().find_map(|folder| path.strip_prefix(folder).ok())
+}
+
+/// Joins the paths, unless a link could lead out of `output`: the names of modules come from the sources.
+fn below(output: &Path, relative: &Path) -> Result<PathBuf, String> {
+    let mut path = output.to_owned();
+    for name in relative {
+        path.push(name);
+        if path.is_symlink() {
+            let link = path.display();
+            return Err(format!(
+                "'{link}' is a symbolic link, which may lead out of --output; remove it"
+            ));
+        }
+    }
+    Ok(path)
+}

@@ -1,0 +1,257 @@
+//! `port`: arangosh JavaScript becomes Rhai.
+//!
+//! All files are translated, then written, then checked: a script can only be checked when its modules exist.
+//!
+//! * `layout`: where the scripts go
+//! * `report`: what is left to do by hand
+
+mod layout;
+mod report;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use agencysh_port::{Finding, TranslatedFile, Translation};
+use agencysh_syntax::index::ScriptIndex;
+use clap::Args;
+
+use super::fmt::files_below;
+use super::project::{ModuleSettings, Project};
+use super::{CommandResult, ExitCode, GlobalOptions, options, output};
+use crate::host::{Host, HostBuilder, SourceFiles, absolute_file, read_script, shortest_path};
+use crate::natives::with_causes;
+use layout::Layout;
+
+#[derive(Debug, Args)]
+pub(super) struct PortOptions {
+    /// JavaScript files, or folders of them
+    #[arg(required = true, value_name = "FILE|FOLDER")]
+    paths: Vec<PathBuf>,
+    /// Write the scripts to this folder instead of beside the sources
+    #[arg(long, value_name = "DIR", conflicts_with = "stdout")]
+    output: Option<PathBuf>,
+    /// Print the scripts instead of writing files; not those of their modules
+    #[arg(long)]
+    stdout: bool,
+    /// Overwrite existing scripts of the given files, and of those in the given folders
+    #[arg(long)]
+    force: bool,
+    /// Exit with code 1 when something in a file or its modules could not be translated
+    #[arg(long)]
+    strict: bool,
+}
+
+/// Files with the same module settings, which are translated together.
+struct Batch {
+    builder: HostBuilder,
+    /// The canonical module folders.
+    module_path: Vec<PathBuf>,
+    files: Vec<TranslatedFile>,
+}
+
+/// What has become of a file.
+struct PortedFile {
+    source: PathBuf,
+    lines: usize,
+    /// The script, or why there is none.
+    script: Result<Script, String>,
+    findings: Vec<Finding>,
+}
+
+struct Script {
+    /// `None` with --stdout.
+    path: Option<PathBuf>,
+    text: String,
+    /// For each line of `text` that of the source; empty if the text is not the translator's.
+    source_lines: Vec<usize>,
+    status: ScriptStatus,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum ScriptStatus {
+    Translated,
+    /// The script of a module existed already.
+    Kept,
+    /// Like `Kept`, but it is older than its source, and differs from the translation.
+    Outdated,
+}
+
+/// Translates all files, and the modules that they require.
+pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult {
+    let mut batches = translate(&args.paths, &options.offline_builder()?)?;
+    let mut layout = Layout::new(&args.paths, args.output.as_deref());
+
+    let mut written: Vec<Vec<PortedFile>> = Vec::new();
+    for Batch { files, module_path, .. } in &mut batches {
+        written.push(
+            files.drain(..).map(|file| write(file, args, &mut layout, module_path)).collect(),
+        );
+    }
+
+    for (batch, files) in batches.into_iter().zip(&mut written) {
+        let folders = layout.output_module_path(&batch.module_path);
+        let host = options::build(batch.builder.prepend_module_folders(folders))?;
+        files.iter_mut().for_each(|file| file.check(&host));
+    }
+
+    let files: Vec<PortedFile> = written.into_iter().flatten().collect();
+    report::print(options.format, args.stdout, &files);
+
+    let has_failed = files.iter().any(|file| file.script.is_err());
+    let is_incomplete = args.strict && files.iter().any(|file| !file.findings.is_empty());
+    Ok(if has_failed || is_incomplete { ExitCode::FAILED } else { ExitCode::OK })
+}
+
+/// Translates the files of the command line and their modules, each once.
+fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batch>> {
+    let mut roots = BTreeSet::new();
+    let mut groups: BTreeMap<ModuleSettings, Vec<PathBuf>> = BTreeMap::new();
+    // all files of a folder have the same settings
+    let mut of_folder: HashMap<Option<PathBuf>, ModuleSettings> = HashMap::new();
+    for path in paths {
+        let found = files_below(path, "js")
+            .map_err(|error| format!("FILE: '{}': {error}", path.display()))?;
+        for file in
+            found.iter().map(|file| absolute_file(file)).filter(|file| roots.insert(file.clone()))
+        {
+            let folder = file.parent().map(Path::to_owned);
+            if !of_folder.contains_key(&folder) {
+                of_folder.insert(folder.clone(), Project::of(&file, builder)?.modules);
+            }
+            groups.entry(of_folder[&folder].clone()).or_default().push(file);
+        }
+    }
+
+    let mut modules = BTreeSet::new();
+    let mut batches = Vec::new();
+    for (settings, own_roots) in groups {
+        let builder = settings.apply(builder.clone());
+        let search = options::build(builder.clone())?.javascript_search();
+        let mut files =
+            agencysh_port::translate(&own_roots, &search, &SourceFiles::new(&|_| Ok(())));
+
+        // a file that is a root of another batch gets the settings of its own project
+        files.retain(|file| {
+            file.is_root || !roots.contains(&file.source) && modules.insert(file.source.clone())
+        });
+        batches.push(Batch { builder, module_path: search.module_path, files });
+    }
+    Ok(batches)
+}
+
+/// Writes or prints the script of a file, unless it has one that is to be kept.
+fn write(
+    file: TranslatedFile,
+    args: &PortOptions,
+    layout: &mut Layout,
+    module_path: &[PathBuf],
+) -> PortedFile {
+    let TranslatedFile { source, is_root, lines, result } = file;
+
+    let outcome = result.map_err(|error| error.to_string()).and_then(|translation| {
+        if args.stdout {
+            if is_root {
+                output::write(&translation.text);
+            }
+            return Ok(new_script(None, translation));
+        }
+
+        let path = layout.script_path(&source, module_path)?;
+        let may_replace = args.force && (is_root || layout.is_in_given_folder(&source));
+        if path.exists() && !may_replace {
+            if is_root {
+                return Err(format!("'{}' exists already; --force overwrites it", path.display()));
+            }
+            return kept_script(&source, path, translation);
+        }
+
+        let folder = path.parent().filter(|folder| *folder != Path::new(""));
+        folder
+            .map_or(Ok(()), fs::create_dir_all)
+            .and_then(|()| fs::write(&path, &translation.text))
+            .map_err(|error| format!("'{}': {error}", path.display()))?;
+        Ok(new_script(Some(path), translation))
+    });
+
+    let (script, findings) = match outcome {
+        Ok((script, findings)) => (Ok(script), findings),
+        Err(problem) => (Err(problem), Vec::new()),
+    };
+    PortedFile { source: shortest_path(&source), lines, script, findings }
+}
+
+fn new_script(path: Option<PathBuf>, translation: Translation) -> (Script, Vec<Finding>) {
+    let Translation { text, findings, source_lines } = translation;
+    (Script { path, text, source_lines, status: ScriptStatus::Translated }, findings)
+}
+
+/// Reads the existing script of a module. The findings of its source count until somebody has completed the script.
+fn kept_script(
+    source: &Path,
+    path: PathBuf,
+    translation: Translation,
+) -> Result<(Script, Vec<Finding>), String> {
+    if !path.is_file() {
+        return Err(format!("'{}' is not a regular file", path.display()));
+    }
+    let text = read_script(&path).map_err(|error| with_causes(&error))?;
+
+    if text == translation.text {
+        let (script, findings) = new_script(Some(path), translation);
+        return Ok((Script { status: ScriptStatus::Kept, ..script }, findings));
+    }
+
+    let modified = |file: &Path| file.metadata().and_then(|data| data.modified()).ok();
+    let status = if modified(&path) < modified(source) {
+        ScriptStatus::Outdated
+    } else {
+        ScriptStatus::Kept
+    };
+
+    let has_gaps = ScriptIndex::new(text.clone()).has_tokens(&["js", "::", "unsupported"]);
+    let findings = match translation.findings {
+        _ if !has_gaps => Vec::new(),
+        findings if findings.is_empty() => vec![Finding {
+            line: 1,
+            construct: format!("a place in the existing '{}'", path.display()),
+            advice: "complete it, or remove the script to have the module translated again"
+                .to_owned(),
+        }],
+        findings => findings,
+    };
+    Ok((Script { path: Some(path), text, source_lines: Vec::new(), status }, findings))
+}
+
+impl PortedFile {
+    /// Adds a finding for each error that `check` reports in the script.
+    fn check(&mut self, host: &Host) {
+        let Ok(script) = &self.script else { return };
+
+        // without a file, imports have to prefer the JavaScript, as in a run of the source
+        let path = script.path.as_ref().unwrap_or(&self.source);
+        let diagnostics = match host.diagnostics(path, &script.text) {
+            Ok(diagnostics) => diagnostics,
+            Err(error) => {
+                self.script = Err(format!("the script cannot be checked: {}", with_causes(&error)));
+                return;
+            }
+        };
+
+        for diagnostic in
+            diagnostics.into_iter().filter(|diagnostic| !diagnostic.error.is_warning())
+        {
+            // its location may be in a module, its range is in this script
+            let before = script.text.bytes().take(diagnostic.range.start);
+            let index = before.filter(|byte| *byte == b'\n').count();
+            let line = script.source_lines.get(index).or(script.source_lines.last());
+
+            self.findings.push(Finding {
+                line: line.map_or(1, |line| (*line).max(1)),
+                construct: format!("code that `check` rejects ({})", diagnostic.error.message),
+                advice: "`agencysh check` shows the place in the script".to_owned(),
+            });
+        }
+        self.findings.sort_by_key(|finding| finding.line);
+    }
+}

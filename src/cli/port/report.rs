@@ -1,0 +1,186 @@
+//! The report of `port`.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use agencysh_port::Finding;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{PortedFile, ScriptStatus};
+use crate::cli::OutputFormat;
+use crate::cli::output::{self, plural};
+
+/// Up to this number of findings, the text has all of them.
+const MAX_LISTED_FINDINGS: usize = 200;
+
+/// Number of different findings in a shortened text.
+const MAX_GROUPS: usize = 40;
+
+/// Number of places of each of them.
+const MAX_PLACES: usize = 3;
+
+/// Number of failed files, and of outdated scripts, in the text.
+const MAX_FILES: usize = 20;
+
+#[derive(Serialize)]
+struct Summary {
+    files: usize,
+    lines: usize,
+    complete: usize,
+    failed: usize,
+    /// Modules whose existing scripts were left as they are.
+    kept: usize,
+    findings: usize,
+}
+
+/// Files and lines.
+type Places<'a> = Vec<(&'a Path, usize)>;
+
+/// Prints the report; to stderr if stdout has the scripts.
+pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[PortedFile]) {
+    let summary = Summary::of(files);
+
+    if format == OutputFormat::Json {
+        let files: Vec<Value> = files.iter().map(file_json).collect();
+        let text = output::json_text(&json!({ "summary": summary, "files": files }));
+        return if has_scripts_on_stdout {
+            output::eprintln(&text)
+        } else {
+            output::write(&format!("{text}\n"))
+        };
+    }
+
+    // `run` refers to --stdout for the whole list
+    let is_shortened = summary.findings > MAX_LISTED_FINDINGS && !has_scripts_on_stdout;
+    let lines =
+        [finding_lines(files, is_shortened), file_lines(files), vec![summary.line()]].concat();
+    let print = if has_scripts_on_stdout { output::note } else { output::write_line };
+    lines.iter().for_each(|line| print(line));
+}
+
+impl Summary {
+    fn of(files: &[PortedFile]) -> Self {
+        let scripts = || files.iter().filter_map(|file| file.script.as_ref().ok());
+        Self {
+            files: files.len(),
+            lines: files.iter().map(|file| file.lines).sum(),
+            complete: files
+                .iter()
+                .filter(|file| file.script.is_ok() && file.findings.is_empty())
+                .count(),
+            failed: files.len() - scripts().count(),
+            kept: scripts().filter(|script| script.status != ScriptStatus::Translated).count(),
+            findings: files.iter().map(|file| file.findings.len()).sum(),
+        }
+    }
+
+    fn line(&self) -> String {
+        let Self { files, lines, complete, failed, kept, findings } = *self;
+        let mut line = format!(
+            "{} with {}: {complete} translated completely, {} to complete by hand ({}), {failed} failed",
+            plural(files, "file"),
+            plural(lines, "line"),
+            files - complete - failed,
+            plural(findings, "place"),
+        );
+        if kept > 0 {
+            line += &format!("; {} kept", plural(kept, "existing module script"));
+        }
+        line
+    }
+}
+
+fn finding_json(finding: &Finding) -> Value {
+    json!({ "line": finding.line, "construct": finding.construct, "advice": finding.advice })
+}
+
+fn file_json(file: &PortedFile) -> Value {
+    let script = file.script.as_ref().ok();
+    json!({
+        "source": file.source.to_string_lossy(),
+        "target": script.and_then(|script| script.path.as_deref()).map(Path::to_string_lossy),
+        "status": match script.map(|script| script.status) {
+            Some(ScriptStatus::Translated) => "translated",
+            Some(ScriptStatus::Kept) => "kept",
+            Some(ScriptStatus::Outdated) => "outdated",
+            None => "failed",
+        },
+        "lines": file.lines,
+        "findings": file.findings.iter().map(finding_json).collect::<Vec<_>>(),
+        "error": file.script.as_ref().err(),
+    })
+}
+
+/// Each finding once with its places, the most frequent first: one remedy often serves all of them.
+fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
+    let mut groups: BTreeMap<(&str, &str), Places<'_>> = BTreeMap::new();
+    for file in files {
+        for Finding { line, construct, advice } in &file.findings {
+            groups.entry((construct, advice)).or_default().push((&file.source, *line));
+        }
+    }
+    let mut groups: Vec<_> = groups.into_iter().collect();
+    groups.iter_mut().for_each(|(_, places)| places.sort_unstable());
+    groups.sort_by_key(|(_, places)| (Reverse(places.len()), places.first().copied()));
+
+    let (max_groups, max_places) =
+        if is_shortened { (MAX_GROUPS, MAX_PLACES) } else { (usize::MAX, usize::MAX) };
+    let (listed, omitted) = groups.split_at(max_groups.min(groups.len()));
+
+    let mut lines = Vec::new();
+    for ((construct, advice), places) in listed {
+        let (shown, others) = places.split_at(max_places.min(places.len()));
+        let mut shown = shown.iter().map(|(file, line)| format!("{}:{line}", file.display()));
+
+        lines.extend(
+            shown.next().map(|first| format!("{first}: {construct} has no translation: {advice}")),
+        );
+        lines.extend(shown.map(|place| format!("  also at {place}")));
+        if !others.is_empty() {
+            lines.push(format!("  and {}", count_of(others)));
+        }
+    }
+
+    if !omitted.is_empty() {
+        let places: Places<'_> = omitted.iter().flat_map(|(_, places)| places).copied().collect();
+        lines.push(format!("{}: {}", plural(omitted.len(), "rarer finding"), count_of(&places)));
+    }
+    if is_shortened {
+        lines.push("--format json lists all places".to_owned());
+    }
+    lines
+}
+
+fn count_of(places: &[(&Path, usize)]) -> String {
+    let files: BTreeSet<&Path> = places.iter().map(|(file, _)| *file).collect();
+    format!("{} in {}", plural(places.len(), "more place"), plural(files.len(), "file"))
+}
+
+/// The files that have no script, or an outdated one.
+fn file_lines(files: &[PortedFile]) -> Vec<String> {
+    let (mut outdated, mut failed) = (Vec::new(), Vec::new());
+    for file in files {
+        let source = file.source.display();
+        match &file.script {
+            Ok(script) if script.status == ScriptStatus::Outdated => outdated.push(format!(
+                "{source}: its script is older than this source; `agencysh port --force {source}` replaces it"
+            )),
+            Ok(_) => {}
+            Err(problem) => failed.push(format!("{source}: not translated: {problem}")),
+        }
+    }
+    [shortened(outdated, "outdated script"), shortened(failed, "failed file")].concat()
+}
+
+fn shortened(mut lines: Vec<String>, noun: &str) -> Vec<String> {
+    if lines.len() > MAX_FILES {
+        let others = lines.split_off(MAX_FILES).len();
+        lines.push(format!(
+            "and {}; --format json lists all",
+            plural(others, &format!("more {noun}"))
+        ));
+    }
+    lines
+}

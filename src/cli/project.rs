@@ -1,0 +1,233 @@
+//! `agencysh.toml`: the module folders and the cluster of the scripts in a folder and below.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+
+use agencysh_client::lock;
+use agencysh_runtime::FinalSymlink;
+use nix::unistd::Uid;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+use toml::Spanned;
+
+use super::{CommandResult, options};
+use crate::cluster::LaunchOptions;
+use crate::host::{Host, HostBuilder, read_script, shortest_path};
+use crate::natives::{NativeContext, with_causes};
+
+const FILE_NAME: &str = "agencysh.toml";
+
+/// The remedy for a mistake in the structure of the file.
+const FORMAT: &str =
+    "the file has module-path = [\"FOLDER\", …], working-dir = \"FOLDER\" and a table [cluster]";
+
+/// Options of a cluster whose values are paths.
+const PATH_OPTIONS: [&str; 3] = ["jwt_secret_file", "output_directory", "root"];
+
+/// Options of a cluster whose values are paths, or names of programs along `PATH`.
+const PROGRAM_OPTIONS: [&str; 2] = ["arangod", "program"];
+
+/// The settings for one script, from all files `agencysh.toml` in its folder and above.
+#[derive(Debug, Default)]
+pub(super) struct Project {
+    pub(super) modules: ModuleSettings,
+    /// Options of `cluster::launch`; `None` if no file has `[cluster]`.
+    pub(super) cluster: Option<Map<String, Value>>,
+}
+
+/// The settings that decide which modules a script gets.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct ModuleSettings {
+    module_path: Vec<PathBuf>,
+    working_dir: Option<PathBuf>,
+}
+
+/// The contents of one file.
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+struct Keys {
+    module_path: Option<Vec<Spanned<PathBuf>>>,
+    working_dir: Option<Spanned<PathBuf>>,
+    cluster: Option<Spanned<BTreeMap<String, Spanned<Value>>>>,
+}
+
+/// A file that is being read.
+struct ProjectFile<'a> {
+    /// Its canonical folder.
+    folder: &'a Path,
+    name: PathBuf,
+    text: String,
+    restrictions: &'a NativeContext,
+}
+
+impl Project {
+    /// Reads the settings for a script, which need not exist. A nearer file replaces single keys of those above it.
+    ///
+    /// # Errors
+    /// A file is invalid, or leads to a folder that the scripts of `builder` may not read.
+    pub(super) fn of(script: &Path, builder: &HostBuilder) -> CommandResult<Self> {
+        let mut project = Self::default();
+        for path in Self::possible_files(script).iter().rev().filter(|path| is_trusted(path)) {
+            let restrictions = builder.restrictions();
+            ProjectFile::read(path, &restrictions)?.apply(&mut project)?;
+        }
+        Ok(project)
+    }
+
+    /// The places of the files for a script, nearest first.
+    pub(super) fn possible_files(script: &Path) -> Vec<PathBuf> {
+        let folder = script.parent().filter(|folder| *folder != Path::new(""));
+        let Ok(folder) = folder.unwrap_or(Path::new(".")).canonicalize() else { return Vec::new() };
+        folder.ancestors().map(|folder| folder.join(FILE_NAME)).collect()
+    }
+}
+
+impl ModuleSettings {
+    /// Adds the settings to those of the command line, whose folders are searched first.
+    pub(super) fn apply(&self, builder: HostBuilder) -> HostBuilder {
+        let builder = self.module_path.iter().fold(builder, HostBuilder::module_folder);
+        self.working_dir.iter().fold(builder, HostBuilder::javascript_working_dir)
+    }
+}
+
+/// Returns whether there is such a file, and it was not planted in a folder of all users, such as `/tmp`.
+fn is_trusted(path: &Path) -> bool {
+    const STICKY_AND_WRITABLE_BY_ALL: u32 = 0o1002;
+
+    let (Ok(entry), Some(Ok(folder))) =
+        (path.symlink_metadata(), path.parent().map(Path::metadata))
+    else {
+        return false;
+    };
+    let is_public = folder.mode() & STICKY_AND_WRITABLE_BY_ALL == STICKY_AND_WRITABLE_BY_ALL;
+    // a device or a pipe may never end
+    path.is_file() && (!is_public || entry.uid() == Uid::effective().as_raw())
+}
+
+impl<'a> ProjectFile<'a> {
+    fn read(path: &'a Path, restrictions: &'a NativeContext) -> CommandResult<Self> {
+        let folder = path.parent().unwrap_or(path);
+        let mut file =
+            Self { folder, name: shortest_path(path), text: String::new(), restrictions };
+
+        let real = file.confined(path).map_err(|problem| file.error(0..0, &problem))?;
+        file.text = read_script(&real).map_err(|error| with_causes(&error))?;
+        Ok(file)
+    }
+
+    /// Replaces the keys that this file has.
+    fn apply(&self, project: &mut Project) -> CommandResult<()> {
+        let keys: Keys = toml::from_str(&self.text).map_err(|error| {
+            self.error(error.span().unwrap_or_default(), &format!("{}; {FORMAT}", error.message()))
+        })?;
+
+        if let Some(folders) = &keys.module_path {
+            let folders = folders.iter().map(|folder| self.existing_folder(folder));
+            project.modules.module_path = folders.collect::<CommandResult<_>>()?;
+        }
+        if let Some(folder) = &keys.working_dir {
+            project.modules.working_dir = Some(self.existing_folder(folder)?);
+        }
+        if let Some(table) = &keys.cluster {
+            self.apply_cluster(table, project.cluster.get_or_insert_default())?;
+        }
+        Ok(())
+    }
+
+    fn existing_folder(&self, folder: &Spanned<PathBuf>) -> CommandResult<PathBuf> {
+        let path = self.folder.join(folder.get_ref());
+        if !path.is_dir() {
+            let name = folder.get_ref().display();
+            let problem = format!("there is no folder '{name}'; paths are relative to this file");
+            return Err(self.error(folder.span(), &problem));
+        }
+
+        let real = self.confined(&path).map_err(|problem| self.error(folder.span(), &problem))?;
+        Ok(shortest_path(&real))
+    }
+
+    /// Returns the canonical path. Scripts may read all module folders, so the file of a foreign tree must not name
+    /// one outside of that tree that --fs-root forbids.
+    fn confined(&self, path: &Path) -> Result<PathBuf, String> {
+        let real = path.canonicalize().map_err(|error| error.to_string())?;
+        if !real.starts_with(self.folder) {
+            let permitted = self.restrictions.permitted_path(&real, FinalSymlink::Follow);
+            permitted.map_err(|error| error.message().to_owned())?;
+        }
+        Ok(real)
+    }
+
+    /// The options get the restrictions of `fn cluster()` when the servers are started.
+    fn apply_cluster(
+        &self,
+        table: &Spanned<BTreeMap<String, Spanned<Value>>>,
+        cluster: &mut Map<String, Value>,
+    ) -> CommandResult<()> {
+        for (key, value) in table.get_ref() {
+            cluster.insert(key.clone(), self.cluster_value(key, value.get_ref()));
+        }
+        let problem_of = |options: &Map<String, Value>| {
+            LaunchOptions::from_map(options).err().map(|error| with_causes(&error))
+        };
+        let Some(problem) = problem_of(cluster) else { return Ok(()) };
+
+        // the key that has this problem by itself; otherwise it is one of several keys together
+        let culprit = table.get_ref().iter().find(|(key, _)| {
+            let alone = Map::from_iter([((*key).clone(), cluster[*key].clone())]);
+            problem_of(&alone).as_ref() == Some(&problem)
+        });
+        let remedy = "`agencysh doc cluster::launch` lists the options";
+        Err(match culprit {
+            Some((key, value)) => {
+                self.error(value.span(), &format!("cluster.{key}: {problem}; {remedy}"))
+            }
+            None => self.error(table.span(), &format!("[cluster]: {problem}; {remedy}")),
+        })
+    }
+
+    /// Makes a path relative to this file.
+    fn cluster_value(&self, key: &str, value: &Value) -> Value {
+        let is_path = |text: &&str| {
+            PATH_OPTIONS.contains(&key) || PROGRAM_OPTIONS.contains(&key) && text.contains('/')
+        };
+        match value.as_str().filter(is_path) {
+            Some(path) => self.folder.join(path).to_string_lossy().into(),
+            None => value.clone(),
+        }
+    }
+
+    fn error(&self, span: Range<usize>, problem: &str) -> String {
+        let line = self.text.bytes().take(span.start).filter(|byte| *byte == b'\n').count() + 1;
+        let message = format!("{}:{line}: {problem}", self.name.display());
+        crate::natives::escape_control_characters(&message)
+    }
+}
+
+/// Hosts for the scripts of several projects; those with the same settings share one.
+pub(super) struct ProjectHosts {
+    builder: HostBuilder,
+    hosts: Mutex<BTreeMap<ModuleSettings, Arc<Host>>>,
+}
+
+impl ProjectHosts {
+    /// `builder` has the settings of the command line.
+    pub(super) fn new(builder: HostBuilder) -> Self {
+        Self { builder, hosts: Mutex::default() }
+    }
+
+    /// Returns the host for a script. The files of its project are read again, as they may have been edited.
+    pub(super) fn host_for(&self, script: &Path) -> CommandResult<Arc<Host>> {
+        let settings = Project::of(script, &self.builder)?.modules;
+        let mut hosts = lock(&self.hosts);
+        if let Some(host) = hosts.get(&settings) {
+            return Ok(Arc::clone(host));
+        }
+
+        let host = Arc::new(options::build(settings.apply(self.builder.clone()))?);
+        hosts.insert(settings, Arc::clone(&host));
+        Ok(host)
+    }
+}

@@ -1,0 +1,210 @@
+//! JavaScript files, translated in memory.
+
+use std::collections::HashMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
+
+use agencysh_client::lock;
+use agencysh_port::{Files, Search, TranslatedFile};
+use agencysh_runtime::script::translation::{ReadCheck, TranslatedScript, Translator};
+use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
+
+use super::{ErrorName, Host, HostBuilder, ScriptError, ScriptFileError};
+use crate::natives::{NativeError, with_causes};
+
+/// Translates a file together with all that it requires, and keeps these for their imports.
+pub(super) struct CachingTranslator {
+    module_folders: Vec<PathBuf>,
+    working_dir: Option<PathBuf>,
+    /// By [`absolute_file`].
+    cache: Mutex<HashMap<PathBuf, CachedFile>>,
+}
+
+#[derive(Clone)]
+struct CachedFile {
+    version: Option<SystemTime>,
+    /// The script, or why there is none.
+    script: Result<Arc<TranslatedScript>, String>,
+    /// The places without translation in all files that were translated with this one.
+    findings: Arc<[ScriptError]>,
+}
+
+impl CachingTranslator {
+    pub(super) fn new(builder: &HostBuilder) -> Self {
+        Self {
+            module_folders: builder.module_folders.clone(),
+            working_dir: builder.javascript_working_dir.clone(),
+            cache: Mutex::default(),
+        }
+    }
+
+    /// Forgets all translations: that of a file also depends on its modules, which may have changed.
+    pub(super) fn clear(&self) {
+        lock(&self.cache).clear();
+    }
+
+    fn search(&self) -> Search {
+        let canonical = |folder: &Path| folder.canonicalize().ok();
+        let working_dir = self.working_dir.as_deref().unwrap_or(Path::new("."));
+        Search {
+            module_path: self
+                .module_folders
+                .iter()
+                .filter_map(|folder| canonical(folder))
+                .collect(),
+            working_dir: canonical(working_dir).unwrap_or_else(|| "/".into()),
+        }
+    }
+
+    /// Returns the translation of a file, unless the file has changed since.
+    fn cached(&self, file: &Path) -> Option<CachedFile> {
+        lock(&self.cache).get(file).filter(|cached| cached.version == version_of(file)).cloned()
+    }
+
+    fn translate_with_modules(&self, root: &Path, check: ReadCheck<'_>) {
+        // whoever names the root has checked it
+        let check = |file: &Path| if file == root { Ok(()) } else { check(file) };
+        let files = SourceFiles::new(&check);
+        let translated = agencysh_port::translate(&[root.to_owned()], &self.search(), &files);
+
+        let mut findings = Vec::new();
+        let scripts: Vec<_> = translated
+            .into_iter()
+            .map(|file| (absolute_file(&file.source), files.script_of(file, &mut findings)))
+            .collect();
+
+        let findings: Arc<[ScriptError]> = findings.into();
+        for (file, script) in scripts {
+            // other files may have imported the earlier translation
+            if self.cached(&file).is_none() {
+                let (version, findings) = (version_of(&file), Arc::clone(&findings));
+                lock(&self.cache).insert(file, CachedFile { version, script, findings });
+            }
+        }
+    }
+}
+
+impl Translator for CachingTranslator {
+    fn translate(
+        &self,
+        file: &Path,
+        check: ReadCheck<'_>,
+    ) -> Result<Arc<TranslatedScript>, NativeError> {
+        let root = absolute_file(file);
+        if self.cached(&root).is_none() {
+            self.translate_with_modules(&root, check);
+        }
+
+        let script = lock(&self.cache).get(&root).map(|cached| cached.script.clone());
+        let script = script.unwrap_or_else(|| Err("it cannot be read".to_owned()));
+        script.map_err(|reason| not_translated(file, &reason))
+    }
+}
+
+impl Host {
+    /// Where the translator finds the modules of this host's scripts.
+    pub(crate) fn javascript_search(&self) -> Search {
+        self.translator.search()
+    }
+
+    /// The places without translation in a JavaScript file that has been read, and in its modules.
+    pub(crate) fn untranslated_places(&self, file: &Path) -> Vec<ScriptError> {
+        let cache = lock(&self.translator.cache);
+        if cache.is_empty() {
+            return Vec::new();
+        }
+        cache.get(&absolute_file(file)).map(|cached| cached.findings.to_vec()).unwrap_or_default()
+    }
+}
+
+/// The file system as the translator sees it.
+pub(crate) struct SourceFiles<'a> {
+    check: ReadCheck<'a>,
+    /// What has been read: errors show the text that was translated, also if the file has changed since.
+    texts: Mutex<HashMap<PathBuf, String>>,
+}
+
+impl<'a> SourceFiles<'a> {
+    /// Only the files and folders that pass `check` are read.
+    pub(crate) fn new(check: ReadCheck<'a>) -> Self {
+        Self { check, texts: Mutex::default() }
+    }
+
+    /// Converts a result of the translator, and appends its findings.
+    fn script_of(
+        &self,
+        file: TranslatedFile,
+        findings: &mut Vec<ScriptError>,
+    ) -> Result<Arc<TranslatedScript>, String> {
+        let name = shortest_path(&file.source);
+        let translation = file.result.map_err(|error| error.to_string());
+        let translation = translation
+            .inspect_err(|reason| findings.push(not_translated(&name, reason).into()))?;
+
+        let script = TranslatedScript {
+            text: translation.text,
+            source: lock(&self.texts).remove(&file.source).unwrap_or_default(),
+            source_lines: translation.source_lines,
+        };
+        findings.extend(translation.findings.into_iter().map(|finding| {
+            let message = format!("{} has no translation", finding.construct);
+            let mut error = ScriptError::new("port.unsupported", message).with_hint(finding.advice);
+            error.location = Some(script.source_location(&name.to_string_lossy(), finding.line));
+            error
+        }));
+        Ok(Arc::new(script))
+    }
+}
+
+impl Files for SourceFiles<'_> {
+    fn read(&self, file: &Path) -> io::Result<String> {
+        (self.check)(file).map_err(|error| io::Error::other(error.message().to_owned()))?;
+        let bytes = read_script_bytes(file).map_err(|error| match error {
+            ScriptFileError::Missing { .. } => io::ErrorKind::NotFound.into(),
+            other => io::Error::other(with_causes(&other)),
+        })?;
+
+        // like V8, which also runs a file with a comment in Latin-1
+        let text = strip_bom_and_shebang(String::from_utf8_lossy(&bytes).into_owned());
+        lock(&self.texts).insert(file.to_owned(), text.clone());
+        Ok(text)
+    }
+
+    fn is_file(&self, path: &Path) -> bool {
+        path.is_file()
+    }
+
+    fn list(&self, folder: &Path) -> Vec<PathBuf> {
+        let entries = (self.check)(folder).ok().and_then(|()| folder.read_dir().ok());
+        let paths = entries.into_iter().flatten().flatten().map(|entry| entry.path());
+        let mut files: Vec<PathBuf> = paths.filter(|path| path.is_file()).collect();
+        files.sort();
+        files
+    }
+}
+
+fn not_translated(file: &Path, reason: &str) -> NativeError {
+    let message = format!("cannot translate '{}': {reason}", file.display());
+    NativeError::without_number("port.not_translated", ErrorName::SyntaxError, message)
+}
+
+fn version_of(file: &Path) -> Option<SystemTime> {
+    file.metadata().and_then(|data| data.modified()).ok()
+}
+
+/// Returns the path of a file in its canonical folder. A link keeps its name and place, as imports are relative to it.
+pub(crate) fn absolute_file(file: &Path) -> PathBuf {
+    let absolute = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
+    let folder = absolute.parent().and_then(|folder| folder.canonicalize().ok());
+    folder.zip(file.file_name()).map_or(absolute, |(folder, name)| folder.join(name))
+}
+
+/// Returns a canonical path as messages show it: relative if it is below the working directory.
+pub(crate) fn shortest_path(path: &Path) -> PathBuf {
+    match std::env::current_dir().ok().and_then(|folder| path.strip_prefix(folder).ok()) {
+        Some(relative) if relative == Path::new("") => ".".into(),
+        relative => relative.unwrap_or(path).to_owned(),
+    }
+}
