@@ -7,7 +7,7 @@ use crate::coercion::{
     clamped_index, join, relative_index, to_integer, to_number, to_string, truthy,
 };
 use crate::collection::{concat, filter, find, iterate, map, reduce, visit};
-use crate::convert::{elements_of, from_index, from_len, to_js};
+use crate::convert::{elements_of, from_index, from_len, is_function, to_js};
 use crate::equality::{is_strictly_equal, same_value_zero};
 use crate::function::{Function, call as call_function};
 use crate::iteratee::Iteratee;
@@ -160,6 +160,13 @@ fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
 /// The methods that call a function for each element.
 fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
     let callback = arg(args, 0).clone();
+    // also if there is no element to call it for
+    if matches!(name, "every" | "filter" | "find" | "findIndex" | "forEach" | "map" | "some")
+        && !is_function(&callback)
+    {
+        return Err(error::type_error(ctx, &format!("the argument of {name} is not a function")));
+    }
+
     let by = Iteratee::Function(match args.get(1) {
         Some(this) if !name.starts_with("reduce") => {
             let (function, this) = (callback.clone(), this.clone());
@@ -170,7 +177,14 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
     let find = |accepted: bool| find(ctx, array, &by, accepted);
     Ok(Some(match name {
         "map" => map(ctx, array, &by)?,
-        "flatMap" => concat(elements_of(&map(ctx, array, &by)?)),
+        "flatMap" => {
+            // a result is taken apart at once, since the next call may change it
+            let mut elements = Vec::new();
+            for visited in visit(ctx, array, &by) {
+                elements.extend(elements_of(&concat([visited?.result])));
+            }
+            new_array(elements)
+        }
         "filter" => {
             let accepted = filter(ctx, array, &by, true).map(|visited| Ok(visited?.value));
             new_array(accepted.collect::<Result<_>>()?)

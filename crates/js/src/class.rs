@@ -419,7 +419,13 @@ pub mod natives {
     /// let B = js::class("B", A, #{ sum: || js::apply_super(A, "sum", this, [1, 2]) });
     /// assert_eq(js::construct(B).sum(), 3);
     /// ```
-    fn apply_super(ctx: &Call, parent: Dynamic, name: Dynamic, this: Dynamic, args: Dynamic) -> Result {
+    fn apply_super(
+        ctx: &Call,
+        parent: Dynamic,
+        name: Dynamic,
+        this: Dynamic,
+        args: Dynamic,
+    ) -> Result {
         call_super(ctx, parent, name, this, Rest(elements_of(&args)))
     }
 

@@ -1,5 +1,6 @@
 //! Type coercion: truthiness, `typeof`, conversion to numbers, strings and primitive values.
 
+use agencysh_runtime::link::written_name;
 use rhai::{Dynamic, FnPtr, INT, ImmutableString};
 
 use crate::convert::{from_number, is_function, to_object};
@@ -167,7 +168,7 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
 
 /// The name of a function; closures have none.
 pub(crate) fn function_name(function: &FnPtr) -> &str {
-    if function.is_anonymous() { "" } else { function.fn_name() }
+    if function.is_anonymous() { "" } else { written_name(function.fn_name()) }
 }
 
 /// The string of an object without its own `toString`, other than an array.

@@ -200,18 +200,16 @@ pub(crate) fn reduce(
     from_last: bool,
 ) -> Result<Option<Dynamic>> {
     let collection = to_js(collection.clone());
-    let mut entries = entries_of(ctx, &collection).collect::<Result<Vec<_>>>()?;
+    let mut entries = entries_of(ctx, &collection);
     if from_last {
-        entries.reverse();
+        entries = Box::new(entries.collect::<Vec<_>>().into_iter().rev());
     }
-    let mut entries = entries.into_iter();
-    let Some(mut result) = start.or_else(|| entries.next().map(|(_, value)| value)) else {
-        return Ok(None);
-    };
-    for (key, value) in entries {
-        result = call(ctx, combine, None, vec![result, value, key, collection.clone()])?;
-    }
-    Ok(Some(result))
+
+    entries.try_fold(start, |result, entry| {
+        let (key, value) = entry?;
+        let Some(result) = result else { return Ok(Some(value)) };
+        call(ctx, combine, None, vec![result, value, key, collection.clone()]).map(Some)
+    })
 }
 
 /// Concatenates arrays and single values.
@@ -313,7 +311,7 @@ pub(crate) fn member(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
         let name = to_string(ctx, key)?;
         return Ok(match array_index(&name) {
             Some(index) => char_at(&text, index as usize).map_or(Dynamic::UNIT, Into::into),
-            None if matches!(name.as_str(), "length" | "len") => from_len(char_count(&text)),
+            None if name == "length" => from_len(char_count(&text)),
             None => Dynamic::UNIT,
         });
     }

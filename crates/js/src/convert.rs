@@ -145,7 +145,10 @@ impl SharedData for Inner {
             return HandleContent::Text(non_array_to_string(&object));
         }
 
-        let members = object.own_keys().into_iter().filter_map(|key| {
+        // sorted, as `print` shows maps
+        let mut keys = object.own_keys();
+        keys.sort();
+        let members = keys.into_iter().filter_map(|key| {
             let value = object.own_property(&key).filter(|value| !value.is::<Accessor>())?;
             Some((key, printable(value)))
         });

@@ -70,6 +70,18 @@ pub(crate) fn range_error(ctx: &Call, message: &str) -> Box<EvalAltResult> {
     thrown(ctx, "RangeError", message)
 }
 
+/// Returns whether JavaScript throws a `TypeError` where Rhai has an error with this message.
+fn is_type_error(message: &str) -> bool {
+    let beginnings = [
+        "Function not found",
+        "For loop expects",
+        "No writable property",
+        "Indexer unavailable: ()",
+    ];
+    beginnings.iter().any(|beginning| message.starts_with(beginning))
+        || message.contains("for type '()'")
+}
+
 fn text_property(error: &JsObject, name: &str) -> Option<ImmutableString> {
     let value = error.property(name)?;
     (!value.is_unit() && !value.is::<DataHandle>()).then(|| primitive_to_string(&value))
@@ -156,8 +168,10 @@ pub mod natives {
     ///
     /// `js::caught(error: any) -> any`
     ///
-    /// Values thrown by scripts are returned unchanged. Errors of Rhai and of built-in functions get `message`, `name`, `stack` and, if available, `errorNum`,
-    /// `errorMessage`, `code`, `kind`, `context`.
+    /// Values thrown by scripts are returned unchanged. Errors of Rhai and of built-in functions get `message`, `name`,
+    /// `stack` and, if available, `errorNum`, `errorMessage`, `code`, `kind`, `context`.
+    /// Errors: `port.unsupported`, which ends the run, for an error of Rhai where JavaScript has none: a missing member
+    /// of a string or number, an overflow, a data race.
     /// arangosh equivalent: `catch (error)`.
     ///
     /// ```rhai
@@ -172,10 +186,16 @@ pub mod natives {
         let Some(message) = message else { return Ok(to_js(error)) };
 
         // Rhai wraps the error of a function once for each call, and only the message tells of the innermost one
-        let is_type_error = engine_error.as_ref().is_some_and(|name| name != "ErrorArithmetic");
         let innermost = message.lines().next().filter(|_| engine_error.is_some());
         let message = innermost.unwrap_or(&message).to_owned();
-        let name = if is_type_error { Some("TypeError".to_owned()) } else { text("name") };
+        if engine_error.is_some() && !is_type_error(&message) {
+            let message = format!(
+                "JavaScript has no such error, so no catch gets it: {message}\nRead members of strings and numbers with js::property"
+            );
+            return Err(super::unsupported(ctx, &message));
+        }
+
+        let name = if engine_error.is_some() { Some("TypeError".to_owned()) } else { text("name") };
         let converted = create(ctx, name.as_deref().unwrap_or("Error"), &message);
         let present =
             |key: &str| map.get(key).filter(|value| !value.is_unit()).cloned().map(from_data);

@@ -192,7 +192,7 @@ pub(crate) fn set_property(
     value: Dynamic,
 ) -> Result<()> {
     let Some(accessor) = object.property(&name).and_then(Dynamic::try_cast::<Accessor>) else {
-        object.insert(name, value);
+        object.insert(name, modules::assigned_value(ctx, object, value)?);
         return Ok(());
     };
     match accessor.setter {

@@ -68,6 +68,7 @@ use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call}
 
 pub use builtins::{Builtin, builtin};
 pub use error::thrown_to_error_map;
+pub use modules::member_name;
 use native::Native;
 use object::JsObject;
 pub use object_registry::ObjectRegistry;

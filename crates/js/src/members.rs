@@ -8,10 +8,11 @@ use rhai::{Dynamic, FnPtr, ImmutableString};
 use crate::class::class_name;
 use crate::coercion::{function_name, to_string, truthy};
 use crate::collection::{self, member, own_entries, own_keys, own_pairs, target_object};
-use crate::convert::{elements_of, to_js, to_object};
+use crate::convert::{self, elements_of, to_js};
+use crate::methods::call_method;
 use crate::modules::{has_own_property, has_property};
 use crate::null::is_nil;
-use crate::object::{Accessor, JsObject, Properties, new_array, new_object};
+use crate::object::{Accessor, JsObject, Kind, Properties, new_array, new_object};
 use crate::properties::{self, no_properties};
 use crate::{Call, Rest, Result, error};
 
@@ -25,6 +26,18 @@ fn with_properties(ctx: &Call, value: Dynamic) -> Result {
 
 fn list_of_names(names: impl IntoIterator<Item = ImmutableString>) -> Dynamic {
     new_array(names.into_iter().map(Into::into).collect())
+}
+
+/// `value[key]`
+fn of_any(ctx: &Call, value: Dynamic, key: &Dynamic) -> Result {
+    if is_nil(&value) {
+        return Err(no_properties(ctx, "read", &value, &to_string(ctx, key)?));
+    }
+    let value = to_js(value);
+    match JsObject::of(&value) {
+        Some(object) => properties::get(ctx, &object, key),
+        None => of_primitive(ctx, &value, key),
+    }
 }
 
 /// `value[key]` of a string, number, boolean or function pointer.
@@ -90,14 +103,48 @@ pub mod natives {
     /// assert_eq(js::property(5, "name"), ());
     /// ```
     fn property(ctx: &Call, value: Dynamic, key: Dynamic) -> Result {
-        if is_nil(&value) {
-            return Err(no_properties(ctx, "read", &value, &to_string(ctx, &key)?));
+        of_any(ctx, value, &key)
+    }
+
+    /// Follows keys through a value; returns `()` as soon as there is nothing to look into.
+    ///
+    /// `js::optional(value: any, key…: any) -> any`
+    ///
+    /// arangosh equivalent: `value?.a?.b`.
+    ///
+    /// ```rhai
+    /// assert_eq(js::optional(#{ term: #{ leader: "A" } }, "term", "leader"), "A");
+    /// assert_eq(js::optional(#{ term: js::NULL }, "term", "leader"), ());
+    /// ```
+    fn optional(ctx: &Call, value: Dynamic, keys: Rest) -> Result {
+        let step =
+            |value, key| if is_nil(&value) { Ok(Dynamic::UNIT) } else { of_any(ctx, value, key) };
+        keys.0.iter().try_fold(value, step)
+    }
+
+    /// Returns an object with the properties of a value, so that those which it lacks are `()`.
+    ///
+    /// `js::to_object(value: any) -> Object`
+    ///
+    /// Objects and lists are returned as they are. A string has its characters and `length`, a number nothing.
+    /// Errors: `TypeError` for `js::NULL` and `()`.
+    /// arangosh equivalent: the right side of `const { a } = value`.
+    ///
+    /// ```rhai
+    /// assert_eq([js::to_object("abc").length, js::to_object(5).name], [3, ()]);
+    /// ```
+    fn to_object(ctx: &Call, value: Dynamic) -> Result {
+        let value = with_properties(ctx, value)?;
+        if JsObject::of(&value).is_some() {
+            return Ok(value);
         }
-        let value = to_js(value);
-        match JsObject::of(&value) {
-            Some(object) => properties::get(ctx, &object, &key),
-            None => of_primitive(ctx, &value, &key),
+
+        let object =
+            JsObject::with_properties(Kind::Plain, own_entries(ctx, &value)?.into_iter().collect());
+        for name in ["length", "name"] {
+            object.insert_hidden(name, of_primitive(ctx, &value, &name.into())?);
         }
+        Ok(object.into())
     }
 
     /// Sets a property of an object, or an element of a list.
@@ -115,11 +162,45 @@ pub mod natives {
     /// ```
     fn set_member(ctx: &Call, object: Dynamic, key: Dynamic, value: Dynamic) -> Result {
         let value = to_js(value);
-        let Some(target) = to_object(&object) else {
+        let Some(target) = convert::to_object(&object) else {
             return Err(no_properties(ctx, "set", &object, &to_string(ctx, &key)?));
         };
         properties::set(ctx, &target, &key, value.clone())?;
         Ok(value)
+    }
+
+    /// Replaces a property by its concatenation with some values.
+    ///
+    /// `js::concat_member(object: any, key: any, value…: any) -> ()`
+    ///
+    /// A list that nothing else refers to is not copied, so that a loop of such calls takes linear time.
+    /// Errors: `TypeError` if the property has no method `concat`.
+    /// arangosh equivalent: `object.key = object.key.concat(value)`.
+    ///
+    /// ```rhai
+    /// let plan = js::object(#{ shards: ["s1"] });
+    /// js::concat_member(plan, "shards", ["s2"]);
+    /// let before = plan.shards;
+    /// js::concat_member(plan, "shards", "s3");
+    /// assert(before == ["s1", "s2"] && plan.shards == ["s1", "s2", "s3"]);
+    /// ```
+    fn concat_member(ctx: &Call, object: Dynamic, key: Dynamic, values: Rest) -> Result<()> {
+        let object = target_object(ctx, &object)?;
+        let own = object.own_property(&to_string(ctx, &key)?).and_then(|own| JsObject::of(&own));
+
+        // one reference is the property's, the other is ours
+        let is_unshared =
+            |list: &JsObject| list.is_array() && list.references() == 2 && !list.has_own_keys();
+        match own.filter(|list| is_unshared(list) && !list.is_frozen() && !object.is_frozen()) {
+            Some(list) => {
+                call_method(ctx, &list.into(), "append", &[collection::concat(values.0)]).map(drop)
+            }
+            None => {
+                let whole =
+                    call_method(ctx, &properties::get(ctx, &object, &key)?, "concat", &values.0)?;
+                properties::set(ctx, &object, &key, whole)
+            }
+        }
     }
 
     /// Returns whether an object has a property, its own or an inherited one.
@@ -135,7 +216,7 @@ pub mod natives {
     /// ```
     fn in_object(ctx: &Call, key: Dynamic, object: Dynamic) -> Result<bool> {
         let name = to_string(ctx, &key)?;
-        let Some(object) = to_object(&object) else {
+        let Some(object) = convert::to_object(&object) else {
             if object.is_fnptr() {
                 return Ok(!of_primitive(ctx, &object, &key)?.is_unit());
             }

@@ -47,6 +47,8 @@ pub(crate) struct ArangoshModule {
     name: ImmutableString,
     /// Its function `member`, which gives the properties that it does not declare.
     member: Option<Dynamic>,
+    /// Its function `assigned`, which converts the values that are assigned to properties.
+    assigned: Option<Dynamic>,
 }
 
 impl ArangoshModule {
@@ -89,6 +91,14 @@ pub(crate) fn undeclared_property(ctx: &Call, object: &JsObject, name: &str) -> 
     }
 }
 
+/// The value that is stored when `value` is assigned to a property of `object`.
+pub(crate) fn assigned_value(ctx: &Call, object: &JsObject, value: Dynamic) -> Result {
+    match ArangoshModule::of(object).and_then(|module| module.assigned.clone()) {
+        Some(assigned) => call(ctx, &assigned, None, vec![value]),
+        None => Ok(value),
+    }
+}
+
 /// `name in object`
 pub(crate) fn has_property(ctx: &Call, object: &JsObject, name: &str) -> Result<bool> {
     Ok(object.property(name).is_some() || !undeclared_property(ctx, object, name)?.is_unit())
@@ -115,7 +125,7 @@ fn arangosh_name(file: &File) -> Option<&str> {
 }
 
 /// The name of an export in JavaScript, where Rhai's reserved words need no `_`.
-fn member_name(name: &str) -> &str {
+pub fn member_name(name: &str) -> &str {
     let is_reserved = |word: &&str| {
         let first = Engine::new_raw().lex([word]).0.next();
         rhai::is_valid_identifier(word) && !matches!(first, Some((Token::Identifier(_), _)))
@@ -136,15 +146,19 @@ fn new_exports(file: &File) -> JsObject {
         let bound = Function::Bound { function, this: Dynamic::UNIT, arguments: Vec::new() };
         Kind::Function(Arc::new(bound))
     }));
-    let module = ArangoshModule { name: name.into(), member: function("member") };
+    let module = ArangoshModule {
+        name: name.into(),
+        member: function("member"),
+        assigned: function("assigned"),
+    };
     object.with(|content| content.module = Some(Arc::new(module)));
     object
 }
 
-/// The property for an export; `None` for the function `member` of an arangosh module.
+/// The property for an export; `None` for the functions `member` and `assigned` of an arangosh module.
 fn property_of(file: &File, export: Export) -> Option<(ImmutableString, Dynamic)> {
     if export.is_function && arangosh_name(file).is_some() {
-        if export.name == "member" {
+        if export.name == "member" || export.name == "assigned" {
             return None;
         }
         if let Some(name) = export.name.strip_prefix("get_") {
@@ -209,6 +223,7 @@ pub mod natives {
     /// In the modules of `arangosh/`, `get_NAME()` is the property NAME, `member(name)` gives all other properties, a
     /// last parameter `rest` gets the remaining arguments as a list, and a function with the name of the module makes
     /// the object callable. The call of a method that such a module lacks ends the run, as `js::unsupported` does.
+    /// `assigned(value)` converts each value that is assigned to a property.
     /// Errors: `import.not_found`; what the module throws.
     /// arangosh equivalent: `require(path)`.
     ///

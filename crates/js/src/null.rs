@@ -79,11 +79,11 @@ pub mod natives {
         value.is_unit()
     }
 
-    /// Converts `js::NULL` to `()`, for Rhai's `?.` and `??`; returns other values unchanged.
+    /// Converts `js::NULL` to `()`, for Rhai's `??`; returns other values unchanged.
     ///
     /// `js::defined(value: any) -> any`
     ///
-    /// arangosh equivalent: the left side of `?.` and `??`.
+    /// arangosh equivalent: the left side of `??`.
     ///
     /// ```rhai
     /// assert_eq(js::defined(js::NULL) ?? "none", "none");

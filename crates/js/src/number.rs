@@ -87,7 +87,11 @@ pub(crate) fn number_to_string(number: f64) -> String {
     } else if number == 0.0 {
         "0".to_owned()
     } else if (1e-6..1e21).contains(&number.abs()) {
-        number.to_string()
+        // if two texts of the shortest length are equally close, JavaScript takes the even one
+        let shortest = number.to_string();
+        let decimals = shortest.split_once('.').map_or(0, |(_, fraction)| fraction.len());
+        let rounded = (decimals > 0).then(|| format!("{number:.decimals$}"));
+        rounded.filter(|rounded| rounded.parse() == Ok(number)).unwrap_or(shortest)
     } else {
         with_signed_exponent(&format!("{number:e}"))
     }

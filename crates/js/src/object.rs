@@ -145,6 +145,11 @@ impl JsObject {
         Arc::as_ptr(&self.0).addr()
     }
 
+    /// The number of references to the object, this one included.
+    pub(crate) fn references(&self) -> usize {
+        Arc::strong_count(&self.0)
+    }
+
     /// The length of an array; `None` for other objects.
     pub(crate) fn array_len(&self) -> Option<usize> {
         self.with(|content| match &content.kind {

@@ -30,9 +30,7 @@ type Implicit = (&'static str, usize, fn(&Call, &JsObject, &[Dynamic]) -> Result
 
 const IMPLICIT: [Implicit; 7] = [
     ("index$get$", 1, |ctx, object, args| get(ctx, object, &args[0])),
-    (INDEX_SETTER, 2, |ctx, object, args| {
-        set(ctx, object, &args[0], args[1].clone()).map(Into::into)
-    }),
+    (INDEX_SETTER, 2, |ctx, object, args| assign(ctx, object, &args[0], &args[1]).map(Into::into)),
     // Rhai has these for all values
     ("get$tag", 0, |ctx, object, _| get_property(ctx, object, "tag")),
     ("set$tag", 1, |ctx, object, args| {
@@ -164,13 +162,25 @@ pub(crate) fn get(ctx: &Call, object: &JsObject, key: &Dynamic) -> Result {
     get_property(ctx, object, &to_string(ctx, key)?)
 }
 
+/// Like [`set`]. After `object.a.b = 1`, Rhai also writes `object.a` back, which must not show.
+fn assign(ctx: &Call, object: &JsObject, key: &Dynamic, value: &Dynamic) -> Result<()> {
+    let would_show = object.is_frozen() || value.is::<DataHandle>() && object.prototype().is_some();
+    if would_show {
+        let known = if object.is_array() {
+            Some(get(ctx, object, key)?)
+        } else {
+            object.property(&to_string(ctx, key)?)
+        };
+        if known.is_some_and(|known| same_value_zero(&known, value)) {
+            return Ok(());
+        }
+    }
+    set(ctx, object, key, value.clone())
+}
+
 /// `object[key] = value`; an array grows up to the index.
 pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) -> Result<()> {
     let value = to_js(value);
-    // after `object.a.b = 1`, Rhai writes `object.a` back
-    if object.is_frozen() && same_value_zero(&get(ctx, object, key)?, &value) {
-        return Ok(());
-    }
     check_not_frozen(ctx, object)?;
 
     let is_array = object.is_array();

@@ -436,7 +436,7 @@ fn null_has_no_members() {
         "x.tag",
         "x.push(1)",
         "x.other()",
-        "for y in x { y; }",
+        "for y in x { print(y); }",
         "js::keys(x)",
         "js::property(x, 0)",
         "js::iterate(x)",
