@@ -48,7 +48,7 @@ fn get_endpoints() { js::map(get_agencyInstances(), "endpoint") }
 /// Posts a body to `/_api/agency/OPERATION` and returns the parsed response.
 ///
 /// `agency_mgr::call_(operation: string, body: List) -> any`
-fn call_(operation, body) { js::value(am::post_op(agency::current(), operation, values::data(body))) }
+fn call_(operation, body) { js::value(am::post_op(servers::agency(), operation, values::data(body))) }
 
 /// Same as `call`.
 ///
@@ -103,7 +103,7 @@ fn increaseVersion(key) { change(key, #{ op: "increment" }) }
 /// Adds to a key atomically and returns the value before.
 ///
 /// `agency_mgr::casValue(key: string, delta: integer) -> integer`
-fn casValue(key, delta) { am::cas_add(agency::current(), key, delta) }
+fn casValue(key, delta) { am::cas_add(servers::agency(), key, delta) }
 
 /// Reserves ids: adds to `Sync/LatestID` and returns the value before.
 ///
@@ -113,7 +113,7 @@ fn uniqId(count) { casValue("Sync/LatestID", count) }
 /// Returns an id that is new in the cluster.
 ///
 /// `agency_mgr::nextUniqueLogId() -> integer`
-fn nextUniqueLogId() { am::next_id(agency::current()) }
+fn nextUniqueLogId() { am::next_id(servers::agency()) }
 
 /// Sends any request to the leader and returns `code`, `message`, `headers` and `body`, whatever the status.
 ///
@@ -122,7 +122,7 @@ fn nextUniqueLogId() { am::next_id(agency::current()) }
 /// Both bodies are text; that of POST reads the whole tree by default.
 fn getAgency(path, method) { getAgency(path, method, ()) }
 fn getAgency(path, method, body) {
-    text_response(agents::request(agency::current(), path, method, request_body(method, body)))
+    text_response(agents::request(servers::agency(), path, method, request_body(method, body)))
 }
 
 /// Like `getAgency`, but asks this agent first.
@@ -130,7 +130,7 @@ fn getAgency(path, method, body) {
 /// `agency_mgr::getAnyAgent(agent: server, path: string, method: string, body?: string) -> Object`
 fn getAnyAgent(agent, path, method) { getAnyAgent(agent, path, method, ()) }
 fn getAnyAgent(agent, path, method, body) {
-    text_response(agents::agent_request(agency::current(), agent.endpoint, path, method, request_body(method, body)))
+    text_response(agents::agent_request(servers::agency(), agent.endpoint, path, method, request_body(method, body)))
 }
 
 /// Dumps all agents to an archive, and returns its path.
@@ -153,14 +153,14 @@ fn getDbServers() { js::map(servers::with_role("dbserver"), "id") }
 /// Returns the reboot id of a server.
 ///
 /// `agency_mgr::getServerRebootId(id: string) -> integer | ()`
-fn getServerRebootId(id) { health::reboot_id(agency::current(), id) }
+fn getServerRebootId(id) { health::reboot_id(servers::agency(), id) }
 
 /// Increments the reboot id of a server and returns the new one.
 ///
 /// `agency_mgr::bumpServerRebootId(id: string) -> integer`
 ///
 /// Errors: `health.unknown_server`.
-fn bumpServerRebootId(id) { health::bump_reboot_id(agency::current(), id) }
+fn bumpServerRebootId(id) { health::bump_reboot_id(servers::agency(), id) }
 
 /// Returns the entry of a server in `Current/DBServers`; undefined if there is none.
 ///
@@ -170,7 +170,7 @@ fn isDBServerInCurrent(id) { getAt("Current/DBServers/" + id) }
 /// Returns whether a server has a health status.
 ///
 /// `agency_mgr::checkServerHealth(id: string, status: string) -> boolean`
-fn checkServerHealth(id, status) { health::status(agency::current(), id) == status }
+fn checkServerHealth(id, status) { health::status(servers::agency(), id) == status }
 
 /// Returns whether the health status of a server is GOOD.
 ///
@@ -212,7 +212,7 @@ fn waitFor(check, tries, onError) {
     let result = js::error("the condition was not checked");
     for round in 0..values::given_or(tries, global::DEFAULT_MAX_TRIES) {
         result = js::invoke(check, manager);
-        if js::identical(result, true) || js::typeof(result) == "undefined" {
+        if js::identical(result, true) || result == () {
             return result;
         }
         if !js::instance_of(result, "Error") {
@@ -221,7 +221,7 @@ fn waitFor(check, tries, onError) {
         time::sleep(wait::pause_of("poll", round));
     }
 
-    if !values::is_given(onError) {
+    if js::is_nil(onError) {
         throw result;
     }
     js::invoke(onError, result);
@@ -233,14 +233,14 @@ fn waitFor(check, tries, onError) {
 ///
 /// Errors: those of `recovery::shards_to_logs`.
 fn getShardsToLogsMapping(database, collectionId) {
-    js::object(recovery::shards_to_logs(agency::current(), database, js::text(collectionId)))
+    js::object(recovery::shards_to_logs(servers::agency(), database, js::text(collectionId)))
 }
 
 /// Returns `shards`, `shardsToLogs`, and the handles of the `logs` in the order of the shards.
 ///
 /// `agency_mgr::getCollectionShardsAndLogs(db: Object, collection: collection) -> Object`
 fn getCollectionShardsAndLogs(db, collection) {
-    let found = recovery::shards_and_logs(agency::current(), db._name(), collection._id);
+    let found = recovery::shards_and_logs(servers::agency(), db._name(), collection._id);
     let logs = found.logs.map(|id| db._replicatedLog(id));
     js::object(#{ shards: found.shards, shardsToLogs: found.shards_to_logs, logs: logs })
 }
@@ -258,7 +258,7 @@ fn bumpTermOfLogsAndWaitForConfirmation(database, collection) {
 ///
 /// `agency_mgr::readReplicatedLogAgency(database: string, logId: any) -> Object`
 fn readReplicatedLogAgency(database, logId) {
-    let parts = logs::read_log(agency::current(), database, js::number(logId));
+    let parts = logs::read_log(servers::agency(), database, js::number(logId));
     js::object(#{ target: js::value(parts.target), plan: js::value(parts.plan), current: js::value(parts.current) })
 }
 
@@ -269,7 +269,7 @@ fn readReplicatedLogAgency(database, logId) {
 /// Errors: an Error if it has no leader; with `nothrow` that is returned.
 fn getReplicatedLogLeaderPlan(database, logId) { getReplicatedLogLeaderPlan(database, logId, ()) }
 fn getReplicatedLogLeaderPlan(database, logId, nothrow) {
-    let leader = logs::try_leader_in_plan(agency::current(), database, js::number(logId));
+    let leader = logs::try_leader_in_plan(servers::agency(), database, js::number(logId));
     if leader != () {
         return js::object(leader);
     }
@@ -284,26 +284,26 @@ fn getReplicatedLogLeaderPlan(database, logId, nothrow) {
 ///
 /// Errors: `log.not_found`.
 fn getReplicatedLogLeaderTarget(database, logId) {
-    logs::leader_in_target(agency::current(), database, js::number(logId))
+    logs::leader_in_target(servers::agency(), database, js::number(logId))
 }
 
 /// Returns a check for `waitFor`: the participants work in a term, and the leader is established.
 ///
-/// `agency_mgr::replicatedLogIsReady(database: string, logId: any, term: integer, participants: List, leader?: string)
-/// -> function`
+/// `agency_mgr::replicatedLogIsReady(database, logId, term: integer, participants: List, leader?: string) -> function`
 fn replicatedLogIsReady(database, logId, term, participants) {
     replicatedLogIsReady(database, logId, term, participants, ())
 }
 fn replicatedLogIsReady(database, logId, term, participants, leader) {
-    check_of(predicates::ready_pred(agency::current(), database, js::number(logId), term, js::plain(participants), leader))
+    let id = js::number(logId);
+    check_of(predicates::ready_pred(servers::agency(), database, id, term, js::plain(participants), leader))
 }
 
 /// Returns a check for `waitFor`: a leader is established in a term, or in the planned one if that is undefined.
 ///
-/// `agency_mgr::replicatedLogLeaderEstablished(database: string, logId: any, term: any, participants: List) ->
-/// function`
+/// `agency_mgr::replicatedLogLeaderEstablished(database, logId, term: any, participants: List) -> function`
 fn replicatedLogLeaderEstablished(database, logId, term, participants) {
-    check_of(predicates::established_pred(agency::current(), database, js::number(logId), term, js::plain(participants)))
+    let id = js::number(logId);
+    check_of(predicates::established_pred(servers::agency(), database, id, term, js::plain(participants)))
 }
 
 /// Creates a log on so many DB-servers, 3 by default, and waits for its leader.
@@ -317,8 +317,7 @@ fn createReplicatedLog(database, config, count) { create_log(database, config, #
 
 /// Like `createReplicatedLog`, on the given servers, of which only the leader has to respond.
 ///
-/// `agency_mgr::createReplicatedLogInTarget(database: string, config: Object, count?: integer, participants?: List) ->
-/// Object`
+/// `agency_mgr::createReplicatedLogInTarget(database, config: Object, count?: integer, participants?: List) -> Object`
 fn createReplicatedLogInTarget(database, config) { createReplicatedLogInTarget(database, config, (), ()) }
 fn createReplicatedLogInTarget(database, config, count) { createReplicatedLogInTarget(database, config, count, ()) }
 fn createReplicatedLogInTarget(database, config, count, participants) {
@@ -327,8 +326,7 @@ fn createReplicatedLogInTarget(database, config, count, participants) {
 
 /// Like `createReplicatedLog`, with a type of state machine.
 ///
-/// `agency_mgr::createReplicatedLogWithState(database: string, config: Object, type: string, count?: integer) ->
-/// Object`
+/// `agency_mgr::createReplicatedLogWithState(database, config: Object, type: string, count?: integer) -> Object`
 fn createReplicatedLogWithState(database, config, type) { createReplicatedLogWithState(database, config, type, ()) }
 fn createReplicatedLogWithState(database, config, type, count) {
     create_log(database, config, #{ replication_factor: count, state_type: type })
@@ -339,86 +337,86 @@ fn createReplicatedLogWithState(database, config, type, count) {
 /// `agency_mgr::createReplicatedLogPlanOnly(database: string, config: Object, count?: integer) -> Object`
 fn createReplicatedLogPlanOnly(database, config) { createReplicatedLogPlanOnly(database, config, ()) }
 fn createReplicatedLogPlanOnly(database, config, count) {
-    js::object(logs::create_plan_only(servers::manager(), database, values::data(config), #{ replication_factor: count }))
+    let options = #{ replication_factor: count };
+    js::object(logs::create_plan_only(servers::manager(), database, values::data(config), options))
 }
 
 /// Replaces the Target of a log.
 ///
 /// `agency_mgr::replicatedLogSetTarget(database: string, logId: any, spec: Object) -> ()`
 fn replicatedLogSetTarget(database, logId, spec) {
-    edits::set_target(agency::current(), database, js::number(logId), values::data(spec));
+    edits::set_target(servers::agency(), database, js::number(logId), values::data(spec));
 }
 
 /// Replaces the Plan of a log.
 ///
 /// `agency_mgr::replicatedLogSetPlan(database: string, logId: any, spec: Object) -> ()`
 fn replicatedLogSetPlan(database, logId, spec) {
-    edits::set_plan(agency::current(), database, js::number(logId), values::data(spec));
+    edits::set_plan(servers::agency(), database, js::number(logId), values::data(spec));
 }
 
 /// Deletes the Target of a log.
 ///
 /// `agency_mgr::replicatedLogDeleteTarget(database: string, logId: any) -> ()`
-fn replicatedLogDeleteTarget(database, logId) { logs::delete_target(agency::current(), database, js::number(logId)); }
+fn replicatedLogDeleteTarget(database, logId) { logs::delete_target(servers::agency(), database, js::number(logId)); }
 
 /// Deletes the Plan of a log.
 ///
 /// `agency_mgr::replicatedLogDeletePlan(database: string, logId: any) -> ()`
-fn replicatedLogDeletePlan(database, logId) { logs::delete_plan(agency::current(), database, js::number(logId)); }
+fn replicatedLogDeletePlan(database, logId) { logs::delete_plan(servers::agency(), database, js::number(logId)); }
 
 /// Sets the number of the term in the Plan of a log.
 ///
 /// `agency_mgr::replicatedLogSetPlanTerm(database: string, logId: any, term: integer) -> ()`
 fn replicatedLogSetPlanTerm(database, logId, term) {
-    edits::set_plan_term(agency::current(), database, js::number(logId), term);
+    edits::set_plan_term(servers::agency(), database, js::number(logId), term);
 }
 
 /// Replaces `currentTerm` in the Plan of a log.
 ///
 /// `agency_mgr::replicatedLogSetPlanTermConfig(database: string, logId: any, term: Object) -> ()`
 fn replicatedLogSetPlanTermConfig(database, logId, term) {
-    edits::set_plan_term_spec(agency::current(), database, js::number(logId), values::data(term));
+    edits::set_plan_term_spec(servers::agency(), database, js::number(logId), values::data(term));
 }
 
 /// Replaces `participantsConfig` in the Plan of a log.
 ///
 /// `agency_mgr::replicatedLogSetPlanParticipantsConfig(database: string, logId: any, config: Object) -> ()`
 fn replicatedLogSetPlanParticipantsConfig(database, logId, config) {
-    edits::set_plan_participants_config(agency::current(), database, js::number(logId), values::data(config));
+    edits::set_plan_participants_config(servers::agency(), database, js::number(logId), values::data(config));
 }
 
 /// Replaces `participants` in the Target of a log.
 ///
 /// `agency_mgr::replicatedLogSetTargetParticipantsConfig(database: string, logId: any, participants: Object) -> ()`
 fn replicatedLogSetTargetParticipantsConfig(database, logId, participants) {
-    edits::set_target_participants(agency::current(), database, js::number(logId), values::data(participants));
+    edits::set_target_participants(servers::agency(), database, js::number(logId), values::data(participants));
 }
 
 /// Sets the flags of participants in the Target of a log; null removes a participant.
 ///
 /// `agency_mgr::replicatedLogUpdateTargetParticipants(database: string, logId: any, changes: Object) -> ()`
 fn replicatedLogUpdateTargetParticipants(database, logId, changes) {
-    edits::update_target_participants(agency::current(), database, js::number(logId), values::data(changes));
+    edits::update_target_participants(servers::agency(), database, js::number(logId), values::data(changes));
 }
 
 /// Like `replicatedLogUpdateTargetParticipants`, in the Plan; returns the new generation.
 ///
-/// `agency_mgr::replicatedLogUpdatePlanParticipantsConfigParticipants(database: string, logId: any, changes: Object) ->
-/// integer`
+/// `agency_mgr::replicatedLogUpdatePlanParticipantsConfigParticipants(database, logId, changes: Object) -> integer`
 fn replicatedLogUpdatePlanParticipantsConfigParticipants(database, logId, changes) {
-    edits::update_plan_participants(agency::current(), database, js::number(logId), values::data(changes))
+    edits::update_plan_participants(servers::agency(), database, js::number(logId), values::data(changes))
 }
 
 /// Starts a term without a leader in the Plan of a log.
 ///
 /// `agency_mgr::triggerLeaderElection(database: string, logId: any) -> ()`
-fn triggerLeaderElection(database, logId) { edits::trigger_election(agency::current(), database, js::number(logId)); }
+fn triggerLeaderElection(database, logId) { edits::trigger_election(servers::agency(), database, js::number(logId)); }
 
 /// Creates a job that changes leader and participants of a log, and returns its id.
 ///
 /// `agency_mgr::createReconfigureJob(database: string, logId: any, operations: List) -> integer`
 fn createReconfigureJob(database, logId, operations) {
-    jobs::create_reconfigure(agency::current(), database, js::number(logId), values::data(operations))
+    jobs::create_reconfigure(servers::agency(), database, js::number(logId), values::data(operations))
 }
 
 /// Returns the default flags by server.
@@ -440,7 +438,7 @@ fn createParticipantsConfig(generation, config, participants) {
 /// Errors: `log.bad_spec` for a leader that is not a participant.
 fn createTermSpecification(term, participants) { createTermSpecification(term, participants, ()) }
 fn createTermSpecification(term, participants, leader) {
-    js::object(parts::term_spec(agency::current(), term, js::plain(participants), leader))
+    js::object(parts::term_spec(servers::agency(), term, js::plain(participants), leader))
 }
 
 private fn change(key, operation) {

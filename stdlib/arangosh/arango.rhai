@@ -110,8 +110,7 @@ fn PUT_RAW(path, body, headers) { requests::raw("PUT", path, body, headers) }
 
 /// Makes another server the current one; without a user and a JWT secret the credentials stay the same.
 ///
-/// `arango::reconnect(endpoint: string, database?: string, user?: string, password?: string, warn?: boolean, secret?:
-/// string) -> boolean`
+/// `arango::reconnect(endpoint, database?, user?, password?, warn?: boolean, secret?: string) -> boolean`
 ///
 /// Errors: an ArangoError (10) if the server does not respond or rejects the credentials; nothing has changed then.
 fn reconnect(endpoint) { reconnect(endpoint, (), (), (), (), ()) }
@@ -123,7 +122,7 @@ fn reconnect(endpoint, database, user, password, warn, secret) {
     let options = #{ database: values::given_or(database, "_system"), warn: js::truthy(warn ?? true) };
     if js::truthy(secret) {
         options.jwt_secret = secret;
-    } else if values::is_given(user) {
+    } else if !js::is_nil(user) {
         options += #{ username: user, password: values::given_or(password, "") };
     } else {
         options.keep_credentials = true;
@@ -141,10 +140,10 @@ fn isConnected() { arango::is_connected() }
 /// `arango::connectedUser() -> string`
 fn connectedUser() { arango::user() }
 
-/// Returns the endpoint of the server.
+/// Returns the endpoint of the server, with the scheme `tcp` or `ssl` as servers and `instanceManager` have it.
 ///
 /// `arango::getEndpoint() -> string`
-fn getEndpoint() { arango::endpoint() }
+fn getEndpoint() { js::replace(arango::endpoint(), js::regex(`^http\+`), "") }
 
 /// Returns the name of the current database.
 ///

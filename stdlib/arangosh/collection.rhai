@@ -5,13 +5,19 @@
 //!
 //! ```rhai
 //! import "arangosh/db" as db;
-//! let shard_names = |name| db::_collection(name).shards();
+//! let orders = db::_create("orders", #{ numberOfShards: 2 });
+//! assert_eq(orders.properties().numberOfShards, 2);
+//! orders.drop();
 //! ```
 
 import "arangosh/support/requests" as requests;
 import "arangosh/support/values" as values;
 
 export const isArangoCollection = true;
+
+// Each handle has its own.
+export const _id = ();
+export const _dbName = ();
 
 const CHANGEABLE_PROPERTIES = [
     "cacheEnabled", "computedValues", "minReplicationFactor", "replicationFactor", "schema", "waitForSync",
@@ -58,7 +64,7 @@ fn toString() {
 /// As in arangosh, only the properties that can change are sent, so an earlier result may be passed.
 fn properties() { this.properties(()) }
 fn properties(changes) {
-    let all = if values::is_given(changes) {
+    let all = if !js::is_nil(changes) {
         send(this, "PUT", "/properties", js::pick(changes, global::CHANGEABLE_PROPERTIES))
     } else {
         send(this, "GET", "/properties")

@@ -12,6 +12,8 @@
 import "arangosh/support/requests" as requests;
 import "arangosh/support/values" as values;
 
+export const _connection = js::require("arangosh/arango");
+
 const DOCUMENT_TYPE = 2;
 const EDGE_TYPE = 3;
 
@@ -45,10 +47,10 @@ fn _createDatabase(name, options, users) {
 /// `db::_dropDatabase(name: string) -> boolean`
 fn _dropDatabase(name) { requests::send("DELETE", "/_api/database/" + values::encoded(name)).result }
 
-/// Lists the names of the databases.
+/// Lists the names of the databases, whichever is the current one.
 ///
 /// `db::_databases() -> List`
-fn _databases() { requests::send("GET", "/_api/database").result }
+fn _databases() { requests::send("GET", "/_db/_system/_api/database").result }
 
 /// Returns the properties of the current database.
 ///
@@ -117,12 +119,12 @@ fn _create(name) { _create(name, (), (), ()) }
 fn _create(name, properties) { _create(name, properties, (), ()) }
 fn _create(name, properties, type) { _create(name, properties, type, ()) }
 fn _create(name, properties, type, options) {
-    if values::is_given(type) && js::typeof(type) == "object" {
+    if !js::is_nil(type) && js::typeof(type) == "object" {
         return _create(name, properties, (), type);
     }
 
     let body = js::assign(js::object(#{ name: name }), properties, #{ name: name });
-    if values::is_given(type) {
+    if !js::is_nil(type) {
         body.type = type_number(type);
     }
 

@@ -236,8 +236,7 @@ fn zipFile(archive, directory, names, password) {
 
 /// Unpacks a zip archive into a directory.
 ///
-/// `fs::unzipFile(archive: string, directory: string, skipPaths?: boolean, overwrite?: boolean, password?: string) ->
-/// boolean`
+/// `fs::unzipFile(archive, directory, skipPaths?: boolean, overwrite?: boolean, password?: string) -> boolean`
 fn unzipFile(archive, directory) { unzipFile(archive, directory, (), (), ()) }
 fn unzipFile(archive, directory, skipPaths) { unzipFile(archive, directory, skipPaths, (), ()) }
 fn unzipFile(archive, directory, skipPaths, overwrite) { unzipFile(archive, directory, skipPaths, overwrite, ()) }

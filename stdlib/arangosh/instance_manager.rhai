@@ -12,7 +12,6 @@
 import "arangosh/support/fail_points" as fail_points;
 import "arangosh/support/requests" as requests;
 import "arangosh/support/servers" as servers;
-import "arangosh/support/values" as values;
 import "instance_manager" as instances;
 import "jobs" as jobs;
 import "recovery" as recovery;
@@ -115,7 +114,7 @@ fn stopServerWaitFailed(server) {
 /// Errors: `wait.timeout`.
 fn continueServerWaitOk() { continueServerWaitOk(()) }
 fn continueServerWaitOk(server) {
-    let instance = if values::is_given(server) { servers::instance_of(server) } else { () };
+    let instance = if js::is_nil(server) { () } else { servers::instance_of(server) };
     if instance?.state != "running" {
         instances::resume_and_wait_healthy(servers::current(), instance);
     }

@@ -150,10 +150,14 @@ fn download(url, body, options, file) {
         native.body = body;
     }
 
-    if values::is_given(file) && method.to_upper() != "GET" {
+    if !js::is_nil(file) && method.to_upper() != "GET" {
         throw errors::of_kind("argument.invalid", `only GET can download to a file, not ${method}`);
     }
-    let response = if values::is_given(file) { http::download(url, file, native) } else { http::request(method, url, native) };
+    let response = if js::is_nil(file) {
+        http::request(method, url, native)
+    } else {
+        http::download(url, file, native)
+    };
 
     let result = js::pick(response, ["code", "message", "headers"]);
     if response.body != () && (native.body_on_error || response.code in 200..300) {
@@ -226,8 +230,7 @@ fn executeExternal(program, words, usePipes, variables) {
 
 /// Runs a program until it ends or the time is up, and returns its status like `statusExternal`.
 ///
-/// `internal::executeExternalAndWait(program: string, words?: List, usePipes?: boolean, milliseconds?: number,
-/// variables?: List) -> Object`
+/// `internal::executeExternalAndWait(program: string, words?, usePipes?, milliseconds?, variables?) -> Object`
 ///
 /// Errors: those of `process::start`.
 fn executeExternalAndWait(program) { executeExternalAndWait(program, (), (), (), ()) }
@@ -289,7 +292,10 @@ fn continueExternal(pid) {
 
 /// Scripts pass a number, or the result of `executeExternal`.
 private fn pid_of(process) {
-    if values::is_given(process) && js::typeof(process) == "object" { process.pid } else { js::number(process) }
+    if js::is_nil(process) {
+        throw js::error("there is no pid: the process has ended, or is known by its endpoint only", "TypeError");
+    }
+    if js::typeof(process) == "object" { process.pid } else { js::number(process) }
 }
 
 private fn child_options(use_pipes, variables) {

@@ -6,3 +6,9 @@
 //! ```
 
 export const assertions = js::builtin("assertions");
+
+/// Makes the assertions members of an object; by default global variables.
+///
+/// `js_unity::attachAssertions(scope?: Object) -> ()`
+fn attachAssertions() { attachAssertions(js::globals()) }
+fn attachAssertions(scope) { js::assign(scope, js::builtin("assertions")); }

@@ -5,7 +5,10 @@
 //!
 //! ```rhai
 //! import "arangosh/db" as db;
-//! let last_entry = |id| db::_replicatedLog(id).tail(1)[0];
+//! db::_createDatabase("ledger", #{ replicationVersion: "2" });
+//! db::_useDatabase("ledger");
+//! let log = db::_createReplicatedLog(#{ config: #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false } });
+//! assert_eq(log.at(log.insert(#{ coins: 3 }).index).payload.coins, 3);
 //! ```
 
 import "arangosh/support/requests" as requests;

@@ -11,7 +11,9 @@ import "arangosh/support/values" as values;
 // Options that `internal.download` has under the same names.
 const DOWNLOAD_OPTIONS = ["maxRedirects", "returnBodyOnError", "timeout", "verifyCertificates", "verifyDepth"];
 
-const OWN_OPTIONS = ["auth", "body", "encoding", "followRedirect", "form", "headers", "json", "method", "qs", "uri", "url"];
+const OWN_OPTIONS = [
+    "auth", "body", "encoding", "followRedirect", "form", "headers", "json", "method", "qs", "uri", "url",
+];
 
 const MAX_REDIRECTS = 10;
 
@@ -48,7 +50,7 @@ fn request(options) {
         followRedirects: given.followRedirect,
         headers: content.headers + values::headers(given.headers),
         maxRedirects: given.maxRedirects ?? global::MAX_REDIRECTS,
-        returnBodyAsBuffer: js::identical(options.encoding, js::NULL),
+        returnBodyAsBuffer: js::is_null(options.encoding),
     });
     let native = downloads::native_options(download) + #{ body: content.body };
 

@@ -146,7 +146,7 @@ private fn parse_range(range) {
     let alternatives = [];
     for text in js::text(range).split("||") {
         let text = js::replace(text, js::regex(`([<>=~^])\s+`, "g"), "$1");
-        let words = text.split();
+        let words = text.split().filter(|word| word != "");
         if words.len() == 3 && words[1] == "-" {
             words = [">=" + words[0], "<=" + words[2]];
         }

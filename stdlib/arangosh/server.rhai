@@ -13,6 +13,18 @@ import "arangosh/support/requests" as requests;
 import "arangosh/support/servers" as servers;
 import "arangosh/support/values" as values;
 
+// Each handle has its own.
+export const endpoint = ();
+export const id = ();
+export const instanceRole = ();
+export const name = ();
+export const port = ();
+export const url = ();
+
+const DESCRIBED_MEMBERS = [
+    "name", "instanceRole", "id", "shortName", "url", "endpoint", "port", "pid", "suspended", "exitStatus",
+];
+
 /// The name in the cluster, such as `DBServer0001`; undefined for agents.
 ///
 /// `server.get_shortName() -> string | ()`
@@ -64,7 +76,7 @@ fn get_logFile() { values::or_null(servers::instance_of(this).log_file) }
 /// `server.getStructure() -> Object`
 fn getStructure() {
     let structure = js::object();
-    for name in ["name", "instanceRole", "id", "shortName", "url", "endpoint", "port", "pid", "suspended", "exitStatus"] {
+    for name in global::DESCRIBED_MEMBERS {
         structure[name] = this[name];
     }
     structure

@@ -8,6 +8,7 @@
 
 import "agency_manager" as am;
 import "arangosh/agency_mgr" as agencyMgr;
+import "arangosh/support/servers" as servers;
 
 /// Reads a key and returns the tree from the root; a JWT replaces the credentials of the run.
 ///
@@ -18,7 +19,7 @@ fn get(key, token) {
         return agencyMgr::get(key);
     }
 
-    let manager = am::connect(agency::current().endpoints(), #{ jwt_token: token, learn_leaders: true });
+    let manager = am::connect(servers::agency().endpoints(), #{ jwt_token: token, learn_leaders: true });
     js::value(am::get_tree(manager, key))
 }
 

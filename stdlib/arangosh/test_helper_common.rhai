@@ -125,7 +125,7 @@ fn getCoordinatorEndpoints() { getEndpoints("coordinator") }
 /// Returns a number that is new in the cluster.
 ///
 /// `test_helper_common::uniqid() -> integer`
-fn uniqid() { am::next_id(agency::current()) }
+fn uniqid() { am::next_id(servers::agency()) }
 
 /// Returns whether this program was built with a property: "arm" may be true; "asan", "coverage" and others are not.
 ///
@@ -167,8 +167,8 @@ fn findCollectionServers(database, name, version) {
         return shards[shard];
     }
 
-    let id = recovery::shards_to_logs(agency::current(), database, name)[shard];
-    let plan = am::get_at(agency::current(), `Plan/ReplicatedLogs/${database}/${id}`);
+    let id = recovery::shards_to_logs(servers::agency(), database, name)[shard];
+    let plan = am::get_at(servers::agency(), `Plan/ReplicatedLogs/${database}/${id}`);
     let leader = plan.currentTerm?.leader?.serverId;
     js::sort_by(plan.participantsConfig.participants.keys(), |server| if server == leader { 0 } else { 1 })
 }
@@ -243,7 +243,7 @@ fn getAllMetricsFromEndpoints(roles) {
 fn getCompleteMetricsValues(names) { getCompleteMetricsValues(names, ()) }
 fn getCompleteMetricsValues(names, roles) {
     let texts = getAllMetricsFromEndpoints(roles);
-    if type_of(names) == "string" { sum_of_samples(texts, names) } else { js::map(names, |name| sum_of_samples(texts, name)) }
+    if js::is_list(names) { js::map(names, |name| sum_of_samples(texts, name)) } else { sum_of_samples(texts, names) }
 }
 
 /// Returns the checksum of a server's copy of a shard of the current database.
@@ -272,13 +272,13 @@ fn waitForEstimatorSync() { connection::GET("/_admin/wal/wait_for_estimator_sync
 
 /// Like `arango.reconnect`, with up to six tries.
 ///
-/// `test_helper_common::reconnectRetry(endpoint: string, database?: string, user?: string, password?: string) ->
-/// boolean`
+/// `test_helper_common::reconnectRetry(endpoint: string, database?, user?, password?) -> boolean`
 fn reconnectRetry(endpoint) { reconnectRetry(endpoint, (), (), ()) }
 fn reconnectRetry(endpoint, database) { reconnectRetry(endpoint, database, (), ()) }
 fn reconnectRetry(endpoint, database, user) { reconnectRetry(endpoint, database, user, ()) }
 fn reconnectRetry(endpoint, database, user, password) {
-    let options = #{ max_tries: global::RECONNECT_TRIES, policy: "removal", kinds: ["arango.unreachable", "arango.timeout"] };
+    let kinds = ["arango.unreachable", "arango.timeout"];
+    let options = #{ max_tries: global::RECONNECT_TRIES, policy: "removal", kinds: kinds };
     wait::retry(|| connection::reconnect(endpoint, database, user, password, false), options)
 }
 

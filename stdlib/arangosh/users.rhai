@@ -5,10 +5,9 @@
 //!
 //! ```rhai
 //! import "arangosh/users" as users;
-//! let add_reader = |name, password| {
-//!     users::save(name, password);
-//!     users::grantDatabase(name, "shop", "ro");
-//! };
+//! users::save("clerk", "secret");
+//! users::grantDatabase("clerk", "_system", "ro");
+//! assert_eq(users::permission("clerk", "_system"), "ro");
 //! ```
 
 import "arangosh/support/requests" as requests;
@@ -130,7 +129,7 @@ private fn path_of(user) { "/_api/user/" + values::encoded(user) }
 private fn grant_path(user, database, collection) {
     let path = path_of(user) + "/database";
     for name in [database, collection] {
-        if !values::is_given(name) {
+        if js::is_nil(name) {
             break;
         }
         path += "/" + values::encoded(name);

@@ -14,6 +14,6 @@ import "arangosh/support/values" as values;
 fn flush() { flush((), ()) }
 fn flush(waitForSync) { flush(waitForSync, ()) }
 fn flush(waitForSync, waitForCollector) {
-    let query = values::query(#{ waitForSync: js::truthy(waitForSync), waitForCollector: js::truthy(waitForCollector) });
-    requests::raw("PUT", "/_admin/wal/flush" + query, (), ());
+    let flags = #{ waitForSync: js::truthy(waitForSync), waitForCollector: js::truthy(waitForCollector) };
+    requests::raw("PUT", "/_admin/wal/flush" + values::query(flags), (), ());
 }

@@ -2,12 +2,11 @@
 //!
 //! ```rhai
 //! import "arangosh/support/environment" as environment;
-//! environment::variables().COLOUR = "green";
+//! let variables = environment::variables();
+//! variables.COLOUR = "green";
 //! environment::apply();
 //! assert_eq(env::get("COLOUR"), "green");
 //! ```
-
-import "arangosh/support/servers" as servers;
 
 const STATE = js::object();
 
@@ -17,10 +16,7 @@ const STATE = js::object();
 fn variables() {
     let state = global::STATE;
     if !("variables" in state) {
-        // describing the cluster starts it, so this waits until a script asks
-        let defaults = js::class("Environment", #{ "get INSTANCEINFO": || js::stringify(servers::structure()) });
-        let variables = if env::has("INSTANCEINFO") { js::object() } else { js::construct(defaults) };
-        state.variables = js::assign(variables, env::all());
+        state.variables = js::assign(js::create(js::require("arangosh/env")), env::all());
     }
     state.variables
 }
@@ -30,12 +26,13 @@ fn variables() {
 /// `environment::apply() -> ()`
 fn apply() {
     let variables = variables();
+    let names = js::keys(variables);
     for name in env::all().keys() {
-        if !variables.hasOwnProperty(name) {
+        if !js::includes(names, name) {
             env::remove(name);
         }
     }
-    for name in js::keys(variables) {
+    for name in names {
         env::set(name, js::text(variables[name]));
     }
 }

@@ -56,7 +56,7 @@ fn body_of(response) { response.parsedBody ?? response.body ?? js::omit(response
 ///
 /// Errors: an ArangoError if `error` is true, or if there is no result.
 fn checked(result) {
-    if !values::is_given(result) {
+    if js::is_nil(result) {
         throw js::arango_error(#{ errorNum: errors::INTERNAL, errorMessage: "the request has no result" });
     }
 
@@ -69,7 +69,7 @@ fn checked(result) {
         throw js::arango_error(if has_error_body { result.parsedBody } else { result });
     }
 
-    result.remove("error");
+    js::delete(result, "error");
     result
 }
 

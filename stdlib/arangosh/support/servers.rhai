@@ -5,22 +5,23 @@
 //! assert(servers::with_role("agent")[0].isAgent());
 //! ```
 
-import "arangosh/support/values" as values;
+import "arangosh/support/requests" as requests;
 
 // Scripts store members of their own in a handle, so there is only one for each server.
 const HANDLES = js::object();
 
-// Has `cluster` once a cluster was adopted, because the run has only endpoints.
+// The `cluster` and `agency` behind the endpoint of a run that has no cluster of its own.
 const ADOPTED = js::object();
 
-/// Returns the cluster of the run; for a run with only an endpoint, the cluster behind that.
+/// Returns the cluster of the run, and its agency, as the manager that `agency_manager` and its kin take.
 ///
-/// `servers::current() -> Cluster`
+/// `servers::manager() -> map`
 ///
-/// Errors: `cluster.start`; those of the agency.
-fn current() {
+/// For a run with only an endpoint, it is the cluster behind that.
+/// Errors: `cluster.start`; those of the server at the endpoint.
+fn manager() {
     try {
-        return cluster::current();
+        return #{ cluster: cluster::current(), agency: agency::current() };
     } catch (error) {
         if errors::normalize(error).kind != "cluster.not_ours" {
             throw error;
@@ -28,16 +29,21 @@ fn current() {
     }
 
     let adopted = global::ADOPTED;
-    if !("cluster" in adopted) {
-        adopted.cluster = cluster::adopt(discover());
+    if js::is_empty(adopted) {
+        js::assign(adopted, adopt());
     }
-    adopted.cluster
+    #{ cluster: adopted.cluster, agency: adopted.agency }
 }
 
-/// Returns the manager that `agency_manager` and its kin take.
+/// Returns the cluster of `manager`.
 ///
-/// `servers::manager() -> map`
-fn manager() { #{ agency: agency::current(), cluster: current() } }
+/// `servers::current() -> Cluster`
+fn current() { manager().cluster }
+
+/// Returns the agency of `manager`.
+///
+/// `servers::agency() -> Agency`
+fn agency() { manager().agency }
 
 /// Lists the servers with a role, or all: agents, DB-servers, coordinators.
 ///
@@ -125,22 +131,27 @@ fn structure() {
     })
 }
 
-/// The servers by role, as `cluster::adopt` takes them: those of INSTANCEINFO, or else those that the agency knows.
-private fn discover() {
+/// Adopts the cluster of the agent or coordinator that the run is connected to.
+private fn adopt() {
+    let is_agent = arango::role() == "AGENT";
     let found = #{ agents: [], dbservers: [], coordinators: [] };
-    if env::has("INSTANCEINFO") {
-        for server in json::parse(env::get("INSTANCEINFO")).arangods {
-            found[server.instanceRole + "s"].push(#{ endpoint: server.endpoint, id: server.id, name: server.name });
-        }
-        return found;
-    }
+    let health = if is_agent {
+        found.agents = agency::current().agents().map(|agent| #{ endpoint: agent.endpoint, id: agent.id });
+        agency::current().get("Supervision/Health") ?? #{}
+    } else {
+        js::plain(requests::send("GET", "/_admin/cluster/health").Health)
+    };
 
-    let agency = agency::current();
-    found.agents = agency.agents().map(|agent| #{ endpoint: agent.endpoint, id: agent.id });
-    let health = agency.get("Supervision/Health") ?? #{};
     for id in health.keys() {
-        let group = if id.starts_with("CRDN-") { "coordinators" } else { "dbservers" };
+        let group = switch id.split("-")[0] {
+            "AGNT" => "agents",
+            "CRDN" => "coordinators",
+            _ => "dbservers",
+        };
         found[group].push(#{ endpoint: health[id].Endpoint, id: id });
     }
-    found
+
+    // only the run's own client has its credentials
+    let cluster = cluster::adopt(found);
+    #{ cluster: cluster, agency: if is_agent { agency::current() } else { cluster::agency(cluster) } }
 }

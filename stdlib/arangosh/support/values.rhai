@@ -5,15 +5,10 @@
 //! assert_eq(values::given_or(js::NULL, 5), 5);
 //! ```
 
-/// Returns whether a value is neither undefined nor null.
-///
-/// `values::is_given(value: any) -> boolean`
-fn is_given(value) { js::typeof(value) != "undefined" && !js::identical(value, js::NULL) }
-
 /// Returns a value, or a default in place of undefined and null.
 ///
 /// `values::given_or(value: any, fallback: any) -> any`
-fn given_or(value, fallback) { if is_given(value) { value } else { fallback } }
+fn given_or(value, fallback) { if js::is_nil(value) { fallback } else { value } }
 
 /// Converts a result of a built-in function, in which `()` stands for null.
 ///
@@ -23,7 +18,7 @@ fn or_null(value) { js::value(value) ?? js::NULL }
 /// Returns the JSON form of a value as maps and arrays; undefined members are omitted.
 ///
 /// `values::data(value: any) -> any`
-fn data(value) { if is_given(value) { json::parse(js::stringify(value)) } else { () } }
+fn data(value) { if js::is_nil(value) { () } else { json::parse(js::stringify(value)) } }
 
 /// Returns the members of an optional object that are neither undefined nor null.
 ///
@@ -31,7 +26,7 @@ fn data(value) { if is_given(value) { json::parse(js::stringify(value)) } else {
 fn members(object) {
     let members = #{};
     for name in js::keys(given_or(object, #{})) {
-        if is_given(object[name]) {
+        if !js::is_nil(object[name]) {
             members[name] = object[name];
         }
     }
@@ -81,8 +76,11 @@ fn headers(object) {
 ///
 /// `values::query(parameters: any) -> string`
 fn query(parameters) {
-    let texts = texts(parameters);
-    let pairs = texts.keys().map(|name| `${encoded(name)}=${encoded(texts[name])}`);
+    let given = texts(parameters);
+    let pairs = [];
+    for name in given.keys() {
+        pairs.push(`${encoded(name)}=${encoded(given[name])}`);
+    }
     if pairs.is_empty() { "" } else { "?" + pairs.join("&") }
 }
 

@@ -1,0 +1,22 @@
+//! The prototype of `process.env`, whose own members are the environment variables.
+//!
+//! ```rhai
+//! import "arangosh/process" as node_process;
+//! let variables = node_process::get_env();
+//! variables.RETRIES = 3;
+//! assert_eq(variables.RETRIES, "3");
+//! ```
+
+import "arangosh/support/servers" as servers;
+
+/// Returns the default of a variable: `INSTANCEINFO` describes the cluster of the run, which is started for that.
+///
+/// `env::member(name: string) -> string | ()`
+fn member(name) {
+    if name == "INSTANCEINFO" { js::stringify(servers::structure()) } else { () }
+}
+
+/// Returns what is stored when a script assigns a value: the environment has only strings.
+///
+/// `env::assigned(value: any) -> string`
+fn assigned(value) { js::text(value) }
