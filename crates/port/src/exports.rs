@@ -2,8 +2,9 @@
 //!
 //! Most modules assign each export once, at the top level. These assignments become declarations, so that the file is
 //! a module of Rhai, which others `import`. All other modules keep CommonJS's objects, and others `js::require` them.
+//! The choice must not depend on the files that use a module: they may be translated another day.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::HashSet;
 
 use crate::TranslateError;
 use crate::names::export_name;
@@ -16,8 +17,8 @@ pub(crate) const LOAD_FUNCTION: &str = "run";
 
 #[derive(Debug, Clone)]
 pub(crate) enum Exports {
-    /// The name of each export, with that of its declaration.
-    Declared(BTreeMap<String, String>),
+    /// The name of each export, with that of its declaration; in the order of the assignments.
+    Declared(Vec<(String, String)>),
     /// The file uses `module.exports` as an object.
     Object,
 }
@@ -29,7 +30,11 @@ impl Exports {
             Self::Declared(names) => Some(names),
             Self::Object => None,
         };
-        declared.into_iter().flatten().filter(move |(_, other)| *other == local).map(|(name, _)| name.as_str())
+        declared
+            .into_iter()
+            .flatten()
+            .filter(move |(_, other)| other == local)
+            .map(|(name, _)| name.as_str())
     }
 
     pub(crate) fn is_module(&self) -> bool {
@@ -37,16 +42,33 @@ impl Exports {
     }
 }
 
-/// Rewrites the exports of a file. `is_in_cycle`: other modules may use it before it has run to its end.
-pub(crate) fn rewrite(source: Source, is_in_cycle: bool) -> Result<(Source, Exports), TranslateError> {
-    let scopes = Scopes::of(&source.program);
-    let mut rewriter = Rewriter { scopes: &scopes, names: BTreeMap::new(), edits: Vec::new(), seen: HashSet::new() };
+/// How the files that a module needs use that module in turn, before it may have run to its end.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Cycle {
+    None,
+    UsedByFunctions,
+    UsedWhileLoading,
+}
 
-    let (edits, exports) = match rewriter.declare_all(&source.program.body, is_in_cycle) {
+/// Rewrites the exports of a file.
+pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports), TranslateError> {
+    let scopes = Scopes::of(&source.program);
+    let mut rewriter =
+        Rewriter { scopes: &scopes, names: Vec::new(), edits: Vec::new(), seen: HashSet::new() };
+
+    let (edits, exports) = match rewriter.declare_all(&source.program.body, cycle) {
         Some(()) => (rewriter.edits, Exports::Declared(rewriter.names)),
         None => {
-            let first = source.program.body.first().filter(|_| scopes.globals.contains_key("exports"));
-            let declaration = first.map(|first| (at(first.span.start), "var exports = module.exports; ".to_owned()));
+            // the first use of `module` tells `js::require` to ignore the functions of the file
+            let is_needed = scopes.globals.contains_key("exports") || cycle != Cycle::None;
+            let name = if scopes.bindings_named("exports").any(|binding| binding.function == FILE) {
+                ""
+            } else {
+                "var exports = "
+            };
+            let first = source.program.body.first().filter(|_| is_needed);
+            let declaration =
+                first.map(|first| (at(first.span.start), format!("{name}module.exports; ")));
             (declaration.into_iter().collect(), Exports::Object)
         }
     };
@@ -61,7 +83,9 @@ pub(crate) fn as_function(text: &str) -> Result<Source, TranslateError> {
 
     let start = body.first().map_or(source.text.len(), |first| first.span.start);
     let mut edits = vec![(at(start), format!("exports.{LOAD_FUNCTION} = function () {{ "))];
-    if let Some(last @ Stmt { kind: StmtKind::Expr(_), .. }) = body.iter().rfind(|stmt| !stmt.is_empty()) {
+    if let Some(last @ Stmt { kind: StmtKind::Expr(_), .. }) =
+        body.iter().rfind(|stmt| !stmt.is_empty())
+    {
         edits.push((at(last.span.start), "return ".to_owned()));
     }
     edits.push((at(source.text.len()), "\n};".to_owned()));
@@ -74,7 +98,7 @@ fn at(offset: usize) -> Span {
 
 struct Rewriter<'a> {
     scopes: &'a Scopes<'a>,
-    names: BTreeMap<String, String>,
+    names: Vec<(String, String)>,
     edits: Vec<Edit>,
     /// Offsets of the uses of `exports` and `module` that have been rewritten.
     seen: HashSet<usize>,
@@ -82,11 +106,19 @@ struct Rewriter<'a> {
 
 impl<'a> Rewriter<'a> {
     /// `None` if declarations would not mean the same.
-    fn declare_all(&mut self, body: &'a [Stmt], is_in_cycle: bool) -> Option<()> {
+    fn declare_all(&mut self, body: &'a [Stmt], cycle: Cycle) -> Option<()> {
+        // functions of Rhai exist from the start, and the others would see them too early
+        if cycle == Cycle::UsedWhileLoading {
+            return None;
+        }
+
+        let is_in_cycle = cycle != Cycle::None;
         let mut functions = HashSet::new();
         let mut may_have_returned = false;
         for stmt in body {
-            let Some((target, value)) = assignment(stmt).filter(|(target, _)| self.is_export(target)) else {
+            let Some((target, value)) =
+                assignment(stmt).filter(|(target, _)| self.is_export(target))
+            else {
                 // Rhai publishes the exports at the end: no code in between may look at them
                 if is_in_cycle && !self.names.is_empty() && !stmt.is_inert() {
                     return None;
@@ -101,13 +133,19 @@ impl<'a> Rewriter<'a> {
             self.seen.insert(target.span.start);
             let members = match target.member() {
                 Some((_, name)) if !self.is_exports(target) => vec![(name, value)],
-                _ if self.names.is_empty() && !self.scopes.globals.contains_key("exports") => members(value)?,
+                _ if self.names.is_empty()
+                    && !is_in_cycle
+                    && !self.scopes.globals.contains_key("exports") =>
+                {
+                    members(value)?
+                }
                 _ => return None,
             };
             if is_in_cycle && !members.iter().all(|(_, value)| value.is_inert()) {
                 return None;
             }
-            let declared_functions = members.iter().filter(|(_, value)| self.scopes.function_in(value).is_some());
+            let declared_functions =
+                members.iter().filter(|(_, value)| self.scopes.function_in(value).is_some());
             functions.extend(declared_functions.map(|(name, _)| *name));
             self.declare(stmt, &members)?;
         }
@@ -122,20 +160,25 @@ impl<'a> Rewriter<'a> {
         let mut separator = "";
         for (name, value) in members {
             export_name(name)?;
-            let uses_this = self.scopes.function_in(value).is_some_and(|function| self.scopes.info(function).uses_this);
-            if self.names.contains_key(*name) || uses_this && name.starts_with(char::is_lowercase) {
+            let uses_this = self
+                .scopes
+                .function_in(value)
+                .is_some_and(|function| self.scopes.info(function).uses_this);
+            if self.local_of(name).is_some() || uses_this && name.starts_with(char::is_lowercase) {
                 return None;
             }
 
-            let constant = self.scopes.binding_of(value).filter(|id| self.is_constant_named(*id, name));
-            let local = if constant.is_some() { (*name).to_owned() } else { self.unused_name(name) };
+            let constant =
+                self.scopes.binding_of(value).filter(|id| self.is_constant_named(*id, name));
+            let local =
+                if constant.is_some() { (*name).to_owned() } else { self.unused_name(name) };
             if constant.is_none() {
                 // the parser drops parentheses, so those of the value are among what is replaced
                 let before = Span { start: end, end: value.span.start };
                 self.edits.push((before, format!("{separator}const {local} = (")));
                 (end, separator) = (value.span.end, "); ");
             }
-            self.names.insert((*name).to_owned(), local);
+            self.names.push(((*name).to_owned(), local));
         }
         self.edits.push((Span { start: end, end: stmt.span.end }, format!("{separator};")));
         Some(())
@@ -143,20 +186,32 @@ impl<'a> Rewriter<'a> {
 
     /// `exports.f` becomes `f`. `None` if the file uses the objects in any other way.
     fn rename_reads(&mut self, functions: &HashSet<&str>) -> Option<()> {
-        let uses = ["exports", "module"].into_iter().filter_map(|name| self.scopes.globals.get(name)).flatten();
+        let uses = ["exports", "module"]
+            .into_iter()
+            .filter_map(|name| self.scopes.globals.get(name))
+            .flatten();
         for reference in uses.filter(|reference| !self.seen.contains(&reference.at)) {
             let read = self.scopes.member_of(reference.expr?)?;
             let read = if self.is_exports(read) { self.scopes.member_of(read)? } else { read };
             let (object, name) = read.member()?;
-            let local = self.names.get(name).filter(|_| functions.contains(name))?;
+            let local = self.local_of(name).filter(|_| functions.contains(name))?.to_owned();
 
-            let is_hidden = self.scopes.bindings_named(local).any(|binding| binding.block.start > 0);
-            if !self.is_exports(object) || self.scopes.is_written(read) || is_hidden || reference.function == FILE {
+            let is_hidden =
+                self.scopes.bindings_named(&local).any(|binding| binding.block.start > 0);
+            if !self.is_exports(object)
+                || self.scopes.is_written(read)
+                || is_hidden
+                || reference.function == FILE
+            {
                 return None;
             }
-            self.edits.push((read.span, local.clone()));
+            self.edits.push((read.span, local));
         }
         Some(())
+    }
+
+    fn local_of(&self, export: &str) -> Option<&str> {
+        self.names.iter().find(|(name, _)| name == export).map(|(_, local)| local.as_str())
     }
 
     fn is_constant_named(&self, id: BindingId, name: &str) -> bool {
@@ -169,7 +224,7 @@ impl<'a> Rewriter<'a> {
         while is_keyword(&name)
             || self.scopes.globals.contains_key(&name)
             || self.scopes.bindings_named(&name).any(|binding| binding.function == FILE)
-            || self.names.values().any(|local| *local == name)
+            || self.names.iter().any(|(_, local)| *local == name)
         {
             name.push('_');
         }
@@ -186,13 +241,16 @@ impl<'a> Rewriter<'a> {
 
     /// `exports.name` or `module.exports`
     fn is_export(&self, target: &Expr) -> bool {
-        self.is_exports(target) || target.member().is_some_and(|(object, _)| self.is_exports(object))
+        self.is_exports(target)
+            || target.member().is_some_and(|(object, _)| self.is_exports(object))
     }
 }
 
 /// `object.member = value;`
 fn assignment(stmt: &Stmt) -> Option<(&Expr, &Expr)> {
-    let StmtKind::Expr(Expr { kind: ExprKind::Assign { target, value }, .. }) = &stmt.kind else { return None };
+    let StmtKind::Expr(Expr { kind: ExprKind::Assign { target, value }, .. }) = &stmt.kind else {
+        return None;
+    };
     let Pattern::Target(target) = &**target else { return None };
     Some((target, value))
 }
@@ -201,7 +259,9 @@ fn assignment(stmt: &Stmt) -> Option<(&Expr, &Expr)> {
 fn members(literal: &Expr) -> Option<Vec<(&str, &Expr)>> {
     let ExprKind::Object(properties) = &literal.kind else { return None };
     let members = properties.iter().map(|property| match property {
-        Property::Value { key: Key::Name(name), kind: MemberKind::Field, value, .. } => Some((name.as_str(), value)),
+        Property::Value { key: Key::Name(name), kind: MemberKind::Field, value, .. } => {
+            Some((name.as_str(), value))
+        }
         _ => None,
     });
     members.collect()
@@ -209,6 +269,16 @@ fn members(literal: &Expr) -> Option<Vec<(&str, &Expr)>> {
 
 /// Words that may be members, but not variables, in JavaScript; and that Rhai does not reserve.
 fn is_keyword(word: &str) -> bool {
-    let words = ["class", "debugger", "delete", "enum", "extends", "finally", "function", "instanceof", "typeof"];
+    let words = [
+        "class",
+        "debugger",
+        "delete",
+        "enum",
+        "extends",
+        "finally",
+        "function",
+        "instanceof",
+        "typeof",
+    ];
     words.contains(&word)
 }

@@ -6,10 +6,9 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
+use agencysh_js::member_name;
 use agencysh_runtime::script::stdlib;
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
-
-use crate::names::member_name;
 
 /// The folder of arangosh's modules in the standard library.
 const LIBRARY: &str = "arangosh/";
@@ -31,6 +30,8 @@ pub(crate) struct Interface {
     /// The function that returns all other members by their name.
     pub(crate) other_members: Option<Function>,
     pub(crate) is_library: bool,
+    /// The members of its object have the order of their declarations, which is not that of the original.
+    pub(crate) is_reordered: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -101,7 +102,7 @@ impl Interface {
     /// Reads the functions and variables that a script exports; `None` if it exports an object.
     pub(crate) fn of_script(text: &str) -> Option<Self> {
         let index = ScriptIndex::new(text.to_owned());
-        (!index.has_tokens(&["js", "::", "module"])).then(|| Self::of_index(&index, false))
+        (!index.has_tokens(&["js", "::", "current_module"])).then(|| Self::of_index(&index, false))
     }
 
     fn of_library(path: &str, text: &str) -> Self {
@@ -110,10 +111,13 @@ impl Interface {
 
         for (name, member) in std::mem::take(&mut interface.members) {
             let (name, member) = match (member, name.strip_prefix("get_")) {
-                (Member::Function(function), Some(property)) => (property.to_owned(), Member::Getter(function)),
+                (Member::Function(function), Some(property)) => {
+                    (property.to_owned(), Member::Getter(function))
+                }
                 (Member::Function(function), None) if name == "member" => {
                     // other functions of this name know a few names only, and would hide the missing ones
-                    interface.other_members = Some(function).filter(|function| function.result == "collection");
+                    interface.other_members =
+                        Some(function).filter(|function| function.result == "collection");
                     continue;
                 }
                 (Member::Function(function), None) if path.rsplit('/').next() == Some(&name) => {
@@ -128,8 +132,12 @@ impl Interface {
         for constant in index.exports().filter(|declaration| !declaration.is_function()) {
             let tokens: Vec<&str> = constant.value.clone().map(|at| index.token(at)).collect();
             let member = match tokens[..] {
-                ["js", "::", "require", "(", path, ")"] => Member::Module(path.trim_matches('"').to_owned()),
-                ["js", "::", "builtin", "(", path, ")"] => Member::Builtin(path.trim_matches('"').to_owned()),
+                ["js", "::", "require", "(", path, ")"] => {
+                    Member::Module(path.trim_matches('"').to_owned())
+                }
+                ["js", "::", "builtin", "(", path, ")"] => {
+                    Member::Builtin(path.trim_matches('"').to_owned())
+                }
                 _ => continue,
             };
             interface.members.insert(member_name(&constant.name).to_owned(), member);
@@ -139,16 +147,21 @@ impl Interface {
 
     fn of_index(index: &ScriptIndex, is_library: bool) -> Self {
         let variables = index.exported_variables();
-        let mut members: BTreeMap<String, Member> =
-            variables.map(|name| (member_name(name).to_owned(), Member::Value(name.to_owned()))).collect();
+        let mut members: BTreeMap<String, Member> = variables
+            .map(|name| (member_name(name).to_owned(), Member::Value(name.to_owned())))
+            .collect();
 
         for declaration in index.exports() {
             let DeclarationKind::Function { parameters, .. } = &declaration.kind else { continue };
-            let new = || Member::Function(Function { name: declaration.name.clone(), ..Function::default() });
-            let member = members.entry(member_name(&declaration.name).to_owned()).or_insert_with(new);
+            let new = || {
+                Member::Function(Function { name: declaration.name.clone(), ..Function::default() })
+            };
+            let member =
+                members.entry(member_name(&declaration.name).to_owned()).or_insert_with(new);
             if let Member::Function(function) = member {
                 function.counts.push(parameters.len());
-                function.has_rest |= is_library && parameters.last().is_some_and(|last| last == "rest");
+                function.has_rest |=
+                    is_library && parameters.last().is_some_and(|last| last == "rest");
                 if let Some(result) = documented_result(declaration) {
                     result.clone_into(&mut function.result);
                 }
@@ -160,6 +173,9 @@ impl Interface {
 
 /// `collection` in the signature `` `db::_create(name: string) -> collection` ``.
 fn documented_result(function: &Declaration) -> Option<&str> {
-    let signature = function.comment.lines().find_map(|line| line.trim().strip_suffix('`')?.rsplit_once(") -> "))?;
+    let signature = function
+        .comment
+        .lines()
+        .find_map(|line| line.trim().strip_suffix('`')?.rsplit_once(") -> "))?;
     signature.1.split(' ').next()
 }

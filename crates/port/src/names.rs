@@ -1,5 +1,7 @@
 //! Names: which words Rhai reserves, and how names are converted.
 
+use agencysh_js::member_name;
+
 use crate::syntax::{Expr, ExprKind};
 
 /// Words that are no names in Rhai.
@@ -104,12 +106,7 @@ pub(crate) fn rhai_name(name: &str) -> String {
 
 /// The name in Rhai of an export: a reserved word gets a `_`. `None` if `js::require` would find another one.
 pub(crate) fn export_name(name: &str) -> Option<String> {
-    (is_name(name) && member_name(name) == name).then(|| rhai_name(name))
-}
-
-/// The name in JavaScript of an export.
-pub(crate) fn member_name(export: &str) -> &str {
-    export.strip_suffix('_').filter(|word| is_reserved(word)).unwrap_or(export)
+    Some(rhai_name(name)).filter(|written| member_name(written) == name)
 }
 
 /// Returns the singular: `servers` becomes `server`.

@@ -7,7 +7,10 @@ pub(crate) fn value(literal: &str) -> Option<f64> {
         literal.strip_prefix(prefix).and_then(|digits| u64::from_str_radix(digits, radix).ok())
     };
     #[allow(clippy::cast_precision_loss, reason = "JavaScript has floating point numbers only")]
-    let whole = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8)].into_iter().find_map(|(prefix, base)| radix(prefix, base)).map(|n| n as f64);
+    let whole = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8)]
+        .into_iter()
+        .find_map(|(prefix, base)| radix(prefix, base))
+        .map(|n| n as f64);
     whole.or_else(|| literal.parse().ok())
 }
 

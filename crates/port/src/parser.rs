@@ -13,7 +13,7 @@ use crate::syntax::{
 
 /// A syntax error in the source.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SyntaxError {
+pub(crate) struct SyntaxError {
     /// Byte offset.
     pub offset: usize,
 }
@@ -382,13 +382,22 @@ impl Reader<'_> {
                 let (_, is_static) = method_kind(node);
                 let key = self.key(node.child_by_field_name("property")?);
                 let value = node.child_by_field_name("value").map(|value| self.expr(value));
-                let value = value.map(|value| if is_static || value.is_literal() { value } else { initializer(value) });
+                let value = value.map(|value| {
+                    if is_static || value.is_literal() { value } else { initializer(value) }
+                });
                 Some(Member { key, kind: MemberKind::Field, is_static, value, span: span(node) })
             }
             _ => {
-                let value = Some(Expr { kind: ExprKind::Unsupported("a static block"), span: span(node) });
+                let value =
+                    Some(Expr { kind: ExprKind::Unsupported("a static block"), span: span(node) });
                 let key = Key::Name("block".to_owned());
-                Some(Member { key, kind: MemberKind::Field, is_static: true, value, span: span(node) })
+                Some(Member {
+                    key,
+                    kind: MemberKind::Field,
+                    is_static: true,
+                    value,
+                    span: span(node),
+                })
             }
         }
     }
@@ -398,7 +407,15 @@ impl Reader<'_> {
 fn initializer(value: Expr) -> Expr {
     let span = value.span;
     let body = Body::Expr(Box::new(value));
-    let function = Function { name: None, params: Vec::new(), rest: None, body, arrow: false, unsupported: None, span };
+    let function = Function {
+        name: None,
+        params: Vec::new(),
+        rest: None,
+        body,
+        arrow: false,
+        unsupported: None,
+        span,
+    };
     Expr { kind: ExprKind::Function(Box::new(function)), span }
 }
 

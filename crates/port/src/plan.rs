@@ -13,7 +13,8 @@ use crate::suites::Suite;
 use crate::syntax::{Expr, ExprKind, Function, Pattern, StmtKind};
 
 /// Functions that Rhai or the translation call without a namespace. A `fn` of that name would be called instead.
-const IMPLICIT_CALLS: &[&str] = &["contains", "index_of", "join", "push", "to_debug", "to_string", "values"];
+const IMPLICIT_CALLS: &[&str] =
+    &["contains", "index_of", "join", "push", "to_debug", "to_string", "values"];
 
 #[derive(Debug, Default)]
 pub(crate) struct Plan {
@@ -40,17 +41,23 @@ impl Plan {
             }
         }
 
-        for id in ids().filter(|id| !plan.functions.contains_key(id) && scopes.alias(*id).is_none()) {
+        for id in ids().filter(|id| !plan.functions.contains_key(id) && scopes.alias(*id).is_none())
+        {
             let binding = &scopes.bindings[id];
             let is_seen_by_fn = binding.function == FILE
                 && binding.references.iter().any(|reference| {
                     let outermost = scopes.functions_between(reference.function, FILE).last();
-                    let function = outermost.and_then(|outermost| scopes.functions[outermost].function);
-                    function.and_then(|function| scopes.name_of(function)).is_some_and(|id| plan.functions.contains_key(&id))
+                    let function =
+                        outermost.and_then(|outermost| scopes.functions[outermost].function);
+                    function
+                        .and_then(|function| scopes.name_of(function))
+                        .is_some_and(|id| plan.functions.contains_key(&id))
                 });
 
             let is_constant = scopes.is_top_level(id) && binding.is_constant();
-            if is_constant && (binding.is_captured() || scopes.is_exported(id) || is_literal(scopes, id)) {
+            if is_constant
+                && (binding.is_captured() || scopes.is_exported(id) || is_literal(scopes, id))
+            {
                 plan.constants.insert(id);
             } else if is_seen_by_fn {
                 plan.state.insert(id);
@@ -65,7 +72,8 @@ impl Plan {
     fn choose_names(&mut self, scopes: &Scopes<'_>, suite: Option<&Suite>) {
         self.taken = scopes.bindings.iter().map(|binding| binding.name.clone()).collect();
         let mut renamed: HashMap<(&str, bool), String> = HashMap::new();
-        let function_names: HashSet<&str> = self.functions.keys().map(|id| scopes.bindings[*id].name.as_str()).collect();
+        let function_names: HashSet<&str> =
+            self.functions.keys().map(|id| scopes.bindings[*id].name.as_str()).collect();
 
         for (id, binding) in scopes.bindings.iter().enumerate() {
             let name = binding.name.as_str();
@@ -82,7 +90,11 @@ impl Plan {
             } else if let Some(known) = renamed.get(&(name, is_function)) {
                 known.clone()
             } else {
-                let unused = self.unused_name(&if is_function && is_misread { format!("own_{name}") } else { rhai_name(name) });
+                let unused = self.unused_name(&if is_function && is_misread {
+                    format!("own_{name}")
+                } else {
+                    rhai_name(name)
+                });
                 renamed.insert((name, is_function), unused.clone());
                 unused
             };
@@ -118,8 +130,18 @@ impl Plan {
 
     /// What other files can import.
     pub(crate) fn interface(&self, scopes: &Scopes<'_>, exports: &Exports) -> Option<Interface> {
-        let Exports::Declared(_) = exports else { return None };
-        let mut interface = Interface::default();
+        let Exports::Declared(names) = exports else { return None };
+        let declared_at = |local: &str| {
+            scopes
+                .bindings_named(local)
+                .find(|binding| binding.block.start == 0)
+                .map(|binding| binding.at)
+        };
+        let is_reordered = !names.iter().map(|(_, local)| declared_at(local)).is_sorted()
+            // a file without exports is taken for a script, whose functions are public
+            || names.is_empty() && !self.functions.is_empty();
+
+        let mut interface = Interface { is_reordered, ..Interface::default() };
         for id in (0..scopes.bindings.len()).filter(|id| scopes.is_exported(*id)) {
             for name in exports.names_of(&scopes.bindings[id].name) {
                 let written = export_name(name)?;
@@ -140,11 +162,16 @@ impl Plan {
 
 fn is_literal(scopes: &Scopes<'_>, id: BindingId) -> bool {
     let binding = &scopes.bindings[id];
-    binding.kind == BindingKind::Const && matches!(binding.sources[0], Source::Value(value) if value.is_literal())
+    binding.kind == BindingKind::Const
+        && matches!(binding.sources[0], Source::Value(value) if value.is_literal())
 }
 
 /// The function of a declaration, if it can be a `fn`.
-fn plain_function<'a>(scopes: &Scopes<'a>, exports: &Exports, id: BindingId) -> Option<&'a Function> {
+fn plain_function<'a>(
+    scopes: &Scopes<'a>,
+    exports: &Exports,
+    id: BindingId,
+) -> Option<&'a Function> {
     let function = scopes.function_of(id).filter(|_| scopes.is_top_level(id))?;
     let name = &scopes.bindings[id].name;
 
@@ -161,11 +188,16 @@ fn plain_function<'a>(scopes: &Scopes<'a>, exports: &Exports, id: BindingId) -> 
 /// The numbers of arguments that a `fn` takes: those of its calls, and those that other files are meant to pass.
 fn overloads(scopes: &Scopes<'_>, id: BindingId, function: &Function) -> BTreeSet<usize> {
     let params = function.params.len();
-    let calls = scopes.bindings[id].references.iter().filter_map(|reference| scopes.call_of(reference.expr?));
-    let counts = calls.filter(|(_, args)| !args.iter().any(Expr::is_spread)).map(|(_, args)| args.len());
+    let calls = scopes.bindings[id]
+        .references
+        .iter()
+        .filter_map(|reference| scopes.call_of(reference.expr?));
+    let counts =
+        calls.filter(|(_, args)| !args.iter().any(Expr::is_spread)).map(|(_, args)| args.len());
     let mut counts: BTreeSet<usize> = counts.filter(|count| *count < params).collect();
 
-    let optional = function.params.iter().rev().take_while(|param| is_optional(scopes, param)).count();
+    let optional =
+        function.params.iter().rev().take_while(|param| is_optional(scopes, param)).count();
     counts.extend(if scopes.is_exported(id) { params - optional } else { params }..=params);
     counts
 }
@@ -175,7 +207,9 @@ fn is_optional(scopes: &Scopes<'_>, param: &Pattern) -> bool {
     let is_test = |expr: &Expr| match scopes.parent(expr) {
         Parent::Stmt(stmt) => matches!(stmt.kind, StmtKind::If { .. }),
         Parent::Expr(user) => match &user.kind {
-            ExprKind::Binary("||" | "??", first, _) | ExprKind::Conditional(first, ..) => std::ptr::eq(&**first, expr),
+            ExprKind::Binary("||" | "??", first, _) | ExprKind::Conditional(first, ..) => {
+                std::ptr::eq(&**first, expr)
+            }
             ExprKind::Binary(_, _, other) => matches!(other.kind, ExprKind::Undefined),
             ExprKind::Unary(operator, _) => matches!(*operator, "!" | "typeof"),
             _ => false,
@@ -186,7 +220,11 @@ fn is_optional(scopes: &Scopes<'_>, param: &Pattern) -> bool {
     match param {
         Pattern::Default(..) => true,
         Pattern::Name(name) => scopes.binding_at(name.span.start).is_some_and(|id| {
-            scopes.bindings[id].references.iter().filter_map(|reference| reference.expr).any(is_test)
+            scopes.bindings[id]
+                .references
+                .iter()
+                .filter_map(|reference| reference.expr)
+                .any(is_test)
         }),
         _ => false,
     }

@@ -5,7 +5,7 @@ use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
 use crate::emit::{self, Analysis};
-use crate::exports::{self, Exports};
+use crate::exports::{self, Cycle, Exports};
 use crate::interface::{Interface, Module};
 use crate::paths::Path;
 use crate::plan::Plan;
@@ -14,12 +14,16 @@ use crate::scopes::Scopes;
 use crate::source::Source;
 use crate::suites::{self, Suite};
 use crate::types::Types;
-use crate::{Files, Search, TranslateError, TranslatedFile, Translation};
+use crate::{Files, Finding, Search, TranslateError, TranslatedFile, Translation};
 
 /// A file's position among all files.
 type FileId = usize;
 
-pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
+pub(crate) fn translate(
+    roots: &[PathBuf],
+    search: &Search,
+    files: &dyn Files,
+) -> Vec<TranslatedFile> {
     let finder = Finder { search, files };
     let mut graph = Graph::default();
     for root in roots {
@@ -28,10 +32,22 @@ pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -
     let root_count = graph.paths.len();
     let sources = graph.discover(&finder);
 
-    let lines: Vec<usize> =
-        sources.iter().map(|source| source.as_ref().map_or(0, |source| source.text.lines().count())).collect();
-    let units = sources.into_iter().enumerate().map(|(id, source)| Unit::new(source?, id, &graph)).collect();
-    let mut project = Project { finder, graph, units, assigned_members: Vec::new(), assigned_globals: HashSet::new() };
+    let lines: Vec<usize> = sources
+        .iter()
+        .map(|source| source.as_ref().map_or(0, |source| source.text.lines().count()))
+        .collect();
+    let units = sources
+        .into_iter()
+        .enumerate()
+        .map(|(id, source)| Unit::new(source?, id, &graph))
+        .collect();
+    let mut project = Project {
+        finder,
+        graph,
+        units,
+        assigned_members: Vec::new(),
+        assigned_globals: HashSet::new(),
+    };
     project.find_assignments();
 
     let translations: Vec<_> = (0..lines.len()).map(|id| project.translate(id)).collect();
@@ -54,6 +70,8 @@ struct Graph {
     needs: Vec<Vec<FileId>>,
     /// Files that `internal.load` runs.
     loaded: HashSet<FileId>,
+    /// Files, each with one whose exports it uses while it is being loaded.
+    early_uses: Vec<(FileId, FileId)>,
 }
 
 impl Graph {
@@ -68,11 +86,17 @@ impl Graph {
     fn discover(&mut self, finder: &Finder<'_>) -> Vec<Result<Source, TranslateError>> {
         let mut sources = Vec::new();
         while let Some(path) = self.paths.get(sources.len()).cloned() {
-            let source = finder.files.read(&path).map_err(TranslateError::Read).and_then(|text| Source::parse(&text));
+            let source = finder
+                .files
+                .read(&path)
+                .map_err(TranslateError::Read)
+                .and_then(|text| Source::parse(&text));
 
             let mut needs = Vec::new();
             if let Ok(source) = &source {
-                for request in finder.requests(&path, &Scopes::of(&source.program)) {
+                let scopes = Scopes::of(&source.program);
+                for request in finder.requests(&path, &scopes) {
+                    let is_early = request.is_used_at_once(&scopes);
                     let files = match request.target {
                         Target::File { file, .. } => vec![file],
                         Target::AnyOf(files) => files,
@@ -80,6 +104,8 @@ impl Graph {
                     };
                     let ids: Vec<FileId> = files.into_iter().map(|file| self.add(file)).collect();
                     self.loaded.extend(ids.iter().filter(|_| request.is_load));
+                    self.early_uses
+                        .extend(ids.iter().filter(|_| is_early).map(|id| (sources.len(), *id)));
                     needs.extend(ids);
                 }
             }
@@ -87,6 +113,16 @@ impl Graph {
             sources.push(source);
         }
         sources
+    }
+
+    fn cycle(&self, id: FileId) -> Cycle {
+        if self.early_uses.iter().any(|(user, used)| *used == id && self.reaches(id, *user)) {
+            Cycle::UsedWhileLoading
+        } else if self.reaches(id, id) {
+            Cycle::UsedByFunctions
+        } else {
+            Cycle::None
+        }
     }
 
     /// Returns whether a file needs another one, also by way of others.
@@ -115,12 +151,14 @@ struct Unit {
 
 impl Unit {
     fn new(source: Source, id: FileId, graph: &Graph) -> Result<Self, TranslateError> {
-        let source = if graph.loaded.contains(&id) { exports::as_function(&source.text)? } else { source };
-        let (mut source, exports) = exports::rewrite(source, graph.reaches(id, id))?;
+        let source =
+            if graph.loaded.contains(&id) { exports::as_function(&source.text)? } else { source };
+        let (mut source, exports) = exports::rewrite(source, graph.cycle(id))?;
         let suite = if exports.is_module() { None } else { suites::flatten(&mut source.program) };
 
         let scopes = Scopes::of(&source.program).with_exports(&exports);
-        let interface = Plan::of(&scopes, &exports, suite.as_ref()).interface(&scopes, &exports).map(Arc::new);
+        let interface =
+            Plan::of(&scopes, &exports, suite.as_ref()).interface(&scopes, &exports).map(Arc::new);
         let methods = scopes.methods;
         Ok(Self { source, exports, suite, interface, methods })
     }
@@ -143,11 +181,14 @@ impl Project<'_> {
             let Some((_, scopes)) = self.scopes(id) else { continue };
             globals.extend(scopes.assigned_globals());
 
-            for (object, name) in scopes.written_members.iter().filter_map(|target| target.member()) {
+            for (object, name) in scopes.written_members.iter().filter_map(|target| target.member())
+            {
                 match scopes.path(object) {
                     Some(Path::Global) => drop(globals.insert(name.to_owned())),
                     Some(module @ Path::Module(_)) => {
-                        members.extend(module.member(name).filter(|member| matches!(member, Path::Member(..))));
+                        members.extend(
+                            module.member(name).filter(|member| matches!(member, Path::Member(..))),
+                        );
                     }
                     _ => {}
                 }
@@ -162,12 +203,14 @@ impl Project<'_> {
         let mut scopes = Scopes::of(&unit.source.program).with_exports(&unit.exports);
 
         let requests = self.finder.requests(&self.graph.paths[id], &scopes);
-        let requires = requests.iter().map(|request| (request.call.span.start, self.required(id, request, &scopes)));
+        let requires =
+            requests.iter().map(|request| (request.call.span, self.required(id, request, &scopes)));
         scopes.requires = requires.collect();
         scopes.assigned_members.clone_from(&self.assigned_members);
 
         // objects from other files can have methods with the names of built-in ones
-        let needed = self.graph.needs[id].iter().filter_map(|other| self.units[*other].as_ref().ok());
+        let needed =
+            self.graph.needs[id].iter().filter_map(|other| self.units[*other].as_ref().ok());
         scopes.methods.extend(needed.flat_map(|unit| unit.methods.iter().cloned()));
         Some((unit, scopes))
     }
@@ -197,9 +240,30 @@ impl Project<'_> {
         self.units[id].as_ref().ok()?.interface.clone()
     }
 
+    /// The places where a file would see other members of a module than the original does, or another order.
+    fn enumerations(&self, id: FileId, unit: &Unit) -> Vec<Finding> {
+        let scopes = &Scopes::of(&unit.source.program);
+        let finding = |request: Request<'_>| {
+            let Target::File { file, import_path } = &request.target else { return None };
+            let interface =
+                self.units[*self.graph.ids.get(file)?].as_ref().ok()?.interface.as_ref()?;
+            (interface.is_reordered && request.is_enumerated(scopes)).then(|| Finding {
+                line: unit.source.line_of(request.call.span.start),
+                construct: format!("the order of the members of {import_path}"),
+                advice: "it is that of their declarations, not of their exports; sort them if that matters".to_owned(),
+            })
+        };
+        self.finder
+            .requests(&self.graph.paths[id], scopes)
+            .into_iter()
+            .filter_map(finding)
+            .collect()
+    }
+
     fn translate(&self, id: FileId) -> Option<Translation> {
         let (unit, scopes) = self.scopes(id)?;
         Some(emit::script(Analysis {
+            findings: self.enumerations(id, unit),
             source: &unit.source,
             scopes: &scopes,
             types: &Types::of(&scopes),

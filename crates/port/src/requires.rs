@@ -6,8 +6,8 @@ use agencysh_runtime::script::stdlib;
 
 use crate::interface::Module;
 use crate::paths::Path;
-use crate::scopes::{Parent, Scopes};
-use crate::syntax::{Expr, ExprKind, Part};
+use crate::scopes::{FunctionInfo, Parent, Scopes};
+use crate::syntax::{Declarator, Expr, ExprKind, Part, Pattern};
 use crate::{Files, Search, script_path, without_js};
 
 /// Maximum number of variables through which a path is followed.
@@ -36,9 +36,15 @@ pub(crate) struct Request<'a> {
 
 pub(crate) enum Target {
     /// `import_path` is the path by which the script finds the file's script.
-    File { file: PathBuf, import_path: String },
+    File {
+        file: PathBuf,
+        import_path: String,
+    },
     /// A module that exists in Rhai only.
-    Script { file: PathBuf, import_path: String },
+    Script {
+        file: PathBuf,
+        import_path: String,
+    },
     /// One of these files; the name is computed.
     AnyOf(Vec<PathBuf>),
     Unknown,
@@ -71,7 +77,9 @@ impl Finder<'_> {
             };
 
             let target = match args.as_slice() {
-                [name] => self.target(&prefix(scopes, name, folder, MAX_VARIABLES), folder, is_load),
+                [name] => {
+                    self.target(&prefix(scopes, name, folder, MAX_VARIABLES), folder, is_load)
+                }
                 _ => Target::Unknown,
             };
             Some(Request { call, is_load, target })
@@ -81,8 +89,13 @@ impl Finder<'_> {
 
     fn target(&self, name: &Prefix, folder: &FilePath, is_load: bool) -> Target {
         if name.is_open {
-            let Some((known, _)) = name.text.rsplit_once('/').filter(|_| !is_load) else { return Target::Unknown };
-            let mut folders = self.bases(&name.text, folder, false).into_iter().map(|base| normalized(&base.join(known)));
+            let Some((known, _)) = name.text.rsplit_once('/').filter(|_| !is_load) else {
+                return Target::Unknown;
+            };
+            let mut folders = self
+                .bases(&name.text, folder, false)
+                .into_iter()
+                .map(|base| normalized(&base.join(known)));
             let sources = folders.find_map(|folder| {
                 let mut files = self.files.list(&folder);
                 files.retain(|file| file.extension().is_some_and(|extension| extension == "js"));
@@ -96,30 +109,43 @@ impl Finder<'_> {
         for base in self.bases(name, folder, is_load) {
             let path = normalized(&base.join(name));
             let import_path = |file: &FilePath| {
-                let is_by_name = !is_load && !is_file_path(name);
+                let is_by_name = !is_load
+                    && !is_file_path(name)
+                    && self.module_folders().any(|folder| folder == base);
                 import_path(file, folder, is_by_name.then_some(&base))
             };
 
             let with_js = PathBuf::from(format!("{}.js", path.display()));
             let sources = [path.clone(), with_js, path.join("index.js")];
             let is_source = |file: &&PathBuf| {
-                self.files.is_file(file) && file.extension().is_none_or(|extension| extension != "json")
+                self.files.is_file(file)
+                    && file.extension().is_none_or(|extension| extension != "json")
             };
             if let Some(file) = sources.iter().find(is_source) {
                 return Target::File { import_path: import_path(file), file: file.clone() };
             }
             if self.files.is_file(&script_path(&path)) {
-                return Target::Script { import_path: import_path(&path), file: script_path(&path) };
+                return Target::Script {
+                    import_path: import_path(&path),
+                    file: script_path(&path),
+                };
             }
         }
         Target::Missing(name.to_owned())
+    }
+
+    fn module_folders(&self) -> impl Iterator<Item = PathBuf> {
+        self.search
+            .module_path
+            .iter()
+            .map(|folder| normalized(&self.search.working_dir.join(folder)))
     }
 
     /// The folders to which a name may be relative.
     fn bases(&self, name: &str, folder: &FilePath, is_load: bool) -> Vec<PathBuf> {
         let working_dir = &self.search.working_dir;
         if !is_load && !is_file_path(name) {
-            return self.search.module_path.iter().map(|base| normalized(&working_dir.join(base))).collect();
+            return self.module_folders().chain([working_dir.clone()]).collect();
         }
 
         // arangosh runs a test as a script, whose paths are relative to the root of the source tree
@@ -129,16 +155,56 @@ impl Finder<'_> {
     }
 }
 
-impl Request<'_> {
+impl<'a> Request<'a> {
+    /// The call itself, or the uses of the variable that it initializes.
+    fn uses(&self, scopes: &Scopes<'a>) -> Vec<&'a Expr> {
+        let Parent::Declarator(Declarator { pattern: Pattern::Name(name), .. }) =
+            scopes.parent(self.call)
+        else {
+            return vec![self.call];
+        };
+        let references =
+            scopes.binding_at(name.span.start).map(|id| &scopes.bindings[id].references);
+        references.into_iter().flatten().filter_map(|reference| reference.expr).collect()
+    }
+
+    /// Returns whether the result is used outside of functions, and so while the file is being loaded.
+    pub(crate) fn is_used_at_once(&self, scopes: &Scopes<'a>) -> bool {
+        // a wrapper is called at once
+        let is_kept =
+            |info: &&FunctionInfo<'_>| info.expr.is_none_or(|expr| scopes.call_of(expr).is_none());
+        let functions = || scopes.functions.iter().filter(is_kept).filter_map(|info| info.function);
+        self.uses(scopes)
+            .iter()
+            .any(|usage| !functions().any(|function| function.span.contains(usage.span.start)))
+    }
+
+    /// Returns whether the file lists the members of the result, and so sees their order.
+    pub(crate) fn is_enumerated(&self, scopes: &Scopes<'a>) -> bool {
+        self.uses(scopes).iter().any(|usage| match scopes.parent(usage) {
+            Parent::Stmt(stmt) => stmt.is_loop(),
+            Parent::Expr(Expr { kind: ExprKind::Call { callee, .. }, .. }) => {
+                scopes.builtin(callee).is_some()
+            }
+            Parent::Expr(user) => user.is_spread(),
+            Parent::Declarator(declarator) => {
+                matches!(declarator.pattern, Pattern::Object { rest: Some(_), .. })
+            }
+            _ => false,
+        })
+    }
+
     /// Returns whether the call runs once, as a statement of the file or the value of one of its declarations.
-    pub(crate) fn is_top_level(&self, scopes: &Scopes<'_>) -> bool {
+    pub(crate) fn is_top_level(&self, scopes: &Scopes<'a>) -> bool {
         let mut expr = self.call;
         while let Some(member) = scopes.member_of(expr) {
             expr = member;
         }
         match scopes.parent(expr) {
             Parent::Declarator(declarator) => scopes.is_top_level_code(declarator.span),
-            Parent::Stmt(stmt) => std::ptr::eq(expr, self.call) && scopes.is_top_level_code(stmt.span),
+            Parent::Stmt(stmt) => {
+                std::ptr::eq(expr, self.call) && scopes.is_top_level_code(stmt.span)
+            }
             _ => false,
         }
     }
@@ -151,7 +217,9 @@ fn is_file_path(name: &str) -> bool {
 /// The path of a file in an `import`: its name below `module_folder`, or relative to the importing `folder`.
 fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBuf>) -> String {
     let file = without_js(file);
-    let name = module_folder.and_then(|base| file.strip_prefix(base).ok()).map(|name| name.to_string_lossy());
+    let name = module_folder
+        .and_then(|base| file.strip_prefix(base).ok())
+        .map(|name| name.to_string_lossy());
     if let Some(name) = name.filter(|name| stdlib::module_source(name).is_none()) {
         return name.into_owned();
     }
@@ -191,17 +259,22 @@ fn prefix(scopes: &Scopes<'_>, expr: &Expr, folder: &FilePath, variables: usize)
             });
             joined(parts, "")
         }
-        ExprKind::Name(_) if scopes.global_name(expr) == Some("__dirname") => known(&folder.to_string_lossy()),
+        ExprKind::Name(_) if scopes.global_name(expr) == Some("__dirname") => {
+            known(&folder.to_string_lossy())
+        }
         ExprKind::Name(_) => match scopes.binding_of(expr).and_then(|id| scopes.value_of(id)) {
             Some(value) if variables > 0 => prefix(scopes, value, folder, variables - 1),
             _ => unknown,
         },
         ExprKind::Call { callee, args, .. } => {
             match (scopes.path(callee).as_ref().and_then(Path::library_member), args.as_slice()) {
-                (Some(("fs" | "path", "join") | ("path", "resolve") | ("fs", "makeAbsolute")), _) => {
-                    joined(args.iter().map(of), "/")
+                (
+                    Some(("fs" | "path", "join") | ("path", "resolve") | ("fs", "makeAbsolute")),
+                    _,
+                ) => joined(args.iter().map(of), "/"),
+                (Some(("internal", "pathForTesting")), [path]) => {
+                    joined([known("tests/js"), of(path)], "/")
                 }
-                (Some(("internal", "pathForTesting")), [path]) => joined([known("tests/js"), of(path)], "/"),
                 (Some(("internal", "pathForTesting")), [path, part]) => {
                     joined([known("tests"), of(part), of(path)], "/")
                 }

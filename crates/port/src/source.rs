@@ -23,9 +23,9 @@ impl Source {
                 wrapper::unwrap(&mut program);
                 Ok(Self { text, program, line_starts })
             }
-            Err(error) => {
-                Err(TranslateError::Syntax { line: line_starts.partition_point(|start| *start <= error.offset) })
-            }
+            Err(error) => Err(TranslateError::Syntax {
+                line: line_starts.partition_point(|start| *start <= error.offset),
+            }),
         }
     }
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::syntax::{
-    Body, Declarator, Expr, ExprKind, Function, Key, Name, Pattern, Program, Property, Span, Stmt, StmtKind,
-    has_return,
+    Body, Declarator, Expr, ExprKind, Function, Key, Name, Pattern, Program, Property, Span, Stmt,
+    StmtKind, has_return,
 };
 use crate::walk::{self, Identifiers, Visitor};
 use crate::wrapper::{top_level_names, uses_own_this};
@@ -26,7 +26,9 @@ pub(crate) struct Suite {
 impl Suite {
     /// Returns whether the test runner would call a function that is no member of the suite.
     pub(crate) fn would_run(&self, name: &str) -> bool {
-        let is_special = name.starts_with("test_") || name == "cluster" || HOOKS.iter().any(|(_, hook)| *hook == name);
+        let is_special = name.starts_with("test_")
+            || name == "cluster"
+            || HOOKS.iter().any(|(_, hook)| *hook == name);
         is_special && !self.functions.contains_key(name)
     }
 }
@@ -38,19 +40,24 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
     let mut body = program.body.clone();
     let mut runs = RunCallCounter::default();
     walk::all(&mut body, &mut runs);
-    let run_at = body.iter().position(|stmt| run_argument(stmt).is_some()).filter(|_| runs.0 == 1)?;
+    let run_at =
+        body.iter().position(|stmt| run_argument(stmt).is_some()).filter(|_| runs.0 == 1)?;
 
     let argument = run_argument(&body[run_at])?;
     let name = argument.name().map(str::to_owned);
     let (suite_at, function) = match &name {
-        Some(name) => body.iter().enumerate().find_map(|(at, stmt)| Some((at, declared_function(stmt, name)?)))?,
+        Some(name) => body
+            .iter()
+            .enumerate()
+            .find_map(|(at, stmt)| Some((at, declared_function(stmt, name)?)))?,
         None => (run_at, argument.function()?),
     };
     let (mut moved, members) = statements_and_members(function)?;
 
     // the statements of the suite now run where it is declared, and not where it is called
     let is_movable = suite_at <= run_at
-        && (body.iter().take(run_at).skip(suite_at + 1).all(Stmt::is_inert) || moved.iter().all(Stmt::is_inert));
+        && (body.iter().take(run_at).skip(suite_at + 1).all(Stmt::is_inert)
+            || moved.iter().all(Stmt::is_inert));
     let declared = top_level_names(&moved);
     let mut functions = BTreeMap::new();
     for member in members {
@@ -87,9 +94,13 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
 /// `function name () { … }` or `const name = function () { … };`
 fn declared_function<'s>(stmt: &'s Stmt, name: &str) -> Option<&'s Function> {
     match &stmt.kind {
-        StmtKind::Function(function) => function.name.as_ref().filter(|own| own.text == name).map(|_| function),
+        StmtKind::Function(function) => {
+            function.name.as_ref().filter(|own| own.text == name).map(|_| function)
+        }
         StmtKind::Declare(_, declarators) => match declarators.as_slice() {
-            [Declarator { pattern: Pattern::Name(own), init, .. }] if own.text == name => init.as_ref()?.function(),
+            [Declarator { pattern: Pattern::Name(own), init, .. }] if own.text == name => {
+                init.as_ref()?.function()
+            }
             _ => None,
         },
         _ => None,
@@ -100,14 +111,19 @@ fn declared_function<'s>(stmt: &'s Stmt, name: &str) -> Option<&'s Function> {
 fn statements_and_members(function: &Function) -> Option<(Vec<Stmt>, &[Property])> {
     let Body::Block(body, _) = &function.body else { return None };
     let (last, statements) = body.split_last()?;
-    let StmtKind::Return(Some(Expr { kind: ExprKind::Object(members), .. })) = &last.kind else { return None };
+    let StmtKind::Return(Some(Expr { kind: ExprKind::Object(members), .. })) = &last.kind else {
+        return None;
+    };
 
     let uses_this = |member: &Property| {
         let Property::Value { value, .. } = member else { return false };
         matches!(value.function(), Some(Function { body: Body::Block(body, _), .. }) if uses_own_this(body))
     };
-    let is_plain = function.params.is_empty() && function.unsupported.is_none() && !statements.iter().any(has_return);
-    (is_plain && !uses_own_this(body) && !members.iter().any(uses_this)).then(|| (statements.to_vec(), &members[..]))
+    let is_plain = function.params.is_empty()
+        && function.unsupported.is_none()
+        && !statements.iter().any(has_return);
+    (is_plain && !uses_own_this(body) && !members.iter().any(uses_this))
+        .then(|| (statements.to_vec(), &members[..]))
 }
 
 /// `suite` of the statement `jsunity.run(suite);`.

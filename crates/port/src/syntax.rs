@@ -287,10 +287,15 @@ impl Pattern {
     pub(crate) fn names(&self) -> Vec<&Name> {
         match self {
             Self::Name(name) => vec![name],
-            Self::Object { entries, rest } => {
-                entries.iter().map(|entry| &entry.value).chain(rest.as_deref()).flat_map(Self::names).collect()
+            Self::Object { entries, rest } => entries
+                .iter()
+                .map(|entry| &entry.value)
+                .chain(rest.as_deref())
+                .flat_map(Self::names)
+                .collect(),
+            Self::Array { items, rest } => {
+                items.iter().flatten().chain(rest.as_deref()).flat_map(Self::names).collect()
             }
-            Self::Array { items, rest } => items.iter().flatten().chain(rest.as_deref()).flat_map(Self::names).collect(),
             Self::Default(inner, _) => inner.names(),
             Self::Target(_) => Vec::new(),
         }
@@ -308,7 +313,8 @@ impl Stmt {
             StmtKind::Function(_) | StmtKind::Empty => true,
             StmtKind::Expr(expr) => expr.is_literal(),
             StmtKind::Declare(_, declarators) => declarators.iter().all(|declarator| {
-                matches!(declarator.pattern, Pattern::Name(_)) && declarator.init.as_ref().is_none_or(Expr::is_inert)
+                matches!(declarator.pattern, Pattern::Name(_))
+                    && declarator.init.as_ref().is_none_or(Expr::is_inert)
             }),
             _ => false,
         }
@@ -347,7 +353,9 @@ impl Expr {
         match &self.kind {
             ExprKind::Name(_) | ExprKind::This => true,
             ExprKind::Member { object, optional: false, .. } => object.is_simple(),
-            ExprKind::Index { object, index, optional: false } => object.is_simple() && index.is_simple(),
+            ExprKind::Index { object, index, optional: false } => {
+                object.is_simple() && index.is_simple()
+            }
             _ => self.is_literal(),
         }
     }
@@ -364,6 +372,11 @@ impl Expr {
             | ExprKind::Call { callee: object, optional, .. } => Some((object, *optional)),
             _ => None,
         }
+    }
+
+    /// Returns whether a `?.` may skip it.
+    pub(crate) fn is_optional_chain(&self) -> bool {
+        self.link().is_some_and(|(object, optional)| optional || object.is_optional_chain())
     }
 
     /// The name that a chain of members begins with.

@@ -18,7 +18,7 @@ const USAGE = `usage: node run.js PROGRAM [OPTIONS]
   --shrink SEED    only reduce this program, and print the result
   --shrink-all N   after the run, reduce the first N programs that differ
 
-Exit code: 1 if a program differs or more than 5 % are reported, 2 for an error of the test itself.`;
+Exit code: 1 if a program differs or more than 5 % are reported, or stop, 2 for an error of the test itself.`;
 
 const BATCH_SIZE = 100;
 const MAX_REPORTED_SHARE = 0.05;
@@ -133,15 +133,15 @@ async function main() {
   }
 
   const results = await testSeeds(options);
-  const [same, reported, different] =
-    ['same', 'reported', 'different'].map((verdict) => results.filter((result) => result.verdict === verdict));
-  printByReason(reported, MAX_REPORTED_SEEDS_SHOWN);
+  const [same, reported, stopped, different] =
+    ['same', 'reported', 'stopped', 'different'].map((verdict) => results.filter((result) => result.verdict === verdict));
+  printByReason([...reported, ...stopped], MAX_REPORTED_SEEDS_SHOWN);
   printByReason(different, Infinity);
-  console.log(`${same.length} same, ${reported.length} reported, ${different.length} different`);
+  console.log(`${same.length} same, ${reported.length} reported, ${stopped.length} stopped, ${different.length} different`);
 
   const shrunk = different.slice(0, options.shrinkCount);
   await inParallel(shrunk, options.jobs, ({ seed }) => shrinkSeed(options.agencysh, seed));
-  return different.length === 0 && reported.length <= MAX_REPORTED_SHARE * results.length;
+  return different.length === 0 && Math.max(reported.length, stopped.length) <= MAX_REPORTED_SHARE * results.length;
 }
 
 main().then(

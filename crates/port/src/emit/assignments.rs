@@ -4,6 +4,7 @@
 //! Where that may show, the assignment is a call of `js::set_member`.
 
 use super::Emitter;
+use super::calls::needs_list;
 use super::conditions::{is_nullish, truth};
 use super::operators::operator_function;
 use super::patterns::Mode;
@@ -20,7 +21,8 @@ impl<'a> Emitter<'a> {
             // scripts without declarations begin so: `db = require('internal').db`
             Pattern::Name(name)
                 if self.variable_of(target).is_none()
-                    && Path::global(&name.text).is_some_and(|global| self.scopes.path(value) == Some(global)) => {}
+                    && Path::global(&name.text)
+                        .is_some_and(|global| self.scopes.path(value) == Some(global)) => {}
             _ => self.destructure_expr(target, value, Mode::Assign),
         }
     }
@@ -62,12 +64,38 @@ impl<'a> Emitter<'a> {
     }
 
     fn assign_to(&mut self, target: &'a Expr, value: &'a Expr) {
-        let Some((object, key)) = self.object_and_key(target) else { return self.reject_assignment(target.span) };
-        let is_direct = !self.target_depends_on(target, value) && !self.assignment_races(target, value);
+        let Some((object, key)) = self.object_and_key(target) else {
+            return self.reject_assignment(target.span);
+        };
+        if let Some(args) = self.appended(target, value) {
+            let args = self.operands(value, args).after([object, key]);
+            return self.push(StmtKind::Effect { expr: js("concat_member", args), is_unit: true });
+        }
+
+        // Rhai would call the setters of all members on the way
+        let has_accessor = target.link().is_some_and(|(object, _)| self.has_effects(object));
+        let is_direct = !has_accessor
+            && !self.target_depends_on(target, value)
+            && !self.assignment_races(target, value);
 
         // members convert arrays and maps
         let value = self.operand(value);
-        if is_direct { self.set(object, key, value) } else { self.push_effect(js("set_member", [object, key, value])) }
+        if is_direct {
+            self.set(object, key, value)
+        } else {
+            self.push_effect(js("set_member", [object, key, value]))
+        }
+    }
+
+    /// The arguments in `a.list = a.list.concat(…)`, if their evaluation changes nothing.
+    fn appended(&self, target: &Expr, value: &'a Expr) -> Option<&'a [Expr]> {
+        let ExprKind::Call { callee, args, .. } = &value.kind else { return None };
+        let (list, "concat") = callee.member()? else { return None };
+
+        let is_same =
+            target.is_simple() && self.source.of(list.span) == self.source.of(target.span);
+        let has_effects = self.has_effects(target) || args.iter().any(|arg| self.has_effects(arg));
+        (is_same && !has_effects && !needs_list(args)).then_some(args)
     }
 
     fn set(&mut self, object: rhai::Expr, key: rhai::Expr, value: rhai::Expr) {
@@ -88,8 +116,12 @@ impl<'a> Emitter<'a> {
             return None;
         }
         match &target.kind {
-            ExprKind::Member { object, name, .. } => Some((self.value(object), rhai::Expr::string(name))),
-            ExprKind::Index { object, index, .. } => Some((self.value(object), self.operand(index))),
+            ExprKind::Member { object, name, .. } => {
+                Some((self.value(object), rhai::Expr::string(name)))
+            }
+            ExprKind::Index { object, index, .. } => {
+                Some((self.value(object), self.operand(index)))
+            }
             _ => None,
         }
     }
@@ -98,7 +130,9 @@ impl<'a> Emitter<'a> {
     fn target_depends_on(&self, target: &Expr, value: &Expr) -> bool {
         match &target.kind {
             ExprKind::Index { object, index, .. } => {
-                self.order_matters(object, index) || self.order_matters(object, value) || self.order_matters(index, value)
+                self.order_matters(object, index)
+                    || self.order_matters(object, value)
+                    || self.order_matters(index, value)
             }
             _ => target.link().is_some_and(|(object, _)| self.order_matters(object, value)),
         }
@@ -111,17 +145,34 @@ impl<'a> Emitter<'a> {
         }
 
         let (object, key) = match self.scopes.global_name(target) {
-            Some(name) if Path::global(name).is_none() => (js("globals", []), rhai::Expr::string(name)),
+            Some(name) if Path::global(name).is_none() => {
+                (js("globals", []), rhai::Expr::string(name))
+            }
             _ => self.object_and_key(target)?,
         };
-        let is_repeatable = target.is_simple() && value.is_none_or(|value| !self.target_depends_on(target, value));
-        let object = if is_repeatable && object.is_place() { object } else { self.temporary("target", object) };
-        let key = if is_repeatable || matches!(key, rhai::Expr::Str(_)) { key } else { self.temporary("key", key) };
+        let is_repeatable = target.is_simple()
+            && target.link().is_none_or(|(object, _)| !self.has_effects(object))
+            && value.is_none_or(|value| !self.target_depends_on(target, value));
+        let object = if is_repeatable && object.is_place() {
+            object
+        } else {
+            self.temporary("target", object)
+        };
+        let key = if is_repeatable || matches!(key, rhai::Expr::Str(_)) {
+            key
+        } else {
+            self.temporary("key", key)
+        };
         Some(object.index(key))
     }
 
-    /// `target += value;` and its kin. Returns the target.
-    pub(super) fn compound(&mut self, operator: &'static str, target: &'a Expr, value: &'a Expr) -> rhai::Expr {
+    /// `target += value;` and its kin. Returns the new value.
+    pub(super) fn compound(
+        &mut self,
+        operator: &'static str,
+        target: &'a Expr,
+        value: &'a Expr,
+    ) -> rhai::Expr {
         let Some(place) = self.place(target, Some(value)) else {
             self.reject_assignment(target.span);
             return rhai::Expr::Unit;
@@ -140,10 +191,13 @@ impl<'a> Emitter<'a> {
         };
 
         // Rhai's `+=` reads the target after the value
-        let is_changed = self.scopes.binding_of(target).is_none_or(|id| self.is_changed_by(id, value.span));
+        let is_changed =
+            self.scopes.binding_of(target).is_none_or(|id| self.is_changed_by(id, value.span));
         let is_text = operator == "+" && types.0.is(STRING);
         let is_whole = arithmetic(operator, types.0, types.1).is(INT);
-        let own = [("+", "+="), ("-", "-="), ("*", "*=")].into_iter().find(|(other, _)| *other == operator);
+        let own = [("+", "+="), ("-", "-="), ("*", "*=")]
+            .into_iter()
+            .find(|(other, _)| *other == operator);
         match own.filter(|_| !is_changed && (is_text || is_whole)) {
             Some((_, operator)) => {
                 let value = if is_text { self.text(value) } else { self.operand(value) };
@@ -151,9 +205,13 @@ impl<'a> Emitter<'a> {
             }
             None => {
                 let is_variable = matches!(place, rhai::Expr::Name(_));
-                let old = if is_changed && is_variable { js("handle", [place.clone()]) } else { place.clone() };
+                let old = if is_changed && is_variable {
+                    js("handle", [place.clone()])
+                } else {
+                    place.clone()
+                };
                 let value = js(function, [old, self.operand(value)]);
-                self.push_assign(place.clone(), value);
+                return self.store(target, place, value);
             }
         }
         place
@@ -162,7 +220,7 @@ impl<'a> Emitter<'a> {
     /// `target++;` and `target--;`
     pub(super) fn count(&mut self, target: &'a Expr, by: i8) {
         match self.place(target, None) {
-            Some(place) => self.step(target, place, by),
+            Some(place) => drop(self.step(target, place.clone(), place, by)),
             None => self.reject_assignment(target.span),
         }
     }
@@ -174,24 +232,47 @@ impl<'a> Emitter<'a> {
                 this.reject_assignment(target.span);
                 return rhai::Expr::Unit;
             };
-            let result = if is_prefix {
-                place.clone()
-            } else if this.types.expr(target).is(INT) {
-                place.clone().binary(if by > 0 { "-" } else { "+" }, rhai::Expr::integer(1))
-            } else {
-                this.temporary("before", js("number", [place.clone()]))
-            };
-            this.step(target, place, by);
-            result
+            if is_prefix {
+                return this.step(target, place.clone(), place, by);
+            }
+            if this.types.expr(target).is(INT) {
+                return this
+                    .step(target, place.clone(), place, by)
+                    .binary(if by > 0 { "-" } else { "+" }, rhai::Expr::integer(1));
+            }
+
+            let before = this.temporary("before", js("number", [place.clone()]));
+            this.step(target, place, before.clone(), by);
+            before
         })
     }
 
-    fn step(&mut self, target: &Expr, place: rhai::Expr, by: i8) {
+    /// Assigns the number before or after `old`. Returns the new value.
+    fn step(&mut self, target: &Expr, place: rhai::Expr, old: rhai::Expr, by: i8) -> rhai::Expr {
         let one = rhai::Expr::integer(1);
         if self.types.expr(target).is(INT) {
-            return self.push(StmtKind::Assign { target: place, operator: if by > 0 { "+=" } else { "-=" }, value: one });
+            self.push(StmtKind::Assign {
+                target: place.clone(),
+                operator: if by > 0 { "+=" } else { "-=" },
+                value: one,
+            });
+            return place;
         }
-        let value = if by > 0 { js("increment", [place.clone()]) } else { js("sub", [place.clone(), one]) };
-        self.push_assign(place, value);
+        self.store(
+            target,
+            place,
+            if by > 0 { js("increment", [old]) } else { js("sub", [old, one]) },
+        )
+    }
+
+    /// Assigns a value, and returns an expression for it that calls no getter.
+    fn store(&mut self, target: &Expr, place: rhai::Expr, value: rhai::Expr) -> rhai::Expr {
+        if !self.is_accessor(target) {
+            self.push_assign(place.clone(), value);
+            return place;
+        }
+        let value = self.temporary("value", value);
+        self.push_assign(place, value.clone());
+        value
     }
 }

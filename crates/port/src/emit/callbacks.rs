@@ -49,7 +49,12 @@ impl<'a> Emitter<'a> {
         };
 
         let Some(element) = callback.params.first() else {
-            return Head { element: self.unused_name("_element"), index: None, list, start: Vec::new() };
+            return Head {
+                element: self.unused_name("_element"),
+                index: None,
+                list,
+                start: Vec::new(),
+            };
         };
         let mut head = self.head(list, (element, collection), Mode::Declare);
         if let Some(index) = callback.params.get(1).filter(|index| self.is_used(index)) {
@@ -62,7 +67,9 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a function is a callback that becomes the body of a loop.
     pub(super) fn is_loop_body(&self, id: FunctionId) -> bool {
-        let Some(Parent::Expr(call)) = self.scopes.functions[id].expr.map(|expr| self.scopes.parent(expr)) else {
+        let Some(Parent::Expr(call)) =
+            self.scopes.functions[id].expr.map(|expr| self.scopes.parent(expr))
+        else {
             return false;
         };
         self.loop_of(call).is_some_and(|iteration| self.scopes.id_of(iteration.callback) == id)
@@ -73,12 +80,17 @@ impl<'a> Emitter<'a> {
         let ExprKind::Call { callee, args, optional: false } = &call.kind else { return None };
         let (collection, callback, is_lodash) = match (&callee.kind, args.as_slice()) {
             (ExprKind::Member { object, name, optional: false }, [callback])
-                if name == "forEach" && !self.scopes.methods.contains(name) && self.scopes.path(callee).is_none() =>
+                if name == "forEach"
+                    && !self.scopes.methods.contains(name)
+                    && self.scopes.path(callee).is_none() =>
             {
                 (&**object, callback.function()?, false)
             }
             (_, [collection, callback])
-                if matches!(self.scopes.builtin(callee).as_deref(), Some("lodash.each" | "lodash.forEach")) =>
+                if matches!(
+                    self.scopes.builtin(callee).as_deref(),
+                    Some("lodash.each" | "lodash.forEach")
+                ) =>
             {
                 (collection, callback.function()?, true)
             }
@@ -86,7 +98,6 @@ impl<'a> Emitter<'a> {
         };
 
         let info = self.scopes.info(callback);
-        let mut links = std::iter::successors(collection.link(), |(object, _)| object.link());
         // the callback of a `Map` or an object gets a key where that of an array gets the index
         let max_params = if self.types.expr(collection).is(ARRAY) { 2 } else { 1 };
         let is_loop = self.is_statement(call)
@@ -99,7 +110,7 @@ impl<'a> Emitter<'a> {
             // lodash stops at false
             && !(is_lodash && info.returns.iter().any(Option::is_some))
             && !collection.is_spread()
-            && !links.any(|(_, optional)| optional)
+            && !collection.is_optional_chain()
             && (collection.root().is_none() || !self.is_mutated_in(collection, callback.span));
         is_loop.then_some(Iteration { collection, callback, is_lodash })
     }

@@ -37,12 +37,20 @@ struct Access {
 impl<'a> Emitter<'a> {
     /// Returns whether a closure uses a variable. Callbacks that become loops are none, and a `fn` has no variables.
     pub(super) fn is_captured(&self, id: BindingId) -> bool {
+        if let Some(known) = self.captured[id].get() {
+            return known;
+        }
+
+        // whether a callback becomes a loop may depend on this very answer
+        self.captured[id].set(Some(true));
         let binding = &self.scopes.bindings[id];
-        binding.references.iter().any(|reference| {
+        let is_captured = binding.references.iter().any(|reference| {
             let mut functions = self.scopes.functions_between(reference.function, binding.function);
             !functions.clone().any(|function| self.is_named_function(function))
                 && functions.any(|function| !self.is_loop_body(function))
-        })
+        });
+        self.captured[id].set(Some(is_captured));
+        is_captured
     }
 
     /// Returns whether each round of a loop has a variable of its own, and a closure may keep it.
@@ -50,7 +58,9 @@ impl<'a> Emitter<'a> {
         let binding = &self.scopes.bindings[id];
         binding.kind != BindingKind::Var
             && binding.references.iter().any(|reference| {
-                !self.scopes.functions_between(reference.function, binding.function)
+                !self
+                    .scopes
+                    .functions_between(reference.function, binding.function)
                     .all(|function| self.is_called_at_once(function))
             })
     }
@@ -85,7 +95,9 @@ impl<'a> Emitter<'a> {
     pub(super) fn is_reentrant(&self, id: BindingId, function: &Function, call: Span) -> bool {
         // a function expression that has a name of its own
         let is_own_name = self.scopes.bindings[id].function == self.scopes.id_of(function);
-        is_own_name || self.is_captured(id) && (self.is_reached_from(id, function.span) || self.is_reached_from(id, call))
+        is_own_name
+            || self.is_captured(id)
+                && (self.is_reached_from(id, function.span) || self.is_reached_from(id, call))
     }
 
     /// Returns whether the code in a part of the source may assign to a variable.
@@ -95,9 +107,11 @@ impl<'a> Emitter<'a> {
             return false;
         }
 
+        // functions reach a variable by capturing it, or as a member of the file's state
         let calls_closure = || {
-            self.is_captured(id)
-                && self.scopes.calls_in(span).any(|call| self.may_run_script(call))
+            (self.is_captured(id) || !self.is_variable(id))
+                && (!self.scopes.accessors.is_empty()
+                    || self.scopes.calls_in(span).any(|call| self.may_run_script(call)))
                 && self.is_reached_from(id, span)
         };
         self.writes(id).any(|write| {
@@ -109,8 +123,14 @@ impl<'a> Emitter<'a> {
     fn later_operands(&self, expr: &Expr) -> Option<Span> {
         let Parent::Expr(user) = self.scopes.parent(expr) else { return None };
         let (first, end) = match &user.kind {
-            ExprKind::Call { args, .. } | ExprKind::New { args, .. } => {
-                (args.first()?, user.span.end)
+            ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => {
+                (if std::ptr::eq(&**callee, expr) { expr } else { args.first()? }, user.span.end)
+            }
+            ExprKind::Member { object, .. } | ExprKind::Index { object, .. }
+                if self.scopes.is_written(user) =>
+            {
+                let Parent::Expr(assignment) = self.scopes.parent(user) else { return None };
+                (&**object, assignment.span.end)
             }
             ExprKind::Binary("&&" | "||" | "??", ..) => return None,
             ExprKind::Binary(_, first, _) => (&**first, user.span.end),
@@ -177,8 +197,9 @@ impl<'a> Emitter<'a> {
         let mut pending = vec![variable];
         while let Some(binding) = pending.pop().map(|id| &self.scopes.bindings[id]) {
             let references = binding.references.iter();
-            let closures = references
-                .flat_map(|reference| self.scopes.functions_between(reference.function, binding.function));
+            let closures = references.flat_map(|reference| {
+                self.scopes.functions_between(reference.function, binding.function)
+            });
             for closure in closures.filter(|closure| !self.is_called_at_once(*closure)) {
                 let function = self.scopes.functions[closure].function;
                 let only_called =
@@ -199,9 +220,9 @@ impl<'a> Emitter<'a> {
     /// Returns whether a function is an argument of a built-in one that calls it and does not keep it.
     fn is_called_at_once(&self, function: FunctionId) -> bool {
         self.scopes.call_with(function).is_some_and(|(callee, _)| match self.scopes.path(callee) {
-            Some(path) => {
-                path.builtin().is_some_and(|path| path.starts_with("lodash.") || path == "Array.from")
-            }
+            Some(path) => path
+                .builtin()
+                .is_some_and(|path| path.starts_with("lodash.") || path == "Array.from"),
             None => self.is_built_in_method(callee, CALLBACK_METHODS),
         })
     }
@@ -214,7 +235,8 @@ impl<'a> Emitter<'a> {
         };
         match self.scopes.path(callee) {
             Some(path) => {
-                path.builtin().is_none() && path.library_member().is_none() || args.iter().any(|arg| self.may_hold_closure(arg, None))
+                path.builtin().is_none() && path.library_member().is_none()
+                    || args.iter().any(|arg| self.may_hold_closure(arg, None))
             }
             None if self.is_built_in_method(callee, CALLBACK_METHODS) => !args.is_empty(),
             None => !self.is_built_in_method(callee, SIMPLE_METHODS),

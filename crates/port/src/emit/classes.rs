@@ -24,11 +24,13 @@ impl<'a> Emitter<'a> {
 
     fn class_member(&mut self, member: &'a Member) -> (Option<String>, rhai::Expr) {
         let Key::Name(name) = &member.key else {
-            let stop = self.unsupported(member.span, "a member with a computed name", "give it a name");
+            let stop =
+                self.unsupported(member.span, "a member with a computed name", "give it a name");
             return (Some(format!("line {}", self.source.line_of(member.span.start))), stop);
         };
 
-        let is_initializer = member.kind == MemberKind::Field && member.value.as_ref().is_some_and(|value| !value.is_literal());
+        let is_initializer = member.kind == MemberKind::Field
+            && member.value.as_ref().is_some_and(|value| !value.is_literal());
         let prefix = match (member.is_static, is_initializer) {
             (true, _) => "static ",
             (false, true) => "field ",
@@ -41,15 +43,40 @@ impl<'a> Emitter<'a> {
     /// A class; those of JavaScript are given by their names.
     pub(super) fn class_value(&mut self, class: &'a Expr) -> rhai::Expr {
         match self.scopes.builtin(class) {
-            Some(name) if !name.contains('.') && !matches!(builtin(&name), Some(Builtin::Value)) => rhai::Expr::Str(name),
+            Some(name)
+                if !name.contains('.') && !matches!(builtin(&name), Some(Builtin::Value)) =>
+            {
+                rhai::Expr::Str(name)
+            }
             _ => self.operand(class),
         }
     }
 
     /// `super(…)` and `super.name(…)`
-    pub(super) fn super_call(&mut self, call: &'a Expr, name: &str, args: &'a [Expr]) -> rhai::Expr {
-        let Some(parent) = self.at.parent_class.filter(|parent| parent.is_simple()) else {
-            return self.unsupported(call.span, "super", "let the class extend one that has a name");
+    pub(super) fn super_call(
+        &mut self,
+        call: &'a Expr,
+        name: &str,
+        args: &'a [Expr],
+    ) -> rhai::Expr {
+        let is_hidden = |parent: &Expr| {
+            let mut namesakes = parent
+                .root()
+                .and_then(Expr::name)
+                .into_iter()
+                .flat_map(|name| self.scopes.bindings_named(name));
+            namesakes.any(|other| {
+                other.block.start > parent.span.start && other.block.contains(call.span.start)
+            })
+        };
+        let Some(parent) =
+            self.at.parent_class.filter(|parent| parent.is_simple() && !is_hidden(parent))
+        else {
+            return self.unsupported(
+                call.span,
+                "super",
+                "give the parent class a name that no variable hides here",
+            );
         };
         let first = [self.class_value(parent), rhai::Expr::string(name), self.this()];
         if needs_list(args) {
@@ -59,8 +86,15 @@ impl<'a> Emitter<'a> {
     }
 
     /// `new Class(…)`
-    pub(super) fn construct(&mut self, expr: &'a Expr, callee: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
-        if let Some(class) = self.scopes.builtin(callee).filter(|_| !args.iter().any(Expr::is_spread)) {
+    pub(super) fn construct(
+        &mut self,
+        expr: &'a Expr,
+        callee: &'a Expr,
+        args: &'a [Expr],
+    ) -> rhai::Expr {
+        if let Some(class) =
+            self.scopes.builtin(callee).filter(|_| !args.iter().any(Expr::is_spread))
+        {
             return self.construct_builtin(expr, &class, args);
         }
 
@@ -71,7 +105,12 @@ impl<'a> Emitter<'a> {
         js("construct", self.operands(expr, args).after([class]))
     }
 
-    pub(super) fn construct_builtin(&mut self, expr: &'a Expr, class: &str, args: &'a [Expr]) -> rhai::Expr {
+    pub(super) fn construct_builtin(
+        &mut self,
+        expr: &'a Expr,
+        class: &str,
+        args: &'a [Expr],
+    ) -> rhai::Expr {
         let mut operands = self.operands(expr, args);
         let (function, max) = match (class, args.len()) {
             ("Error", _) => ("error", 1),
@@ -87,7 +126,12 @@ impl<'a> Emitter<'a> {
             ("RegExp", 1 | 2) => ("regex", 2),
             ("Object", 0) => ("object", 0),
             ("Array", _) => return self.call_builtin(class, operands),
-            _ => return js("construct", operands.after([js("builtin", [rhai::Expr::string(class)])])),
+            _ => {
+                return js(
+                    "construct",
+                    operands.after([js("builtin", [rhai::Expr::string(class)])]),
+                );
+            }
         };
         if args.len() > max {
             // JavaScript evaluates them, and ignores them

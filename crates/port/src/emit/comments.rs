@@ -4,12 +4,17 @@
 
 use super::Emitter;
 use crate::rhai::{self, Item, Items, StmtKind};
-use crate::syntax::{Comment, Span};
+use crate::syntax::{self, Comment, Span, Stmt};
 
 impl<'a> Emitter<'a> {
     /// Takes the next comment, if it fulfils a condition.
     fn take_comment(&mut self, holds: impl Fn(&Comment) -> bool) -> Option<&'a Comment> {
-        let comment = self.source.program.comments.get(self.out.taken_comments).filter(|comment| holds(comment))?;
+        let comment = self
+            .source
+            .program
+            .comments
+            .get(self.out.taken_comments)
+            .filter(|comment| holds(comment))?;
         self.out.taken_comments += 1;
         Some(comment)
     }
@@ -26,7 +31,16 @@ impl<'a> Emitter<'a> {
 
     /// Adds the comments that head the file: all before its code, except those that describe its first statement.
     pub(super) fn heading(&mut self) {
-        let first = self.source.program.body.first().map_or(self.source.text.len(), |first| first.span.start);
+        // "use strict" is no code
+        let is_code =
+            |stmt: &&Stmt| !matches!(&stmt.kind, syntax::StmtKind::Expr(expr) if expr.is_literal());
+        let first = self
+            .source
+            .program
+            .body
+            .iter()
+            .find(is_code)
+            .map_or(self.source.text.len(), |first| first.span.start);
         let comments = self.source.program.comments.iter().map(|comment| comment.span.start);
         let starts = comments.take_while(|start| *start < first).chain([first]);
         let last_paragraph = starts.filter(|start| self.source.follows_blank(*start)).last();
@@ -63,13 +77,25 @@ impl<'a> Emitter<'a> {
         let mut items = Items::default();
         let mut end = within.start;
         for (span, part) in parts {
-            let starts_line = self.source.breaks(end, span.start).then(|| self.source.line_of(span.start));
-            let comments_before = if starts_line.is_some() { self.comment_lines(span.start) } else { Vec::new() };
-            let follows_blank = self.source.between(end, span.start).lines().skip(1).any(str::is_empty);
+            let starts_line =
+                self.source.breaks(end, span.start).then(|| self.source.line_of(span.start));
+            let comments_before =
+                if starts_line.is_some() { self.comment_lines(span.start) } else { Vec::new() };
+            let follows_blank =
+                self.source.between(end, span.start).lines().skip(1).any(str::is_empty);
 
             let (key, value) = write(self, part);
-            let comment_after = if starts_line.is_some() { self.comment_after(span.end) } else { None };
-            items.items.push(Item { key, value, starts_line, follows_blank, comments_before, comment_after });
+            let is_broken =
+                starts_line.is_some() || items.items.iter().any(|item| item.starts_line.is_some());
+            let comment_after = if is_broken { self.comment_after(span.end) } else { None };
+            items.items.push(Item {
+                key,
+                value,
+                starts_line,
+                follows_blank,
+                comments_before,
+                comment_after,
+            });
             end = span.end;
         }
 
@@ -80,7 +106,9 @@ impl<'a> Emitter<'a> {
     }
 
     pub(super) fn comment_lines(&mut self, offset: usize) -> Vec<String> {
-        std::iter::from_fn(|| self.take_comment(|comment| comment.span.start < offset)).flat_map(lines_of).collect()
+        std::iter::from_fn(|| self.take_comment(|comment| comment.span.start < offset))
+            .flat_map(lines_of)
+            .collect()
     }
 }
 
@@ -88,8 +116,12 @@ impl<'a> Emitter<'a> {
 fn lines_of(comment: &Comment) -> Vec<String> {
     let words = comment.text.trim_start_matches(['/', '*', '!']).trim_start();
     let is_block = comment.text.starts_with("/*");
-    let is_instruction = ["jshint", "jslint", "eslint"].iter().any(|linter| words.starts_with(linter))
-        || is_block && ["global ", "globals ", "exported "].iter().any(|directive| words.starts_with(directive));
+    let is_instruction =
+        ["jshint", "jslint", "eslint"].iter().any(|linter| words.starts_with(linter))
+            || is_block
+                && ["global ", "globals ", "exported "]
+                    .iter()
+                    .any(|directive| words.starts_with(directive));
     if is_instruction {
         return Vec::new();
     }

@@ -27,17 +27,24 @@ impl Hoisting {
 
 impl<'a> Emitter<'a> {
     pub(super) fn hoisting(&self, body: &'a [Stmt]) -> Hoisting {
-        let functions: Vec<Option<BindingId>> = body.iter().map(|stmt| self.function_declared_by(stmt)).collect();
+        let functions: Vec<Option<BindingId>> =
+            body.iter().map(|stmt| self.function_declared_by(stmt)).collect();
         let needed = self.first_calls(body, &functions);
 
         let is_fn: Vec<bool> = (body.iter().zip(&functions))
-            .map(|(stmt, id)| stmt.is_empty() || id.is_some_and(|id| self.plan.functions.contains_key(&id)))
+            .map(|(stmt, id)| {
+                stmt.is_empty() || id.is_some_and(|id| self.plan.functions.contains_key(&id))
+            })
             .collect();
         let moves = |at: usize| matches!(body[at].kind, StmtKind::Function(_)) && !is_fn[at];
-        let positions = (0..body.len()).map(|at| if moves(at) { needed[at].min(at) } else { at }).collect();
+        let positions =
+            (0..body.len()).map(|at| if moves(at) { needed[at].min(at) } else { at }).collect();
 
         let mut hoisting = Hoisting { positions, variables: Vec::new(), is_fn };
-        let range = body.first().zip(body.last()).map_or(0..0, |(first, last)| first.span.start..last.span.end);
+        let range = body
+            .first()
+            .zip(body.last())
+            .map_or(0..0, |(first, last)| first.span.start..last.span.end);
         for id in self.scopes.declared_in(self.at.function, range) {
             if let Some(before) = self.early_position(body, &hoisting.positions, id) {
                 hoisting.variables.push((before, id));
@@ -49,9 +56,13 @@ impl<'a> Emitter<'a> {
     /// The name that a statement declares for a function which is hoisted: by JavaScript, or as a `fn`.
     fn function_declared_by(&self, stmt: &Stmt) -> Option<BindingId> {
         match &stmt.kind {
-            StmtKind::Function(function) => self.scopes.binding_at(function.name.as_ref()?.span.start),
+            StmtKind::Function(function) => {
+                self.scopes.binding_at(function.name.as_ref()?.span.start)
+            }
             StmtKind::Declare(_, declarators) => match declarators.as_slice() {
-                [only] => self.variable_of(&only.pattern).filter(|id| self.plan.functions.contains_key(id)),
+                [only] => self
+                    .variable_of(&only.pattern)
+                    .filter(|id| self.plan.functions.contains_key(id)),
                 _ => None,
             },
             _ => None,
@@ -60,15 +71,20 @@ impl<'a> Emitter<'a> {
 
     /// For each statement, the first one during which its code may run.
     fn first_calls(&self, body: &[Stmt], functions: &[Option<BindingId>]) -> Vec<usize> {
-        let mut first: Vec<usize> =
-            functions.iter().enumerate().map(|(at, id)| if id.is_some() { body.len() } else { at }).collect();
+        let mut first: Vec<usize> = functions
+            .iter()
+            .enumerate()
+            .map(|(at, id)| if id.is_some() { body.len() } else { at })
+            .collect();
 
         let mut has_changed = true;
         while std::mem::take(&mut has_changed) {
             for (at, id) in functions.iter().enumerate() {
                 let references = id.iter().flat_map(|id| &self.scopes.bindings[*id].references);
                 let users = references.filter_map(|reference| statement_at(body, reference.at));
-                if let Some(earliest) = users.map(|user| first[user]).min().filter(|earliest| *earliest < first[at]) {
+                if let Some(earliest) =
+                    users.map(|user| first[user]).min().filter(|earliest| *earliest < first[at])
+                {
                     (first[at], has_changed) = (earliest, true);
                 }
             }
@@ -80,25 +96,33 @@ impl<'a> Emitter<'a> {
     fn early_position(&self, body: &[Stmt], positions: &[usize], id: BindingId) -> Option<usize> {
         let binding = &self.scopes.bindings[id];
         let own = statement_at(body, binding.at)?;
-        if !self.is_fresh(id) || self.plan.functions.contains_key(&id) || self.scopes.alias(id).is_some() {
+        if !self.is_fresh(id)
+            || self.plan.functions.contains_key(&id)
+            || self.scopes.alias(id).is_some()
+        {
             return None;
         }
 
         // moved functions come first, in their order
         let order = |at: usize| (positions[at], if positions[at] == at { usize::MAX } else { at });
-        let uses = binding.references.iter().filter_map(|reference| Some((statement_at(body, reference.at)?, reference)));
+        let uses = binding
+            .references
+            .iter()
+            .filter_map(|reference| Some((statement_at(body, reference.at)?, reference)));
         if !declares(&body[own], binding.at) {
             // a `var` belongs to the whole function, and keeps its value from one round of a loop to the next
-            let is_local = binding.sources.iter().all(|source| !matches!(source, Source::Uninitialized))
-                && binding.sources.len() <= self.writes(id).count() + 1
-                && !self.is_captured(id);
+            let is_local =
+                binding.sources.iter().all(|source| !matches!(source, Source::Uninitialized))
+                    && binding.sources.len() <= self.writes(id).count() + 1
+                    && !self.is_captured(id);
             let first = uses.map(|(at, _)| positions[at]).min().unwrap_or(own).min(own);
             return (binding.kind == BindingKind::Var && !is_local).then_some(first);
         }
 
         let is_early = |(at, reference): &(usize, &Reference<'_>)| {
             let is_in_own_value = reference.at < binding.at
-                || declarator_at(&body[own], binding.at).is_none_or(|declarator| declarator.span.contains(reference.at));
+                || declarator_at(&body[own], binding.at)
+                    .is_none_or(|declarator| declarator.span.contains(reference.at));
             order(*at) < order(own) || *at == own && is_in_own_value
         };
         uses.filter(is_early).map(|(at, _)| positions[at]).min()
@@ -130,12 +154,17 @@ impl<'a> Emitter<'a> {
     /// A variable or function, as the current code reaches it.
     pub(super) fn variable(&self, id: BindingId) -> rhai::Expr {
         let name = self.variable_name(id);
-        let in_function = || self.at.frames.iter().any(|frame| matches!(frame.kind, FrameKind::Function { .. }));
+        let in_function =
+            || self.at.frames.iter().any(|frame| matches!(frame.kind, FrameKind::Function { .. }));
 
         if self.plan.functions.contains_key(&id) {
             // before its definition, Rhai does not know a function as a value
             let is_known = self.out.declared.contains(&id) && !self.at.is_movable;
-            return if is_known { rhai::Expr::Name(name) } else { rhai::Expr::call("Fn", [rhai::Expr::Str(name)]) };
+            return if is_known {
+                rhai::Expr::Name(name)
+            } else {
+                rhai::Expr::call("Fn", [rhai::Expr::Str(name)])
+            };
         }
         if self.plan.state.contains(&id) {
             let prefix = if in_function() { "global::" } else { "" };
@@ -143,7 +172,8 @@ impl<'a> Emitter<'a> {
         }
 
         // a closure can capture a constant only after its declaration
-        let can_capture = self.out.declared.contains(&id) && !self.at.is_movable && !self.scopes.is_exported(id);
+        let can_capture =
+            self.out.declared.contains(&id) && !self.at.is_movable && !self.scopes.is_exported(id);
         let is_global = self.plan.constants.contains(&id) && in_function() && !can_capture;
         rhai::Expr::Name(if is_global { format!("global::{name}") } else { name })
     }
@@ -152,7 +182,11 @@ impl<'a> Emitter<'a> {
         let id = self.variable_of(&declarator.pattern);
         let Some(init) = &declarator.init else {
             // `var x;` leaves the value that `x` has
-            if kind != DeclKind::Var || id.is_some_and(|id| !self.out.declared.contains(&id)) {
+            if kind != DeclKind::Var
+                || id.is_some_and(|id| {
+                    !self.out.declared.contains(&id) && !self.plan.state.contains(&id)
+                })
+            {
                 self.destructure(&declarator.pattern, rhai::Expr::Unit, Mode::Declare);
             }
             return;
@@ -165,10 +199,18 @@ impl<'a> Emitter<'a> {
     }
 
     pub(super) fn function_declaration(&mut self, function: &'a Function) {
-        let Some(id) = function.name.as_ref().and_then(|name| self.scopes.binding_at(name.span.start)) else { return };
+        let Some(id) =
+            function.name.as_ref().and_then(|name| self.scopes.binding_at(name.span.start))
+        else {
+            return;
+        };
         let binding = &self.scopes.bindings[id];
         if binding.references.iter().any(|reference| !binding.block.contains(reference.at)) {
-            return self.push_unsupported(function.span, "this function", "declare it outside of the block");
+            return self.push_unsupported(
+                function.span,
+                "this function",
+                "declare it outside of the block",
+            );
         }
 
         let was_movable = self.at.is_movable;
@@ -209,7 +251,10 @@ impl<'a> Emitter<'a> {
             return self.push_assign(rhai::Expr::Name(name), value);
         }
 
-        let names = self.exports.names_of(&self.scopes.bindings[id].name).filter(|_| self.scopes.is_exported(id));
+        let names = self
+            .exports
+            .names_of(&self.scopes.bindings[id].name)
+            .filter(|_| self.scopes.is_exported(id));
         let exports: Vec<String> = names.filter_map(export_name).collect();
         let keywords = match (self.plan.constants.contains(&id), exports.contains(&name)) {
             (_, true) => "export const",
@@ -227,7 +272,9 @@ impl<'a> Emitter<'a> {
         let binding = &self.scopes.bindings[id];
         let is_once = self.scopes.is_top_level(id) && binding.kind == BindingKind::Let;
         match binding.sources[0] {
-            Source::Value(value) => is_once && value.is_literal() && self.writes(id).all(|write| write.at > binding.at),
+            Source::Value(value) => {
+                is_once && value.is_literal() && self.writes(id).all(|write| write.at > binding.at)
+            }
             source => is_once && matches!(source, Source::Uninitialized),
         }
     }
@@ -244,7 +291,8 @@ impl<'a> Emitter<'a> {
         }
 
         if members.len() > 0 {
-            let (name, value) = (self.plan.state_name.clone(), js("object", [rhai::Expr::Map(members)]));
+            let (name, value) =
+                (self.plan.state_name.clone(), js("object", [rhai::Expr::Map(members)]));
             self.push(rhai::StmtKind::Comment(" The variables that functions share.".to_owned()));
             self.push(rhai::StmtKind::Declare { keywords: "const", name, value });
         }
@@ -269,5 +317,7 @@ fn declares(stmt: &Stmt, offset: usize) -> bool {
 
 fn declarator_at(stmt: &Stmt, offset: usize) -> Option<&Declarator> {
     let StmtKind::Declare(_, declarators) = &stmt.kind else { return None };
-    declarators.iter().find(|declarator| declarator.pattern.names().iter().any(|name| name.span.start == offset))
+    declarators
+        .iter()
+        .find(|declarator| declarator.pattern.names().iter().any(|name| name.span.start == offset))
 }

@@ -6,7 +6,8 @@ use crate::syntax::{Body, Expr, ExprKind, Key, Part, Property, Span};
 use crate::types::PRIMITIVE;
 
 /// Methods that change their array, `Set` or `Map`.
-const MUTATING_METHODS: &str = "add clear copyWithin delete fill pop push reverse set shift sort splice unshift";
+const MUTATING_METHODS: &str =
+    "add clear copyWithin delete fill pop push reverse set shift sort splice unshift";
 
 /// Built-in methods that change nothing, unless their callback does.
 const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries every filter find findIndex flat get \
@@ -28,12 +29,16 @@ impl<'a> Emitter<'a> {
         match &expr.kind {
             _ if expr.is_inert() || self.scopes.path(expr).is_some() => false,
             ExprKind::This => false,
-            ExprKind::Member { object, name, .. } => self.scopes.accessors.contains(name) || any(&[object]),
-            ExprKind::Index { object: left, index: right, .. } | ExprKind::Binary(_, left, right) => any(&[left, right]),
+            _ if self.is_accessor(expr) => true,
+            ExprKind::Member { object, .. } => any(&[object]),
+            ExprKind::Index { object: left, index: right, .. }
+            | ExprKind::Binary(_, left, right) => any(&[left, right]),
             ExprKind::Unary(operator, value) => *operator == "delete" || any(&[value]),
             ExprKind::Spread(value) => any(&[value]),
             ExprKind::Conditional(test, then, otherwise) => any(&[test, then, otherwise]),
-            ExprKind::Template(parts) => parts.iter().any(|part| matches!(part, Part::Value(value) if any(&[value]))),
+            ExprKind::Template(parts) => {
+                parts.iter().any(|part| matches!(part, Part::Value(value) if any(&[value])))
+            }
             ExprKind::Array(items) => items.iter().flatten().any(|item| any(&[item])),
             ExprKind::Object(properties) => properties.iter().any(|property| match property {
                 Property::Value { key: Key::Computed(key), value, .. } => any(&[key, value]),
@@ -41,13 +46,21 @@ impl<'a> Emitter<'a> {
             }),
             ExprKind::Call { callee, args, .. } => {
                 let is_reading = match self.scopes.builtin(callee) {
-                    Some(path) => READING_FUNCTIONS.split_whitespace().any(|start| path.starts_with(start)),
+                    Some(path) => {
+                        READING_FUNCTIONS.split_whitespace().any(|start| path.starts_with(start))
+                    }
                     None => self.is_built_in_method(callee, READING_METHODS) && !any(&[callee]),
                 };
-                !is_reading || args.iter().any(|arg| any(&[arg]) || self.calls_back_with_effects(arg))
+                !is_reading
+                    || args.iter().any(|arg| any(&[arg]) || self.calls_back_with_effects(arg))
             }
             _ => true,
         }
+    }
+
+    /// Returns whether a member has the name of a getter or setter of the file.
+    pub(super) fn is_accessor(&self, member: &Expr) -> bool {
+        member.member().is_some_and(|(_, name)| self.scopes.accessors.contains(name))
     }
 
     fn calls_back_with_effects(&self, argument: &Expr) -> bool {
@@ -59,7 +72,9 @@ impl<'a> Emitter<'a> {
     }
 
     pub(super) fn is_built_in_method(&self, callee: &Expr, names: &str) -> bool {
-        callee.member().is_some_and(|(_, name)| is_listed(names, name) && !self.scopes.methods.contains(name))
+        callee
+            .member()
+            .is_some_and(|(_, name)| is_listed(names, name) && !self.scopes.methods.contains(name))
             && self.scopes.path(callee).is_none()
     }
 
@@ -86,7 +101,9 @@ impl<'a> Emitter<'a> {
             Some(id) => self.is_changed_by(id, code.span),
             None if self.is_fixed(read) => false,
             // Members are assumed to stay, unless the code names their object: else each `a.b.f(g())` would need a detour.
-            None if read.is_simple() => self.is_mutated_in(read, code.span) || self.index_is_changed(read, code.span),
+            None if read.is_simple() => {
+                self.is_mutated_in(read, code.span) || self.index_is_changed(read, code.span)
+            }
             None => self.has_effects(code),
         };
         is_affected(first, second) || is_affected(second, first)
@@ -100,22 +117,30 @@ impl<'a> Emitter<'a> {
     /// The places that assign to a variable, except its declaration.
     pub(super) fn writes(&self, id: BindingId) -> impl Iterator<Item = &Reference<'a>> {
         let references = self.scopes.bindings[id].references.iter();
-        references.filter(|reference| reference.expr.is_none_or(|expr| self.scopes.is_written(expr)))
+        references
+            .filter(|reference| reference.expr.is_none_or(|expr| self.scopes.is_written(expr)))
     }
 
     /// Returns whether an expression keeps its value while a part of the source runs.
     pub(super) fn is_stable(&self, expr: &Expr, span: Span) -> bool {
         match &expr.kind {
-            ExprKind::Binary("+" | "-" | "*", left, right) => self.is_stable(left, span) && self.is_stable(right, span),
+            ExprKind::Binary("+" | "-" | "*", left, right) => {
+                self.is_stable(left, span) && self.is_stable(right, span)
+            }
             _ if expr.is_literal() => true,
-            _ => expr.is_simple() && !self.is_mutated_in(expr, span) && !self.index_is_changed(expr, span),
+            _ => {
+                expr.is_simple()
+                    && !self.is_mutated_in(expr, span)
+                    && !self.index_is_changed(expr, span)
+            }
         }
     }
 
     /// Returns whether a part of the source may change the variable that `place` begins with, or what is in it.
     pub(super) fn is_mutated_in(&self, place: &Expr, span: Span) -> bool {
         let Some(id) = place.root().and_then(|root| self.scopes.binding_of(root)) else {
-            return self.scopes.calls_in(span).any(|call| self.has_effects(call)) && self.scopes.path(place).is_none();
+            return self.scopes.calls_in(span).any(|call| self.has_effects(call))
+                && self.scopes.path(place).is_none();
         };
         if self.is_changed_by(id, span) {
             return true;
@@ -128,9 +153,14 @@ impl<'a> Emitter<'a> {
         let has_calls = self.scopes.calls_in(span).any(|call| self.may_run_script(call));
         let binding = &self.scopes.bindings[id];
         let may_run = |reference: &&Reference<'_>| {
-            span.contains(reference.at) || has_calls && reference.function != binding.function && !span.contains(binding.at)
+            span.contains(reference.at)
+                || has_calls && reference.function != binding.function && !span.contains(binding.at)
         };
-        binding.references.iter().filter(may_run).any(|reference| reference.expr.is_none_or(|expr| self.is_mutation(expr)))
+        binding
+            .references
+            .iter()
+            .filter(may_run)
+            .any(|reference| reference.expr.is_none_or(|expr| self.is_mutation(expr)))
     }
 
     /// Returns whether a use of a variable changes a part of it, or gives the whole to a function that could.
@@ -139,11 +169,15 @@ impl<'a> Emitter<'a> {
         while let Parent::Expr(user) = self.scopes.parent(expr) {
             match &user.kind {
                 ExprKind::Member { name, .. } if is_listed(MUTATING_METHODS, name) => return true,
-                ExprKind::Member { object, .. } | ExprKind::Index { object, .. } if std::ptr::eq(&**object, expr) => {
+                ExprKind::Member { object, .. } | ExprKind::Index { object, .. }
+                    if std::ptr::eq(&**object, expr) =>
+                {
                     expr = user;
                 }
                 ExprKind::Call { callee, .. } if !std::ptr::eq(&**callee, expr) => {
-                    return std::ptr::eq(expr, name) && self.scopes.builtin(callee).is_none() && self.has_effects(user);
+                    return std::ptr::eq(expr, name)
+                        && self.scopes.builtin(callee).is_none()
+                        && self.has_effects(user);
                 }
                 _ => break,
             }

@@ -9,28 +9,43 @@ use crate::syntax::{Handler, Pattern, Span, Stmt, StmtKind};
 
 impl<'a> Emitter<'a> {
     pub(super) fn try_statement(&mut self, stmt: &'a Stmt) {
-        let StmtKind::Try { body, handler, finalizer, body_span, finalizer_span } = &stmt.kind else { return };
-        let Some(finalizer) = finalizer else { return self.try_catch(body, *body_span, handler.as_ref()) };
+        let StmtKind::Try { body, handler, finalizer, body_span, finalizer_span } = &stmt.kind
+        else {
+            return;
+        };
+        let Some(finalizer) = finalizer else {
+            return self.try_catch(body, *body_span, handler.as_ref());
+        };
 
         let (mut action, frame) = self.in_frame(FrameKind::Protected, Vec::new(), |this, _| {
             this.try_catch(body, *body_span, handler.as_ref());
         });
-        let (mut cleanup, cleanup_frame) = self.in_frame(FrameKind::Protected, Vec::new(), |this, _| {
-            this.braces(finalizer, *finalizer_span, Tail::Nothing);
-        });
+        let (mut cleanup, cleanup_frame) =
+            self.in_frame(FrameKind::Protected, Vec::new(), |this, _| {
+                this.braces(finalizer, *finalizer_span, Tail::Nothing);
+            });
 
         // the result of a closure is the note of a jump
         let mut jumps = frame.passing;
         let overrides = !cleanup_frame.passing.is_empty();
         if overrides {
             self.end_with_unit(&mut cleanup);
-            jumps.extend(cleanup_frame.passing.into_iter().filter(|jump| !jumps.contains(jump)).collect::<Vec<_>>());
+            jumps.extend(
+                cleanup_frame
+                    .passing
+                    .into_iter()
+                    .filter(|jump| !jumps.contains(jump))
+                    .collect::<Vec<_>>(),
+            );
         }
         if !jumps.is_empty() {
             self.end_with_unit(&mut action);
         }
 
-        let call = js(if overrides { "overriding_finally" } else { "finally" }, [action, cleanup].map(|body| rhai::Expr::closure(Vec::new(), body)));
+        let call = js(
+            if overrides { "overriding_finally" } else { "finally" },
+            [action, cleanup].map(|body| rhai::Expr::closure(Vec::new(), body)),
+        );
         if jumps.is_empty() {
             return self.push_effect(call);
         }
@@ -42,16 +57,20 @@ impl<'a> Emitter<'a> {
         let Some(Handler { param, body: statements, span: handler_span }) = handler else {
             return self.braces(body, span, Tail::Nothing);
         };
+        let was_in_try = std::mem::replace(&mut self.at.is_in_try, true);
         let body = self.block(|this| this.braces(body, span, Tail::Nothing));
+        self.at.is_in_try = was_in_try;
 
-        let param = param.as_ref().filter(|param| self.is_used(param));
-        let error = param.map(|param| match param {
-            Pattern::Name(name) => self.declared_name(name),
+        let error = match param {
+            Some(Pattern::Name(name)) => self.declared_name(name),
             _ => self.unused_name("error"),
-        });
+        };
         let handler = self.block(|this| {
-            if let (Some(param), Some(error)) = (param, &error) {
-                this.destructure(param, js("caught", [rhai::Expr::name(error)]), Mode::Declare);
+            // also if it is not used: this passes on the errors that JavaScript would not have thrown
+            let caught = js("caught", [rhai::Expr::name(&error)]);
+            match param.as_ref().filter(|param| this.is_used(param)) {
+                Some(param) => this.destructure(param, caught, Mode::Declare),
+                None => this.push_effect(caught),
             }
             this.braces(statements, *handler_span, Tail::Nothing);
         });

@@ -1,17 +1,25 @@
 //! Expressions: names, members and optional chains.
 
 use super::Emitter;
+use super::calls::MAX_ARGUMENTS;
 use super::conditions::is_nullish;
+use super::effects::is_listed;
 use super::jumps::FrameKind;
 use super::literals::is_sorted;
 use crate::numbers;
-use crate::rhai::{self, Link, js};
-use crate::scopes::{BindingId, Parent, Source};
+use crate::paths::Path;
+use crate::rhai::{self, Items, Link, js};
+use crate::scopes::{BindingId, BindingKind, Parent, Source};
 use crate::syntax::{Expr, ExprKind, Pattern, Span};
-use crate::types::{ARRAY, NULL, NULLISH, PRIMITIVE, STRING};
+use crate::types::{ARRAY, BOOL, FUNCTION, NULLISH, OBJECT, PRIMITIVE, STRING, UNDEFINED};
 
 /// Methods that only strings have.
-const STRING_METHODS: &str = "charAt charCodeAt endsWith split startsWith substr substring toLowerCase toUpperCase trim";
+const STRING_METHODS: &str =
+    "charAt charCodeAt endsWith split startsWith substr substring toLowerCase toUpperCase trim";
+
+/// Properties that Rhai gives to strings, numbers or `()`.
+const RHAI_PROPERTIES: &str = "bits bytes ceiling chars floor fraction int is_anonymous is_empty is_even is_finite \
+    is_infinite is_nan is_odd is_zero len round tag";
 
 /// Maximum number of characters of the source in a report.
 const MAX_EXCERPT: usize = 60;
@@ -20,14 +28,16 @@ impl<'a> Emitter<'a> {
     /// The value of an expression. Array and object literals become those of `js`, which are shared and not copied.
     pub(super) fn value(&mut self, expr: &'a Expr) -> rhai::Expr {
         match &expr.kind {
-            ExprKind::Array(_) | ExprKind::Object(_) => self.literal(expr, self.is_plain(expr)),
+            ExprKind::Array(_) | ExprKind::Object(_) if self.evaluated(expr).is_none() => {
+                self.literal(expr, self.is_plain(expr))
+            }
             _ => self.operand(expr),
         }
     }
 
     /// As [`Self::value`], for an argument of `js`: it converts Rhai's arrays and maps.
     pub(super) fn operand(&mut self, expr: &'a Expr) -> rhai::Expr {
-        if let Some((_, variable)) = self.at.evaluated.iter().find(|(other, _)| std::ptr::eq(*other, expr)) {
+        if let Some(variable) = self.evaluated(expr) {
             return variable.clone();
         }
         if let Some(path) = self.scopes.path(expr) {
@@ -37,20 +47,34 @@ impl<'a> Emitter<'a> {
         match &expr.kind {
             ExprKind::Name(name) => self.name(expr, name),
             ExprKind::This => match self.this() {
-                this if this != rhai::Expr::name("this") && self.needs_copy_of_this(expr) => js("handle", [this]),
+                this if this != rhai::Expr::name("this") && self.needs_copy_of_this(expr) => {
+                    js("handle", [this])
+                }
                 this => this,
             },
-            ExprKind::Super => self.unsupported(expr.span, "this use of super", "call a method of the parent class"),
+            ExprKind::Super => self.unsupported(
+                expr.span,
+                "this use of super",
+                "call a method of the parent class",
+            ),
             ExprKind::Undefined => rhai::Expr::Unit,
             ExprKind::Null => rhai::Expr::null(),
             ExprKind::Bool(value) => rhai::Expr::Bool(*value),
             ExprKind::Number(literal) => numbers::rhai(literal).map_or_else(
-                || self.unsupported(expr.span, &format!("the number {literal}"), "use one below 2^63, without n"),
+                || {
+                    self.unsupported(
+                        expr.span,
+                        &format!("the number {literal}"),
+                        "use one below 2^63, without n",
+                    )
+                },
                 rhai::Expr::Number,
             ),
             ExprKind::Str(text) => rhai::Expr::string(text),
             ExprKind::Template(_) => self.concatenation(expr),
-            ExprKind::Regex { pattern, flags } if flags.is_empty() => js("regex", [rhai::Expr::RawStr(pattern.clone())]),
+            ExprKind::Regex { pattern, flags } if flags.is_empty() => {
+                js("regex", [rhai::Expr::RawStr(pattern.clone())])
+            }
             ExprKind::Regex { pattern, flags } => {
                 js("regex", [rhai::Expr::RawStr(pattern.clone()), rhai::Expr::string(flags)])
             }
@@ -67,7 +91,9 @@ impl<'a> Emitter<'a> {
             ExprKind::Compound { operator, target, value } => {
                 self.block_value(|this| this.compound(operator, target, value))
             }
-            ExprKind::Member { .. } | ExprKind::Index { .. } | ExprKind::Call { .. } => self.chain(expr),
+            ExprKind::Member { .. } | ExprKind::Index { .. } | ExprKind::Call { .. } => {
+                self.chain(expr)
+            }
             ExprKind::New { callee, args } => self.construct(expr, callee, args),
             ExprKind::Spread(value) => self.operand(value),
             ExprKind::Sequence(items) => self.block_value(|this| {
@@ -75,14 +101,17 @@ impl<'a> Emitter<'a> {
                 first.iter().for_each(|item| this.effect(item));
                 this.value(last)
             }),
-            ExprKind::Unsupported(what) => self.unsupported(expr.span, what, "rewrite it with plain functions"),
+            ExprKind::Unsupported(what) => {
+                self.unsupported(expr.span, what, "rewrite it with plain functions")
+            }
         }
     }
 
     /// A part of the source, for a report.
     pub(super) fn excerpt(&self, span: Span) -> String {
         let text = self.source.of(span);
-        let start: String = text.chars().take_while(|letter| !letter.is_control()).take(MAX_EXCERPT).collect();
+        let start: String =
+            text.chars().take_while(|letter| !letter.is_control()).take(MAX_EXCERPT).collect();
         if start.len() < text.len() { format!("{start}…") } else { start }
     }
 
@@ -99,7 +128,7 @@ impl<'a> Emitter<'a> {
                 _ => {}
             }
         }
-        js("module", []).member("exports")
+        js("current_module", []).member("exports")
     }
 
     fn name(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
@@ -118,108 +147,173 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a name is a variable of Rhai here, which closures capture and Rhai locks.
     pub(super) fn is_variable(&self, id: BindingId) -> bool {
-        !self.plan.functions.contains_key(&id) && self.variable(id) == rhai::Expr::Name(self.variable_name(id))
+        !self.plan.functions.contains_key(&id)
+            && self.variable(id) == rhai::Expr::Name(self.variable_name(id))
     }
 
     fn undeclared(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
-        let is_asked_for =
-            matches!(self.scopes.parent(expr), Parent::Expr(Expr { kind: ExprKind::Unary("typeof", _), .. }));
+        let is_asked_for = matches!(
+            self.scopes.parent(expr),
+            Parent::Expr(Expr { kind: ExprKind::Unary("typeof", _), .. })
+        );
         match name {
-            "module" => js("module", []),
+            "module" => js("current_module", []),
             "__dirname" => js("script_dir", []),
             "__filename" => js("script_file", []),
             "arguments" if !self.at.frames.is_empty() => rhai::Expr::name(name),
             // with these, ArangoDB's runner asks a file for something else than its tests
             "getOptions" | "runSetup" => rhai::Expr::Bool(false),
-            _ if is_asked_for || self.assigned_globals.contains(name) => js("globals", []).member(name),
-            _ => self.unsupported(expr.span, &format!("the name {name}"), "nothing declares it; declare or require it"),
+            _ if is_asked_for || self.assigned_globals.contains(name) => {
+                js("globals", []).member(name)
+            }
+            _ => self.unsupported(
+                expr.span,
+                &format!("the name {name}"),
+                "nothing declares it; declare or require it",
+            ),
         }
     }
 
     /// A member, an index or a call, which `?.` further left may skip.
     fn chain(&mut self, expr: &'a Expr) -> rhai::Expr {
-        let links: Vec<&'a Expr> = std::iter::successors(Some(expr), |link| Some(link.link()?.0)).collect();
-        let is_tested = |object: &Expr| self.at.evaluated.iter().any(|(other, _)| std::ptr::eq(*other, object));
-        let first_test = links.iter().rev().filter_map(|link| link.link()).find(|(object, optional)| {
-            *optional && !is_tested(object) && self.scopes.path(object).is_none()
-        });
-
-        // Rhai's `?.` would evaluate the arguments and indexes that it skips
-        let is_read = |link: &&Expr| match &link.kind {
-            ExprKind::Index { index, .. } => index.is_literal() || index.name().is_some(),
-            ExprKind::Call { .. } => link.span.end <= first_test.map_or(0, |(object, _)| object.span.end),
-            _ => true,
+        let mut links: Vec<&'a Expr> =
+            std::iter::successors(Some(expr), |link| Some(link.link()?.0)).collect();
+        links.reverse();
+        let is_test = |link: &&Expr| {
+            link.link().is_some_and(|(object, optional)| {
+                optional
+                    && self.evaluated(object).is_none()
+                    && matches!(self.scopes.path(object), None | Some(Path::Member(..)))
+            })
         };
-        match first_test {
-            Some((object, _)) if !links.iter().all(is_read) => self.tested_chain(expr, object),
-            _ => self.link(expr, first_test.is_some()),
+        let Some(first_test) = links.iter().position(is_test) else { return self.link(expr) };
+        let (object, skipped) = (links[first_test - 1], &links[first_test..]);
+
+        // the keys of `a?.b?.[c]` can be evaluated even if they are not needed
+        let is_optional_read = |link: &&Expr| match &link.kind {
+            ExprKind::Member { optional, .. } => *optional,
+            ExprKind::Index { index, optional, .. } => *optional && self.is_fixed(index),
+            _ => false,
+        };
+        if skipped.len() > MAX_ARGUMENTS || !skipped.iter().all(is_optional_read) {
+            return self.tested_chain(expr, object);
         }
+
+        let holder = self.value(object);
+        if skipped.len() == 1 && self.types.expr(object).is(ARRAY | OBJECT | UNDEFINED) {
+            return holder.link(Link::to(self.key(expr)), true);
+        }
+        js("optional", skipped.iter().map(|link| self.key(link)).collect::<Items>().after([holder]))
     }
 
     /// A chain that is `()` if its `object` is missing.
     fn tested_chain(&mut self, chain: &'a Expr, object: &'a Expr) -> rhai::Expr {
-        // `a.f?.()` still has to be called as a method
-        let is_method = self.scopes.call_of(object).is_some() && object.link().is_some();
-        if is_method && !object.is_simple() {
-            return self.unsupported(chain.span, "this optional call", "assign its object to a variable first");
-        }
-
-        self.block_value(|this| {
-            let value = this.value(object);
-            let value = if is_method || this.is_constant_name(object) { value } else { this.temporary("value", value) };
-            let test = is_nullish(value.clone(), this.types.expr(object));
-
-            this.at.evaluated.push((object, value));
-            let rest = this.chain(chain);
-            this.at.evaluated.pop();
-            rhai::Expr::choice(test, rhai::Expr::Unit, rest)
-        })
+        let outer = self.at.evaluated.len();
+        let value = self.block_value(|this| {
+            // `a.f?.()` still gets `a` as its `this`
+            let value = match this.receiver_of(object) {
+                Some(receiver) => {
+                    let method = js("property", [this.evaluate(receiver), this.key(object)]);
+                    let method = this.temporary("method", method);
+                    this.at.evaluated.push((object, method.clone()));
+                    method
+                }
+                None => this.evaluate(object),
+            };
+            rhai::Expr::choice(
+                is_nullish(value, this.types.expr(object)),
+                rhai::Expr::Unit,
+                this.chain(chain),
+            )
+        });
+        self.at.evaluated.truncate(outer);
+        value
     }
 
-    /// The last link of a chain. `may_skip`: the chain has a `?.` that Rhai's takes the place of.
-    fn link(&mut self, expr: &'a Expr, may_skip: bool) -> rhai::Expr {
-        let (object, key, optional) = match &expr.kind {
+    /// `a` of the callee `a.f`.
+    pub(super) fn receiver_of(&self, callee: &'a Expr) -> Option<&'a Expr> {
+        let (ExprKind::Member { object, .. } | ExprKind::Index { object, .. }) = &callee.kind
+        else {
+            return None;
+        };
+        self.scopes.call_of(callee).map(|_| &**object)
+    }
+
+    /// Evaluates an expression now, and lets all that follows use that value.
+    pub(super) fn evaluate(&mut self, expr: &'a Expr) -> rhai::Expr {
+        let is_known = self.evaluated(expr).is_some() || self.is_constant_name(expr);
+        let value = self.value(expr);
+        let value = if is_known { value } else { self.temporary("value", value) };
+        self.at.evaluated.push((expr, value.clone()));
+        value
+    }
+
+    pub(super) fn evaluated(&self, expr: &Expr) -> Option<&rhai::Expr> {
+        self.at
+            .evaluated
+            .iter()
+            .find(|(other, _)| std::ptr::eq(*other, expr))
+            .map(|(_, value)| value)
+    }
+
+    /// `b` of `a.b` and `a[b]`.
+    pub(super) fn key(&mut self, member: &'a Expr) -> rhai::Expr {
+        match &member.kind {
+            ExprKind::Index { index, .. } => self.operand(index),
+            _ => rhai::Expr::string(member.member().map_or("", |(_, name)| name)),
+        }
+    }
+
+    /// The last link of a chain.
+    fn link(&mut self, expr: &'a Expr) -> rhai::Expr {
+        let (object, has_odd_key, optional) = match &expr.kind {
             ExprKind::Call { callee, args, .. } => return self.call(expr, callee, args),
             ExprKind::Member { object, name, optional } => {
                 if let Some(special) = self.special_member(expr, object, name) {
                     return special;
                 }
-                (object, None, *optional)
+                (object, false, *optional)
             }
-            ExprKind::Index { object, index, optional } => (object, Some(&**index), *optional),
+            ExprKind::Index { object, index, optional } => {
+                let is_converted =
+                    self.types.expr(index).is(ARRAY | BOOL | FUNCTION | NULLISH | OBJECT);
+                (object, is_converted || self.order_matters(object, index), *optional)
+            }
             _ => return rhai::Expr::Unit,
         };
 
-        let holder = self.value(object);
-        let is_out_of_order = key.is_some_and(|key| self.order_matters(object, key));
-        let is_length = matches!(expr.member(), Some((_, "length"))) && self.types.expr(object).is(STRING | ARRAY | NULLISH);
-        let key = match (key, expr.member()) {
-            (Some(key), _) => self.operand(key),
-            (None, member) => rhai::Expr::string(member.map_or("", |(_, name)| name)),
-        };
-
-        // Rhai's strings and numbers have no members that are missing
-        let needs_js = is_out_of_order || !is_length && self.may_be_primitive(object);
-        if needs_js && !may_skip {
-            return js("property", [holder, key]);
-        }
-        let optional = optional && may_skip;
-        let holder = if optional && self.types.expr(object).may_be(NULL) { js("defined", [holder]) } else { holder };
-        holder.link(Link::to(key), optional)
+        // Rhai's strings and numbers have no members that are missing; `?.` says that the author expects anything
+        let is_length = matches!(expr.member(), Some((_, "length")))
+            && self.types.expr(object).is(STRING | ARRAY | NULLISH);
+        let is_rhai_property =
+            expr.member().is_some_and(|(_, name)| is_listed(RHAI_PROPERTIES, name));
+        let may_differ = optional
+            || self.may_be_primitive(object)
+            || is_rhai_property && !self.types.expr(object).is(OBJECT);
+        let needs_js = has_odd_key || may_differ && !is_length;
+        let (holder, key) = (self.value(object), self.key(expr));
+        if needs_js { js("property", [holder, key]) } else { holder.index(key) }
     }
 
-    fn special_member(&mut self, expr: &'a Expr, object: &'a Expr, name: &str) -> Option<rhai::Expr> {
+    fn special_member(
+        &mut self,
+        expr: &'a Expr,
+        object: &'a Expr,
+        name: &str,
+    ) -> Option<rhai::Expr> {
         if name == "length" && self.is_plain_list(object) {
             return Some(self.value(object).member("len"));
         }
         if let ("length", Some(function)) = (name, self.scopes.function_in(object)) {
-            let required = function.params.iter().take_while(|param| !matches!(param, Pattern::Default(..)));
+            let required =
+                function.params.iter().take_while(|param| !matches!(param, Pattern::Default(..)));
             return Some(rhai::Expr::position(required.count()));
         }
 
         // iterators are lists: `map.keys().next().value`
         if let ("value", ExprKind::Call { callee, .. }) = (name, &object.kind)
-            && let Some((iterator @ Expr { kind: ExprKind::Call { callee, .. }, .. }, "next")) = callee.member()
+            && let Some((iterator @ Expr { kind: ExprKind::Call { callee, .. }, .. }, "next")) =
+                callee.member()
             && self.is_built_in_method(callee, "entries keys values")
         {
             return Some(self.value(iterator).index(rhai::Expr::integer(0)));
@@ -227,17 +321,30 @@ impl<'a> Emitter<'a> {
         self.missing_handle_member(expr, object, name)
     }
 
-    /// Returns whether there is a reason to expect a string, a number or a boolean.
+    /// Returns whether there is a reason to expect a string, a number, a boolean or a function: no object of `js`.
     pub(super) fn may_be_primitive(&self, expr: &Expr) -> bool {
         let of = self.types.expr(expr);
         if !of.is_unknown() {
-            return of.may_be(PRIMITIVE & !NULLISH);
+            return of.may_be(PRIMITIVE & !NULLISH | FUNCTION) && !self.is_class(expr);
         }
 
-        let Some(binding) = self.scopes.binding_of(expr).map(|id| &self.scopes.bindings[id]) else { return false };
-        let mut members = binding.references.iter().filter_map(|reference| self.scopes.member_of(reference.expr?));
-        matches!(binding.sources[0], Source::Caught) && self.scopes.thrown.iter().any(|value| self.may_throw_primitive(value))
+        let Some(binding) = self.scopes.binding_of(expr).map(|id| &self.scopes.bindings[id]) else {
+            return false;
+        };
+        let mut members = binding
+            .references
+            .iter()
+            .filter_map(|reference| self.scopes.member_of(reference.expr?));
+        matches!(binding.sources[0], Source::Caught)
+            && self.scopes.thrown.iter().any(|value| self.may_throw_primitive(value))
             || members.any(|member| self.is_built_in_method(member, STRING_METHODS))
+    }
+
+    fn is_class(&self, expr: &Expr) -> bool {
+        let is_class = |id: BindingId| {
+            self.scopes.bindings[id].kind == BindingKind::Class || self.scopes.is_class_like(id)
+        };
+        self.scopes.binding_of(expr).is_some_and(is_class)
     }
 
     fn may_throw_primitive(&self, value: &Expr) -> bool {

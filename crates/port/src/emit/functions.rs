@@ -56,13 +56,26 @@ impl<'a> Emitter<'a> {
         let name = self.plan.name(id).to_owned();
         let is_private = self.exports.is_module() && !self.scopes.is_exported(id);
         let title = self.suite.and_then(|suite| suite.functions.get(&name)?.clone());
-        self.push(StmtKind::Function { is_private, title, name: name.clone(), params: params.clone(), body });
+        self.push(StmtKind::Function {
+            is_private,
+            title,
+            name: name.clone(),
+            params: params.clone(),
+            body,
+        });
 
         for count in self.plan.functions[&id].iter().copied().rev().skip(1) {
             let given = params[..count].iter().map(rhai::Expr::name);
-            let args: rhai::Items = given.chain(std::iter::repeat(rhai::Expr::Unit)).take(params.len()).collect();
+            let args: rhai::Items =
+                given.chain(std::iter::repeat(rhai::Expr::Unit)).take(params.len()).collect();
             let body = self.block(|this| this.push(StmtKind::Value(rhai::Expr::call(&name, args))));
-            self.push(StmtKind::Function { is_private, title: None, name: name.clone(), params: params[..count].to_vec(), body });
+            self.push(StmtKind::Function {
+                is_private,
+                title: None,
+                name: name.clone(),
+                params: params[..count].to_vec(),
+                body,
+            });
         }
     }
 
@@ -86,7 +99,8 @@ impl<'a> Emitter<'a> {
         });
 
         if matches!(frame.kind, FrameKind::Function { uses_self: true, .. }) {
-            let declaration = self.block(|this| this.push_let(&this.plan.this_name, rhai::Expr::name("this")));
+            let declaration =
+                self.block(|this| this.push_let(&this.plan.this_name, rhai::Expr::name("this")));
             body.splice(0..0, declaration);
         }
         if self.is_result_used(function) {
@@ -100,8 +114,18 @@ impl<'a> Emitter<'a> {
 
     /// Keeps Rhai from returning the value of the last statement.
     pub(super) fn end_with_unit(&mut self, body: &mut Block) {
-        if rhai::leaks_value(body) {
-            body.extend(self.block(|this| this.push(StmtKind::Value(rhai::Expr::Unit))));
+        if !rhai::leaks_value(body) {
+            return;
+        }
+
+        // a statement after these would hide the results that their other branches give
+        match body.iter_mut().rfind(|stmt| stmt.is_code()).map(|last| &mut last.kind) {
+            Some(StmtKind::Block(inner)) => self.end_with_unit(inner),
+            Some(StmtKind::If { then, otherwise, .. }) if !otherwise.is_empty() => {
+                self.end_with_unit(then);
+                self.end_with_unit(otherwise);
+            }
+            _ => body.extend(self.block(|this| this.push(StmtKind::Value(rhai::Expr::Unit)))),
         }
     }
 
@@ -113,14 +137,21 @@ impl<'a> Emitter<'a> {
                 self.destructure(param, arguments().index(rhai::Expr::position(at)), Mode::Declare);
             }
             if let Some(rest) = &function.rest {
-                let others = self.method(arguments(), "slice", [rhai::Expr::position(function.params.len())].into(), false);
+                let others = self.method(
+                    arguments(),
+                    "slice",
+                    [rhai::Expr::position(function.params.len())].into(),
+                    false,
+                );
                 self.destructure(rest, others, Mode::Declare);
             }
             return vec!["arguments".to_owned()];
         }
 
-        let patterns: Vec<&'a Pattern> = function.params.iter().chain(function.rest.as_deref()).collect();
-        let names: Vec<String> = patterns.iter().map(|param| self.param_name(function, param)).collect();
+        let patterns: Vec<&'a Pattern> =
+            function.params.iter().chain(function.rest.as_deref()).collect();
+        let names: Vec<String> =
+            patterns.iter().map(|param| self.param_name(function, param)).collect();
         for (param, name) in patterns.into_iter().zip(&names) {
             match self.variable_of(param) {
                 Some(id) => drop(self.out.declared.insert(id)),
@@ -136,8 +167,13 @@ impl<'a> Emitter<'a> {
             Pattern::Default(inner, _) => self.param_name(function, inner),
             Pattern::Array { .. } => self.unused_name("entry"),
             _ => {
-                let list = self.scopes.call_with(self.scopes.id_of(function)).and_then(|(callee, _)| callee.member());
-                self.unused_name(&list.and_then(|(list, _)| singular(list)).unwrap_or("options".to_owned()))
+                let list = self
+                    .scopes
+                    .call_with(self.scopes.id_of(function))
+                    .and_then(|(callee, _)| callee.member());
+                self.unused_name(
+                    &list.and_then(|(list, _)| singular(list)).unwrap_or("options".to_owned()),
+                )
             }
         }
     }
@@ -149,7 +185,10 @@ impl<'a> Emitter<'a> {
         }
 
         let is_statement = |call: &Expr| {
-            matches!(self.scopes.parent(call), Parent::Stmt(syntax::Stmt { kind: syntax::StmtKind::Expr(_), .. }))
+            matches!(
+                self.scopes.parent(call),
+                Parent::Stmt(syntax::Stmt { kind: syntax::StmtKind::Expr(_), .. })
+            )
         };
         self.scopes.call_exprs(function).is_none_or(|calls| !calls.into_iter().all(is_statement))
     }

@@ -22,7 +22,13 @@ enum Kind {
 
 impl<'a> Emitter<'a> {
     /// Reports the call of a method that a handle lacks, or that would ignore an argument.
-    pub(super) fn check_handle_call(&mut self, call: &Expr, object: &Expr, name: &str, arguments: usize) -> Option<rhai::Expr> {
+    pub(super) fn check_handle_call(
+        &mut self,
+        call: &Expr,
+        object: &Expr,
+        name: &str,
+        arguments: usize,
+    ) -> Option<rhai::Expr> {
         let module = self.handle_without_own(object, name)?;
         match module.member(name) {
             Some(Member::Function(function)) if !function.uses(arguments) => {
@@ -34,7 +40,12 @@ impl<'a> Emitter<'a> {
     }
 
     /// Reports a property that a handle lacks, and that would silently be undefined.
-    pub(super) fn missing_handle_member(&mut self, member: &Expr, object: &Expr, name: &str) -> Option<rhai::Expr> {
+    pub(super) fn missing_handle_member(
+        &mut self,
+        member: &Expr,
+        object: &Expr,
+        name: &str,
+    ) -> Option<rhai::Expr> {
         let module = self.handle_without_own(object, name)?;
         let is_missing = module.member(name).is_none() && module.interface.other_members.is_none();
         is_missing.then(|| self.missing_member(member.span, &module, name))
@@ -43,7 +54,11 @@ impl<'a> Emitter<'a> {
     /// The kind of a handle, unless the file may have given it this member.
     fn handle_without_own(&self, object: &Expr, name: &str) -> Option<Module> {
         let Kind::Handle(module) = self.kind_of(object, MAX_VARIABLES)? else { return None };
-        let is_assigned = self.scopes.written_members.iter().any(|member| member.member().is_some_and(|(_, own)| own == name));
+        let is_assigned = self
+            .scopes
+            .written_members
+            .iter()
+            .any(|member| member.member().is_some_and(|(_, own)| own == name));
         (!is_assigned && !is_inherited(name)).then_some(module)
     }
 
@@ -79,14 +94,15 @@ impl<'a> Emitter<'a> {
             Source::Value(value) if value.is_literal() => None,
             Source::Value(value) => Some(self.kind_of(value, variables)),
             Source::Element(list) => Some(self.element_of(list, variables)),
-            Source::Argument(callback, 0) => {
-                Some(self.types.receiver_of(*callback).and_then(|list| self.element_of(list, variables)))
-            }
+            Source::Argument(callback, 0) => Some(
+                self.types.receiver_of(*callback).and_then(|list| self.element_of(list, variables)),
+            ),
             _ => Some(None),
         });
 
         let first = kinds.next()??;
-        let is_whole = self.scopes.binding_of(name).is_some_and(|id| !self.scopes.part_keys.contains_key(&id));
+        let is_whole =
+            self.scopes.binding_of(name).is_some_and(|id| !self.scopes.part_keys.contains_key(&id));
         (is_whole && kinds.all(|kind| kind.as_ref() == Some(&first))).then_some(first)
     }
 

@@ -29,14 +29,19 @@ pub(super) struct Frame<'a> {
 
 pub(super) enum FrameKind<'a> {
     /// `uses_self`: closures inside use its `this`.
-    Function { is_arrow: bool, uses_self: bool },
+    Function {
+        is_arrow: bool,
+        uses_self: bool,
+    },
     /// The closure around a block of `try … finally`. It returns the note of a jump; a result is in an array.
     Protected,
     Loop(Round<'a>),
     /// A callback that has become the body of a loop.
     Callback,
     /// `is_loop`: a loop that runs once lets `break` leave it.
-    Switch { is_loop: bool },
+    Switch {
+        is_loop: bool,
+    },
     /// A statement with a label, in a loop that runs once.
     Labeled,
 }
@@ -82,7 +87,9 @@ impl<'a> Emitter<'a> {
         }
         if jumps.contains(&Jump::Return) {
             let result = note.clone().index(rhai::Expr::integer(0));
-            self.push_if(note.clone().binary("!=", rhai::Expr::Unit), |this| this.leave_function(Some(result)));
+            self.push_if(note.clone().binary("!=", rhai::Expr::Unit), |this| {
+                this.leave_function(Some(result))
+            });
         }
     }
 
@@ -105,7 +112,8 @@ impl<'a> Emitter<'a> {
     }
 
     pub(super) fn break_statement(&mut self, span: Span, label: Option<&str>, tail: Tail) {
-        let target = self.target(label, |kind| matches!(kind, FrameKind::Loop(_) | FrameKind::Switch { .. }));
+        let target = self
+            .target(label, |kind| matches!(kind, FrameKind::Loop(_) | FrameKind::Switch { .. }));
         self.jump_statement(span, target.map(Jump::Break), tail);
     }
 
@@ -118,20 +126,32 @@ impl<'a> Emitter<'a> {
         match jump {
             Some(jump) if tail == Tail::Before(jump) => {}
             Some(jump) => self.jump(jump),
-            None => self.push_unsupported(span, "this jump", "it has no loop or label to go to; remove it"),
+            None => self.push_unsupported(
+                span,
+                "this jump",
+                "it has no loop or label to go to; remove it",
+            ),
         }
     }
 
-    fn target(&self, label: Option<&str>, is_target: impl Fn(&FrameKind<'a>) -> bool) -> Option<usize> {
+    fn target(
+        &self,
+        label: Option<&str>,
+        is_target: impl Fn(&FrameKind<'a>) -> bool,
+    ) -> Option<usize> {
         let frames = self.at.frames.iter().enumerate().rev();
         let mut own = frames.take_while(|(_, frame)| !frame.is_function());
-        let found = own.find(|(_, frame)| label.map_or(is_target(&frame.kind), |label| frame.labels.contains(&label)));
+        let found = own.find(|(_, frame)| {
+            label.map_or(is_target(&frame.kind), |label| frame.labels.contains(&label))
+        });
         found.map(|(position, _)| position)
     }
 
     pub(super) fn return_statement(&mut self, value: Option<&'a Expr>, tail: Tail) {
         let function = self.at.frames.iter().rposition(Frame::is_function);
-        if let Some(position) = function.filter(|position| matches!(self.at.frames[*position].kind, FrameKind::Callback)) {
+        if let Some(position) = function
+            .filter(|position| matches!(self.at.frames[*position].kind, FrameKind::Callback))
+        {
             value.into_iter().for_each(|value| self.effect(value));
             if tail != Tail::Before(Jump::Continue(position)) {
                 self.jump(Jump::Continue(position));
@@ -143,7 +163,9 @@ impl<'a> Emitter<'a> {
         match (tail, value) {
             (Tail::File, None) => {}
             (Tail::File, Some(value)) => self.push_effect(value),
-            (Tail::Function, value) => self.push(StmtKind::Value(value.unwrap_or(rhai::Expr::Unit))),
+            (Tail::Function, value) => {
+                self.push(StmtKind::Value(value.unwrap_or(rhai::Expr::Unit)))
+            }
             (_, value) => self.leave_function(value),
         }
     }
@@ -155,16 +177,22 @@ impl<'a> Emitter<'a> {
         match self.at.frames.iter().rposition(is_closure) {
             Some(position) if !self.at.frames[position].is_function() => {
                 self.at.frames[position].pass(Jump::Return);
-                self.push(StmtKind::Return(Some(rhai::Expr::Array([value.unwrap_or(rhai::Expr::Unit)].into()))));
+                self.push(StmtKind::Return(Some(rhai::Expr::Array(
+                    [value.unwrap_or(rhai::Expr::Unit)].into(),
+                ))));
             }
             _ => self.push(StmtKind::Return(value)),
         }
     }
 
     fn jump(&mut self, jump: Jump) {
-        let (Jump::Break(target) | Jump::Continue(target)) = jump else { return self.leave_function(None) };
-        let is_in_the_way = |frame: &Frame<'_>| !matches!(frame.kind, FrameKind::Switch { is_loop: false });
-        let innermost = self.at.frames.iter().rposition(is_in_the_way).filter(|position| *position > target);
+        let (Jump::Break(target) | Jump::Continue(target)) = jump else {
+            return self.leave_function(None);
+        };
+        let is_in_the_way =
+            |frame: &Frame<'_>| !matches!(frame.kind, FrameKind::Switch { is_loop: false });
+        let innermost =
+            self.at.frames.iter().rposition(is_in_the_way).filter(|position| *position > target);
         if let Some(position) = innermost {
             return self.pass_through(position, jump);
         }
@@ -192,7 +220,8 @@ impl<'a> Emitter<'a> {
 
         let variable = self.at.frames[position].note.clone().unwrap_or_else(|| {
             // each level has a name of its own, since inner loops assign to those of outer ones
-            let level = self.at.frames[..position].iter().filter(|frame| frame.passes_jumps()).count();
+            let level =
+                self.at.frames[..position].iter().filter(|frame| frame.passes_jumps()).count();
             self.unused_name(&format!("{}jump", "inner_".repeat(level.saturating_sub(1))))
         });
         self.at.frames[position].note = Some(variable.clone());

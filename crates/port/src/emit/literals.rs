@@ -15,11 +15,17 @@ impl<'a> Emitter<'a> {
                 return self.spread_list(&items.iter().flatten().collect::<Vec<_>>());
             }
             ExprKind::Array(items) => ("list", rhai::Expr::Array(self.elements(expr.span, items))),
-            ExprKind::Object(properties) if properties.iter().any(|property| matches!(property, Property::Spread(_))) => {
+            ExprKind::Object(properties)
+                if properties.iter().any(|property| matches!(property, Property::Spread(_))) =>
+            {
                 return self.merged(properties);
             }
-            ExprKind::Object(properties) if !is_map(properties) => return self.entries(expr.span, properties),
-            ExprKind::Object(properties) => ("object", rhai::Expr::Map(self.members(expr.span, properties))),
+            ExprKind::Object(properties) if !is_map(properties) => {
+                return self.entries(expr.span, properties);
+            }
+            ExprKind::Object(properties) => {
+                ("object", rhai::Expr::Map(self.members(expr.span, properties)))
+            }
             _ => return self.operand(expr),
         };
 
@@ -37,8 +43,11 @@ impl<'a> Emitter<'a> {
 
     fn elements(&mut self, span: Span, items: &'a [Option<Expr>]) -> Items {
         let hole = Span { start: span.start, end: span.start };
-        let parts = items.iter().map(|item| (item.as_ref().map_or(hole, |item| item.span), item.as_ref()));
-        self.items(span, parts, |this, item| (None, item.map_or(rhai::Expr::Unit, |item| this.nested(item))))
+        let parts =
+            items.iter().map(|item| (item.as_ref().map_or(hole, |item| item.span), item.as_ref()));
+        self.items(span, parts, |this, item| {
+            (None, item.map_or(rhai::Expr::Unit, |item| this.nested(item)))
+        })
     }
 
     fn members(&mut self, span: Span, properties: &'a [Property]) -> Items {
@@ -52,9 +61,11 @@ impl<'a> Emitter<'a> {
     fn entries(&mut self, span: Span, properties: &'a [Property]) -> rhai::Expr {
         let entries = self.items(span, values(properties), |this, (key, kind, value)| {
             let key = match key {
-                _ if matches!(kind, MemberKind::Getter | MemberKind::Setter) => {
-                    this.unsupported(value.span, "an accessor beside computed names", "assign those members afterwards")
-                }
+                _ if matches!(kind, MemberKind::Getter | MemberKind::Setter) => this.unsupported(
+                    value.span,
+                    "an accessor beside computed names",
+                    "assign those members afterwards",
+                ),
                 Key::Name(name) => rhai::Expr::string(name),
                 Key::Computed(key) => this.operand(key),
             };
@@ -69,7 +80,10 @@ impl<'a> Emitter<'a> {
         let mut parts = vec![rhai::Expr::Map(Items::default())];
         for group in properties.chunk_by(|a, b| is_value(a) && is_value(b)) {
             let spans: Vec<Span> = values(group).map(|(span, _)| span).collect();
-            let span = spans.first().zip(spans.last()).map(|(first, last)| Span { start: first.start, end: last.end });
+            let span = spans
+                .first()
+                .zip(spans.last())
+                .map(|(first, last)| Span { start: first.start, end: last.end });
             parts.push(match (group, span) {
                 ([Property::Spread(value)], _) => self.operand(value),
                 (_, Some(span)) if is_map(group) => {
@@ -96,7 +110,8 @@ impl<'a> Emitter<'a> {
 
             // a later element may change a list that has been spread
             let end = group[group.len() - 1].span.end;
-            let is_changed = items.iter().any(|later| later.span.start > end && self.has_effects(later));
+            let is_changed =
+                items.iter().any(|later| later.span.start > end && self.has_effects(later));
             if parts.len() == MAX_ARGUMENTS || group[0].is_spread() && is_changed {
                 parts = vec![js("chain", parts.into_iter().collect::<Items>())];
             }
@@ -115,7 +130,9 @@ fn values(properties: &[Property]) -> impl Iterator<Item = (Span, (&Key, MemberK
 /// Returns whether a map of Rhai can have these members: their names are known, and differ.
 fn is_map(properties: &[Property]) -> bool {
     let mut seen = HashSet::new();
-    values(properties).all(|(_, (key, kind, _))| matches!(key, Key::Name(name) if seen.insert(member_key(name, kind))))
+    values(properties).all(
+        |(_, (key, kind, _))| matches!(key, Key::Name(name) if seen.insert(member_key(name, kind))),
+    )
 }
 
 /// Returns whether a literal keeps the order of all its members as one of Rhai, which sorts them.

@@ -6,9 +6,9 @@ use super::patterns::Mode;
 use super::statements::Tail;
 use crate::names::singular;
 use crate::rhai::{self, js};
-use crate::scopes::{BindingId, BindingKind};
+use crate::scopes::{BindingId, BindingKind, Parent};
 use crate::syntax::{Expr, ExprKind, Pattern, Span, Stmt, StmtKind};
-use crate::types::{INT, STRING};
+use crate::types::{BOOL, INT, NUMBER, STRING, UNDEFINED};
 
 /// The head of a `for … in` of Rhai, and the statements with which each round begins.
 pub(super) struct Head {
@@ -21,34 +21,81 @@ pub(super) struct Head {
 impl<'a> Emitter<'a> {
     pub(super) fn loop_statement(&mut self, stmt: &'a Stmt, labels: Vec<&'a str>) {
         match &stmt.kind {
-            StmtKind::While { test, body } => self.while_loop(labels, Some(test), Round::default(), body),
+            StmtKind::While { test, body } => {
+                self.while_loop(labels, Some(test), Round::default(), body)
+            }
             StmtKind::DoWhile { body, test } => {
                 self.rename_hiding_variables(body, test.span);
                 let round = Round { condition: Some(test), ..Round::default() };
-                let (body, frame) = self.in_frame(FrameKind::Loop(round), labels, |this, position| {
-                    this.body(body, Tail::Before(Jump::Continue(position)));
-                });
+                let (body, frame) =
+                    self.in_frame(FrameKind::Loop(round), labels, |this, position| {
+                        this.body(body, Tail::Before(Jump::Continue(position)));
+                    });
                 let test = self.condition(test);
                 self.push_loop(rhai::StmtKind::DoWhile { body, test }, frame);
             }
             StmtKind::For { init, test, update, body } => match self.range(stmt) {
                 Some(head) => self.for_loop(head, labels, body),
-                None => self.three_part_loop(stmt, labels, (init.as_deref(), test.as_ref(), update.as_ref()), body),
+                None => self.three_part_loop(
+                    stmt,
+                    labels,
+                    (init.as_deref(), test.as_ref(), update.as_ref()),
+                    body,
+                ),
             },
             StmtKind::ForEach { of, kind, left, right, body } => {
                 let mode = if kind.is_some() { Mode::Declare } else { Mode::Assign };
-                let head = of.then(|| self.entries_head(left, right, body.span, mode)).flatten().unwrap_or_else(|| {
-                    let list = if *of { self.iterable(right) } else { js("keys_in", [self.operand(right)]) };
-                    self.head(list, (left, right), mode)
-                });
+                let mut head = of
+                    .then(|| self.entries_head(left, right, body.span, mode))
+                    .flatten()
+                    .unwrap_or_else(|| {
+                        let list = if *of {
+                            self.iterable(right)
+                        } else {
+                            js("keys_in", [self.operand(right)])
+                        };
+                        self.head(list, (left, right), mode)
+                    });
+                if !of && right.is_simple() && self.may_lose_members(right, body.span) {
+                    let test =
+                        js("in_object", [rhai::Expr::name(&head.element), self.operand(right)]);
+                    let skip = self.block(|this| {
+                        this.push_if(test.negated(), |this| this.push(rhai::StmtKind::Continue))
+                    });
+                    head.start.splice(0..0, skip);
+                }
                 self.for_loop(head, labels, body);
             }
             _ => {}
         }
     }
 
+    /// Returns whether the body of `for … in` may remove members, which the loop then skips.
+    fn may_lose_members(&self, object: &Expr, body: Span) -> bool {
+        let is_removal = |member: &&Expr| {
+            matches!(
+                self.scopes.parent(member),
+                Parent::Expr(Expr { kind: ExprKind::Unary("delete", _), .. })
+            ) || matches!(member.member(), Some((_, "length")))
+        };
+        let removes = self.scopes.written_members.iter().any(is_removal)
+            || self
+                .scopes
+                .all_calls()
+                .filter_map(Expr::link)
+                .any(|(callee, _)| self.is_built_in_method(callee, "pop shift splice"));
+        let is_same_object =
+            self.scopes.binding_of(object).is_some_and(|id| !self.is_changed_by(id, body));
+        removes
+            && is_same_object
+            && !self.may_be_primitive(object)
+            && self.is_mutated_in(object, body)
+    }
+
     fn for_loop(&mut self, head: Head, labels: Vec<&'a str>, body: &'a Stmt) {
-        self.push_for(head, FrameKind::Loop(Round::default()), labels, |this, tail| this.body(body, tail));
+        self.push_for(head, FrameKind::Loop(Round::default()), labels, |this, tail| {
+            this.body(body, tail)
+        });
     }
 
     pub(super) fn push_for(
@@ -67,18 +114,31 @@ impl<'a> Emitter<'a> {
     }
 
     /// The head of a loop that gives each element of a list to a pattern.
-    pub(super) fn head(&mut self, list: rhai::Expr, (pattern, source): (&'a Pattern, &Expr), mode: Mode) -> Head {
-        let (element, start) = self.loop_variable(pattern, &singular(source).unwrap_or("entry".to_owned()), mode);
+    pub(super) fn head(
+        &mut self,
+        list: rhai::Expr,
+        (pattern, source): (&'a Pattern, &Expr),
+        mode: Mode,
+    ) -> Head {
+        let (element, start) =
+            self.loop_variable(pattern, &singular(source).unwrap_or("entry".to_owned()), mode);
         Head { element, index: None, list, start }
     }
 
     /// The variable of a loop for a pattern, and the statements that take its value from there.
-    pub(super) fn loop_variable(&mut self, pattern: &'a Pattern, wanted: &str, mode: Mode) -> (String, rhai::Block) {
-        let own = self.variable_of(pattern).filter(|id| mode == Mode::Declare && self.is_fresh(*id));
+    pub(super) fn loop_variable(
+        &mut self,
+        pattern: &'a Pattern,
+        wanted: &str,
+        mode: Mode,
+    ) -> (String, rhai::Block) {
+        let own =
+            self.variable_of(pattern).filter(|id| mode == Mode::Declare && self.is_fresh(*id));
         let name = own.map(|id| self.variable_name(id)).unwrap_or_else(|| self.unused_name(wanted));
 
         // all rounds of Rhai's loop have the same variable
-        let is_copied = own.is_none_or(|id| self.outlives_round(id) || !self.scopes.bindings[id].is_constant());
+        let is_copied =
+            own.is_none_or(|id| self.outlives_round(id) || !self.scopes.bindings[id].is_constant());
         let start = self.block(|this| {
             if is_copied {
                 this.destructure(pattern, rhai::Expr::name(&name), mode);
@@ -88,13 +148,28 @@ impl<'a> Emitter<'a> {
     }
 
     /// `for (const [key, value] of Object.entries(object))` becomes a loop over the keys.
-    pub(super) fn entries_head(&mut self, pattern: &'a Pattern, list: &'a Expr, body: Span, mode: Mode) -> Option<Head> {
-        let (Pattern::Array { items, rest: None }, ExprKind::Call { callee, args, .. }) = (pattern, &list.kind) else {
+    pub(super) fn entries_head(
+        &mut self,
+        pattern: &'a Pattern,
+        list: &'a Expr,
+        body: Span,
+        mode: Mode,
+    ) -> Option<Head> {
+        let (Pattern::Array { items, rest: None }, ExprKind::Call { callee, args, .. }) =
+            (pattern, &list.kind)
+        else {
             return None;
         };
-        let ([Some(key), Some(value)], [object]) = (items.as_slice(), args.as_slice()) else { return None };
+        let ([Some(key), Some(value)], [object]) = (items.as_slice(), args.as_slice()) else {
+            return None;
+        };
         let is_entries = self.scopes.builtin(callee).as_deref() == Some("Object.entries");
-        if !is_entries || !object.is_simple() || self.may_be_primitive(object) || !self.is_stable(object, body) {
+        if !is_entries
+            || !self.scopes.accessors.is_empty()
+            || !object.is_simple()
+            || self.may_be_primitive(object)
+            || !self.is_stable(object, body)
+        {
             return None;
         }
 
@@ -106,10 +181,14 @@ impl<'a> Emitter<'a> {
     }
 
     fn iterable(&mut self, list: &'a Expr) -> rhai::Expr {
-        // Rhai would loop over characters, which are no strings
+        // Rhai would loop over characters, which are no strings, and refuse a number before the run
         let of = self.types.expr(list);
         let list = self.value(list);
-        if of.may_be(STRING) && !of.is_unknown() { js("iterate", [list]) } else { list }
+        if (of.may_be(BOOL | NUMBER | STRING) || of.is(UNDEFINED)) && !of.is_unknown() {
+            js("iterate", [list])
+        } else {
+            list
+        }
     }
 
     fn three_part_loop(
@@ -125,35 +204,50 @@ impl<'a> Emitter<'a> {
         update.into_iter().for_each(|update| self.rename_hiding_variables(body, update.span));
 
         let mut code = self.block(|this| {
-            init.into_iter().for_each(|init| this.statements(std::slice::from_ref(init), Tail::Nothing));
+            init.into_iter()
+                .for_each(|init| this.statements(std::slice::from_ref(init), Tail::Nothing));
             this.while_loop(labels, test, Round { update, condition: None, copies }, body);
         });
 
         // the variables of the loop must not hide others after it
-        let mut others = own.iter().flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[*id].name));
+        let mut others =
+            own.iter().flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[*id].name));
         let is_used_later = others.any(|binding| {
             binding.block != stmt.span
-                && binding.block.contains(stmt.span.start)
+                && (binding.block.contains(stmt.span.start)
+                    || binding.kind == BindingKind::Var && binding.function == self.at.function)
                 && binding.references.iter().any(|reference| reference.at >= stmt.span.end)
         });
-        if is_used_later { self.push(rhai::StmtKind::Block(code)) } else { self.out.block.append(&mut code) }
+        if is_used_later {
+            self.push(rhai::StmtKind::Block(code))
+        } else {
+            self.out.block.append(&mut code)
+        }
     }
 
-    fn while_loop(&mut self, labels: Vec<&'a str>, test: Option<&'a Expr>, round: Round<'a>, body: &'a Stmt) {
-        let test = test.map(|test| self.condition(test)).filter(|test| *test != rhai::Expr::Bool(true));
-        let (body, frame) = self.in_frame(FrameKind::Loop(round.clone()), labels, |this, position| {
-            // each round has variables of its own, which closures keep
-            let outer_names = this.at.renamed.clone();
-            for id in &round.copies {
-                let copy = this.unused_name(&format!("this_{}", this.plan.name(*id)));
-                this.push_let(&copy, rhai::Expr::name(this.plan.name(*id)));
-                this.at.renamed.insert(*id, copy);
-            }
+    fn while_loop(
+        &mut self,
+        labels: Vec<&'a str>,
+        test: Option<&'a Expr>,
+        round: Round<'a>,
+        body: &'a Stmt,
+    ) {
+        let test =
+            test.map(|test| self.condition(test)).filter(|test| *test != rhai::Expr::Bool(true));
+        let (body, frame) =
+            self.in_frame(FrameKind::Loop(round.clone()), labels, |this, position| {
+                // each round has variables of its own, which closures keep
+                let outer_names = this.at.renamed.clone();
+                for id in &round.copies {
+                    let copy = this.unused_name(&format!("this_{}", this.plan.name(*id)));
+                    this.push_let(&copy, rhai::Expr::name(this.plan.name(*id)));
+                    this.at.renamed.insert(*id, copy);
+                }
 
-            this.body(body, Tail::Before(Jump::Continue(position)));
-            this.end_round(&round);
-            this.at.renamed = outer_names;
-        });
+                this.body(body, Tail::Before(Jump::Continue(position)));
+                this.end_round(&round);
+                this.at.renamed = outer_names;
+            });
         self.push_loop(rhai::StmtKind::Loop { test, body }, frame);
     }
 
@@ -162,7 +256,9 @@ impl<'a> Emitter<'a> {
         let inner_names = self.at.renamed.clone();
         for id in &round.copies {
             let copy = self.at.renamed.remove(id);
-            let is_changed = self.writes(*id).any(|write| round.update.is_none_or(|update| !update.span.contains(write.at)));
+            let is_changed = self
+                .writes(*id)
+                .any(|write| round.update.is_none_or(|update| !update.span.contains(write.at)));
             if let Some(copy) = copy.filter(|_| is_changed) {
                 self.push_assign(rhai::Expr::name(self.plan.name(*id)), rhai::Expr::Name(copy));
             }
@@ -175,8 +271,11 @@ impl<'a> Emitter<'a> {
     fn rename_hiding_variables(&mut self, body: &Stmt, code: Span) {
         for id in self.scopes.declared_in(self.at.function, body.span.start..body.span.end) {
             let binding = &self.scopes.bindings[id];
-            let mut others = self.scopes.bindings_named(&binding.name).filter(|other| other.at != binding.at);
-            if others.any(|other| other.references.iter().any(|reference| code.contains(reference.at))) {
+            let mut others =
+                self.scopes.bindings_named(&binding.name).filter(|other| other.at != binding.at);
+            if others
+                .any(|other| other.references.iter().any(|reference| code.contains(reference.at)))
+            {
                 let name = self.unused_name(&format!("inner_{}", binding.name));
                 self.at.renamed.insert(id, name);
             }
@@ -185,13 +284,17 @@ impl<'a> Emitter<'a> {
 
     /// `for (let i = from; i < to; i++)` becomes a range, if nothing else changes `i` and `to`.
     fn range(&mut self, stmt: &'a Stmt) -> Option<Head> {
-        let StmtKind::For { init: Some(init), test: Some(test), update: Some(update), body } = &stmt.kind else {
+        let StmtKind::For { init: Some(init), test: Some(test), update: Some(update), body } =
+            &stmt.kind
+        else {
             return None;
         };
         let StmtKind::Declare(_, declarators) = &init.kind else { return None };
         let [declarator] = declarators.as_slice() else { return None };
         let (id, from) = (self.variable_of(&declarator.pattern)?, declarator.init.as_ref()?);
-        let ExprKind::Binary(operator @ ("<" | "<="), counter, to) = &test.kind else { return None };
+        let ExprKind::Binary(operator @ ("<" | "<="), counter, to) = &test.kind else {
+            return None;
+        };
         let ExprKind::Update { by: 1, target, .. } = &update.kind else { return None };
 
         let binding = &self.scopes.bindings[id];
@@ -216,6 +319,11 @@ impl<'a> Emitter<'a> {
                 this.push_let(&element, rhai::Expr::name(&element));
             }
         });
-        Some(Head { element, index: None, list: from.binary(if *operator == "<" { ".." } else { "..=" }, to), start })
+        Some(Head {
+            element,
+            index: None,
+            list: from.binary(if *operator == "<" { ".." } else { "..=" }, to),
+            start,
+        })
     }
 }

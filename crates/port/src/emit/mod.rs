@@ -31,6 +31,7 @@ mod statements;
 mod strings;
 mod switch;
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use crate::exports::Exports;
@@ -47,6 +48,8 @@ use statements::Tail;
 
 /// All that is known about a file.
 pub(crate) struct Analysis<'a> {
+    /// What is to be reported already.
+    pub(crate) findings: Vec<Finding>,
     pub(crate) source: &'a Source,
     pub(crate) scopes: &'a Scopes<'a>,
     pub(crate) types: &'a Types<'a>,
@@ -59,9 +62,22 @@ pub(crate) struct Analysis<'a> {
 
 /// Translates a file.
 pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
-    let Analysis { source, scopes, types, plan, exports, suite, assigned_globals } = analysis;
+    let Analysis { mut findings, source, scopes, types, plan, exports, suite, assigned_globals } =
+        analysis;
+    let captured = vec![Cell::new(None); scopes.bindings.len()];
     let (out, at) = (Output::default(), Place::default());
-    let mut emitter = Emitter { source, scopes, types, plan, exports, suite, assigned_globals, out, at };
+    let mut emitter = Emitter {
+        source,
+        scopes,
+        types,
+        plan,
+        exports,
+        suite,
+        assigned_globals,
+        captured,
+        out,
+        at,
+    };
 
     let mut heading = 0;
     let mut script = emitter.block(|this| {
@@ -73,7 +89,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
     emitter.insert_imports(&mut script, heading);
     let (text, source_lines) = rhai::print(&script, source.text.starts_with("#!"));
 
-    let mut findings = emitter.out.findings;
+    findings.extend(emitter.out.findings);
     findings.sort();
     findings.dedup();
     Translation { text, findings, source_lines }
@@ -87,6 +103,8 @@ struct Emitter<'a> {
     exports: &'a Exports,
     suite: Option<&'a Suite>,
     assigned_globals: &'a HashSet<String>,
+    /// For each variable whether it is captured, once that is known.
+    captured: Vec<Cell<Option<bool>>>,
     out: Output,
     at: Place<'a>,
 }
@@ -125,6 +143,8 @@ struct Place<'a> {
     parent_class: Option<&'a Expr>,
     /// The function around the code may be moved before other declarations.
     is_movable: bool,
+    /// A `catch` is around the code, and may see how far it has got.
+    is_in_try: bool,
 }
 
 impl Emitter<'_> {
@@ -168,7 +188,11 @@ impl Emitter<'_> {
         if body.is_empty() {
             return value;
         }
-        body.push(rhai::Stmt { kind: rhai::StmtKind::Value(value), line: self.at.line, comment: None });
+        body.push(rhai::Stmt {
+            kind: rhai::StmtKind::Value(value),
+            line: self.at.line,
+            comment: None,
+        });
         rhai::Expr::Block { body, is_inline: true }
     }
 
@@ -184,18 +208,24 @@ impl Emitter<'_> {
         let (scopes, plan) = (self.scopes, self.plan);
         let functions = scopes.functions_between(self.at.function, FILE);
         let outermost = functions.last().and_then(|id| scopes.functions[id].function);
-        let is_near = |offset: usize| outermost.is_none_or(|function| function.span.contains(offset));
+        let is_near =
+            |offset: usize| outermost.is_none_or(|function| function.span.contains(offset));
 
         let is_taken = |name: &String| {
-            let mut variables = scopes.bindings.iter().enumerate().filter(|(id, _)| plan.name(*id) == name);
-            variables.any(|(_, binding)| is_near(binding.at) || binding.references.iter().any(|usage| is_near(usage.at)))
-                || plan.has_function(name, None)
+            let mut variables =
+                scopes.bindings.iter().enumerate().filter(|(id, _)| plan.name(*id) == name);
+            variables.any(|(_, binding)| {
+                is_near(binding.at) || binding.references.iter().any(|usage| is_near(usage.at))
+            }) || plan.has_function(name, None)
                 || [&plan.state_name, &plan.this_name].contains(&name)
                 || self.at.temporaries.contains(name)
         };
         let wanted = names::rhai_name(wanted);
         let numbered = (2..).map(|number| format!("{wanted}{number}"));
-        let name = std::iter::once(wanted.clone()).chain(numbered).find(|name| !is_taken(name)).unwrap_or_default();
+        let name = std::iter::once(wanted.clone())
+            .chain(numbered)
+            .find(|name| !is_taken(name))
+            .unwrap_or_default();
 
         self.at.temporaries.push(name.clone());
         name
@@ -204,7 +234,11 @@ impl Emitter<'_> {
     /// Adds a place to the report.
     fn report(&mut self, span: Span, construct: &str, advice: &str) {
         let line = self.source.line_of(span.start);
-        self.out.findings.push(Finding { line, construct: construct.to_owned(), advice: advice.to_owned() });
+        self.out.findings.push(Finding {
+            line,
+            construct: construct.to_owned(),
+            advice: advice.to_owned(),
+        });
     }
 
     /// Reports a construct without a translation; returns the call that ends the run there.

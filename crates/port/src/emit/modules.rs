@@ -26,12 +26,18 @@ impl<'a> Emitter<'a> {
         }
 
         let is_named = |id: &usize| matches!(self.scopes.alias(*id), Some(Path::Module(other)) if other == *module);
-        let declared = (0..self.scopes.bindings.len()).find(is_named).map(|id| self.scopes.bindings[id].name.as_str());
-        let global = ["instanceManager"].into_iter().find(|name| Path::global(name) == Some(Path::Module(module.clone())));
+        let declared = (0..self.scopes.bindings.len())
+            .find(is_named)
+            .map(|id| self.scopes.bindings[id].name.as_str());
+        let global = ["instanceManager"]
+            .into_iter()
+            .find(|name| Path::global(name) == Some(Path::Module(module.clone())));
 
         let mut alias = rhai_name(declared.or(global).unwrap_or(module.name()));
         let aliases = &mut self.out.aliases;
-        while ["js", "errors"].contains(&alias.as_str()) || aliases.values().any(|other| *other == alias) {
+        while ["js", "errors"].contains(&alias.as_str())
+            || aliases.values().any(|other| *other == alias)
+        {
             alias.push('_');
         }
         aliases.insert(module.path.clone(), alias.clone());
@@ -40,8 +46,10 @@ impl<'a> Emitter<'a> {
 
     /// Adds the import for `require(…)` or one of its members. Returns whether nothing else is left to do there.
     pub(super) fn import(&mut self, expr: &Expr) -> bool {
-        let call = std::iter::successors(Some(expr), |expr| Some(expr.member()?.0)).last().unwrap_or(expr);
-        let Some(Path::Module(module)) = self.scopes.path(call).filter(|_| matches!(call.kind, ExprKind::Call { .. }))
+        let call =
+            std::iter::successors(Some(expr), |expr| Some(expr.member()?.0)).last().unwrap_or(expr);
+        let Some(Path::Module(module)) =
+            self.scopes.path(call).filter(|_| matches!(call.kind, ExprKind::Call { .. }))
         else {
             return false;
         };
@@ -57,69 +65,108 @@ impl<'a> Emitter<'a> {
     /// Inserts the imports of arangosh's modules, and the state, after the comments that head the file.
     pub(super) fn insert_imports(&mut self, script: &mut Block, heading: usize) {
         let aliases = std::mem::take(&mut self.out.aliases);
-        let imports = self.block(|this| {
-            for (path, alias) in aliases.into_iter().filter(|(path, _)| Module::library(path).is_some_and(|module| module.path == *path)) {
+        let mut imports = self.block(|this| {
+            for (path, alias) in aliases.into_iter().filter(|(path, _)| {
+                Module::library(path).is_some_and(|module| module.path == *path)
+            }) {
                 this.push(StmtKind::Import { path, alias });
             }
         });
         let state = self.block(Self::declare_state);
 
         // user modules may be among the first statements: the state follows them
-        let is_head = |stmt: &rhai::Stmt| matches!(stmt.kind, StmtKind::Import { .. } | StmtKind::Blank);
-        let end_of_imports = heading + script[heading..].iter().take_while(|stmt| is_head(stmt)).count();
+        let is_head =
+            |stmt: &rhai::Stmt| matches!(stmt.kind, StmtKind::Import { .. } | StmtKind::Blank);
+        let end_of_imports =
+            heading + script[heading..].iter().take_while(|stmt| is_head(stmt)).count();
         if !state.is_empty() {
             let blank = self.block(|this| this.push(StmtKind::Blank));
             script.splice(end_of_imports..end_of_imports, [blank.clone(), state, blank].concat());
         }
-        let at = heading + script[heading..].iter().take_while(|stmt| stmt.kind == StmtKind::Blank).count();
+        let at = heading
+            + script[heading..].iter().take_while(|stmt| stmt.kind == StmtKind::Blank).count();
+        if matches!(script.get(at), Some(rhai::Stmt { kind: StmtKind::Comment(_), .. })) {
+            imports.extend(self.block(|this| this.push(StmtKind::Blank)));
+        }
         script.splice(at..at, imports);
     }
 
     /// A path that is not called.
     pub(super) fn path_value(&mut self, path: &Path, span: Span) -> rhai::Expr {
         match path {
-            Path::Builtin(name) => match name.strip_prefix("errors.ERROR_").and_then(|error| error.strip_suffix(".code")) {
+            Path::Builtin(name) => match name
+                .strip_prefix("errors.ERROR_")
+                .and_then(|error| error.strip_suffix(".code"))
+            {
                 Some(error) => rhai::Expr::name(format!("errors::{error}")),
                 None => js("builtin", [rhai::Expr::string(name)]),
             },
             Path::Global => js("globals", []),
-            Path::Require | Path::Load => self.unsupported(span, &format!("{} as a value", self.excerpt(span)), "call it"),
+            Path::Require | Path::Load => {
+                self.unsupported(span, &format!("{} as a value", self.excerpt(span)), "call it")
+            }
             Path::Module(module) => object_of(module),
-            Path::Member(module, name) => match (module.member(name), &module.interface.other_members) {
-                (Some(Member::Value(variable)), _) => rhai::Expr::name(format!("{}::{variable}", self.alias_of(module))),
-                (Some(Member::Getter(getter)), _) => self.module_call(module, getter, Items::default()),
-                (None, Some(function)) => self.module_call(module, function, [rhai::Expr::string(name)].into()),
-                (None, None) if module.interface.is_library => self.missing_member(span, module, name),
-                (None, None) => rhai::Expr::Unit,
-                (Some(_), _) => object_of(module).member(name),
-            },
+            Path::Member(module, name) => {
+                match (module.member(name), &module.interface.other_members) {
+                    (Some(Member::Value(variable)), _) => {
+                        rhai::Expr::name(format!("{}::{variable}", self.alias_of(module)))
+                    }
+                    (Some(Member::Getter(getter)), _) => {
+                        self.module_call(module, getter, Items::default())
+                    }
+                    (None, Some(function)) => {
+                        self.module_call(module, function, [rhai::Expr::string(name)].into())
+                    }
+                    (None, None) if module.interface.is_library => {
+                        self.missing_member(span, module, name)
+                    }
+                    (None, None) => rhai::Expr::Unit,
+                    (Some(_), _) => object_of(module).member(name),
+                }
+            }
             Path::Missing(Missing::Module(name)) => {
-                let advice = "there is no such file; name its folder in --module-path or in agencysh.toml";
+                let advice =
+                    "there is no such file; name its folder in --module-path or in agencysh.toml";
                 self.unsupported(span, &format!("the module {name}"), advice)
             }
-            Path::Missing(Missing::Builtin(name)) => {
-                self.unsupported(span, name, "rewrite it with the functions that `agencysh doc js` lists")
-            }
+            Path::Missing(Missing::Builtin(name)) => self.unsupported(
+                span,
+                name,
+                "rewrite it with the functions that `agencysh doc js` lists",
+            ),
         }
     }
 
     pub(super) fn missing_member(&mut self, span: Span, module: &Module, name: &str) -> rhai::Expr {
-        let advice = format!("`agencysh doc {}` lists what there is", module.path);
+        let has_functions =
+            module.interface.members.values().any(|member| matches!(member, Member::Function(_)));
+        let advice = if has_functions {
+            format!("`agencysh doc {}` lists what there is", module.path)
+        } else {
+            "do without it".to_owned()
+        };
         self.unsupported(span, &format!("{}.{name}", module.name()), &advice)
     }
 
     /// The result of `typeof` where a path has no value.
     pub(super) fn type_of_path(&self, expr: &Expr) -> Option<rhai::Expr> {
-        matches!(self.scopes.path(expr)?, Path::Require | Path::Load).then(|| rhai::Expr::string("function"))
+        matches!(self.scopes.path(expr)?, Path::Require | Path::Load)
+            .then(|| rhai::Expr::string("function"))
     }
 
     /// `global.hasOwnProperty("db")` for the globals that the translation knows.
     pub(super) fn has_global(&self, object: &Expr, key: &Expr) -> Option<rhai::Expr> {
         let ExprKind::Str(name) = &key.kind else { return None };
-        (self.scopes.path(object)? == Path::Global && Path::global(name).is_some()).then_some(rhai::Expr::Bool(true))
+        (self.scopes.path(object)? == Path::Global && Path::global(name).is_some())
+            .then_some(rhai::Expr::Bool(true))
     }
 
-    pub(super) fn path_call(&mut self, path: &Path, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
+    pub(super) fn path_call(
+        &mut self,
+        path: &Path,
+        call: &'a Expr,
+        args: &'a [Expr],
+    ) -> rhai::Expr {
         let (module, name, function) = match path {
             Path::Builtin(name) => return self.builtin_call(name, call, args),
             Path::Require => return self.require(call, args),
@@ -133,7 +180,9 @@ impl<'a> Emitter<'a> {
             },
             Path::Member(module, name) => match module.member(name) {
                 Some(Member::Function(function)) => (module, name, function),
-                None if module.interface.is_library => return self.missing_member(call.span, module, name),
+                None if module.interface.is_library => {
+                    return self.missing_member(call.span, module, name);
+                }
                 _ => {
                     let function = self.path_value(path, call.span);
                     return self.invoke(function, call, args);
@@ -145,14 +194,25 @@ impl<'a> Emitter<'a> {
         self.function_call(module, name, function, call, args)
     }
 
-    fn function_call(&mut self, module: &Module, name: &str, function: &Function, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
+    fn function_call(
+        &mut self,
+        module: &Module,
+        name: &str,
+        function: &Function,
+        call: &'a Expr,
+        args: &'a [Expr],
+    ) -> rhai::Expr {
         let spreads = args.iter().any(Expr::is_spread);
         if module.interface.is_library && !spreads && !function.uses(args.len()) {
             return self.surplus_arguments(call.span, module, name, function);
         }
 
         if function.has_rest && function.counts == [1] {
-            let list = if spreads { self.argument_list(call, args) } else { js("list", [self.argument_list(call, args)]) };
+            let list = if spreads {
+                self.argument_list(call, args)
+            } else {
+                js("list", [self.argument_list(call, args)])
+            };
             return self.module_call(module, function, [list].into());
         }
         if !spreads && !function.has_rest && function.counts.contains(&args.len()) {
@@ -161,16 +221,29 @@ impl<'a> Emitter<'a> {
         }
 
         if needs_list(args) {
-            return js("apply_method", [object_of(module), rhai::Expr::string(name), self.argument_list(call, args)]);
+            return js(
+                "apply_method",
+                [object_of(module), rhai::Expr::string(name), self.argument_list(call, args)],
+            );
         }
         let args = self.operands(call, args);
         self.method(object_of(module), name, args, false)
     }
 
-    pub(super) fn surplus_arguments(&mut self, span: Span, module: &Module, name: &str, function: &Function) -> rhai::Expr {
+    pub(super) fn surplus_arguments(
+        &mut self,
+        span: Span,
+        module: &Module,
+        name: &str,
+        function: &Function,
+    ) -> rhai::Expr {
         let first_unused = function.counts.iter().max().map_or(1, |count| count + 1);
-        let advice = format!("`agencysh doc {}::{}` lists the parameters that there are", module.name(), function.name);
-        self.unsupported(span, &format!("argument {first_unused} of {}.{name}", module.name()), &advice)
+        let advice = format!("`agencysh doc {}` lists the parameters that there are", module.path);
+        self.unsupported(
+            span,
+            &format!("argument {first_unused} of {}.{name}", module.name()),
+            &advice,
+        )
     }
 
     fn module_call(&mut self, module: &Module, function: &Function, args: Items) -> rhai::Expr {
@@ -179,10 +252,12 @@ impl<'a> Emitter<'a> {
 
     /// A call of `require` that is no import.
     fn require(&mut self, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
-        match (self.scopes.requires.get(&call.span.start), args) {
+        match (self.scopes.requires.get(&call.span), args) {
             (Some(Required::Object(path)), _) => js("require", [rhai::Expr::string(path)]),
             (Some(Required::Computed), [path]) => js("require", [self.operand(path)]),
-            (Some(Required::Missing(name)), _) => self.path_value(&Path::Missing(Missing::Module(name.clone())), call.span),
+            (Some(Required::Missing(name)), _) => {
+                self.path_value(&Path::Missing(Missing::Module(name.clone())), call.span)
+            }
             _ => {
                 let advice = "build the path from constants and __dirname, so that the file is translated, too";
                 self.unsupported(call.span, &self.excerpt(call.span), advice)
@@ -194,28 +269,49 @@ impl<'a> Emitter<'a> {
         let spreads = args.iter().any(Expr::is_spread);
         match builtin(path) {
             _ if spreads => self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args),
-            _ if path == "print" && self.prints_plainly(args) => rhai::Expr::call(path, self.operands(call, args)),
+            _ if path == "print" && self.prints_plainly(args) => {
+                rhai::Expr::call(path, self.operands(call, args))
+            }
             Some(Builtin::Class) => self.construct_builtin(call, path, args),
             // JavaScript ignores what an assertion does not need; for all others, we may lack a parameter
             Some(Builtin::Function { arguments, .. })
-                if args.len() > *arguments.end() && *arguments.end() < MAX_ARGUMENTS && !path.starts_with("assertions.") =>
+                if args.len() > *arguments.end()
+                    && *arguments.end() < MAX_ARGUMENTS
+                    && !path.starts_with("assertions.") =>
             {
                 let construct = format!("argument {} of {path}", arguments.end() + 1);
-                self.unsupported(call.span, &construct, "leave it out if it has no effect, else write a function for it")
+                self.unsupported(
+                    call.span,
+                    &construct,
+                    "leave it out if it has no effect, else write a function for it",
+                )
             }
             Some(Builtin::Function { .. }) => {
                 let args = self.operands(call, args);
                 self.call_builtin(path, args)
             }
-            _ => self.unsupported(call.span, &format!("calling {path}"), "call its functions one after the other"),
+            _ => self.unsupported(
+                call.span,
+                &format!("calling {path}"),
+                "call its functions one after the other",
+            ),
         }
     }
 
     /// Calls a function of JavaScript; directly if that of `js` takes this number of arguments.
     pub(super) fn call_builtin(&self, path: &str, args: Items) -> rhai::Expr {
         match builtin(path) {
-            Some(Builtin::Function { name, arguments }) if arguments.contains(&args.len()) => js(name, args),
-            _ => js("apply", [js("builtin", [rhai::Expr::string(path)]), rhai::Expr::Unit, rhai::Expr::Array(args)]),
+            Some(Builtin::Function { name, arguments }) if arguments.contains(&args.len()) => {
+                js(name, args)
+            }
+            _ => js(
+                "apply",
+                [
+                    js("builtin", [rhai::Expr::string(path)]),
+                    rhai::Expr::Unit,
+                    rhai::Expr::Array(args),
+                ],
+            ),
         }
     }
 

@@ -16,25 +16,38 @@ impl<'a> Emitter<'a> {
             "-" => js("negate", [self.operand(value)]),
             "+" => js("number", [self.operand(value)]),
             "~" => js("bit_not", [self.operand(value)]),
-            "typeof" => self.type_of_path(value).unwrap_or_else(|| js("typeof", [self.operand(value)])),
+            "typeof" => {
+                self.type_of_path(value).unwrap_or_else(|| js("typeof", [self.operand(value)]))
+            }
             "void" => self.block_value(|this| {
                 this.effect(value);
                 rhai::Expr::Unit
             }),
             _ => match self.object_and_key(value) {
                 Some((object, key)) => js("delete", [object, key]),
-                None => self.unsupported(expr.span, &self.excerpt(expr.span), "only members can be deleted"),
+                None => self.unsupported(
+                    expr.span,
+                    &self.excerpt(expr.span),
+                    "only members can be deleted",
+                ),
             },
         }
     }
 
-    pub(super) fn binary(&mut self, expr: &'a Expr, operator: &'static str, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
+    pub(super) fn binary(
+        &mut self,
+        expr: &'a Expr,
+        operator: &'static str,
+        left: &'a Expr,
+        right: &'a Expr,
+    ) -> rhai::Expr {
         let of = self.types.expr(expr);
         match (operator, operator_function(operator)) {
             ("&&" | "||", _) => self.logical(expr, operator, left, right),
             ("??", _) => {
                 let value = self.value(left);
-                let value = if self.types.expr(left).may_be(NULL) { js("defined", [value]) } else { value };
+                let value =
+                    if self.types.expr(left).may_be(NULL) { js("defined", [value]) } else { value };
                 value.binary("??", self.value(right))
             }
             ("+", _) if of.is(STRING) => self.concatenation(expr),
@@ -48,17 +61,38 @@ impl<'a> Emitter<'a> {
     }
 
     /// `left operator right`, with the line break that the source has between them.
-    pub(super) fn infix(&self, left: (&Expr, rhai::Expr), operator: &'static str, right: (&Expr, rhai::Expr)) -> rhai::Expr {
+    pub(super) fn infix(
+        &self,
+        left: (&Expr, rhai::Expr),
+        operator: &'static str,
+        right: (&Expr, rhai::Expr),
+    ) -> rhai::Expr {
         let starts_line = self.source.breaks(left.0.span.end, right.0.span.start);
-        rhai::Expr::Binary { operator, left: Box::new(left.1), right: Box::new(right.1), starts_line }
+        rhai::Expr::Binary {
+            operator,
+            left: Box::new(left.1),
+            right: Box::new(right.1),
+            starts_line,
+        }
     }
 
-    pub(super) fn operator_call(&mut self, function: &str, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
+    pub(super) fn operator_call(
+        &mut self,
+        function: &str,
+        left: &'a Expr,
+        right: &'a Expr,
+    ) -> rhai::Expr {
         js(function, [self.operand(left), self.operand(right)])
     }
 
     /// `a || b` and `a && b` as values.
-    fn logical(&mut self, expr: &'a Expr, operator: &str, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
+    fn logical(
+        &mut self,
+        expr: &'a Expr,
+        operator: &str,
+        left: &'a Expr,
+        right: &'a Expr,
+    ) -> rhai::Expr {
         let of = self.types.expr(left);
         if of.is(BOOL) && self.types.expr(right).is(BOOL) {
             return self.condition(expr);
@@ -67,7 +101,10 @@ impl<'a> Emitter<'a> {
             return self.value(left).binary("??", self.value(right));
         }
         // a call evaluates both sides
-        if right.is_inert() && self.scopes.global_name(right).is_none() && !self.order_matters(left, right) {
+        if right.is_inert()
+            && self.scopes.global_name(right).is_none()
+            && !self.order_matters(left, right)
+        {
             return self.operator_call(if operator == "||" { "or" } else { "and" }, left, right);
         }
 
@@ -82,7 +119,11 @@ impl<'a> Emitter<'a> {
             };
 
             let other = this.value(right);
-            if operator == "||" { rhai::Expr::choice(test, value, other) } else { rhai::Expr::choice(test, other, value) }
+            if operator == "||" {
+                rhai::Expr::choice(test, value, other)
+            } else {
+                rhai::Expr::choice(test, other, value)
+            }
         })
     }
 }

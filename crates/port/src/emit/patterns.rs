@@ -19,7 +19,11 @@ impl<'a> Emitter<'a> {
     pub(super) fn destructure_expr(&mut self, pattern: &'a Pattern, value: &'a Expr, mode: Mode) {
         if mode == Mode::Declare {
             self.import(value);
-            if self.scopes.path(value).is_some_and(|path| self.destructure_path(pattern, &path, value)) {
+            if self
+                .scopes
+                .path(value)
+                .is_some_and(|path| self.destructure_path(pattern, &path, value))
+            {
                 return;
             }
         }
@@ -30,13 +34,17 @@ impl<'a> Emitter<'a> {
                 let list = self.holder(pattern, "list", from, self.is_constant_name(value));
                 return self.destructure_list(items, rest.as_deref(), &list, mode);
             }
+            Pattern::Object { .. } if self.may_be_primitive(value) => {
+                self.holder(pattern, "parts", js("to_object", [from]), false)
+            }
             Pattern::Object { .. } => {
                 let wanted = match &value.kind {
                     ExprKind::Call { .. } => Some("result".to_owned()),
                     ExprKind::Index { object, .. } => singular(object),
                     _ => None,
                 };
-                let is_constant = self.is_constant_name(value) || matches!(value.kind, ExprKind::This);
+                let is_constant =
+                    self.is_constant_name(value) || matches!(value.kind, ExprKind::This);
                 self.holder(pattern, wanted.as_deref().unwrap_or("parts"), from, is_constant)
             }
             _ => return self.destructure(pattern, from, mode),
@@ -60,10 +68,15 @@ impl<'a> Emitter<'a> {
                     Key::Name(key) => Some((key, &entry.value)),
                     Key::Computed(_) => None,
                 };
-                let Some(entries) = entries.iter().map(key_of).collect::<Option<Vec<_>>>() else { return false };
+                let Some(entries) = entries.iter().map(key_of).collect::<Option<Vec<_>>>() else {
+                    return false;
+                };
                 for (key, part) in entries {
                     let member = self.scopes.member_path(path, key);
-                    if !member.as_ref().is_some_and(|member| self.destructure_path(part, member, value)) {
+                    if !member
+                        .as_ref()
+                        .is_some_and(|member| self.destructure_path(part, member, value))
+                    {
                         let part_value = match &member {
                             Some(member) => self.path_value(member, value.span),
                             None => self.path_value(path, value.span).member(key),
@@ -88,7 +101,8 @@ impl<'a> Emitter<'a> {
                 self.destructure(inner, from.binary("??", default), mode);
             }
             Pattern::Object { entries, rest } => {
-                let is_own = matches!(&from, rhai::Expr::Name(name) if self.at.temporaries.contains(name));
+                let is_own =
+                    matches!(&from, rhai::Expr::Name(name) if self.at.temporaries.contains(name));
                 let object = self.holder(pattern, "parts", from, is_own);
                 self.destructure_object(entries, rest.as_deref(), &object, mode);
             }
@@ -100,16 +114,30 @@ impl<'a> Emitter<'a> {
     }
 
     /// An expression from which all parts of a pattern can be read: the value itself, or a variable with it.
-    fn holder(&mut self, pattern: &Pattern, wanted: &str, value: rhai::Expr, is_constant: bool) -> rhai::Expr {
+    fn holder(
+        &mut self,
+        pattern: &Pattern,
+        wanted: &str,
+        value: rhai::Expr,
+        is_constant: bool,
+    ) -> rhai::Expr {
         let reads = match pattern {
             Pattern::Object { entries, rest } => entries.len() + usize::from(rest.is_some()),
-            Pattern::Array { items, rest } => items.iter().flatten().count() + usize::from(rest.is_some()),
+            Pattern::Array { items, rest } => {
+                items.iter().flatten().count() + usize::from(rest.is_some())
+            }
             _ => 1,
         };
         if is_constant || reads == 1 { value } else { self.temporary(wanted, value) }
     }
 
-    fn destructure_object(&mut self, entries: &'a [PatternEntry], rest: Option<&'a Pattern>, object: &rhai::Expr, mode: Mode) {
+    fn destructure_object(
+        &mut self,
+        entries: &'a [PatternEntry],
+        rest: Option<&'a Pattern>,
+        object: &rhai::Expr,
+        mode: Mode,
+    ) {
         let mut keys = Vec::new();
         for entry in entries {
             let key = match &entry.key {
@@ -129,14 +157,25 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    fn destructure_list(&mut self, items: &'a [Option<Pattern>], rest: Option<&'a Pattern>, list: &rhai::Expr, mode: Mode) {
+    fn destructure_list(
+        &mut self,
+        items: &'a [Option<Pattern>],
+        rest: Option<&'a Pattern>,
+        list: &rhai::Expr,
+        mode: Mode,
+    ) {
         for (at, item) in items.iter().enumerate() {
             if let Some(item) = item {
                 self.destructure(item, list.clone().index(rhai::Expr::position(at)), mode);
             }
         }
         if let Some(rest) = rest {
-            let others = self.method(list.clone(), "slice", [rhai::Expr::position(items.len())].into(), false);
+            let others = self.method(
+                list.clone(),
+                "slice",
+                [rhai::Expr::position(items.len())].into(),
+                false,
+            );
             self.destructure(rest, others, mode);
         }
     }

@@ -52,7 +52,8 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether an expression is an array of Rhai, or a variable with one.
     pub(super) fn is_plain_list(&self, expr: &'a Expr) -> bool {
-        let literal = self.scopes.binding_of(expr).and_then(|id| self.scopes.value_of(id)).unwrap_or(expr);
+        let literal =
+            self.scopes.binding_of(expr).and_then(|id| self.scopes.value_of(id)).unwrap_or(expr);
         matches!(literal.kind, ExprKind::Array(_)) && self.is_plain(literal)
     }
 
@@ -93,15 +94,23 @@ impl<'a> Emitter<'a> {
             }
             (ExprKind::Call { callee, .. }, _) if is_list => {
                 let path = self.scopes.builtin(callee)?;
-                let is_reader = ["print", "JSON.stringify", "assertions.assertEqual"].contains(&path.as_str());
+                let is_reader =
+                    ["print", "JSON.stringify", "assertions.assertEqual"].contains(&path.as_str());
                 is_reader.then_some(PlainUse::Read)
             }
             _ => None,
         }
     }
 
-    fn plain_method_use(&self, call: &'a Expr, name: &str, args: &'a [Expr]) -> Option<PlainUse<'a>> {
-        if args.iter().any(|arg| arg.is_spread() || self.has_effects(arg) && name != "forEach" && name != "push") {
+    fn plain_method_use(
+        &self,
+        call: &'a Expr,
+        name: &str,
+        args: &'a [Expr],
+    ) -> Option<PlainUse<'a>> {
+        if args.iter().any(|arg| {
+            arg.is_spread() || self.has_effects(arg) && name != "forEach" && name != "push"
+        }) {
             return None;
         }
 
@@ -111,7 +120,9 @@ impl<'a> Emitter<'a> {
             ("push", [value]) if self.is_statement(call) => Some(PlainUse::Push(value)),
             ("join", []) => Some(PlainUse::Join),
             ("join", [separator]) if self.types.expr(separator).is(STRING) => Some(PlainUse::Join),
-            ("includes" | "indexOf", [value]) if self.types.expr(value).is(STRING) => Some(PlainUse::Search),
+            ("includes" | "indexOf", [value]) if self.types.expr(value).is(STRING) => {
+                Some(PlainUse::Search)
+            }
             _ => None,
         }
     }

@@ -32,14 +32,19 @@ impl<'a> Emitter<'a> {
             parts.push(self.block(|this| this.statement(stmt, tail)));
         }
 
-        for at in 0..parts.len() {
-            for (_, id) in hoisting.variables.iter().filter(|(before, _)| *before == at) {
-                self.push_let(self.plan.name(*id), rhai::Expr::Unit);
-            }
-            for own in (at + 1..parts.len()).filter(|own| hoisting.positions[*own] == at).chain([at]) {
-                self.out.block.append(&mut parts[own]);
-            }
+        // at each position: variables, then the functions that have moved there, then its own statement
+        let mut ordered: Vec<((usize, u8), Block)> = Vec::with_capacity(parts.len());
+        for (before, id) in &hoisting.variables {
+            ordered.push((
+                (*before, 0),
+                self.block(|this| this.push_let(this.plan.name(*id), rhai::Expr::Unit)),
+            ));
         }
+        for (at, (part, position)) in parts.into_iter().zip(hoisting.positions).enumerate() {
+            ordered.push(((position, if position == at { 2 } else { 1 }), part));
+        }
+        ordered.sort_by_key(|(place, _)| *place);
+        self.out.block.extend(ordered.into_iter().flat_map(|(_, part)| part));
     }
 
     /// The statements between braces, with the comments before the closing one.
@@ -69,7 +74,9 @@ impl<'a> Emitter<'a> {
         // comments inside of expressions, and the marks of the report, go before the statement
         let mut comments = self.comment_lines(stmt.span.end);
         let marks = self.out.findings[self.out.marked_findings..].iter();
-        comments.extend(marks.map(|finding| format!(" PORT: {}: {}", finding.construct, finding.advice)));
+        comments.extend(
+            marks.map(|finding| format!(" PORT: {}: {}", finding.construct, finding.advice)),
+        );
         self.out.marked_findings = self.out.findings.len();
         comments.dedup();
         for text in comments.iter().flat_map(|text| text.split(['\n', '\r'])) {
@@ -99,12 +106,22 @@ impl<'a> Emitter<'a> {
                 self.push(rhai::StmtKind::Throw(value));
             }
             StmtKind::If { test, then, otherwise } => {
+                // a value without `return` would be overlooked where the other case has none
+                let tail = if tail == Tail::Function && otherwise.is_none() {
+                    Tail::Nothing
+                } else {
+                    tail
+                };
                 let test = self.condition(test);
                 let then = self.block(|this| this.body(then, tail));
-                let otherwise = self.block(|this| otherwise.iter().for_each(|stmt| this.body(stmt, tail)));
+                let otherwise =
+                    self.block(|this| otherwise.iter().for_each(|stmt| this.body(stmt, tail)));
                 self.push(rhai::StmtKind::If { test, then, otherwise });
             }
-            StmtKind::For { .. } | StmtKind::ForEach { .. } | StmtKind::While { .. } | StmtKind::DoWhile { .. } => {
+            StmtKind::For { .. }
+            | StmtKind::ForEach { .. }
+            | StmtKind::While { .. }
+            | StmtKind::DoWhile { .. } => {
                 self.loop_statement(stmt, Vec::new());
             }
             StmtKind::Labeled(..) => self.labeled(stmt, Vec::new()),
@@ -118,7 +135,11 @@ impl<'a> Emitter<'a> {
             }
             StmtKind::Empty => {}
             StmtKind::Unsupported(what) => {
-                self.push_unsupported(stmt.span, what, "rewrite it with require, exports or plain statements");
+                self.push_unsupported(
+                    stmt.span,
+                    what,
+                    "rewrite it with require, exports or plain statements",
+                );
             }
         }
     }
@@ -127,11 +148,15 @@ impl<'a> Emitter<'a> {
     pub(super) fn effect(&mut self, expr: &'a Expr) {
         match &expr.kind {
             ExprKind::Assign { target, value } => self.assign(target, value),
-            ExprKind::Compound { operator, target, value } => drop(self.compound(operator, target, value)),
+            ExprKind::Compound { operator, target, value } => {
+                drop(self.compound(operator, target, value))
+            }
             ExprKind::Update { by, target, .. } => self.count(target, *by),
             ExprKind::Binary(operator @ ("&&" | "||"), left, right) => {
                 let test = self.condition(left);
-                self.push_if(if *operator == "&&" { test } else { test.negated() }, |this| this.effect(right));
+                self.push_if(if *operator == "&&" { test } else { test.negated() }, |this| {
+                    this.effect(right)
+                });
             }
             ExprKind::Conditional(test, then, otherwise) => {
                 let test = self.condition(test);

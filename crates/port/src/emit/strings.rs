@@ -27,9 +27,13 @@ impl<'a> Emitter<'a> {
         let has_lines = self.source.breaks(expr.span.start, expr.span.end);
         let is_short = is_template || expr.span.end - expr.span.start <= MAX_TEMPLATE && !has_lines;
         // an escaped line break stays one
-        let fits = |text: &str| is_verbatim(text) && (is_template && has_lines || !text.contains('\n'));
+        let fits =
+            |text: &str| is_verbatim(text) && (is_template && has_lines || !text.contains('\n'));
         let has_values = texts().count() < pieces.len();
-        if is_short && texts().all(fits) && (has_values && texts().count() > 0 || is_template && (has_values || has_lines)) {
+        if is_short
+            && texts().all(fits)
+            && (has_values && texts().count() > 0 || is_template && (has_values || has_lines))
+        {
             return rhai::Expr::Template(merged(pieces));
         }
 
@@ -64,7 +68,11 @@ impl<'a> Emitter<'a> {
             ExprKind::Template(parts) => {
                 for part in parts {
                     pieces.push(match part {
-                        Part::Str(text) => Piece { value: rhai::Expr::string(text), is_string: true, starts_line: false },
+                        Part::Str(text) => Piece {
+                            value: rhai::Expr::string(text),
+                            is_string: true,
+                            starts_line: false,
+                        },
                         Part::Value(value) => self.piece(value, false),
                     });
                 }
@@ -75,7 +83,11 @@ impl<'a> Emitter<'a> {
 
     fn piece(&mut self, expr: &'a Expr, starts_line: bool) -> Piece {
         let of = self.types.expr(expr);
-        Piece { value: self.text(expr), is_string: of.is(STRING) || !of.is_plain_text(), starts_line }
+        Piece {
+            value: self.text(expr),
+            is_string: of.is(STRING) || !of.is_plain_text(),
+            starts_line,
+        }
     }
 
     /// A value that is appended to a string.

@@ -14,7 +14,18 @@ impl Reader<'_> {
 
     pub(super) fn expr(&self, node: Node<'_>) -> Expr {
         if node.kind() == "parenthesized_expression" {
-            return self.optional(named(node).into_iter().next());
+            let inner = self.optional(named(node).into_iter().next());
+            // in `(a?.b).c`, the parentheses end the chain that `?.` skips
+            let is_continued = node.parent().is_some_and(|parent| {
+                matches!(
+                    parent.kind(),
+                    "call_expression" | "member_expression" | "subscript_expression"
+                )
+            });
+            if is_continued && inner.is_optional_chain() {
+                return Expr { kind: ExprKind::Sequence(vec![inner]), span: span(node) };
+            }
+            return inner;
         }
         Expr { kind: self.expr_kind(node), span: span(node) }
     }

@@ -28,15 +28,38 @@ pub(crate) enum StmtKind {
     Blank,
     /// One line, without the slashes.
     Comment(String),
-    Import { path: String, alias: String },
+    Import {
+        path: String,
+        alias: String,
+    },
     /// `keywords`: `let`, `const` or `export const`.
-    Declare { keywords: &'static str, name: String, value: Expr },
-    Export { local: String, name: String },
+    Declare {
+        keywords: &'static str,
+        name: String,
+        value: Expr,
+    },
+    Export {
+        local: String,
+        name: String,
+    },
     /// `title` is the name of a test in arangosh.
-    Function { is_private: bool, title: Option<String>, name: String, params: Vec<String>, body: Block },
-    Assign { target: Expr, operator: &'static str, value: Expr },
+    Function {
+        is_private: bool,
+        title: Option<String>,
+        name: String,
+        params: Vec<String>,
+        body: Block,
+    },
+    Assign {
+        target: Expr,
+        operator: &'static str,
+        value: Expr,
+    },
     /// At the end of a function, Rhai returns its value unless that `is_unit`.
-    Effect { expr: Expr, is_unit: bool },
+    Effect {
+        expr: Expr,
+        is_unit: bool,
+    },
     /// The value of its block.
     Value(Expr),
     Return(Option<Expr>),
@@ -44,14 +67,36 @@ pub(crate) enum StmtKind {
     Break,
     Continue,
     Block(Block),
-    If { test: Expr, then: Block, otherwise: Block },
+    If {
+        test: Expr,
+        then: Block,
+        otherwise: Block,
+    },
     /// `while`, or `loop` without a test.
-    Loop { test: Option<Expr>, body: Block },
-    DoWhile { body: Block, test: Expr },
-    For { element: String, index: Option<String>, list: Expr, body: Block },
+    Loop {
+        test: Option<Expr>,
+        body: Block,
+    },
+    DoWhile {
+        body: Block,
+        test: Expr,
+    },
+    For {
+        element: String,
+        index: Option<String>,
+        list: Expr,
+        body: Block,
+    },
     /// The case without values is the default.
-    Switch { value: Expr, cases: Vec<(Vec<Expr>, Block)> },
-    Try { body: Block, error: Option<String>, handler: Block },
+    Switch {
+        value: Expr,
+        cases: Vec<(Vec<Expr>, Block)>,
+    },
+    Try {
+        body: Block,
+        error: String,
+        handler: Block,
+    },
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -68,14 +113,36 @@ pub(crate) enum Expr {
     Name(String),
     Array(Items),
     Map(Items),
-    Closure { params: Vec<String>, body: Box<Expr> },
-    Call { function: String, args: Items },
-    Link { object: Box<Expr>, link: Link, optional: bool },
+    Closure {
+        params: Vec<String>,
+        body: Box<Expr>,
+    },
+    Call {
+        function: String,
+        args: Items,
+    },
+    Link {
+        object: Box<Expr>,
+        link: Link,
+        optional: bool,
+    },
     Unary(&'static str, Box<Expr>),
-    Binary { operator: &'static str, left: Box<Expr>, right: Box<Expr>, starts_line: bool },
-    If { test: Box<Expr>, then: Box<Expr>, otherwise: Box<Expr> },
+    Binary {
+        operator: &'static str,
+        left: Box<Expr>,
+        right: Box<Expr>,
+        starts_line: bool,
+    },
+    If {
+        test: Box<Expr>,
+        then: Box<Expr>,
+        otherwise: Box<Expr>,
+    },
     /// `is_inline`: it may stand on one line.
-    Block { body: Block, is_inline: bool },
+    Block {
+        body: Block,
+        is_inline: bool,
+    },
 }
 
 /// What follows an object in a chain.
@@ -197,7 +264,10 @@ impl Expr {
     }
 
     pub(crate) fn method(self, name: &str, args: impl Into<Items>) -> Self {
-        self.link(Link::Method { name: name.to_owned(), args: args.into(), starts_line: false }, false)
+        self.link(
+            Link::Method { name: name.to_owned(), args: args.into(), starts_line: false },
+            false,
+        )
     }
 
     /// The opposite of a condition.
@@ -215,7 +285,9 @@ impl Expr {
     pub(crate) fn is_place(&self) -> bool {
         match self {
             Self::Name(_) => true,
-            Self::Link { object, link: Link::Member(_) | Link::Index(_), optional: false } => object.is_place(),
+            Self::Link { object, link: Link::Member(_) | Link::Index(_), optional: false } => {
+                object.is_place()
+            }
             _ => false,
         }
     }
@@ -242,7 +314,8 @@ pub(crate) fn leaks_value(block: &[Stmt]) -> bool {
     block.iter().rfind(|stmt| stmt.is_code()).is_some_and(|last| match &last.kind {
         StmtKind::Effect { is_unit, .. } => !is_unit,
         StmtKind::Block(body) => leaks_value(body),
-        StmtKind::If { then: first, otherwise: second, .. } | StmtKind::Try { body: first, handler: second, .. } => {
+        StmtKind::If { then: first, otherwise: second, .. }
+        | StmtKind::Try { body: first, handler: second, .. } => {
             leaks_value(first) || leaks_value(second)
         }
         StmtKind::Switch { cases, .. } => cases.iter().any(|(_, body)| leaks_value(body)),

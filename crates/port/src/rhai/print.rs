@@ -94,7 +94,12 @@ impl Printer {
     }
 
     /// Prints one level deeper, and with so many columns `reserved` at the end of the last line.
-    fn nested(&mut self, levels: usize, reserved: usize, print: impl FnOnce(&mut Self) -> Printed) -> Printed {
+    fn nested(
+        &mut self,
+        levels: usize,
+        reserved: usize,
+        print: impl FnOnce(&mut Self) -> Printed,
+    ) -> Printed {
         let outer = (self.depth, self.reserved);
         (self.depth, self.reserved) = (self.depth + levels, reserved);
         let printed = print(self);
@@ -137,9 +142,13 @@ impl Printer {
         match kind {
             StmtKind::Blank => Ok(()),
             StmtKind::Comment(text) => self.write(&comment(text)),
-            StmtKind::Import { path, alias } => self.write(&format!("import {} as {alias};", quoted(path))),
+            StmtKind::Import { path, alias } => {
+                self.write(&format!("import {} as {alias};", quoted(path)))
+            }
             StmtKind::Export { local, name } => self.write(&format!("export {local} as {name};")),
-            StmtKind::Declare { keywords, name, value } => self.terminated(&format!("{keywords} {name} = "), value),
+            StmtKind::Declare { keywords, name, value } => {
+                self.terminated(&format!("{keywords} {name} = "), value)
+            }
             StmtKind::Function { is_private, title, name, params, body } => {
                 if let Some(title) = title {
                     self.write(&format!("/// `{title}`"))?;
@@ -174,14 +183,15 @@ impl Printer {
                 self.write(";")
             }
             StmtKind::For { element, index, list, body } => {
-                let variables = index.as_ref().map_or(element.clone(), |index| format!("({element}, {index})"));
+                let variables =
+                    index.as_ref().map_or(element.clone(), |index| format!("({element}, {index})"));
                 self.head(&format!("for {variables} in "), list)?;
                 self.block(" ", body)
             }
             StmtKind::Switch { value, cases } => self.switch(value, cases),
             StmtKind::Try { body, error, handler } => {
                 self.block("try ", body)?;
-                self.block(&error.as_ref().map_or(" catch ".to_owned(), |name| format!(" catch ({name}) ")), handler)
+                self.block(&format!(" catch ({error}) "), handler)
             }
         }
     }
@@ -249,9 +259,7 @@ impl Printer {
     /// An expression, in parentheses if its precedence is below `minimum`.
     fn expr(&mut self, expr: &Expr, minimum: u8) -> Printed {
         if precedence(expr) < minimum {
-            self.write("(")?;
-            self.nested(0, self.reserved + 1, |this| this.expr(expr, OPEN))?;
-            return self.write(")");
+            return self.parenthesized(expr);
         }
 
         match expr {
@@ -274,6 +282,10 @@ impl Printer {
             Expr::Link { .. } => self.chain(expr, self.depth),
             Expr::Unary(operator, value) => {
                 self.write(operator)?;
+                // Rhai reads `-0x…` as a decimal number
+                if matches!(&**value, Expr::Number(text) if text.contains(['x', 'o', 'b'])) {
+                    return self.parenthesized(value);
+                }
                 self.expr(value, PREFIX + 1)
             }
             Expr::Binary { operator, left, right, starts_line } => {
@@ -290,7 +302,19 @@ impl Printer {
         }
     }
 
-    fn right_operand(&mut self, operator: &str, right: &Expr, minimum: u8, starts_line: bool) -> Printed {
+    fn parenthesized(&mut self, expr: &Expr) -> Printed {
+        self.write("(")?;
+        self.nested(0, self.reserved + 1, |this| this.expr(expr, OPEN))?;
+        self.write(")")
+    }
+
+    fn right_operand(
+        &mut self,
+        operator: &str,
+        right: &Expr,
+        minimum: u8,
+        starts_line: bool,
+    ) -> Printed {
         if operator.starts_with("..") {
             self.write(operator)?;
             return self.expr(right, minimum);
@@ -317,10 +341,11 @@ impl Printer {
     fn links(&mut self, expr: &Expr, depth: usize) -> Printed {
         let Expr::Link { object, link, optional } = expr else {
             // Rhai takes the dot after a number for its fraction
-            let is_number = matches!(expr, Expr::Number(_));
-            self.write(if is_number { "(" } else { "" })?;
-            self.expr(expr, if is_number { OPEN } else { ATOM })?;
-            return self.write(if is_number { ")" } else { "" });
+            return if matches!(expr, Expr::Number(_)) {
+                self.parenthesized(expr)
+            } else {
+                self.expr(expr, ATOM)
+            };
         };
         self.links(object, depth)?;
 
@@ -466,7 +491,11 @@ impl Printer {
                     this.write(" ")?;
                     this.item(item)
                 };
-                if is_line_full || !shares_lines || item.starts_line.is_some() || !this.fits(follows) {
+                if is_line_full
+                    || !shares_lines
+                    || item.starts_line.is_some()
+                    || !this.fits(follows)
+                {
                     this.line = item.starts_line.unwrap_or(this.line);
                     this.end_line()?;
                     if item.follows_blank && at > 0 {
@@ -501,7 +530,11 @@ impl Printer {
 
     fn item(&mut self, item: &Item) -> Printed {
         if let Some(key) = &item.key {
-            self.write(&if is_member_name(key) { format!("{key}: ") } else { format!("{}: ", quoted(key)) })?;
+            self.write(&if is_member_name(key) {
+                format!("{key}: ")
+            } else {
+                format!("{}: ", quoted(key))
+            })?;
         }
         self.expr(&item.value, OPEN)
     }
@@ -530,15 +563,18 @@ fn precedence(expr: &Expr) -> u8 {
 /// Functions stand apart, and so do imports.
 fn needs_blank(previous: &Stmt, next: &Stmt) -> bool {
     match (&previous.kind, &next.kind) {
-        (StmtKind::Comment(_), _) | (StmtKind::Import { .. }, StmtKind::Import { .. } | StmtKind::Comment(_)) => false,
-        (StmtKind::Function { .. } | StmtKind::Import { .. }, _) | (_, StmtKind::Function { .. }) => true,
+        (StmtKind::Comment(_), _)
+        | (StmtKind::Import { .. }, StmtKind::Import { .. } | StmtKind::Comment(_)) => false,
+        (StmtKind::Function { .. } | StmtKind::Import { .. }, _)
+        | (_, StmtKind::Function { .. }) => true,
         _ => false,
     }
 }
 
 fn is_one_liner(stmt: &Stmt) -> bool {
     use StmtKind::{Assign, Declare, Effect, Value};
-    stmt.comment.is_none() && matches!(stmt.kind, Assign { .. } | Declare { .. } | Effect { .. } | Value(_))
+    stmt.comment.is_none()
+        && matches!(stmt.kind, Assign { .. } | Declare { .. } | Effect { .. } | Value(_))
 }
 
 fn has_layout(item: &Item) -> bool {
@@ -556,7 +592,9 @@ fn last_bracket(items: &Items) -> Option<&Items> {
         return None;
     }
     match &last.value {
-        Expr::Array(inner) | Expr::Map(inner) if !inner.items.is_empty() => Some(last_bracket(inner).unwrap_or(inner)),
+        Expr::Array(inner) | Expr::Map(inner) if !inner.items.is_empty() => {
+            Some(last_bracket(inner).unwrap_or(inner))
+        }
         Expr::Call { args, .. } => last_bracket(args),
         _ => None,
     }

@@ -132,8 +132,8 @@ pub(crate) struct Scopes<'a> {
     pub(crate) globals: HashMap<String, Vec<Reference<'a>>>,
     /// The members that the file assigns to or deletes.
     pub(crate) written_members: Vec<&'a Expr>,
-    /// Calls of `require` and `internal.load` for files, by their offset.
-    pub(crate) requires: HashMap<usize, Required>,
+    /// Calls of `require` and `internal.load` for files.
+    pub(crate) requires: HashMap<Span, Required>,
     /// Members of modules that this or another file assigns to.
     pub(crate) assigned_members: Vec<Path>,
     /// The operands of `throw`.
@@ -157,19 +157,22 @@ impl<'a> Scopes<'a> {
 
     pub(crate) fn with_exports(self, exports: &Exports) -> Self {
         let Exports::Declared(names) = exports else { return self };
-        Self { exported: names.values().cloned().collect(), ..self }
+        Self { exported: names.iter().map(|(_, local)| local.clone()).collect(), ..self }
     }
 
     /// Returns whether a name is declared outside of functions and blocks.
     pub(crate) fn is_top_level(&self, id: BindingId) -> bool {
         let binding = &self.bindings[id];
-        binding.function == FILE && binding.block.end > self.statements.last().map_or(0, |last| last.span.end)
+        binding.function == FILE
+            && binding.block.end > self.statements.last().map_or(0, |last| last.span.end)
     }
 
     /// Returns whether a part of the source is a statement of the file itself, or a part of one of its declarations.
     pub(crate) fn is_top_level_code(&self, span: Span) -> bool {
         self.statements.iter().any(|stmt| match &stmt.kind {
-            StmtKind::Declare(_, declarators) => declarators.iter().any(|declarator| declarator.span == span),
+            StmtKind::Declare(_, declarators) => {
+                declarators.iter().any(|declarator| declarator.span == span)
+            }
             StmtKind::Expr(_) => stmt.span == span,
             _ => false,
         })
@@ -186,7 +189,8 @@ impl<'a> Scopes<'a> {
 
     /// The undeclared names that the file assigns to.
     pub(crate) fn assigned_globals(&self) -> impl Iterator<Item = String> {
-        let assigned = self.globals.iter().filter(|(_, uses)| uses.iter().any(|usage| usage.expr.is_none()));
+        let assigned =
+            self.globals.iter().filter(|(_, uses)| uses.iter().any(|usage| usage.expr.is_none()));
         assigned.map(|(name, _)| name.clone())
     }
 
@@ -228,7 +232,9 @@ impl<'a> Scopes<'a> {
     pub(crate) fn is_class_like(&self, id: BindingId) -> bool {
         let binding = &self.bindings[id];
         let is_use = |expr: &Expr| match (self.parent(expr), self.member_of(expr)) {
-            (_, Some(member)) => matches!(member.member(), Some((_, "prototype"))) || self.is_written(member),
+            (_, Some(member)) => {
+                matches!(member.member(), Some((_, "prototype"))) || self.is_written(member)
+            }
             (Parent::Expr(user), None) => match &user.kind {
                 ExprKind::New { callee: class, .. } | ExprKind::Binary("instanceof", _, class) => {
                     std::ptr::eq(&**class, expr)
@@ -240,8 +246,11 @@ impl<'a> Scopes<'a> {
 
         // other files may construct it
         let is_constructor = binding.name.starts_with(char::is_uppercase)
-            && self.function_of(id).is_some_and(|function| !function.arrow && self.info(function).uses_this);
-        is_constructor || binding.references.iter().filter_map(|reference| reference.expr).any(is_use)
+            && self
+                .function_of(id)
+                .is_some_and(|function| !function.arrow && self.info(function).uses_this);
+        is_constructor
+            || binding.references.iter().filter_map(|reference| reference.expr).any(is_use)
     }
 
     pub(crate) fn binding_at(&self, offset: usize) -> Option<BindingId> {
@@ -388,7 +397,6 @@ impl<'a> Scopes<'a> {
             binding.references.iter().map(|reference| Some(self.call_of(reference.expr?)?.0));
         calls.collect::<Option<_>>().filter(|_| !is_exported)
     }
-
 }
 
 fn address<T>(node: &T) -> usize {

@@ -103,8 +103,7 @@ impl<'a> Types<'a> {
         let Some(ExprKind::Call { callee, .. }) = list.map(|list| &list.kind) else {
             return Type::any();
         };
-        let is_entry =
-            self.scopes.builtin(callee).as_deref() == Some("Object.entries");
+        let is_entry = self.scopes.builtin(callee).as_deref() == Some("Object.entries");
         if is_entry && self.scopes.part_keys[&id] == ["0"] { Type::of(STRING) } else { Type::any() }
     }
 
@@ -160,11 +159,12 @@ impl<'a> Types<'a> {
 
     fn callback_argument(&self, callee: &Expr, args: &[Expr], at: usize) -> Type {
         let path = self.scopes.builtin(callee);
-        let lodash =
-            path.as_deref().and_then(|path| path.strip_prefix("lodash."));
+        let lodash = path.as_deref().and_then(|path| path.strip_prefix("lodash."));
         let (list, method, args) = match (lodash, callee.member(), args) {
             (Some(name), _, [list, args @ ..]) => (self.expr(list), name, args),
-            (_, Some((list, name)), _) if self.scopes.path(callee).is_none() && !self.scopes.methods.contains(name) => {
+            (_, Some((list, name)), _)
+                if self.scopes.path(callee).is_none() && !self.scopes.methods.contains(name) =>
+            {
                 (self.expr(list), name, args)
             }
             _ => return Type::any(),
@@ -205,8 +205,7 @@ impl<'a> Types<'a> {
             return path.builtin().map_or(Type::any(), builtin_type);
         }
         // `a?.b.c` is undefined as a whole
-        let mut links = std::iter::successors(expr.link(), |(object, _)| object.link());
-        if links.any(|(_, optional)| optional) {
+        if expr.is_optional_chain() {
             return Type::any();
         }
 
@@ -249,20 +248,20 @@ impl<'a> Types<'a> {
             ExprKind::Member { object, name, .. } if name == "length" => {
                 // what is known to be something else has no length; of all else, the author expects one
                 let of = self.expr(object);
-                let is_length = of.bits == 0 || of.is(STRING | ARRAY | NULLISH) || of.is_unknown() && !self.scopes.methods.contains("length");
+                let is_length = of.bits == 0
+                    || of.is(STRING | ARRAY | NULLISH)
+                    || of.is_unknown() && !self.scopes.methods.contains("length");
                 if is_length { Type::of(INT) } else { Type::any() }
             }
             ExprKind::Index { object, index, .. } if self.expr(index).is(INT) => {
                 self.expr(object).element().or(Type::of(UNDEFINED))
             }
             ExprKind::Call { callee, args, .. } => self.call(callee, args),
-            ExprKind::New { callee, .. } => {
-                match self.scopes.builtin(callee).as_deref() {
-                    Some("Array") => Type::of(ARRAY),
-                    Some("Date" | "RegExp" | "Set" | "Map") => Type::of(OTHER),
-                    _ => Type::of(OBJECT | ARRAY | OTHER),
-                }
-            }
+            ExprKind::New { callee, .. } => match self.scopes.builtin(callee).as_deref() {
+                Some("Array") => Type::of(ARRAY),
+                Some("Date" | "RegExp" | "Set" | "Map") => Type::of(OTHER),
+                _ => Type::of(OBJECT | ARRAY | OTHER),
+            },
             ExprKind::Sequence(items) => items.last().map_or(Type::any(), |last| self.expr(last)),
             _ => Type::any(),
         }

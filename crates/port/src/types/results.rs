@@ -1,6 +1,8 @@
 //! Types of the results of calls, and of names of arangosh and JavaScript.
 
-use super::{ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NUMBER, OBJECT, STRING, Type, Types, UNDEFINED};
+use super::{
+    ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NUMBER, OBJECT, STRING, Type, Types, UNDEFINED,
+};
 use crate::interface::Member;
 use crate::paths::Path;
 use crate::syntax::{Expr, ExprKind};
@@ -80,9 +82,7 @@ impl Types<'_> {
         }
 
         match path.builtin().unwrap_or_default() {
-            "Object.keys" | "lodash.keys" => {
-                Type::list(Type::of(STRING))
-            }
+            "Object.keys" | "lodash.keys" => Type::list(Type::of(STRING)),
             "lodash.sortBy" | "lodash.filter" | "lodash.reject" | "lodash.uniq"
             | "lodash.difference" | "lodash.without" => Type::list(first().element()),
             "lodash.map" => Type::list(self.callback_result(args.get(1))),
@@ -90,23 +90,30 @@ impl Types<'_> {
             | "lodash.range" | "lodash.values" => Type::of(ARRAY),
             "Error" | "ArangoError" | "lodash.countBy" | "lodash.groupBy" => Type::of(OBJECT),
             "String" | "encodeURIComponent" | "String.fromCharCode" => Type::of(STRING),
-            "JSON.stringify" if first().may_be(UNDEFINED | FUNCTION) => Type::of(STRING | UNDEFINED),
+            "JSON.stringify" if first().may_be(UNDEFINED | FUNCTION) => {
+                Type::of(STRING | UNDEFINED)
+            }
             "JSON.stringify" => Type::of(STRING),
-            "Boolean" | "isNaN" | "Array.isArray" | "lodash.has" | "lodash.includes" | "lodash.some" | "lodash.every" => Type::of(BOOL),
+            "Boolean" | "isNaN" | "Array.isArray" | "lodash.has" | "lodash.includes"
+            | "lodash.some" | "lodash.every" => Type::of(BOOL),
             path if path.starts_with("lodash.is") || path.starts_with("Number.is") => {
                 Type::of(BOOL)
             }
-            path if path == "print" || path.starts_with("console.") || path.starts_with("assertions.") => Type::of(UNDEFINED),
+            path if path == "print"
+                || path.starts_with("console.")
+                || path.starts_with("assertions.") =>
+            {
+                Type::of(UNDEFINED)
+            }
             "lodash.size" | "lodash.indexOf" | "Date.now" => Type::of(INT),
             "Math.abs" | "Math.min" | "Math.max"
-                if !args.is_empty() && args.iter().map(|arg| self.expr(arg)).collect::<Type>().is(INT) =>
+                if !args.is_empty()
+                    && args.iter().map(|arg| self.expr(arg)).collect::<Type>().is(INT) =>
             {
                 Type::of(INT)
             }
             path if path.starts_with("Math.") => Type::of(NUMBER),
-            "Number" | "parseFloat" | "parseInt" | "Date.parse" => {
-                Type::of(NUMBER)
-            }
+            "Number" | "parseFloat" | "parseInt" | "Date.parse" => Type::of(NUMBER),
             _ => Type::any(),
         }
     }

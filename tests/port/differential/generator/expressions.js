@@ -337,7 +337,7 @@ const WILD_EXPRESSIONS = [
   [1, (at) => primary`${operand(at.any())}.length`],
   [2, (at) => primary`${operand(at.any())}[${at.any()}]`],
   [2, (at) => primary`(0, ${at.any()})(${at.any()})`],
-  [2, (at) => method(at.any(), oneOf(at, 'push concat slice indexOf includes join trim len contains'), at.any())],
+  [2, (at) => method(at.any(), oneOf(at, 'push concat slice indexOf includes join trim'), at.any())],
   [1, (at) => assignment`${operand(at.any())}.${memberName(at)} = ${at.any()}`],
   [1, (at) => primary`[...${at.any()}]`],
   [1, (at) => primary`{ ...${at.any()} }`],

@@ -44,8 +44,13 @@ function useArguments(at) {
 /** The body of a function that `enter` has begun. */
 function body(at) {
   const statements = [...useArguments(at), ...at.nesting >= 0 ? at.statements(0, at.nesting + 1) : []];
-  if (at.result !== ANY || at.random.chance(0.7)) {
-    statements.push(statement`return ${at.with({ depth: Math.min(at.depth, at.nesting + 1) }).value(at.result)};`);
+  const shallow = at.with({ depth: Math.min(at.depth, at.nesting + 1) });
+  const result = () => statement`return ${shallow.value(at.result)};`;
+  if (at.result !== ANY || at.random.chance(0.5)) {
+    statements.push(result());
+  } else if (at.nesting >= 0 && at.random.chance(0.5)) {
+    // a result in only one of the last branches
+    statements.push(statement`if (${shallow.condition()}) ${block([result()])} else ${at.block()}`);
   }
   return block(statements);
 }

@@ -36,7 +36,8 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
         let binding = &mut scopes.bindings[id];
         // a `var` is undefined until its declaration has run
         let is_early = |reference: &Reference<'_>| {
-            !binding.block.contains(reference.at) || reference.function == binding.function && reference.at < binding.at
+            !binding.block.contains(reference.at)
+                || reference.function == binding.function && reference.at < binding.at
         };
         if binding.kind == BindingKind::Var && binding.references.iter().any(is_early) {
             binding.sources.push(Source::Uninitialized);
@@ -117,7 +118,8 @@ impl<'a> Walker<'a> {
             Pattern::Default(inner, default) => {
                 self.expr(default, Parent::Other);
                 // the types know the default of a parameter, but no other
-                let keys = keys.filter(|keys| keys.is_empty() && matches!(source, Source::Argument(..)));
+                let keys =
+                    keys.filter(|keys| keys.is_empty() && matches!(source, Source::Argument(..)));
                 self.bind_part(inner, source, keys, declares);
             }
             Pattern::Object { entries, rest, .. } => {
@@ -287,6 +289,9 @@ impl<'a> Walker<'a> {
                 }
             }
         }
+
+        // parameters and variables may hide that name
+        self.open(function.span);
         let patterns = function.params.iter().chain(function.rest.as_deref());
         for pattern in patterns {
             for name in pattern.names() {
@@ -310,6 +315,7 @@ impl<'a> Walker<'a> {
                 body.iter().for_each(|stmt| self.stmt(stmt));
             }
         }
+        self.close();
         self.close();
         self.function = parent;
     }

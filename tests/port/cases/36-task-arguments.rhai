@@ -1,0 +1,102 @@
+// Tasks say which arguments they take; a command line is checked against that.
+
+import "arangosh/fs" as fs;
+
+const tasks = js::object();
+
+fn define(task) {
+    if js::typeof(task.name) != "string" || task.name.length == 0 {
+        throw js::error("a task without a name");
+    }
+    global::tasks[task.name] = task;
+}
+
+define(js::object(#{
+    name: "copy",
+    args: [
+        #{ name: "from", optional: false, type: "string" },
+        #{ name: "count", optional: true, type: "int" },
+        #{ name: "quiet", optional: true, type: "bool" },
+    ],
+    run: |args, options| {
+        let value = |name| args.find(|a| a.name == name).value;
+        print(
+            "copy " + js::text(value.call("from")) + " " + js::text(js::or(value.call("count"), 1)) + " times"
+                + (if js::truthy(value.call("quiet")) { " quietly" } else { "" })
+                + (if js::truthy(options.force) { " by force" } else { "" })
+        );
+    },
+}));
+define(js::object(#{ name: "help", args: [], run: || print(js::keys(tasks).sort().join(", ")) }));
+
+fn usage(task) {
+    task.args.map(|a| if js::truthy(a.optional) { `[<${js::text(a.name)}>]` } else { `<${js::text(a.name)}>` })
+        .reduce(|x, y| `${js::text(x)} ${y}`, task.name)
+}
+
+fn globalOptions(line) {
+    let options = js::object();
+    let l = line.length;
+    let i = 1;
+    while i < l {
+        if line[i] == "--force" || line[i] == "-f" {
+            options.force = true;
+            line.splice(i, 1);
+            l -= 1;
+            i -= 1;
+        }
+        i += 1;
+    }
+    options
+}
+
+fn check(task, line) {
+    line.shift(); // the name of the task
+    let required = task.args.map(|a| a.optional)
+        .reduce(|sum, optional| sum + (if optional == true { 0 } else { 1 }), 0);
+    if line.length < required {
+        print(`usage: ${js::text(usage(task))}`);
+        throw js::error(`${line.length} of ${required} arguments`);
+    }
+    for a in task.args.values() {
+        js::delete(a, "value");
+    }
+    for (given, i) in line {
+        if i >= task.args.length {
+            print(`too much: ${js::text(given)}`);
+            continue;
+        }
+        let toSet = task.args[i];
+        switch js::value(toSet.type) {
+            "int" => {
+                toSet.value = js::parse_int(given);
+            }
+            "bool" => {
+                {
+                    let v = given.toLowerCase();
+                    toSet.value = v == "true" || v == "1";
+                }
+            }
+            _ => {
+                toSet.value = given;
+            }
+        }
+    }
+    task.args
+}
+
+for text in ["help", "copy a", "--force", "copy a 3 TRUE --force", "copy -f b 2 no more", "copy", "move x"] {
+    let line = js::split(text, " ");
+    try {
+        let options = globalOptions(line);
+        if !global::tasks.hasOwnProperty(line[0]) {
+            throw js::error(`no task '${js::text(line[0])}'`);
+        }
+        let task = tasks[line[0]];
+        task.run(check(task, line), options);
+    } catch (err) {
+        let err = js::caught(err);
+        print(`failed: ${js::text(err.message)}`);
+    }
+}
+print(fs::exists("/"));

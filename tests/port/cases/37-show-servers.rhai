@@ -1,0 +1,72 @@
+let exports = js::current_module().exports;
+exports.name = "show-servers";
+exports.group = "standalone tasks";
+exports.args = js::list([
+    #{
+        name: "agency-dump",
+        optional: true,
+        type: "jsonfile",
+        description: "what an agency has, as a file",
+    },
+]);
+exports.description = "Lists the servers of a cluster.";
+exports.selfTests = ["arango", "db"];
+exports.info = `
+
+Lists the servers of a cluster
+with what they are used for.
+`;
+
+exports.run = |extra, args| {
+    // modules
+    let helper = js::require("./lib/helper");
+    let Table = js::require("./lib/table");
+
+    // variables
+    let dump = helper.readDump(helper.getValue("agency-dump", args));
+    let info = js::object();
+    helper.extractServers(info, dump);
+
+    let leads = js::object();
+    let follows = js::object();
+    for database in js::values_of(dump.arango.Plan.Collections) {
+        for collection in js::values_of(database) {
+            for servers in js::values_of(collection.shards) {
+                leads[servers[0]] = js::add(js::or(leads[servers[0]], 0), 1);
+                for i in 1..servers.length {
+                    follows[servers[i]] = js::add(js::or(follows[servers[i]], 0), 1);
+                }
+            }
+        }
+    }
+
+    let table = js::construct(Table, "Servers");
+    table.setHeading("ID", "Short Name", "Status", "Leads", "Follows");
+    for id in js::sort_by(js::keys_of(info.servers)) {
+        let server = info.servers[id];
+        let status = server.status;
+        if js::has(dump.arango.Target.FailedServers, id) {
+            status = "FAILED";
+        } else if js::includes(dump.arango.Target.CleanedServers, id) {
+            status = "CLEANED";
+        }
+        if !js::truthy(info.primaries[id]) {
+            table.addRow(id, server.shortName, status);
+        } else {
+            table.addRow([id, server.shortName, status, js::or(leads[id], 0), js::or(follows[id], 0)]);
+        }
+    }
+
+    print();
+    js::print_line(table.toString());
+    print();
+    print(
+        `${js::filter(info.primaries, #{ status: "GOOD" }).length}` + " of " + js::size(info.primaries)
+            + " DB-servers are good"
+    );
+};
+
+if exports.selfTests.length > 0 {
+    print(js::trim(exports.info));
+    exports.run(#{}, exports.args);
+}

@@ -1,0 +1,87 @@
+// needs: a coordinator and two DB-servers
+
+import "arangosh/arango" as arango;
+import "arangosh/db" as db;
+import "arangosh/jsunity" as jsunity;
+
+const dbName = "CaseDatabase";
+const cn = "CaseOrders";
+
+fn names() {
+    db::_collections().map(|c| c.name()).filter(|name| name[0] != "_").sort()
+}
+
+fn set_up_all() {
+    db::_useDatabase("_system");
+    try {
+        db::_dropDatabase(global::dbName);
+    } catch (err) {
+        js::caught(err);
+    }
+    db::_createDatabase(global::dbName);
+    db::_useDatabase(global::dbName);
+}
+
+fn tear_down_all() {
+    db::_useDatabase("_system");
+    db::_dropDatabase(global::dbName);
+}
+
+fn tear_down() {
+    db::_drop(global::cn);
+}
+
+fn test_create() {
+    js::assert_equal(global::dbName, db::_name());
+    let c = db::_create(global::cn, js::object(#{ numberOfShards: 3, replicationFactor: 2 }));
+    js::assert_equal(global::cn, c.name());
+    let result = c.properties();
+    let numberOfShards = result.numberOfShards;
+    let replicationFactor = result.replicationFactor;
+    js::assert_equal([3, 2], [numberOfShards, replicationFactor]);
+    js::assert_equal([global::cn], names());
+    js::assert_not_equal(js::NULL, db::_collection(global::cn));
+}
+
+fn test_distribution() {
+    db::_create(global::cn, js::object(#{ numberOfShards: 4, replicationFactor: 2 }));
+    let shards = arango::GET(`/_api/collection/${global::cn}/shards?details=true`).shards;
+    js::assert_equal(4, js::keys(shards).length);
+    for shard in js::keys(shards) {
+        let list = js::iterate(shards[shard]);
+        let leader = list[0];
+        let followers = list.slice(1);
+        js::assert_equal(1, followers.length);
+        js::assert_equal(-1, followers.indexOf(leader));
+        js::assert_true(shard.startsWith("s") && leader.length > 0);
+    }
+}
+
+fn test_drop() {
+    db::_create(global::cn).drop();
+    js::assert_equal([], names());
+    js::assert_equal(js::NULL, db::_collection(global::cn));
+    db::_drop(global::cn); // once more does no harm
+}
+
+fn test_errors() {
+    db::_create(global::cn);
+    try {
+        db::_create(global::cn);
+        js::fail();
+    } catch (err) {
+        let err = js::caught(err);
+        js::assert_equal(errors::ARANGO_DUPLICATE_NAME, err.errorNum);
+    }
+    try {
+        db::_useDatabase("CaseMissing");
+        js::fail();
+    } catch (err) {
+        let err = js::caught(err);
+        js::assert_equal(errors::ARANGO_DATABASE_NOT_FOUND, err.errorNum);
+    }
+    js::assert_true(db::_databases().includes(global::dbName));
+}
+
+jsunity::run_tests();
+jsunity::done();

@@ -1,0 +1,65 @@
+// needs: a coordinator and DB-servers
+// The instance manager knows the servers; a test talks to one after another.
+
+import "arangosh/arango" as arango;
+import "arangosh/db" as db;
+import "arangosh/instance_manager" as IM;
+import "arangosh/internal" as internal;
+import "arangosh/jsunity" as jsunity;
+
+// The variables that functions share.
+const state = js::object(#{ visited: () });
+
+fn withRole(role) {
+    IM::get_arangods().filter(|arangod| arangod.isRole(role))
+}
+
+fn set_up() {
+    global::state.visited = js::list();
+    IM::rememberConnection();
+}
+
+fn tear_down() {
+    IM::reconnectMe();
+    js::assert_equal(IM::get_endpoint(), arango::getEndpoint());
+}
+
+fn test_each_answers() {
+    for arangod in IM::get_arangods().values() {
+        arango::reconnect(arangod.endpoint, "_system");
+        let reply = arango::GET("/_api/version");
+        js::assert_equal("arango", reply.server, arangod.name);
+        global::state.visited.push(arangod.instanceRole);
+    }
+    js::assert_equal(IM::get_arangods().length, global::state.visited.length);
+    js::assert_true(js::list(["agent", "coordinator", "dbserver"]).every(|role| global::state.visited.includes(role)));
+}
+
+fn test_only_agents_have_a_tree() {
+    for arangod in IM::get_arangods() {
+        arango::reconnect(arangod.endpoint, db::_name());
+        let code = arango::GET_RAW("/_api/agency/config").code;
+        js::assert_equal(arangod.isAgent(), js::identical(code, 200), #{ code: code, name: arangod.name });
+    }
+}
+
+fn test_roles() {
+    js::assert_true(internal::isCluster());
+    js::assert_false(
+        IM::get_arangods()
+            .some(
+                |arangod| {
+                    let value = arangod.isAgent();
+                    if js::truthy(value) { arangod.isFrontend() } else { value }
+                }
+            )
+    );
+    js::assert_equal(IM::get_url(), withRole("coordinator")[0].url);
+    js::assert_equal(1, withRole("agent").length % 2);
+}
+
+if IM::debugCanUseFailAt() {
+    print("this server can be made to fail");
+}
+jsunity::run_tests();
+jsunity::done();

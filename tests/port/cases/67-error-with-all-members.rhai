@@ -1,0 +1,8 @@
+// An ArangoError is made from an object as servers send it, with `error: true`. `agencysh check` has to accept the translation, too.
+
+try {
+    throw js::arango_error(#{ code: 409, error: true, errorMessage: "the seat is taken", errorNum: 1200 });
+} catch (e) {
+    let e = js::caught(e);
+    js::print_line(e.code, e.error, e.errorNum, e.errorMessage);
+}

@@ -1,0 +1,4 @@
+// A member that is copied from a missing one is undefined: JSON.stringify omits it.
+
+let guests = js::parse("[{\"name\":\"Ada\",\"table\":4},{\"name\":\"Bo\"}]");
+print(js::stringify(guests.map(|guest| js::object(#{ name: guest.name, table: guest.table }))));

@@ -1,0 +1,11 @@
+// needs: a coordinator and two DB-servers
+
+import "arangosh/arango" as arango;
+import "arangosh/db" as db;
+
+let shelf = db::_create("CaseShelf");
+js::finally(|| {
+    print(js::typeof(shelf._id), js::identical(shelf._id, arango::GET("/_api/collection/CaseShelf").id));
+}, || {
+    db::_drop("CaseShelf");
+});

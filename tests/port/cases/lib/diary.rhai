@@ -1,0 +1,2 @@
+export const text = "";
+export const torn = false;

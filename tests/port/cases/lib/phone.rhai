@@ -1,0 +1,3 @@
+export const Phone = js::class("Phone", #{
+    "call": |who, times| { `${js::text(who)} rings ${js::text(times)} times` },
+});

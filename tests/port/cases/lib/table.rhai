@@ -1,0 +1,67 @@
+// A table as text: a title, a heading and rows; numbers stand at the right.
+
+let Table = js::constructor("Table", |title| {
+    this.title = title;
+    this.heading = [];
+    this.rows = [];
+});
+
+Table.prototype.setHeading = js::variadic(0, |cells| {
+    this.heading = cells;
+    this
+});
+
+Table.prototype.addRow = js::variadic(0, |arguments| {
+    let row = arguments[0];
+    js::apply_method(
+        this.rows,
+        "push",
+        [
+            if js::is_list(row) {
+                row
+            } else {
+                js::apply_method(js::builtin("Array.prototype.slice"), "call", [arguments])
+            },
+        ]
+    );
+    this
+});
+
+Table.prototype.widths = || {
+    let widths = js::list();
+    for row in this.rows.concat([this.heading]).values() {
+        row.forEach(|cell, i| {
+            let length = text(cell).length;
+            if widths[i] == () || js::less(widths[i], length) {
+                widths[i] = length;
+            }
+        });
+    }
+    widths
+};
+
+Table.prototype.toString = || {
+    let widths = this.widths();
+    let line = `+${js::handle(widths).map(|w| "-".repeat(js::add(w, 2))).join("+")}+`;
+    let show = |row| {
+        let out = "|";
+        for i in 0..widths.length {
+            let cell = text(row[i]);
+            out += " "
+                + (if js::typeof(row[i]) == "number" { cell.padStart(widths[i]) } else { cell.padEnd(widths[i]) })
+                + " |";
+        }
+        out
+    };
+    js::apply_method(
+        js::list([this.title, line, show.call(this.heading), line]),
+        "concat",
+        [this.rows.map(show), line]
+    ).join("\n")
+};
+
+private fn text(cell) {
+    if cell == () || cell == js::NULL { "" } else { js::text(cell) }
+}
+
+js::set_member(js::current_module(), "exports", Table);

@@ -1,0 +1,5 @@
+export const name = "drill";
+
+fn use_(wood) {
+    `drilling ${js::text(wood)}`
+}

@@ -1,0 +1,5 @@
+export const name = "saw";
+
+fn use_(wood) {
+    `sawing ${js::text(wood)}`
+}
