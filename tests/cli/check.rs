@@ -82,6 +82,9 @@ fn the_scripts_of_the_project_pass_without_a_warning() {
         "scripts/examples",
         "scripts/scenarios",
         "stdlib",
+        "stdlib/arangosh",
+        "stdlib/arangosh/support",
+        "stdlib/arangosh/testutils",
         "stdlib/commands",
         "tests/stdlib",
     ]

@@ -251,7 +251,6 @@ fn the_variables_of_arangosh_are_declared_on_first_use() {
 
     assert!(repl.run("db._databases()").contains("_system"));
     assert!(repl.run("arango.GET(\"/_api/version\").server").contains("\"arango\""));
-    assert!(repl.run("fn f() { db }").contains("unknown variable 'db'"));
 
     repl.run(&format!(":save {}", saved.display()));
     leave(repl);

@@ -4,7 +4,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use agencysh::cluster::LaunchOptions;
-use agencysh::host::{Host, Permissions, Target};
+use agencysh::host::{Host, Permissions, Target, stdlib};
 use agencysh::natives::reference::{NativeDoc, find, reference};
 use agencysh::natives::required_permissions;
 use axum::Router;
@@ -64,6 +64,9 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
     let directory = tempfile::tempdir().unwrap();
     let target = match &*doc.namespace {
         "cluster" | "instance" => Target::Embedded { agents: 3, dbservers: 1, coordinators: 1 },
+        "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => {
+            Target::Embedded { agents: 1, dbservers: 3, coordinators: 1 }
+        }
         _ => Target::embedded(1),
     };
     let host = Host::builder().permissions(Permissions::all()).target(target).build().unwrap();
@@ -88,7 +91,7 @@ fn every_function_has_all_parts_of_its_documentation() {
             ("summary", doc.summary.is_empty()),
             ("signature", doc.signature.is_empty()),
             ("errors", can_fail && doc.errors.is_empty()),
-            ("example", doc.example.is_empty()),
+            ("example", doc.example.is_empty() && !is_arangosh_module(&doc.namespace)),
         ];
         let absent = parts.iter().filter(|(_, is_missing)| *is_missing);
         missing.extend(absent.map(|(part, _)| format!("{}: {part}", doc.full_name())));
@@ -156,10 +159,27 @@ fn everything() -> Vec<NativeDoc> {
     docs
 }
 
+/// The functions of these modules are thin, so each module has one example, in its head.
+fn is_arangosh_module(name: &str) -> bool {
+    name.starts_with("arangosh/")
+}
+
+/// Returns the comment at the head of a module of the standard library.
+fn head_of(module: &str) -> NativeDoc {
+    let lines = stdlib::module_source(module).unwrap().lines();
+    let comment: Vec<&str> = lines.map_while(|line| line.strip_prefix("//!")).collect();
+    let head = NativeDoc::parse(module, "(head)", &comment.join("\n"));
+    assert!(!head.example.is_empty(), "{module} has no example");
+    head
+}
+
 #[test]
 fn every_example_runs() {
     let url = start_fixture_server();
     let mut docs = everything();
+    docs.retain(|doc| !doc.example.is_empty());
+    let modules = stdlib::module_names();
+    docs.extend(modules.iter().filter(|name| is_arangosh_module(name)).map(|name| head_of(name)));
     // the standard library first: some of its examples wait for seconds
     docs.reverse();
     let failures = Mutex::new(Vec::new());

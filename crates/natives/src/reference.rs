@@ -261,7 +261,9 @@ mod tests {
     fn every_module_of_the_standard_library_is_documented() {
         let documented = stdlib_reference();
         for name in stdlib::module_names() {
-            assert!(documented.iter().any(|doc| doc.namespace == name), "{name}");
+            // a module of constants has only its head
+            let has_functions = stdlib::module_source(&name).unwrap().contains("\nfn ");
+            assert_eq!(documented.iter().any(|doc| doc.namespace == name), has_functions, "{name}");
         }
     }
 }

@@ -61,6 +61,11 @@ impl Connection {
         &self.options.endpoint
     }
 
+    /// The credentials as given.
+    pub fn auth(&self) -> &ClientAuth {
+        &self.options.auth
+    }
+
     /// User name; empty for tokens and without credentials.
     pub fn user(&self) -> &str {
         match &self.options.auth {

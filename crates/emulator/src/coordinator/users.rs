@@ -175,9 +175,12 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .get("/_api/user/{user}", async |this, request| {
             http_json::ok(this.named_user(&request)?.summary())
         })
+        .post("/_api/user/{user}", async |this, request| this.check_password(&request).await)
         .put("/_api/user/{user}", async |this, request| this.update_user(&request).await)
         .patch("/_api/user/{user}", async |this, request| this.update_user(&request).await)
         .delete("/_api/user/{user}", async |this, request| this.delete_user(&request).await)
+        // users are read from the agency for each request, so there is nothing to reload
+        .post("/_admin/auth/reload", async |_, _| http_json::ok(json!({})))
         .post("/_open/auth", async |this, request| this.log_in(&request).await)
         .any("/_open/auth/renew", async |this, request| this.renew_session(&request))
 }
@@ -198,6 +201,16 @@ impl Coordinator {
             return Err(ApiError::numbered(StatusCode::UNAUTHORIZED, 401, "Wrong credentials"));
         }
         self.start_session(name)
+    }
+
+    /// `POST /_api/user/<user>`: whether the user could log in with the password `passwd`.
+    async fn check_password(&self, request: &ApiRequest) -> ApiResult {
+        let user = self.named_user(request)?;
+        let body = JsonBody::read(request).await?;
+        let password = body.string("passwd")?.unwrap_or_default();
+
+        let is_valid = AgencyUsers(self.view().clone()).has_password(&user.user, password);
+        http_json::ok(json!({ "result": is_valid }))
     }
 
     /// `POST /_open/auth/renew`: a new session token for the user of the current one.

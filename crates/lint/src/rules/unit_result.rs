@@ -2,14 +2,17 @@
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::in_place::{copying_method, returns_unit};
-use crate::semantic::Node;
+use crate::semantic::{Kind, Node};
 
 /// Methods that have a result for the lists of the library `js`, as in JavaScript.
 const JAVASCRIPT_METHODS: &[&str] = &["append", "push", "reverse", "sort", "splice"];
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let name = call.method().filter(|name| returns_unit(name, call.arguments().len()))?;
-    let is_of_rhai = !JAVASCRIPT_METHODS.contains(&name) || call.child(0).is_plain(0);
+    // the objects of `js` may have any method
+    let is_js = |node: Node<'_>| matches!(node.kind(), Kind::Call { module: Some(module), .. } if module == "js");
+    let may_be_of_js = || JAVASCRIPT_METHODS.contains(&name) || call.script.nodes().any(is_js);
+    let is_of_rhai = call.child(0).is_plain(0) || !may_be_of_js();
     if call.built_in_call().is_none() || !is_of_rhai || !call.is_used() {
         return None;
     }

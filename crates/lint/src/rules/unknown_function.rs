@@ -89,6 +89,7 @@ mod tests {
             "let m = #{ act: |x| x }; m.act(1); m.other = || 1; m.other(); m[\"third\"] = || 1; m.third();",
             "fn f(handler) { handler.on_done(1) }",
             "js::value([1]).anyMethod();",
+            "fn close(cursor) { if cursor != () { cursor.dispose(); } } fn close() { close(()) }",
             "let tree = json::tree(\"[]\"); tree.len(); tree.to_array(); tree[0].to_map().keys();",
             "fn int.twice() { this * 2 } 4.twice();",
             "let path = \"wait\"; import path as other; other::anything();",

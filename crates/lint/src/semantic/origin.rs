@@ -32,6 +32,8 @@ impl Search {
     fn is_plain(&mut self, value: Node<'_>, depth: usize) -> bool {
         match value.value_type() {
             Some(Type::Array | Type::Map) if depth > 0 => {}
+            // it stands for a value that comes from elsewhere, as in an overload for an optional parameter
+            Some(Type::Unit) => return false,
             Some(_) => return true,
             None => {}
         }

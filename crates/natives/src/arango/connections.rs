@@ -40,7 +40,10 @@ fn details(run: &Run) -> Result<ServerDetails> {
     details.map_err(|error| transport_error(error, connection.configured_address(), None))
 }
 
-fn auth(options: &CallOptions) -> Result<ClientAuth> {
+fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
+    if options.bool("keep_credentials", false)? && target(run).has_server() {
+        return Ok(connection(run)?.auth().clone());
+    }
     if let Some(token) = options.string("jwt")? {
         return Ok(ClientAuth::Token(token));
     }
@@ -309,7 +312,8 @@ pub mod natives {
     /// for the user `arangosh`), `username` ("root"), `password` (""), `warn` (true: a failure is logged). `jwt` has priority over
     /// `jwt_secret`, and that over a user name. With a user name one token is requested at `/_open/auth`; servers without tokens get Basic
     /// authentication. There is never a prompt on the terminal. The server must respond to `/_api/version`, within 30 seconds. Certificates
-    /// are verified according to the options of the run.
+    /// are verified according to the options of the run. With `keep_credentials` (false) those of the current
+    /// connection, if there is one, have priority over all others.
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors; `arango.refused` with the
     /// server's message and its status as `code`; `argument.invalid`. Also `permission.network` (11); `deadline.script` (36). The previous
     /// connection stays current then.
@@ -320,7 +324,7 @@ pub mod natives {
     /// assert(arango::reconnect(here, #{ username: "root", warn: false }));
     /// assert_eq(arango::user(), "root");
     /// ```
-    #[options("database", "username", "password", "jwt_secret", "jwt", "warn")]
+    #[options("database", "username", "password", "jwt_secret", "jwt", "keep_credentials", "warn")]
     fn reconnect(run: &Run, endpoint: &str, options: CallOptions) -> Result<bool> {
         let hosts = run.hosts()?;
         let warn = options.bool("warn", true)?;
@@ -330,7 +334,7 @@ pub mod natives {
             NativeError::arango(error.kind(), 10, error.to_string())
                 .with_context("endpoint", endpoint.to_owned())
         })?;
-        server.auth = auth(&options)?;
+        server.auth = auth(run, &options)?;
         server.tls = target.tls.clone();
         server.hosts = hosts;
         if let Some(name) = options.string("database")? {

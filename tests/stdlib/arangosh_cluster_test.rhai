@@ -1,0 +1,363 @@
+//! The modules of `arangosh` that talk to a cluster.
+
+import "arangosh/agency_mgr" as agencyMgr;
+import "arangosh/arango" as connection;
+import "arangosh/db" as db;
+import "arangosh/instance_manager" as instanceManager;
+import "arangosh/internal" as internal;
+import "arangosh/request" as request;
+import "arangosh/test_helper" as helper;
+import "arangosh/test_helper_common" as common;
+import "arangosh/users" as users;
+import "assert" as assert;
+
+const CONFIG = #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false };
+
+fn cluster() {
+    #{
+        agents: 1, dbservers: 4, coordinators: 1,
+        supervision_grace_period: 120.0, supervision_ok_threshold: 60.0, supervision_frequency: 0.2,
+    }
+}
+
+fn set_up_all() {
+    db::_createDatabase("ledger", #{ replicationVersion: "2" });
+}
+
+fn tear_down() {
+    instanceManager::reconnect();
+}
+
+fn tear_down_all() {
+    db::_dropDatabase("ledger");
+}
+
+fn same(actual, expected) {
+    assert::equal(js::plain(actual), expected);
+}
+
+/// The error of a function, as a translated `catch` sees it.
+fn error_of(action) {
+    try {
+        action.call();
+    } catch (error) {
+        return js::caught(error);
+    }
+    assert::fail("nothing was thrown");
+}
+
+fn test_verbs_return_errors_of_the_server() {
+    let missing = connection::GET_RAW("_api/collection/missing");
+    same([missing.code, missing.error, missing.errorNum, missing.parsedBody.errorNum], [404, true, 1203, 1203]);
+    same(connection::DELETE("/_api/collection/missing").errorNum, 1203);
+    same(connection::PATCH("/_api/user/missing", #{}).errorNum, 1703);
+    same(connection::PUT("/_admin/cluster/maintenance", "\"maybe\"").code, 400);
+    assert::is_true(connection::HEAD("/_api/collection/missing").error);
+}
+
+fn test_bodies_keep_their_order_and_null() {
+    let body = js::parse(`{"b":null,"a":1}`);
+    body.absent = ();
+    let echo = connection::POST("/_admin/echo", body, #{ "X-Mark": 5 });
+    same([echo.requestBody, echo.headers["x-mark"]], [`{"b":null,"a":1}`, "5"]);
+}
+
+fn test_a_server_that_is_down_throws() {
+    let other = cluster::launch(#{ backend: "embedded", agents: 1 });
+    connection::reconnect(other.find("agent1").endpoint);
+    same(connection::getRole(), "AGENT");
+    other.shutdown(#{ dump: false });
+
+    assert::is_false(connection::isConnected());
+    same(error_of(|| db::_version()).errorNum, 2001);
+    same(error_of(|| connection::GET("/_api/version")).errorNum, 2001);
+    same(request::get(http::endpoint_to_url(connection::getEndpoint())).statusCode, 500);
+}
+
+fn test_connections_keep_their_credentials() {
+    let first = connection::getConnectionHandle();
+    connection::reconnect(instanceManager::get_url(), "ledger", "root", "");
+    instanceManager::rememberConnection();
+    same(db::_name(), "_system");
+
+    helper::reconnectRetry(helper::getDBServers()[0].endpoint);
+    same([connection::getRole(), connection::connectedUser(), internal::isCluster()], ["PRIMARY", "root", false]);
+    instanceManager::reconnectMe();
+    same([connection::getDatabaseName(), internal::isCluster(), helper::isEnterprise()], ["ledger", true, false]);
+
+    connection::connectHandle(first);
+    same([users::currentUser(), connection::getEndpoint()], ["", instanceManager::findEndpoint()]);
+}
+
+fn test_settings_of_the_connection() {
+    let before = connection::timeout();
+    connection::timeout(77);
+    same([connection::timeout(), connection::getMode(), connection::protocol()], [77, "server", "http"]);
+    connection::timeout(before);
+
+    for verb in ["DELETE", "OPTIONS", "PATCH", "POST", "PUT"] {
+        same(js::apply_method(js::require("arangosh/arango"), verb + "_RAW", ["/_admin/echo"]).code, 200);
+    }
+}
+
+/// The emulator stores no documents; its error names the request.
+fn test_requests_about_documents() {
+    let orders = db::_create("stock");
+    for name in ["count", "recalculateCount", "figures", "checksum", "revision", "truncate", "rename", "compact"] {
+        let error = error_of(|| js::apply_method(orders, name, if name == "rename" { ["other"] } else { [] }));
+        assert::is_true(`/_api/collection/stock/${name}` in error.errorMessage, `${name}: ${error}`);
+    }
+    same(`${orders}`, `[ArangoCollection ${orders._id}, "stock" (type document, status loaded)]`);
+    orders.drop();
+}
+
+fn test_databases() {
+    db::_createDatabase("shop", #{}, js::list([#{ username: "owner", passwd: "word" }]));
+    same([db::_databases(), users::permission("owner", "shop")], [["_system", "ledger", "shop"], "rw"]);
+
+    db::_useDatabase("shop");
+    same(error_of(|| db::_useDatabase("missing")).errorNum, 1228);
+    same([db::_name(), db::_isSystem(), db::_id()], ["shop", false, db::_properties().id]);
+    same([db::_version(true).details.role, db::_version()], ["COORDINATOR", connection::getVersion()]);
+    same(db::_engine().name, "rocksdb");
+
+    db::_useDatabase("_system");
+    db::_dropDatabase("shop");
+    users::remove("owner");
+    same(error_of(|| db::_dropDatabase("shop")).errorNum, 1228);
+}
+
+fn test_collections() {
+    let orders = db::_create("orders", #{ numberOfShards: 2 }, #{ waitForSyncReplication: true });
+    let types = [orders, db::_createEdgeCollection("Roads"), db::_create("paths", js::NULL, "edge")].map(|c| c.type());
+    same(types, [2, 3, 3]);
+    same(db::_collections().map(|c| c.name()).filter(|name| !name.starts_with("_")), ["orders", "paths", "Roads"]);
+    same([js::require("arangosh/db").orders._id, db::_collection(orders._id).name()], [orders.planId(), "orders"]);
+    same(error_of(|| db::_createDocumentCollection("orders")).errorNum, 1207);
+    same(error_of(|| db::_create("x", #{}, 2, #{ unknown: 1 })).kind, "argument.invalid");
+
+    // the handle stays in its database
+    db::_useDatabase("ledger");
+    let properties = orders.properties();
+    properties.replicationFactor = 2;
+    same([orders.properties(properties).replicationFactor, properties.name], [2, ()]);
+    db::_useDatabase("_system");
+
+    helper::waitForShardsInSync("orders", 60, 1);
+    same(helper::findCollectionServers("_system", "orders"), js::plain(orders.shards(true)[orders.shards()[0]]));
+
+    orders.drop();
+    for name in ["orders", "paths", db::member("Roads")] {
+        db::_drop(name);
+    }
+    assert::is_true(js::is_null(db::_collection("Roads")) && db::member("orders") == ());
+}
+
+fn test_users() {
+    users::save("clerk", "word", true, #{ desk: 1 });
+    users::update("clerk", (), false);
+    same(js::pick(users::document("clerk"), ["active", "extra"]), #{ active: false, extra: #{ desk: 1 } });
+    users::replace("clerk", "other");
+    same([users::isValid("clerk", "other"), users::isValid("clerk", "word")], [true, false]);
+    same(users::all().map(|user| user.user).sort(), ["clerk", "root"]);
+
+    users::grantDatabase("clerk", "ledger");
+    users::grantCollection("clerk", "ledger", "*", "ro");
+    same([users::permission("clerk").ledger, users::permissionFull("clerk").ledger.collections["*"]], ["rw", "ro"]);
+    users::revokeCollection("clerk", "ledger", "*");
+    users::revokeDatabase("clerk", "ledger");
+    same(users::permission("clerk", "ledger"), "none");
+    users::reload();
+
+    users::remove("clerk");
+    same([users::exists("root"), users::exists("clerk"), users::isValid("clerk", "")], [true, false, false]);
+    same(error_of(|| users::remove("clerk")).errorNum, 1703);
+}
+
+fn test_requests() {
+    let url = instanceManager::get_url() + "/_admin/echo";
+    let options = #{ body: #{ a: 1 }, json: true, qs: #{ q: "a b" }, headers: #{ "X-Mark": "m" } };
+    let echo = request::post(url, options).json;
+    same([echo.requestBody, echo.parameters.q, echo.headers["x-mark"]], [`{"a":1}`, "a b", "m"]);
+    same(request::put(#{ url: url, form: #{ a: "&" } }).json.requestBody, "a=%26");
+    same(js::invoke(js::require("arangosh/request"), url).json.requestType, "GET");
+    same(request::patch(url, #{ json: false }).json, ());
+    same(error_of(|| request::get(url, #{ proxy: "x" })).kind, "argument.invalid");
+
+    let missing = instanceManager::get_url() + "/_api/collection/missing";
+    same(error_of(|| js::apply_method(request::delete(missing), "throw", [])).statusCode, 404);
+    same(internal::download(missing).body, ());
+    same(js::parse(internal::download(missing, "", #{ returnBodyOnError: true }).body).errorNum, 1203);
+
+    let file = fs::temp_file();
+    internal::download(instanceManager::get_url() + "/_api/version", "", #{}, file);
+    same(json::read(file).server, "arango");
+    fs::remove_file(file);
+}
+
+fn test_servers_are_found() {
+    let roles = instanceManager::get_arangods().map(|server| server.instanceRole);
+    same(roles, ["agent", "dbserver", "dbserver", "dbserver", "dbserver", "coordinator"]);
+    same(js::parse(internal::get_env().INSTANCEINFO).arangods.map(|server| server.instanceRole), js::plain(roles));
+
+    let server = helper::getCtrlDBServers()[1];
+    assert::is_true(js::identical(helper::getServerById(server.id), instanceManager::get_arangods()[2]));
+    same(helper::getEndpointById(server.shortName), server.url);
+    same(common::getEndpointById(server.id), server.endpoint);
+    assert::is_true(server.matches("dbserver", server.shortName) && server.matches() && !server.matches("agent"));
+    same(instanceManager::getTypeToUrlsMap().get("dbserver"), js::plain(helper::getDBServerEndpoints()));
+    same(helper::getCoordinatorEndpoints(), js::plain(instanceManager::get_urls()));
+    same(helper::getServersByType("single"), []);
+    assert::is_true("single" in error_of(|| helper::getServers("single")).message);
+}
+
+fn test_servers_are_suspended_by_pid_and_restarted() {
+    let server = helper::getDBServers()[3];
+    assert::is_true(internal::suspendExternal(server.pid) && server.suspend() && server.suspended);
+    assert::is_true(internal::continueExternal(server.pid) && server.resume() && !server.suspended);
+
+    same(internal::killExternal(server.pid, 9).status, "ABORTED");
+    assert::is_true(server.waitForInstanceShutdown(1) && js::is_null(server.pid));
+    assert::is_false(instanceManager::checkInstanceAlive());
+
+    server.restartOneInstance();
+    assert::is_true(server.checkArangoAlive() && js::is_null(server.exitStatus));
+    assert::is_true(instanceManager::checkClusterAlive());
+}
+
+fn test_failure_points_can_be_cleared_but_not_set() {
+    let server = helper::getDBServers()[0];
+    assert::is_false(instanceManager::debugCanUseFailAt() || helper::debugCanUseFailAt(server.url));
+    instanceManager::debugClearFailAt();
+    instanceManager::debugRemoveFailAt("point", "dbserver", server.id);
+    assert::is_true(helper::debugClearFailAt(server.url) && server.debugClearFailAt());
+    same(server.debugGetFailurePoints(), []);
+
+    same(error_of(|| instanceManager::debugSetFailAt("point")).kind, "cluster.unsupported");
+    same(error_of(|| server.debugSetFailAt("point")).kind, "cluster.unsupported");
+}
+
+fn test_metrics() {
+    let name = "arangodb_process_statistics_number_of_threads";
+    assert::is_true(helper::getMetric(helper::getDBServers()[0].url, name) >= 1 && helper::getMetricSingle(name) >= 1);
+    assert::is_true(helper::getCompleteMetricsValues(js::list([name]), "all")[0] >= 5);
+    assert::is_true("missing" in error_of(|| helper::getMetricSingle("missing")).message);
+    same(connection::getRole(), "COORDINATOR");
+}
+
+fn test_keys_of_the_agency() {
+    let manager = instanceManager::agencyMgr;
+    manager.set("Case/a", js::object(#{ n: 1, none: js::NULL, absent: () }));
+    same([helper::agency.increaseVersion("Case/a/n"), manager.casValue("Case/a/n", 5)], [true, 2]);
+    same(manager.getFromPlan("Case"), #{ arango: #{ Case: #{ a: #{ n: 7, none: () } } } });
+    assert::is_true(js::is_null(manager.getAt("Case/a/none")) && manager.getAt("Case/b/c") == ());
+
+    same(error_of(|| manager.write([[#{ "/arango/Case/a/n": 0 }, #{ "/arango/Case/a/n": 1 }]])).code, 412);
+    same(manager.transact([[#{ "/outside": 1 }], ["/outside"]])[1], #{ outside: 1 });
+    same(js::parse(manager.getAgency("/_api/agency/read", "POST").body)[0].outside, 1);
+    same(manager.getAnyAgent(manager.agencyInstances[0], "/_api/agency/config", "GET").code, 200);
+
+    agencyMgr::call_("write", [[#{ "/outside": #{ op: "delete" } }, #{}, "client"]]);
+    helper::agency.remove("Case");
+    same(helper::agency.get("Case", "any token"), #{ arango: #{} });
+
+    let first = manager.uniqId(10);
+    assert::is_true(helper::uniqid() >= first + 10);
+}
+
+fn test_wait_for_takes_only_errors_as_not_yet() {
+    let results = js::list([js::error("one"), ()]);
+    same(agencyMgr::waitFor(|| results.shift()), ());
+    same(results, []);
+    assert::is_true(agencyMgr::waitFor(|manager| manager.serverHealthy(manager.getDbServers()[0])));
+
+    same(error_of(|| agencyMgr::waitFor(|| js::error("never"), 2)).message, "never");
+    agencyMgr::waitFor(|| js::error("taken"), 1, |error| results.push(error.message));
+    same(results, ["taken"]);
+    assert::is_true("not false" in error_of(|| agencyMgr::waitFor(|| false)).message);
+}
+
+fn test_the_handle_of_a_log() {
+    db::_useDatabase("ledger");
+    let log = db::_createReplicatedLog(#{ config: global::CONFIG });
+    same(js::size(db::_replicatedLog(log.id()).status().participants), 3);
+    same(error_of(|| db::_replicatedLog(999999999)).errorNum, errors::REPLICATION_REPLICATED_LOG_NOT_FOUND);
+    db::_useDatabase("_system");
+
+    let index = js::apply_method(log, "insert", ["text", #{ waitForSync: true }]).index;
+    log.multiInsert([1, 2]);
+    same(log.slice(index, index + 3).map(|entry| entry.payload), ["text", 1, 2]);
+    same([log.at(index).payload, log.poll(index, 1)[0].payload, log.tail(1)[0].payload], ["text", "text", 2]);
+    same([log.ping("hello").index, log.head(1)[0].logIndex], [index + 3, 1]);
+    same(log.globalStatus(#{ useLocalCache: true }).specification.source, "LocalCache");
+
+    log.release(index);
+    log.compact();
+    log.drop();
+}
+
+fn test_logs_in_the_agency() {
+    let log = agencyMgr::createReplicatedLog("ledger", global::CONFIG);
+    let id = js::text(log.logId);
+    agencyMgr::waitFor(agencyMgr::replicatedLogIsReady("ledger", id, log.term, log.servers, log.leader));
+
+    let follower = log.followers[0];
+    instanceManager::setLeader("ledger", id, follower);
+    same(agencyMgr::getReplicatedLogLeaderTarget("ledger", id), follower);
+    agencyMgr::waitFor(|| {
+        if agencyMgr::getReplicatedLogLeaderPlan("ledger", id, true).leader != follower { js::error("not yet") }
+    });
+    instanceManager::unsetLeader("ledger", id);
+
+    let changes = js::object();
+    changes[log.leader] = js::NULL;
+    agencyMgr::replicatedLogUpdateTargetParticipants("ledger", id, changes);
+    let target = agencyMgr::readReplicatedLogAgency("ledger", id).target;
+    same(target.participants, js::plain(agencyMgr::getParticipantsObjectForServers(log.followers)));
+
+    agencyMgr::replicatedLogDeleteTarget("ledger", id);
+    same(agencyMgr::readReplicatedLogAgency("ledger", id).target, ());
+}
+
+fn test_logs_are_reconfigured() {
+    let chosen = agencyMgr::getDbServers().slice(0, 3);
+    let log = agencyMgr::createReplicatedLogInTarget("ledger", global::CONFIG, (), chosen);
+    same(log.servers, js::plain(chosen));
+
+    agencyMgr::triggerLeaderElection("ledger", log.logId);
+    agencyMgr::waitFor(agencyMgr::replicatedLogLeaderEstablished("ledger", log.logId, log.term + 2, chosen));
+
+    let operation = #{ operation: "set-leader", participant: chosen[1] };
+    let job = agencyMgr::createReconfigureJob("ledger", log.logId, js::list([operation]));
+    agencyMgr::waitFor(|manager| if manager.getAt(`Target/Finished/${job}`) == () { js::error("not yet") });
+    same(agencyMgr::getReplicatedLogLeaderTarget("ledger", log.logId), chosen[1]);
+    agencyMgr::replicatedLogDeleteTarget("ledger", log.logId);
+}
+
+fn test_logs_in_the_plan() {
+    let config = #{ effectiveWriteConcern: 2, waitForSync: false };
+    let log = agencyMgr::createReplicatedLogPlanOnly("ledger", config, 3);
+    let term = agencyMgr::createTermSpecification(2, log.servers, log.followers[0]);
+    agencyMgr::replicatedLogSetPlanTermConfig("ledger", log.logId, term);
+    agencyMgr::waitFor(agencyMgr::replicatedLogLeaderEstablished("ledger", log.logId, 2, log.servers));
+
+    let added = agencyMgr::getParticipantsObjectForServers(log.remaining);
+    same(agencyMgr::replicatedLogUpdatePlanParticipantsConfigParticipants("ledger", log.logId, added), 2);
+
+    agencyMgr::replicatedLogDeletePlan("ledger", log.logId);
+    assert::is_true(js::instance_of(agencyMgr::getReplicatedLogLeaderPlan("ledger", log.logId, true), "Error"));
+}
+
+fn test_logs_of_a_collection() {
+    db::_useDatabase("ledger");
+    let entries = db::_create("entries", #{ numberOfShards: 2, replicationFactor: 3, writeConcern: 2 });
+    let found = agencyMgr::getCollectionShardsAndLogs(js::require("arangosh/db"), entries);
+    let id = found.logs[0].id();
+    same(agencyMgr::getShardsToLogsMapping("ledger", entries._id)[found.shards[0]], id);
+
+    let before = agencyMgr::getReplicatedLogLeaderPlan("ledger", id);
+    same(helper::findCollectionServers("ledger", "entries", "2")[0], before.leader);
+    agencyMgr::bumpTermOfLogsAndWaitForConfirmation("ledger", entries);
+    assert::is_true(agencyMgr::getReplicatedLogLeaderPlan("ledger", id).term > before.term);
+    entries.drop();
+}
