@@ -24,13 +24,11 @@ const REVIEWED: &[(&str, usize, &str)] = &[
     ("clusters/attached.rs", 2, "`adopt` checks the topology and the files that it names"),
     ("clusters/mod.rs", 2, "`restrict_launch`"),
     ("clusters/processes.rs", 3, "options of the host, or after `restrict_launch`"),
-    ("run.rs", 2, "the host names the script"),
-    ("session.rs", 1, "the host names the script"),
+    ("run.rs", 1, "the host names the script"),
     ("settings/mod.rs", 2, "settings of the host"),
     ("target.rs", 1, "options of the host, or after `restrict_launch`"),
-    ("testing/discovery.rs", 3, "the user names the tests"),
+    ("testing/discovery.rs", 2, "the user names the tests"),
     ("testing/failure_dump.rs", 1, "`permitted_host_path`"),
-    ("testing/script.rs", 1, "the user names the tests"),
 ];
 
 fn root() -> &'static Path {
