@@ -13,10 +13,13 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use agencysh::emulator::{AgencyContents, EmbeddedAgency};
+use agencysh::Cluster;
+use agencysh::cluster::{BackendKind, EmulatorSettings, LaunchOptions};
+use agencysh::emulator::agent::{AgentConfig, Storage};
 
 mod common;
 
@@ -30,7 +33,7 @@ fn main() {
         return;
     }
     start();
-    let agency = EmbeddedAgency::start(AGENTS).unwrap();
+    let agency = Cluster::embedded(AGENTS).unwrap();
     for clients in [1, 64] {
         writes("in memory", &agency, clients);
     }
@@ -41,22 +44,36 @@ fn main() {
     }
     drop(agency);
     let directory = tempfile::tempdir().unwrap();
-    let agency =
-        EmbeddedAgency::start_in(directory.path(), AGENTS, AgencyContents::Initial, |_| {})
-            .unwrap();
+    let agency = start_on_disk(directory.path());
     for clients in [1, 64] {
         writes("on disk", &agency, clients);
     }
 }
 
-/// Address of the leader.
-fn leader(agency: &EmbeddedAgency) -> String {
-    let leader = agency.leader_id().unwrap();
-    let position = agency.agent_ids().iter().position(|id| *id == leader).unwrap();
-    agency.endpoints().remove(position).trim_start_matches("http://").to_owned()
+/// Starts agents whose data directories are below `directory`.
+fn start_on_disk(directory: &Path) -> Cluster {
+    let directory = directory.to_owned();
+    let configure_agent = Arc::new(move |config: &mut AgentConfig| {
+        config.storage = Storage::Disk(directory.join(&config.id));
+    });
+    let options = LaunchOptions {
+        wait_for_sync: true,
+        ..LaunchOptions::new(BackendKind::Embedded, AGENTS, 0, 0)
+    };
+    Cluster::launch_with(
+        options,
+        EmulatorSettings { configure_agent, ..EmulatorSettings::default() },
+    )
+    .unwrap()
 }
 
-fn writes(storage: &str, agency: &EmbeddedAgency, clients: usize) {
+/// Address of the leader.
+fn leader(agency: &Cluster) -> String {
+    let leader = agency.agency().unwrap().leader().unwrap();
+    agency.find(&leader.id).unwrap().url.trim_start_matches("http://").to_owned()
+}
+
+fn writes(storage: &str, agency: &Cluster, clients: usize) {
     requests(&format!("writes {storage}"), &leader(agency), clients, |client, n| {
         ("write", format!(r#"[[{{"/bench/{client}":{n}}},{{}},"bench-{client}-{n}"]]"#))
     });
@@ -67,10 +84,7 @@ fn restart() {
     const REQUESTS: usize = 500;
     const TRANSACTIONS: usize = 100;
     let directory = tempfile::tempdir().unwrap();
-    let start = || {
-        EmbeddedAgency::start_in(directory.path(), AGENTS, AgencyContents::Initial, |_| {}).unwrap()
-    };
-    let agency = start();
+    let agency = start_on_disk(directory.path());
     let text = "x".repeat(4000);
     let filling = Instant::now();
     let mut stream = BufReader::new(TcpStream::connect(leader(&agency)).unwrap());
@@ -84,16 +98,18 @@ fn restart() {
         exchange(&mut stream, "write", &format!("[{}]", transactions.join(",")));
     }
     println!("{} entries written in {:?}", REQUESTS * TRANSACTIONS, filling.elapsed());
-    agency.shutdown();
+
+    let (agents, client) = (agency.servers().unwrap(), agency.agency().unwrap());
     for _ in 0..3 {
+        agents.iter().for_each(|agent| agency.stop(&agent.name).unwrap());
         let begin = Instant::now();
-        let agency = start();
+        agents.iter().for_each(|agent| agency.restart(&agent.name).unwrap());
+        client.get("Plan/Version").unwrap();
         println!(
             "{AGENTS} agents of {} bytes have a leader again after {:?}",
             size(directory.path()),
             begin.elapsed()
         );
-        agency.shutdown();
     }
 }
 
@@ -110,8 +126,7 @@ fn size(directory: &Path) -> u64 {
 }
 
 fn start() {
-    let times =
-        common::sorted(STARTS, |_| common::seconds(|| EmbeddedAgency::start(AGENTS).unwrap()));
+    let times = common::sorted(STARTS, |_| common::seconds(|| Cluster::embedded(AGENTS).unwrap()));
     println!(
         "start of {AGENTS} agents: median {:.3} s, min {:.3} s, max {:.3} s",
         times[STARTS / 2],

@@ -11,9 +11,9 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use agencysh::AgencyClient;
 use agencysh::client::Transaction;
-use agencysh::emulator::{ClusterConfig, ClusterSize, EmbeddedCluster};
+use agencysh::cluster::{BackendKind, LaunchOptions, Role};
+use agencysh::{AgencyClient, Cluster};
 use serde_json::{Value, json};
 
 mod common;
@@ -27,22 +27,15 @@ const TIMEOUT: Duration = Duration::from_secs(300);
 fn main() {
     let logs = common::number_argument(1000);
     start();
-    let size = ClusterSize { agents: 3, dbservers: SERVERS, coordinators: 0 };
-    let mut config = ClusterConfig::default();
-    config.supervision.ok_threshold = GRACE / 2.0;
-    config.supervision.grace_period = GRACE;
-    let cluster = EmbeddedCluster::start_configured(size, config).unwrap();
-    let client = common::client(&cluster);
-    wait(&client, "Supervision/Health", |health| {
-        let records = health.as_object().into_iter().flat_map(|records| records.values());
-        records.filter(|record| record["Status"] == "GOOD").count() == SERVERS
-    });
-    let servers: Vec<String> = cluster
-        .servers()
-        .into_iter()
-        .filter(|server| server.role == "dbserver")
-        .map(|server| server.id)
-        .collect();
+    let options = LaunchOptions {
+        supervision_ok_threshold: Some(GRACE / 2.0),
+        supervision_grace_period: Some(GRACE),
+        ..LaunchOptions::new(BackendKind::Embedded, 3, SERVERS, 0)
+    };
+    let cluster = Cluster::launch(options).unwrap();
+    let client = cluster.agency().unwrap();
+    let servers = cluster.servers_with(Role::DbServer).unwrap();
+    let servers: Vec<String> = servers.into_iter().map(|server| server.id.unwrap()).collect();
     create(&client, &servers, logs);
     let server = servers[0].clone();
     let plan = client.get("Plan/ReplicatedLogs/d").unwrap().unwrap();
@@ -71,9 +64,8 @@ fn leader(plan: &Value) -> Option<&str> {
 }
 
 fn start() {
-    let size = ClusterSize { agents: 3, dbservers: 3, coordinators: 1 };
-    let times =
-        common::sorted(STARTS, |_| common::seconds(|| EmbeddedCluster::start(size).unwrap()));
+    let options = || LaunchOptions::new(BackendKind::Embedded, 3, 3, 1);
+    let times = common::sorted(STARTS, |_| common::seconds(|| Cluster::launch(options()).unwrap()));
     println!(
         "3 agents, 3 DB-servers, 1 coordinator: ready after {:.2} s (median of {STARTS})",
         times[STARTS / 2]

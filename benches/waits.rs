@@ -12,11 +12,11 @@
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use agencysh::AgencyClient;
 use agencysh::client::ClientAuth;
-use agencysh::emulator::{ClusterSize, EmbeddedCluster};
+use agencysh::cluster::{BackendKind, LaunchOptions};
 use agencysh::host::{Host, Target};
 use agencysh::http::Endpoint;
+use agencysh::{AgencyClient, Cluster};
 use rand::RngExt;
 use serde_json::{Value, json};
 
@@ -54,18 +54,11 @@ fn await_by_schedule(id, term) {
 "#;
 
 fn main() {
-    let cluster =
-        EmbeddedCluster::start(ClusterSize { agents: 3, dbservers: 3, coordinators: 0 }).unwrap();
-    let client = common::client(&cluster);
+    let cluster = Cluster::launch(LaunchOptions::new(BackendKind::Embedded, 3, 3, 0)).unwrap();
+    let client = cluster.agency().unwrap();
     let database = json!({ "name": "d", "id": "77", "replicationVersion": "2" });
     client.set("Plan/Databases/d", database).unwrap();
     client.increment("Plan/Version", 1).unwrap();
-    let all_good = |health: Option<&Value>| {
-        let records = health.and_then(Value::as_object).into_iter().flat_map(|all| all.values());
-        let good = records.filter(|record| record["Status"] == "GOOD").count();
-        Ok::<_, agencysh::client::ClientError>(good == 3)
-    };
-    client.wait_until("Supervision/Health", TIMEOUT, all_good).unwrap();
     let [waiting, editing] = [host(&cluster), host(&cluster)];
     let id = editing.call("create", json!([])).unwrap();
     let by_poll = lags(&client, &waiting, &editing, "await_by_poll", &id);
@@ -81,8 +74,9 @@ fn main() {
 }
 
 /// A host with the functions above.
-fn host(cluster: &EmbeddedCluster) -> Host {
-    let endpoints = cluster.endpoints().iter().map(|url| Endpoint::parse(url).unwrap()).collect();
+fn host(cluster: &Cluster) -> Host {
+    let urls = cluster.agent_urls().unwrap();
+    let endpoints = urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
     let target = Target::agency(endpoints, ClientAuth::None);
     let host = Host::builder().target(target).build().unwrap();
     host.run_str("waits", SCRIPT, &[] as &[&str]).unwrap();
@@ -135,7 +129,7 @@ fn report(name: &str, lags: &[f64]) {
 }
 
 /// CPU time of a waiting process as a fraction of its wall time.
-fn cpu_usage(cluster: &EmbeddedCluster, client: &AgencyClient) -> f64 {
+fn cpu_usage(cluster: &Cluster, client: &AgencyClient) -> f64 {
     let script = format!(
         r#"import "wait" as wait;
         let a = agency::current();
@@ -144,7 +138,7 @@ fn cpu_usage(cluster: &EmbeddedCluster, client: &AgencyClient) -> f64 {
         IDLE.as_secs()
     );
     let mut command = Command::new(env!("CARGO_BIN_EXE_agencysh"));
-    for url in cluster.endpoints() {
+    for url in cluster.agent_urls().unwrap() {
         command.args(["--endpoint", &url]);
     }
     let before = children_time();

@@ -65,7 +65,7 @@ fn use_store() -> Result<AgencyValue, AnyError> {
 fn main() -> Result<(), AnyError> {
     let cluster = Cluster::embedded(1)?;
     let endpoints: Vec<String> =
-        cluster.instances()?.into_iter().map(|agent| agent.endpoint).collect();
+        cluster.servers()?.into_iter().map(|agent| agent.endpoint).collect();
     let agency = connect(&endpoints)?;
     let next = use_client(&agency)?;
     println!("the next job is {next}; the store has {:?}", use_store()?);

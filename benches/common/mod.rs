@@ -28,15 +28,3 @@ pub(crate) fn median(values: &mut [f64]) -> f64 {
     values.sort_by(f64::total_cmp);
     values.get(values.len() / 2).copied().unwrap_or(0.0)
 }
-
-/// A client of the cluster's agency.
-#[cfg(feature = "emulator")]
-pub(crate) fn client(cluster: &agencysh::emulator::EmbeddedCluster) -> agencysh::AgencyClient {
-    let endpoints = cluster.endpoints();
-    let endpoints = endpoints.iter().map(|url| agencysh::http::Endpoint::parse(url).unwrap());
-    let options = agencysh::client::ClientOptions {
-        endpoints: endpoints.collect(),
-        ..agencysh::client::ClientOptions::default()
-    };
-    agencysh::AgencyClient::new(options, agencysh::deadline::Deadline::default()).unwrap()
-}

@@ -7,8 +7,9 @@ import "agency_manager" as am;
 import "assert" as assert;
 import "wait" as wait;
 
+/// The workers are processes, which need real ports.
 fn cluster() {
-    #{ agents: 3 }
+    #{ backend: "embedded", agents: 3 }
 }
 
 /// Increments of each worker.

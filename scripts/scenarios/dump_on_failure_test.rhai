@@ -5,9 +5,9 @@
 
 import "assert" as assert;
 
-/// The other process starts its own agents; this one is here only for its backend.
+/// The other process starts its own agents: processes if these are, else simulated ones.
 fn cluster() {
-    #{ agents: 1 }
+    #{ backend: "embedded", agents: 1 }
 }
 
 fn secrets() {
@@ -144,12 +144,13 @@ fn check_reports(folder, timeout) {
 
 fn test_z4_each_failure_leaves_a_dump_and_no_secret() {
     let folder = fs::temp_file();
+    let backend = if cluster::current().backend == "processes" { "processes" } else { "simulated" };
     let result = ();
-    // a dump gets a tenth of this timeout, which may be too short on a busy machine
+    // a dump gets a tenth of this timeout, which may be too short for processes on a busy machine
     let timeout = 12;
     loop {
         fs::create_dir_all(folder + "/out");
-        result = run_suite(folder, cluster::current().backend, timeout);
+        result = run_suite(folder, backend, timeout);
         if timeout >= 48 || !is_disturbed(folder) {
             break;
         }

@@ -57,7 +57,7 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
 
 /// Our options that replace one of a configuration file, besides the option itself.
 const OVERRIDES: &[(&str, &[&str])] = &[
-    ("server.endpoint", &["--topology", "--embedded", "--processes"]),
+    ("server.endpoint", &["--topology", "--embedded", "--simulated", "--processes"]),
     ("server.username", &["--jwt-secret-file", "--jwt-token"]),
     ("server.password", &["--jwt-secret-file", "--jwt-token", "--password-file"]),
     ("server.jwt-secret-keyfile", &["--jwt-token", "--username"]),

@@ -8,16 +8,19 @@ use clap::builder::RangedU64ValueParser;
 use clap::{Args, Subcommand};
 
 use super::{ExitCode, Failure, GlobalOptions, output, parse_seconds};
-use crate::cluster::{
-    ClusterOptions, ControlCommand, ControlRequest, LaunchOptions, ProcessClusterError,
-    ProcessState, ServerRename, ServerStatus, UnexpectedExit, WatchedCluster, rename_servers,
-    send_request,
+use crate::cluster::processes::{
+    ClusterOptions, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit,
+    WatchedCluster, rename_servers,
 };
+use crate::cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, State};
 use crate::deadline::{Deadline, Stop};
 use crate::natives::with_causes;
 use crate::replay::read_tree;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Time for the agency to tell the short names of servers; it may be the subject of the test.
+const SHORT_NAME_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ClusterCommand {
@@ -29,8 +32,11 @@ pub(super) enum ClusterCommand {
     Status,
     /// Kill servers with SIGKILL
     Kill(ServerNames),
+    /// Stop servers gracefully
+    Stop(ServerNames),
     /// Suspend servers
-    Pause(ServerNames),
+    #[command(visible_alias = "pause")]
+    Suspend(ServerNames),
     /// Resume suspended servers
     Resume(ServerNames),
     /// Restart servers
@@ -84,7 +90,7 @@ fn member_count() -> RangedU64ValueParser<usize> {
 
 #[derive(Debug, Args)]
 pub(super) struct ServerNames {
-    /// Servers, by name or id
+    /// Servers, by name (dbserver1), short name (DBServer0001), id or endpoint
     #[arg(required = true)]
     names: Vec<String>,
 }
@@ -95,8 +101,7 @@ fn failure(error: ProcessClusterError) -> Failure {
         ProcessClusterError::NotRunning { .. } | ProcessClusterError::NotReady { .. } => {
             ExitCode::UNREACHABLE
         }
-        ProcessClusterError::UnknownServer { .. }
-        | ProcessClusterError::Topology { .. }
+        ProcessClusterError::Topology { .. }
         | ProcessClusterError::NoTopology { .. }
         | ProcessClusterError::NoFolder { .. }
         | ProcessClusterError::AgentsMismatch { .. }
@@ -111,14 +116,13 @@ fn failure(error: ProcessClusterError) -> Failure {
 pub(super) fn run(options: &GlobalOptions, command: &ClusterCommand) -> ExitCode {
     let result = match command {
         ClusterCommand::Up(up) => start(options, up),
-        ClusterCommand::Down => control(options, ControlCommand::Down, &[]),
-        ClusterCommand::Status => control(options, ControlCommand::Status, &[]),
-        ClusterCommand::Kill(servers) => control(options, ControlCommand::Kill, &servers.names),
-        ClusterCommand::Pause(servers) => control(options, ControlCommand::Suspend, &servers.names),
-        ClusterCommand::Resume(servers) => control(options, ControlCommand::Resume, &servers.names),
-        ClusterCommand::Restart(servers) => {
-            control(options, ControlCommand::Restart, &servers.names)
-        }
+        ClusterCommand::Down => attach(options).and_then(|cluster| succeed(cluster.shutdown())),
+        ClusterCommand::Status => status(options),
+        ClusterCommand::Kill(servers) => act(options, servers, &Action::KILL),
+        ClusterCommand::Stop(servers) => act(options, servers, &Action::Stop),
+        ClusterCommand::Suspend(servers) => act(options, servers, &Action::Suspend),
+        ClusterCommand::Resume(servers) => act(options, servers, &Action::Resume),
+        ClusterCommand::Restart(servers) => act(options, servers, &Action::Restart(Vec::new())),
     };
     result.unwrap_or_else(|(message, code)| options.fail(&message, code))
 }
@@ -191,37 +195,60 @@ fn report_exit(UnexpectedExit { status, log }: &UnexpectedExit) {
     let (process, exit) =
         (format!("{} (process {})", server.name, server.pid), exit.unwrap_or_default());
     output::eprintln(&match state {
-        ProcessState::Crashed => format!("{process} crashed: {exit}; the end of its log:\n{log}"),
+        State::Crashed => format!("{process} crashed: {exit}; the end of its log:\n{log}"),
         _ => format!("{process} was stopped by another process: {exit}"),
     });
 }
 
-/// Sends a request to the process that runs `cluster up`.
-fn control(
-    options: &GlobalOptions,
-    action: ControlCommand,
-    names: &[String],
-) -> Result<ExitCode, Failure> {
+fn cluster_failure(error: ClusterError) -> Failure {
+    match error {
+        ClusterError::Processes(error) => failure(error),
+        ClusterError::UnknownServer { .. } | ClusterError::Secret(_) => {
+            (with_causes(&error), ExitCode::USAGE)
+        }
+        _ => (with_causes(&error), ExitCode::FAILED),
+    }
+}
+
+fn succeed(result: Result<(), ClusterError>) -> Result<ExitCode, Failure> {
+    result.map(|()| ExitCode::OK).map_err(cluster_failure)
+}
+
+/// The cluster of a `cluster up`.
+fn attach(options: &GlobalOptions) -> Result<Cluster, Failure> {
     let topology = options.connection.announced_topology_file().ok_or_else(|| {
         ("--topology FILE is needed; `cluster up` prints it".to_owned(), ExitCode::USAGE)
     })?;
-    let request = ControlRequest { action, names: names.to_vec() };
-    let servers = send_request(&topology, &request).map_err(failure)?;
-    if action != ControlCommand::Status {
-        return Ok(ExitCode::OK);
+    let cluster = Cluster::adopt(&topology).map_err(cluster_failure)?;
+    if !cluster.backend().capabilities().control {
+        let source = std::io::ErrorKind::NotFound.into();
+        return Err(failure(ProcessClusterError::NotRunning { topology, source }));
     }
-    for server in &servers {
-        output::write(&status_line(server));
-    }
-    let crashed = servers.iter().any(|server| server.state == ProcessState::Crashed);
-    Ok(if crashed { ExitCode::FINDINGS } else { ExitCode::OK })
+    Ok(cluster
+        .with_operation_timeout(Some(options.connection.timeout.unwrap_or(SHORT_NAME_TIMEOUT))))
 }
 
-fn status_line(status: &ServerStatus) -> String {
-    let ServerStatus { server, state, exit, .. } = status;
-    let exit = exit.map_or_else(String::new, |exit| format!("  {exit}"));
-    format!(
-        "{:<12} {:<8} {:>8}  {}  {}{exit}\n",
-        server.name, state, server.pid, server.url, server.id
-    )
+fn act(
+    options: &GlobalOptions,
+    servers: &ServerNames,
+    action: &Action,
+) -> Result<ExitCode, Failure> {
+    let cluster = attach(options)?;
+    // all names are checked before the first action
+    let servers: Result<Vec<Server>, _> =
+        servers.names.iter().map(|name| cluster.find(name)).collect();
+    succeed(servers.and_then(|servers| {
+        servers.iter().try_for_each(|server| cluster.act(&server.name, action))
+    }))
+}
+
+fn status(options: &GlobalOptions) -> Result<ExitCode, Failure> {
+    let servers = attach(options)?.servers().map_err(cluster_failure)?;
+    for Server { name, state, pid, url, id, exit, .. } in &servers {
+        let (pid, id) = (pid.unwrap_or_default(), id.as_deref().unwrap_or_default());
+        let exit = exit.map_or_else(String::new, |exit| format!("  {exit}"));
+        output::write(&format!("{name:<12} {state:<9} {pid:>8}  {url}  {id}{exit}\n"));
+    }
+    let has_crashed = servers.iter().any(|server| server.state == State::Crashed);
+    Ok(if has_crashed { ExitCode::FINDINGS } else { ExitCode::OK })
 }

@@ -10,8 +10,9 @@ use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
 
 use super::options::parse_seconds;
 use super::{CommandResult, output};
-use crate::cluster::{Backend, LaunchOptions, Topology};
-use crate::emulator::ClusterSize;
+use crate::cluster::processes::Topology;
+use crate::cluster::{BackendKind, LaunchOptions};
+use crate::environment::random_seed;
 use crate::host::{HostSettings, SettingsError, Target};
 use crate::http::Endpoint;
 use crate::natives::with_causes;
@@ -28,10 +29,20 @@ pub(super) struct ConnectionArgs {
     /// Topology file that lists the agents [env: AGENCYSH_TOPOLOGY]
     #[arg(long, value_name = "FILE")]
     topology: Option<PathBuf>,
-    /// Start servers in this process: AGENTS, an odd number, or agents=A,dbservers=D,coordinators=C, or A,D,C [default of scripts, tests and the REPL: 3 agents; other commands need a connection]
+    /// Start servers in this process: AGENTS, an odd number, or agents=A,dbservers=D,coordinators=C, or A,D,C [default of scripts and the REPL: 3 agents; other commands need a connection]
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     embedded: Option<ClusterSize>,
+    /// Start servers in simulated time, in which waits take no time and runs can be repeated; value as for --embedded [default of tests]
+    #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "3", value_parser = parse_servers)]
+    simulated: Option<ClusterSize>,
+    /// Seed of the simulation and of `random` [default: a random one]
+    #[arg(long, value_name = "N", env = "AGENCYSH_SEED")]
+    pub(super) seed: Option<u64>,
+    /// The seed that was chosen without --seed
+    #[arg(skip)]
+    chosen_seed: OnceLock<u64>,
     /// Start servers as child processes, which end with the run; value as for --embedded
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
@@ -148,15 +159,25 @@ impl ConnectionArgs {
         }
     }
 
-    /// The backend selected by --processes or --embedded.
-    pub(super) fn backend(&self) -> Option<Backend> {
-        let embedded = self.embedded.map(|_| Backend::Embedded);
-        self.processes.map(|_| Backend::Processes).or(embedded)
+    /// The seed of the simulation that --simulated selects.
+    pub(super) fn simulation_seed(&self) -> Option<u64> {
+        self.simulated
+            .map(|_| self.seed.unwrap_or_else(|| *self.chosen_seed.get_or_init(random_seed)))
     }
 
-    /// The numbers of servers after --processes or --embedded, unless they are the default of these options.
+    /// The backend selected by --processes, --embedded or --simulated.
+    pub(super) fn backend(&self) -> Option<BackendKind> {
+        let embedded = self.embedded.map(|_| BackendKind::Embedded);
+        let simulated = self.simulated.map(|_| BackendKind::Simulated);
+        self.processes.map(|_| BackendKind::Processes).or(embedded).or(simulated)
+    }
+
+    /// The numbers of servers after one of these options, unless they are its default.
     pub(super) fn cluster_size(&self) -> Option<ClusterSize> {
-        self.processes.or(self.embedded).filter(|size| size.agents != 3 || size.has_members())
+        self.processes
+            .or(self.embedded)
+            .or(self.simulated)
+            .filter(|size| size.agents != 3 || size.has_members())
     }
 
     /// Running servers selected by options or environment; `None` if servers have to be started.
@@ -179,6 +200,7 @@ impl ConnectionArgs {
             "endpoint": self.endpoint,
             "topology": self.topology,
             "embedded": self.embedded.map(servers_json),
+            "simulated": self.simulated.map(servers_json),
             "processes": self.processes.map(servers_json),
             "arangod": self.arangod,
             "timeout": self.timeout.as_ref().map(Duration::as_secs_f64),
@@ -207,6 +229,7 @@ impl ConnectionArgs {
             ("--endpoint", !self.endpoint.is_empty()),
             ("--topology", self.topology.is_some()),
             ("--embedded", self.embedded.is_some()),
+            ("--simulated", self.simulated.is_some()),
             ("--processes", self.processes.is_some()),
         ])?;
         if let Some(ClusterSize { agents, dbservers, coordinators }) = self.processes {
@@ -225,6 +248,15 @@ impl ConnectionArgs {
         }
         if self.arangod.is_some() {
             return Err("--arangod needs --processes".to_owned());
+        }
+        if let Some(ClusterSize { agents, dbservers, coordinators }) = self.simulated {
+            let options =
+                LaunchOptions::new(BackendKind::Simulated, agents, dbservers, coordinators);
+            options.check().map_err(|error| format!("--simulated: {error}"))?;
+            return Ok(Some(Target::Launched(Box::new(LaunchOptions {
+                seed: self.simulation_seed(),
+                ..options
+            }))));
         }
         if let Some(servers) = self.embedded {
             return embedded_target(servers).map(Some);
@@ -251,7 +283,7 @@ impl ConnectionArgs {
         };
         match self.target()? {
             Target::Embedded { agents, .. } => set_servers("embedded", agents),
-            Target::Launched(options) => set_servers("processes", options.agents),
+            Target::Launched(options) => set_servers(&options.backend.to_string(), options.agents),
             Target::Running { topology: Some(file), agency, .. } => {
                 let name = file.file_stem().unwrap_or_default().to_string_lossy();
                 summary.name = Some(name.into_owned());
@@ -373,15 +405,29 @@ fn variable(name: &str) -> Option<String> {
 /// Larger agencies elect no leader in reasonable time.
 const MAX_AGENTS: usize = 99;
 
-/// Maximum number of DB-servers and of coordinators; more have too many threads for one process.
+/// Maximum number of DB-servers and of coordinators in this process.
 const MAX_MEMBERS: usize = 50;
 
 const FORMAT: &str = "AGENTS,DBSERVERS,COORDINATORS or agents=A,dbservers=D,coordinators=C";
 
+/// Number of servers by role.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct ClusterSize {
+    pub(super) agents: usize,
+    pub(super) dbservers: usize,
+    pub(super) coordinators: usize,
+}
+
+impl ClusterSize {
+    fn has_members(self) -> bool {
+        self.dbservers + self.coordinators > 0
+    }
+}
+
 /// Parses `3`, `3,3,1` or `agents=3,dbservers=3,coordinators=1`; each number is optional.
 fn parse_servers(text: &str) -> Result<ClusterSize, String> {
     let roles = ["agents", "dbservers", "coordinators"];
-    let mut servers = ClusterSize::agents(3);
+    let mut servers = ClusterSize { agents: 3, dbservers: 0, coordinators: 0 };
     let mut seen = Vec::new();
     for (index, part) in text.split(',').enumerate() {
         let (role, number) = match part.split_once('=') {

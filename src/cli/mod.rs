@@ -184,10 +184,21 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
         cli.options = cli.options.with_shortcuts(&matches);
         cli.options.connection.has_arangosh_options = has_arangosh_options;
         let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
-        if !steps.is_empty() {
-            return Ok(run_steps(&cli.options, &steps, &script_args));
+        let name = matches.subcommand_name().unwrap_or_default();
+        // the report of tests has the seed of each file
+        let seed = cli.options.connection.simulation_seed().filter(|_| name != "test");
+
+        let code = if steps.is_empty() {
+            dispatch(cli, name, selected.transpose()?)
+        } else {
+            run_steps(&cli.options, &steps, &script_args)
+        };
+        if let Some(seed) = seed.filter(|_| ![ExitCode::OK, ExitCode::USAGE].contains(&code)) {
+            output::eprintln(&format!(
+                "note: the same command with `--seed {seed}` repeats this simulation"
+            ));
         }
-        Ok(dispatch(cli, matches.subcommand_name().unwrap_or_default(), selected.transpose()?))
+        Ok(code)
     });
     let code = result.unwrap_or_else(|error| {
         let error = error.format(&mut command);

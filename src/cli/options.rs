@@ -204,6 +204,9 @@ impl GlobalOptions {
             .options(self.to_json())
             .force_json(self.connection.force_json)
             .operation_timeout(self.connection.timeout);
+        if let Some(seed) = self.connection.seed {
+            builder = builder.seed(seed);
+        }
         if let Some(folder) = &self.temp_dir {
             builder = builder.temp_dir(folder);
         }

@@ -8,10 +8,10 @@ use super::watch::FileWatch;
 use super::{
     CommandResult, ExitCode, GlobalOptions, OutputFormat, full_command, interrupt, options, output,
 };
+use crate::cluster::Cluster;
 use crate::host::testing::{ClusterRequirements, LaunchOverrides, is_ported_suite};
 use crate::host::{
-    Cluster, Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target,
-    read_script_from,
+    Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from,
 };
 use crate::natives::from_json;
 use agencysh_runtime::nearest;
@@ -61,7 +61,7 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
         return Ok(builder);
     }
     let requirements = ClusterRequirements::by_default(project.cluster, true);
-    let target = LaunchOverrides::default().target(&requirements, &builder.restrictions());
+    let target = LaunchOverrides::default().target(&requirements, &builder.restrictions(), None);
     Ok(builder.target(
         target.map_err(|error| format!("[cluster] of agencysh.toml: {}", error.message()))?,
     ))
@@ -116,7 +116,7 @@ pub(super) fn watch_file(
         let result =
             read_file(&host, file).and_then(|text| host.run_script(file, &text, arguments));
         exit_code(options, &result, ExitCode::of_exit_call);
-        cluster = host.cluster().ok().filter(|one| starts_servers && one.is_reusable());
+        cluster = host.cluster().ok().filter(|one| starts_servers && one.prepare_reuse());
         drop(host);
         if watch.wait(|| scripts.to_vec()).is_none() {
             return Ok(ExitCode::INTERRUPTED);

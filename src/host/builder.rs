@@ -16,7 +16,6 @@ use super::script_stack::ScriptStack;
 use super::target::SharedTargetSettings;
 use super::testing::TestRunCancelHandle;
 use super::{Host, HostError, InterruptHandle, Limits, ScriptError, Target, hints, stdlib};
-use crate::clock::Clock;
 use crate::deadline::Deadline;
 use crate::natives::env::HostOptions;
 use crate::natives::fs::TempDirectory;
@@ -49,7 +48,6 @@ impl WarningSink {
 pub struct HostBuilder {
     pub(super) target: Target,
     pub(super) timeout: Option<Duration>,
-    pub(super) clock: Clock,
     pub(super) target_settings: SharedTargetSettings,
     pub(super) context: NativeContextBuilder,
     pub(super) warnings: Option<WarningSink>,
@@ -82,14 +80,6 @@ impl HostBuilder {
     /// Time limit of each run. It ends the run even inside `try`.
     pub fn deadline(mut self, timeout: impl Into<Option<Duration>>) -> Self {
         self.timeout = timeout.into();
-        self
-    }
-
-    /// Clock for scripts and their deadlines; the system clock by default.
-    ///
-    /// With [`Clock::manual`] waits take no time, which is useful in tests.
-    pub fn clock(mut self, clock: Clock) -> Self {
-        self.clock = clock;
         self
     }
 
@@ -221,7 +211,7 @@ impl HostBuilder {
         self
     }
 
-    /// Seed of `random`, for reproducible runs; the system's random numbers by default.
+    /// Seed of `random`, and of a simulated target without one of its own; the system's random numbers by default.
     pub fn seed(mut self, seed: u64) -> Self {
         self.context.seed = Some(seed);
         self
@@ -327,7 +317,7 @@ impl HostBuilder {
         self.check_names()?;
         let builder = self.clone();
         let exit = ExitRequest::default();
-        let deadline = Deadline::with_clock(self.clock);
+        let deadline = Deadline::in_environment(self.target.environment(self.context.seed)?);
         if let Some(hook) = self.while_waiting {
             deadline.set_wait_hook(hook);
         }
@@ -350,7 +340,7 @@ impl HostBuilder {
             context = context.extension(Arc::new(TempDirectory::persistent(folder)));
         }
         let settings = SharedTargetSettings { hosts: permissions.hosts(), ..self.target_settings };
-        let context = self.target.register(context, settings).build();
+        let context = self.target.register(context, settings)?.build();
 
         #[cfg(feature = "cli")]
         let translator = Arc::new(super::javascript::CachingTranslator::new(&builder));

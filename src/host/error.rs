@@ -182,6 +182,15 @@ impl HostError {
     }
 }
 
+impl From<crate::cluster::ClusterError> for HostError {
+    fn from(error: crate::cluster::ClusterError) -> Self {
+        match error {
+            crate::cluster::ClusterError::Forked(error) => error.into(),
+            error => NativeError::from(error).into(),
+        }
+    }
+}
+
 impl From<NativeError> for HostError {
     fn from(error: NativeError) -> Self {
         Self::Native(Box::new(error.into()))

@@ -7,13 +7,13 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_client::lock;
 
-#[cfg(feature = "emulator")]
-use super::Cluster;
 use super::testing::{
     self, Observer, Selection, TestRun, TestRunCancelHandle, TestRunner, TestSettings, TestTarget,
 };
 use super::{Crash, Host, HostError};
 use crate::client::AgencyClient;
+#[cfg(feature = "emulator")]
+use crate::cluster::Cluster;
 #[cfg(feature = "cli")]
 use crate::deadline::Stop;
 use crate::deadline::{Deadline, WAIT_HOOK_INTERVAL};
@@ -111,7 +111,7 @@ impl Host {
         self.owner.check()?;
         let clusters = self.context.extension::<Clusters>();
         let cluster = clusters.current().map_err(|error| self.native_error(error))?;
-        Ok(Cluster::new(cluster.unrestricted(), self.context.deadline.independent()))
+        Ok(cluster.with_deadline(self.context.deadline.independent()).restrict_hosts(None))
     }
 
     /// Runs the tests in script files, and in the files `*_test.rhai` below folders. Failed tests are part of the result,

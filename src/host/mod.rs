@@ -24,7 +24,7 @@
 //!
 //! * `builder`, `settings`: configuration of a host, in Rust and as JSON
 //! * `target`: the agency and the cluster that scripts use
-//! * `cluster`: clusters for Rust programs; `clusters`: the backends that run the servers
+//! * `clusters`: creates the clusters of a run, within its permissions
 //! * `run`: runs of scripts; `run_lock`: one at a time; `script_stack`: their stack
 //! * `javascript`: JavaScript files, translated in memory
 //! * `future`: runs for async programs; `hints`: hints for embedding programs
@@ -34,8 +34,6 @@
 //! * `testing`: the test runner
 
 mod builder;
-#[cfg(feature = "emulator")]
-mod cluster;
 #[cfg(feature = "emulator")]
 mod clusters;
 mod error;
@@ -63,15 +61,13 @@ use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
 
 pub use agencysh_client::deadline::Stop;
-pub use agencysh_natives::cluster::Crash;
+pub use agencysh_cluster::Crash;
 pub use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
 pub use agencysh_runtime::script::{
     Cause, Frame, Location, ScriptError, ScriptFileError, read_script, read_script_from, stdlib,
 };
 pub use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
 pub use builder::HostBuilder;
-#[cfg(feature = "emulator")]
-pub use cluster::Cluster;
 pub use error::HostError;
 pub use future::HostFuture;
 pub use handles::InterruptHandle;

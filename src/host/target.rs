@@ -9,15 +9,14 @@ use super::HostError;
 use super::clusters;
 use crate::client::{AgencyClient, ClientAuth, ClientOptions};
 #[cfg(feature = "emulator")]
-use crate::cluster::LaunchOptions;
+use crate::cluster::{BackendKind, Cluster, EmulatorSettings, LaunchOptions};
 use crate::connection::{ConnectionOptions, SharedConnectionSettings};
 use crate::deadline::Deadline;
+use crate::environment::Environment;
 use crate::http::{AllowedHosts, Endpoint};
 use crate::natives::NativeContextBuilder;
 use crate::natives::agency::AgencyTarget;
 use crate::natives::arango::ArangoTarget;
-#[cfg(feature = "emulator")]
-use crate::natives::cluster::Cluster as ClusterHandle;
 
 /// The agency that `agency::current()` returns in scripts.
 #[derive(Debug, Clone, Default)]
@@ -36,7 +35,7 @@ pub enum Target {
         /// Number of coordinators.
         coordinators: usize,
     },
-    /// A cluster with these options, in this process or in others, started on first use and stopped with the host.
+    /// A cluster with these options, with any backend, started on first use and stopped with the host.
     #[cfg(feature = "emulator")]
     Launched(Box<LaunchOptions>),
     /// Running agents.
@@ -50,7 +49,7 @@ pub enum Target {
     },
     /// A cluster shared with other hosts; it is stopped with the last one.
     #[cfg(feature = "emulator")]
-    Shared(super::Cluster),
+    Shared(Cluster),
 }
 
 /// Settings of the host that apply to every target.
@@ -97,11 +96,29 @@ impl Target {
             #[cfg(feature = "emulator")]
             Self::Launched(options) => options.check().map_err(HostError::Launch),
             #[cfg(feature = "emulator")]
-            Self::Shared(cluster) => cluster.check_owner(),
+            Self::Shared(cluster) => Ok(cluster.check_owner()?),
             Self::Running { agency, .. } if agency.endpoints.is_empty() => {
                 Err(HostError::NoEndpoints)
             }
             _ => Ok(()),
+        }
+    }
+
+    /// The environment of a host with this target; `seed` is that of a new simulation, unless the target has one.
+    #[cfg_attr(
+        not(feature = "emulator"),
+        expect(unused_variables, reason = "there are no simulations")
+    )]
+    pub(super) fn environment(&self, seed: Option<u64>) -> Result<Environment, HostError> {
+        match self {
+            #[cfg(feature = "emulator")]
+            Self::Launched(options) => {
+                Ok(LaunchOptions { seed: options.seed.or(seed), ..(**options).clone() }
+                    .environment()?)
+            }
+            #[cfg(feature = "emulator")]
+            Self::Shared(cluster) => Ok(cluster.deadline().environment().clone()),
+            _ => Ok(Environment::default()),
         }
     }
 
@@ -110,18 +127,20 @@ impl Target {
         self,
         context: NativeContextBuilder,
         settings: SharedTargetSettings,
-    ) -> NativeContextBuilder {
+    ) -> Result<NativeContextBuilder, HostError> {
         #[cfg(feature = "emulator")]
         let context = match &self {
             Self::Running { topology: Some(topology), .. } => {
-                context.extension(Arc::new(clusters::attached_clusters(topology, &settings)))
+                let clusters = clusters::attached_clusters(topology, &settings, &context.deadline);
+                context.extension(Arc::new(clusters))
             }
             Self::None | Self::Running { .. } => {
                 context.extension(Arc::new(clusters::clusters_of_run(None, &settings)))
             }
             _ => context,
         };
-        match self {
+
+        Ok(match self {
             Self::None => {
                 context.extension(Arc::new(ArangoTarget::none(settings.connection_settings())))
             }
@@ -130,24 +149,63 @@ impl Target {
             }
             #[cfg(feature = "emulator")]
             Self::Embedded { agents, dbservers, coordinators } => {
-                let size = crate::emulator::ClusterSize { agents, dbservers, coordinators };
-                let cluster = clusters::InProcessCluster::in_memory(size, &settings);
-                clusters::register(context, settings, ClusterHandle::new(Arc::new(cluster)))
-            }
-            #[cfg(feature = "emulator")]
-            Self::Launched(options) => {
-                let cluster = ClusterHandle::new(settings.create_cluster(*options));
+                let options =
+                    LaunchOptions::new(BackendKind::Embedded, agents, dbservers, coordinators);
+                let emulator = EmulatorSettings {
+                    on_start: settings.on_start.clone(),
+                    ..EmulatorSettings::default()
+                };
+                let cluster = settings.create_cluster(options, emulator, &context.deadline)?;
                 clusters::register(context, settings, cluster)
             }
             #[cfg(feature = "emulator")]
-            Self::Shared(cluster) => clusters::register(context, settings, cluster.handle()),
-        }
+            Self::Launched(options) => {
+                let cluster = settings.create_cluster(
+                    *options,
+                    EmulatorSettings::default(),
+                    &context.deadline,
+                )?;
+                clusters::register(context, settings, cluster)
+            }
+            #[cfg(feature = "emulator")]
+            Self::Shared(cluster) => {
+                let cluster = cluster.with_deadline(context.deadline.clone());
+                clusters::register(context, settings, cluster)
+            }
+        })
     }
 
     /// Agents in this process, without other servers.
     #[cfg(feature = "emulator")]
     pub fn embedded(agents: usize) -> Self {
         Self::Embedded { agents, dbservers: 0, coordinators: 0 }
+    }
+
+    /// A cluster in virtual time, which is that of the host's scripts, too. Its seed is that of
+    /// [`HostBuilder::seed`](super::HostBuilder::seed), or a random one.
+    ///
+    /// ```
+    /// use agencysh::{Host, Permissions, Target};
+    ///
+    /// let builder = Host::builder().permissions(Permissions::all());
+    /// let host = builder.target(Target::simulated(3, 2, 1)).seed(7).build()?;
+    /// let status = host.eval(r#"
+    ///     let server = cluster::current().find("dbserver1");
+    ///     server.kill();
+    ///     time::sleep(60);
+    ///     agency::current().get(`Supervision/Health/${server.id}/Status`)
+    /// "#)?;
+    /// assert_eq!(status.to_json()?, "FAILED");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[cfg(feature = "emulator")]
+    pub fn simulated(agents: usize, dbservers: usize, coordinators: usize) -> Self {
+        Self::Launched(Box::new(LaunchOptions::new(
+            BackendKind::Simulated,
+            agents,
+            dbservers,
+            coordinators,
+        )))
     }
 
     /// Running agents with these endpoints.

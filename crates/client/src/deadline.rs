@@ -7,16 +7,18 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::clock::Clock;
 use crate::detached::run_detached;
-use crate::lock;
 use crate::memory::MemoryMeter;
+use crate::{Environment, lock};
 
 /// Maximum time between two checks of the deadline in a blocking call.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Maximum time between two calls of the hook of [`Deadline::set_wait_hook`].
 pub const WAIT_HOOK_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Longer sleeps consist of several waits, because timers have a limited range.
+const MAX_WAIT: Duration = Duration::from_secs(24 * 3600);
 
 /// Reason to end a run, or the script's current call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -71,6 +73,8 @@ pub const INTERRUPT_REASON: &str = "interrupted by a signal";
 #[derive(Debug, Default)]
 struct DeadlineState {
     run_end: Option<Instant>,
+    /// End of a simulated run on the system's clock.
+    real_end: Option<Instant>,
     script_end: Option<Instant>,
     stopped: Option<Stop>,
     interrupt_expires_script: bool,
@@ -89,7 +93,8 @@ impl DeadlineState {
     }
 
     fn check(&mut self, now: Instant) -> Result<(), Stop> {
-        if self.run_end.is_some_and(|end| end <= now) {
+        let is_overdue = self.real_end.is_some_and(|end| end <= Instant::now());
+        if is_overdue || self.run_end.is_some_and(|end| end <= now) {
             self.stopped.get_or_insert(Stop::Deadline);
         }
         if let Some(stop) = &self.stopped {
@@ -118,12 +123,13 @@ pub struct Deadline {
 struct DeadlineInner {
     state: Mutex<DeadlineState>,
     changed: Condvar,
-    clock: Clock,
+    environment: Environment,
     /// Whether the state has a reason to end the run; read without a lock.
     stopped: AtomicBool,
     /// Operations of the script and of its queries in this run.
     operations: AtomicU64,
     max_operations: OnceLock<u64>,
+    real_limit: OnceLock<Instant>,
     memory: OnceLock<MemoryMeter>,
     wait_hook: OnceLock<Arc<dyn Fn() + Send + Sync>>,
 }
@@ -136,9 +142,9 @@ impl Deadline {
         deadline
     }
 
-    /// No deadline yet; times are those of `clock`.
-    pub fn with_clock(clock: Clock) -> Self {
-        Self { inner: Arc::new(DeadlineInner { clock, ..DeadlineInner::default() }) }
+    /// No deadline yet; waits and requests take place in `environment`.
+    pub fn in_environment(environment: Environment) -> Self {
+        Self { inner: Arc::new(DeadlineInner { environment, ..DeadlineInner::default() }) }
     }
 
     /// Sets a hook that every waiting thread calls at least once per [`WAIT_HOOK_INTERVAL`], so that it can interrupt
@@ -147,17 +153,32 @@ impl Deadline {
         self.inner.wait_hook.get_or_init(|| hook);
     }
 
-    /// An independent deadline, not set yet, with the same clock and hook.
+    /// An independent deadline, not set yet, with the same environment and hook.
     #[must_use]
     pub fn independent(&self) -> Self {
-        let DeadlineInner { clock, wait_hook, .. } = &*self.inner;
-        let (clock, wait_hook) = (clock.clone(), wait_hook.clone());
-        Self { inner: Arc::new(DeadlineInner { clock, wait_hook, ..DeadlineInner::default() }) }
+        let (environment, wait_hook) = (self.environment().clone(), self.inner.wait_hook.clone());
+        Self {
+            inner: Arc::new(DeadlineInner { environment, wait_hook, ..DeadlineInner::default() }),
+        }
+    }
+
+    /// An [independent](Self::independent) deadline `timeout` from now.
+    #[must_use]
+    pub fn independent_after(&self, timeout: Duration) -> Self {
+        let deadline = self.independent();
+        deadline.set_run_timeout(Some(timeout));
+        deadline
     }
 
     /// Limits the operations of each run; a second limit is ignored.
     pub fn limit_operations(&self, max: u64) {
         self.inner.max_operations.get_or_init(|| max);
+    }
+
+    /// Ends all runs that start from now on at this time of the system, at the latest; a second limit is ignored. For
+    /// simulations, whose waits take no real time: it does not shorten a wait.
+    pub fn limit_real_time(&self, end: Instant) {
+        self.inner.real_limit.get_or_init(|| end);
     }
 
     /// Limits the bytes that threads take while they check this deadline; a second limit is ignored.
@@ -206,27 +227,31 @@ impl Deadline {
         }
     }
 
-    /// The clock of this deadline.
-    pub fn clock(&self) -> &Clock {
-        &self.inner.clock
+    /// The environment in which waits and requests under this deadline take place.
+    pub fn environment(&self) -> &Environment {
+        &self.inner.environment
     }
 
-    /// Starts a run that ends `timeout` from now; resets deadlines, interrupts and counters.
+    /// Starts a run that ends `timeout` from now; resets deadlines, interrupts and counters. In a simulation, the run
+    /// also ends after that much real time, because virtual time stands still while the script hangs.
     pub fn start_run(&self, timeout: Option<Duration>) {
         let run_end = self.deadline_after(timeout);
+        let real_end =
+            self.environment().simulation().and_then(|_| Instant::now().checked_add(timeout?));
+        let real_end = earlier(real_end, self.inner.real_limit.get().copied());
         self.inner.operations.store(0, Ordering::Relaxed);
         if let Some(memory) = self.inner.memory.get() {
             memory.start_run();
         }
         self.update(|state| {
-            *state = DeadlineState { run_end, ..DeadlineState::default() };
+            *state = DeadlineState { run_end, real_end, ..DeadlineState::default() };
         });
     }
 
     /// Sets or clears the run's deadline, counted from now.
     pub fn set_run_timeout(&self, timeout: Option<Duration>) {
         self.update(|state| {
-            state.run_end = self.deadline_after(timeout);
+            (state.run_end, state.real_end) = (self.deadline_after(timeout), None);
             state.stopped.take_if(|stop| *stop != Stop::Interrupted);
         });
     }
@@ -352,7 +377,7 @@ impl Deadline {
         self.check()?;
         let wake = self.now().checked_add(duration);
         let has_hook = self.inner.wait_hook.get().is_some();
-        let max_wait = if has_hook { WAIT_HOOK_INTERVAL } else { Duration::from_secs(3600) };
+        let max_wait = if has_hook { WAIT_HOOK_INTERVAL } else { MAX_WAIT };
         let mut state = lock(&self.inner.state);
         loop {
             let now = self.now();
@@ -366,7 +391,10 @@ impl Deadline {
                 return Ok(());
             }
             let wait = state.remaining(now).map_or(left, |remaining| remaining.min(left));
-            if self.inner.clock.advance(wait) {
+            if let Some(simulation) = self.environment().simulation() {
+                drop(state);
+                simulation.sleep(wait.min(MAX_WAIT), self);
+                state = lock(&self.inner.state);
                 continue;
             }
             let woken = self.inner.changed.wait_timeout(state, wait.min(max_wait));
@@ -401,7 +429,7 @@ impl Deadline {
     }
 
     fn now(&self) -> Instant {
-        self.inner.clock.now()
+        self.environment().now()
     }
 
     fn deadline_after(&self, timeout: Option<Duration>) -> Option<Instant> {
@@ -444,8 +472,7 @@ mod tests {
 
     #[test]
     fn m9_a_deadline_within_another_never_extends_it_and_gives_it_back() {
-        let clock = Clock::manual();
-        let deadline = Deadline::with_clock(clock.clone());
+        let deadline = Deadline::in_environment(Environment::virtual_time());
         deadline.set_script_timeout(Some(Duration::from_secs(10)));
         deadline.with_script_timeout(Duration::from_secs(60), || {
             assert_eq!(deadline.remaining(), Some(Duration::from_secs(10)));
@@ -473,10 +500,9 @@ mod tests {
 
     #[test]
     fn m9_a_deadline_that_was_ended_below_inner_ones_stays_passed_with_its_reason() {
-        let clock = Clock::manual();
         let passed = |reason: &str| Err(Stop::ScriptDeadline { reason: reason.to_owned() });
         for outer in [None, Some(Duration::from_secs(600))] {
-            let deadline = Deadline::with_clock(clock.clone());
+            let deadline = Deadline::in_environment(Environment::virtual_time());
             deadline.set_script_timeout(outer);
             deadline.with_script_timeout(Duration::from_secs(60), || {
                 deadline.with_script_timeout(Duration::from_secs(5), || {
@@ -506,7 +532,7 @@ mod tests {
 
     #[test]
     fn d3_script_deadline_lets_the_pause_end_normally_and_the_next_call_fail() {
-        let deadline = Deadline::with_clock(Clock::manual());
+        let deadline = Deadline::in_environment(Environment::virtual_time());
         deadline.set_script_timeout(Some(Duration::from_millis(30)));
         assert_eq!(deadline.sleep(Duration::from_secs(60)), Ok(()));
         assert!(matches!(deadline.sleep(Duration::ZERO), Err(Stop::ScriptDeadline { .. })));

@@ -13,8 +13,19 @@ use crate::POLL_INTERVAL;
 /// # Errors
 /// The thread cannot be started.
 pub fn spawn_detached(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<ThreadId> {
+    spawn_detached_with(Builder::new().name(name.to_owned()), work)
+}
+
+/// As [`spawn_detached`], with other settings of the thread.
+///
+/// # Errors
+/// The thread cannot be started.
+pub fn spawn_detached_with(
+    thread: Builder,
+    work: impl FnOnce() + Send + 'static,
+) -> io::Result<ThreadId> {
     let (detaching, detached) = sync_channel::<()>(0);
-    let handle = Builder::new().name(name.to_owned()).spawn(move || {
+    let handle = thread.spawn(move || {
         // returns when `detaching` is dropped
         let _ = detached.recv();
         work();

@@ -2,11 +2,12 @@
 
 pub mod auth;
 pub mod client;
-pub mod clock;
 pub mod connection;
 pub mod deadline;
 pub mod detached;
 pub mod dump;
+pub mod environment;
+pub mod foreign_process;
 pub mod http;
 pub mod log_levels;
 mod memory;
@@ -21,6 +22,7 @@ use auth::TokenError;
 pub use auth::{JwtSecret, JwtSecretError, TokenSource};
 pub use client::*;
 pub use deadline::{Deadline, POLL_INTERVAL, Stop};
+pub use environment::Environment;
 pub use owner::{ForkedError, OwnerProcess};
 
 /// Locks a mutex, also after a panic of a thread that held it.

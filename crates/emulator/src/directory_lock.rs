@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use agencysh_client::OwnerProcess;
 
 /// Name of the lock file for a whole data directory.
-pub(crate) const LOCK_FILE: &str = "LOCK";
+pub const LOCK_FILE: &str = "LOCK";
 
 /// An exclusive `flock`, released when dropped or when the process ends.
 #[derive(Debug)]
-pub(crate) struct DirectoryLock {
+pub struct DirectoryLock {
     file: File,
     owner: OwnerProcess,
 }
@@ -28,6 +28,7 @@ impl Drop for DirectoryLock {
 
 /// Error of [`DirectoryLock::acquire`].
 #[derive(Debug, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages name the fields")]
 pub enum LockError {
     /// Another server holds the lock.
     #[error("'{}' is in use by another server; stop that one or choose another directory", .directory.display())]
@@ -39,7 +40,7 @@ pub enum LockError {
 
 impl DirectoryLock {
     /// Locks the file `name` in an existing directory without waiting.
-    pub(crate) fn acquire(directory: &Path, name: &str) -> Result<Self, LockError> {
+    pub fn acquire(directory: &Path, name: &str) -> Result<Self, LockError> {
         let path = directory.join(name);
         let file = OpenOptions::new().write(true).create(true).truncate(false).open(&path);
         let file = match file {

@@ -4,6 +4,7 @@ use serde_json::{Value as Json, json};
 
 use super::agent::Leadership;
 use super::supervision::AgencyAccess;
+use crate::environment;
 use agencysh_model::Transaction;
 
 /// Writes the initial tree, unless the agency has one. `None` if the leadership has ended.
@@ -18,9 +19,9 @@ pub(super) fn write_initial_tree(tree: &Json) -> Transaction {
 }
 
 /// The initial value of `/arango`.
-pub(super) fn initial_tree() -> Json {
+pub fn initial_tree() -> Json {
     json!({
-        "Cluster": uuid::Uuid::new_v4().to_string(),
+        "Cluster": environment::uuid().to_string(),
         "Agency": { "Definition": 1 },
         "InitDone": true,
         "Current": {

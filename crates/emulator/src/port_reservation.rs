@@ -12,24 +12,24 @@ use tokio::net::TcpSocket;
 
 /// A loopback port that is reserved until this is dropped.
 #[derive(Debug)]
-pub(crate) struct PortReservation {
+pub struct PortReservation {
     port: u16,
     _socket: Option<TcpSocket>,
 }
 
 impl PortReservation {
     /// Reserves a port that the system selects.
-    pub(crate) fn any() -> io::Result<Self> {
+    pub fn any() -> io::Result<Self> {
         Self::fixed(0)
     }
 
     /// Reserves `port` if a server could listen on it: closed connections and other reservations are ignored.
-    pub(crate) fn fixed(port: u16) -> io::Result<Self> {
+    pub fn fixed(port: u16) -> io::Result<Self> {
         Self::bind(port, true)
     }
 
     /// Reserves `port` if no other socket uses it, not even a reservation.
-    pub(crate) fn unused(port: u16) -> io::Result<Self> {
+    pub fn unused(port: u16) -> io::Result<Self> {
         Self::bind(port, false)
     }
 
@@ -42,12 +42,13 @@ impl PortReservation {
         Ok(Self { port, _socket: cfg!(target_os = "linux").then_some(socket) })
     }
 
-    pub(crate) fn port(&self) -> u16 {
+    /// The port.
+    pub fn port(&self) -> u16 {
         self.port
     }
 
     /// Listens on the port, without blocking.
-    pub(crate) fn listen(&self) -> io::Result<TcpListener> {
+    pub fn listen(&self) -> io::Result<TcpListener> {
         let listener = TcpListener::bind(loopback(self.port))?;
         listener.set_nonblocking(true)?;
         Ok(listener)
@@ -55,7 +56,7 @@ impl PortReservation {
 }
 
 /// The address of a port on the loopback interface.
-pub(crate) fn loopback(port: u16) -> SocketAddr {
+pub fn loopback(port: u16) -> SocketAddr {
     (Ipv4Addr::LOCALHOST, port).into()
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::task::{AbortHandle, JoinError, JoinSet};
 use tokio_util::sync::CancellationToken;
 
-use crate::lock;
+use crate::{environment, lock};
 
 /// Erases the type of a task. Tokio compiles several hundred functions for each type that is spawned.
 pub(crate) fn boxed<T>(
@@ -17,7 +17,7 @@ pub(crate) fn boxed<T>(
     Box::pin(task)
 }
 
-/// [`tokio::task::spawn_blocking`] with one type of task for all callers, see [`boxed`].
+/// [`environment::spawn_blocking`] with one type of task for all callers, see [`boxed`].
 ///
 /// # Errors
 /// `work` panics, or the runtime shuts down before it starts.
@@ -25,7 +25,7 @@ pub(crate) async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {
     let work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send> = Box::new(|| Box::new(work()));
-    let result = tokio::task::spawn_blocking(work).await?;
+    let result = environment::spawn_blocking(work).await?;
     Ok(*result.downcast().expect("the task returns the result of `work`"))
 }
 
@@ -54,7 +54,7 @@ impl BackgroundTasks {
         let mut tasks = lock(&self.tasks);
         // remove finished tasks
         while tasks.try_join_next().is_some() {}
-        tasks.spawn(boxed(task))
+        environment::spawn_in(&mut tasks, task)
     }
 
     /// Waits for the end of all tasks and aborts those that run longer than `timeout`.

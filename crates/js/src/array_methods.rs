@@ -161,8 +161,19 @@ fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
 fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
     let callback = arg(args, 0).clone();
     // also if there is no element to call it for
-    if matches!(name, "every" | "filter" | "find" | "findIndex" | "forEach" | "map" | "some")
-        && !is_function(&callback)
+    if matches!(
+        name,
+        "every"
+            | "filter"
+            | "find"
+            | "findIndex"
+            | "forEach"
+            | "map"
+            | "some"
+            | "flatMap"
+            | "reduce"
+            | "reduceRight"
+    ) && !is_function(&callback)
     {
         return Err(error::type_error(ctx, &format!("the argument of {name} is not a function")));
     }

@@ -67,7 +67,7 @@ fn from_components(components: &[f64]) -> f64 {
 }
 
 pub(crate) fn current_time(ctx: &Call) -> Result<f64> {
-    Ok(from_date_time(run_of(ctx)?.deadline.clock().system_now().into()))
+    Ok(from_date_time(run_of(ctx)?.deadline.environment().system_now().into()))
 }
 
 /// Converts the arguments of `new Date(year, month, …)` and `Date.UTC(year, month, …)`.

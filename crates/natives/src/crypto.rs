@@ -328,7 +328,8 @@ pub(super) mod natives {
     /// ```
     fn totp(run: &Run, key: Dynamic, step: Option<INT>) -> Result<String> {
         let step: u64 = integer_in_range(step.unwrap_or(TOTP_STEP_SECONDS), 1, INT::MAX, "step")?;
-        let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        let now = run.deadline.environment().system_now();
+        let now = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         one_time_password(run, &key, now.as_secs() / step)
     }
 }

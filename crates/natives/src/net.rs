@@ -101,6 +101,7 @@ pub(super) mod natives {
     /// ```
     fn port_free(run: &Run, address: Dynamic) -> Result<bool> {
         run.require(Permission::Ports)?;
+        run.require_real_time("the ports of the system")?;
         let text = address.clone().into_immutable_string().unwrap_or_default();
         let Some(path) = text.strip_prefix("http+").unwrap_or(&text).strip_prefix("unix://") else {
             return Ok(can_bind(resolve(run, &address)?));
@@ -123,6 +124,7 @@ pub(super) mod natives {
     /// ```
     fn udp_port_free(run: &Run, address: Dynamic) -> Result<bool> {
         run.require(Permission::Ports)?;
+        run.require_real_time("the ports of the system")?;
         Ok(UdpSocket::bind(resolve(run, &address)?).is_ok())
     }
 
@@ -141,6 +143,7 @@ pub(super) mod natives {
     /// ```
     fn find_free_port(run: &Run, min: INT, max: INT, exclude: Option<Array>) -> Result<INT> {
         run.require(Permission::Ports)?;
+        run.require_real_time("the ports of the system")?;
         integer_in_range::<u16>(min, 1, 65_535, "min")?;
         integer_in_range::<u16>(max, min, 65_535, "max")?;
         let port = |port: &Dynamic| {
@@ -172,6 +175,7 @@ pub(super) mod natives {
     fn can_connect(run: &Run, address: Dynamic, timeout: Option<Dynamic>) -> Result<bool> {
         let timeout = timeout.map(|timeout| seconds(&timeout, "timeout")).transpose()?;
         run.require(Permission::Network)?;
+        run.require_real_time("the ports of the system")?;
         run.deadline.check()?;
         let name = host_and_port(&address)?;
         let (host, port) = name.rsplit_once(':').unwrap_or((&name, ""));

@@ -133,9 +133,9 @@ pub(super) mod natives {
     /// ```rhai
     /// assert_eq(random::salt(16).len, 16);
     /// ```
-    fn salt(length: INT) -> Result<String> {
+    fn salt(run: &Run, length: INT) -> Result<String> {
         let length = integer_in_range(length, 1, MAX_LENGTH, "length")?;
-        Ok(string(&mut secure_generator()?, length, SALT))
+        Ok(string(&mut secure_generator(run)?, length, SALT))
     }
 
     /// Returns cryptographically random bytes.
@@ -149,8 +149,8 @@ pub(super) mod natives {
     /// ```rhai
     /// assert_eq(random::bytes(32).len, 32);
     /// ```
-    fn bytes(length: INT) -> Result<Blob> {
-        secure_bytes(integer_in_range(length, 0, MAX_LENGTH, "length")?)
+    fn bytes(run: &Run, length: INT) -> Result<Blob> {
+        secure_bytes(run, integer_in_range(length, 0, MAX_LENGTH, "length")?)
     }
 
     /// Returns a random UUID (version 4) in lower case.
@@ -164,8 +164,8 @@ pub(super) mod natives {
     /// ```rhai
     /// assert_eq(random::uuid_v4().len, 36);
     /// ```
-    fn uuid_v4() -> Result<String> {
-        let bytes = secure_bytes(16)?.try_into().unwrap_or_default();
+    fn uuid_v4(run: &Run) -> Result<String> {
+        let bytes = secure_bytes(run, 16)?.try_into().unwrap_or_default();
         Ok(uuid::Builder::from_random_bytes(bytes).into_uuid().to_string())
     }
 
@@ -179,10 +179,15 @@ pub(super) mod natives {
     /// ```rhai
     /// assert_eq(random::nonce().len, 16);
     /// ```
-    fn nonce() -> Result<String> {
-        let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    fn nonce(run: &Run) -> Result<String> {
+        let now = run
+            .deadline
+            .environment()
+            .system_now()
+            .duration_since(SystemTime::UNIX_EPOCH)
+            .unwrap_or_default();
         let mut bytes = now.as_secs().to_be_bytes()[4..].to_vec();
-        bytes.extend(secure_bytes(8)?);
+        bytes.extend(secure_bytes(run, 8)?);
         Ok(URL_SAFE_NO_PAD.encode(bytes))
     }
 
@@ -268,7 +273,7 @@ pub(super) mod natives {
     ///
     /// `random::seed(number: integer) -> ()`
     ///
-    /// `bytes`, `uuid_v4`, `salt` and `nonce` stay unpredictable.
+    /// `bytes`, `uuid_v4`, `salt` and `nonce` stay unpredictable, except in a simulated run.
     ///
     /// ```rhai
     /// random::seed(7);

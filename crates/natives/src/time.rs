@@ -36,7 +36,9 @@ fn parse_timestamp(text: &str) -> std::result::Result<OffsetDateTime, ::time::er
     reason = "values out of range are rejected by the conversion"
 )]
 fn date_time(run: &Run, timestamp: Option<Dynamic>) -> Result<OffsetDateTime> {
-    let Some(timestamp) = timestamp else { return Ok(run.deadline.clock().system_now().into()) };
+    let Some(timestamp) = timestamp else {
+        return Ok(run.deadline.environment().system_now().into());
+    };
     let seconds = number(&timestamp, "timestamp")?;
     let outside = || {
         NativeError::bad_parameter(format!(
@@ -67,7 +69,7 @@ pub(super) mod natives {
     /// assert(time::now() > 1700000000.0);
     /// ```
     fn now(run: &Run) -> Result<FLOAT> {
-        let now = run.deadline.clock().system_now();
+        let now = run.deadline.environment().system_now();
         Ok(now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs_f64())
     }
 
@@ -82,7 +84,7 @@ pub(super) mod natives {
     /// assert(time::monotonic() >= start);
     /// ```
     fn monotonic(run: &Run) -> Result<FLOAT> {
-        let now = run.deadline.clock().now();
+        let now = run.deadline.environment().now();
         let start = *run.extension::<MonotonicStart>().0.get_or_init(|| now);
         Ok(now.saturating_duration_since(start).as_secs_f64())
     }

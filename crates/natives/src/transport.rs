@@ -31,6 +31,9 @@ impl TransportError {
         let (error_num, kind, message) = match error {
             HttpError::Stopped(stop) => return Err(stop.into()),
             HttpError::HostNotAllowed { .. } => return Err(ClientError::Http(error).into()),
+            HttpError::OutsideSimulation { .. } => {
+                return raise(NativeError::arango(kind, 9, error.to_string()));
+            }
             HttpError::BadUrl { .. } => {
                 return raise(NativeError::without_number(
                     kind,

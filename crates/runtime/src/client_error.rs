@@ -107,6 +107,7 @@ fn error_num(error: &ClientError) -> i64 {
         ClientError::Unreachable { .. } => 2001,
         ClientError::ConnectionReset { .. } | ClientError::UnknownOutcome { .. } => 2003,
         ClientError::Http(HttpError::CaFile { .. }) => 10,
+        ClientError::Http(HttpError::OutsideSimulation { .. }) => 9,
         ClientError::Http(_) => 2000,
         ClientError::NotAnAgent { .. } => 9,
         ClientError::InvalidResponse { .. } | ClientError::RedirectUnknown { .. } => 600,

@@ -191,7 +191,9 @@ impl NativeContextBuilder {
     /// Creates the context.
     pub fn build(self) -> Arc<NativeContext> {
         let random = random::RandomSource::default();
-        if let Some(seed) = self.seed {
+        let simulated =
+            self.deadline.environment().simulation().map(|simulation| simulation.seed());
+        if let Some(seed) = simulated.or(self.seed) {
             random.seed(seed);
         }
         Arc::new(NativeContext {

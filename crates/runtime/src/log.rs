@@ -69,7 +69,7 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
         let text = message.read_lock::<ImmutableString>().map(|text| text.to_string());
         let message = text.unwrap_or_else(|| compact(message));
         if run.count_output(message.len()) {
-            let (time, topic) = (SystemTime::now(), topic.to_lowercase());
+            let (time, topic) = (run.deadline.environment().system_now(), topic.to_lowercase());
             sink(&LogRecord { time, level, topic, message });
         }
     };

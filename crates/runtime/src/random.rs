@@ -31,21 +31,29 @@ pub fn with_generator<T>(run: &Run, draw: impl FnOnce(&mut StdRng) -> T) -> Resu
     let mut generator = lock(&run.random.generator);
     match &mut *generator {
         Some(generator) => Ok(draw(generator)),
-        unset => Ok(draw(unset.insert(secure_generator()?))),
+        unset => Ok(draw(unset.insert(system_generator()?))),
     }
 }
 
 /// Creates a generator that is seeded by the operating system.
-pub fn secure_generator() -> Result<StdRng> {
+fn system_generator() -> Result<StdRng> {
     StdRng::try_from_rng(&mut SysRng).map_err(|error| {
         let message = format!("the system's random source failed: {error}");
         NativeError::internal("random.unavailable", message)
     })
 }
 
-/// Returns cryptographically random bytes.
-pub fn secure_bytes(length: usize) -> Result<Vec<u8>> {
+/// Creates a generator that `random::seed` does not affect. It is unpredictable, unless the run is simulated.
+pub fn secure_generator(run: &Run) -> Result<StdRng> {
+    match run.deadline.environment().simulation() {
+        Some(simulation) => Ok(StdRng::seed_from_u64(simulation.random())),
+        None => system_generator(),
+    }
+}
+
+/// Returns bytes from [`secure_generator`].
+pub fn secure_bytes(run: &Run, length: usize) -> Result<Vec<u8>> {
     let mut bytes = vec![0; length];
-    secure_generator()?.fill_bytes(&mut bytes);
+    secure_generator(run)?.fill_bytes(&mut bytes);
     Ok(bytes)
 }

@@ -22,13 +22,13 @@ Exit codes:
     2  the dump cannot be read
     5  they cannot, or there is too little data to tell";
 
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(in crate::cli) struct CanRestartArgs {
-    /// Ids, short names or endpoints of the servers and agents, such as all of one machine; a dump file, or `-` for
+    /// Ids, names, short names or endpoints of the servers and agents, such as all of one machine; a dump file, or `-` for
     /// stdin, may precede or follow them
     #[arg(required = true, value_name = "SERVER")]
-    servers: Vec<String>,
+    pub(super) servers: Vec<String>,
     /// Read this dump instead of a live agency
     #[arg(short, long, value_name = "FILE")]
     dump: Option<PathBuf>,

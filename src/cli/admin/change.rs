@@ -29,7 +29,7 @@ pub(super) const EXIT_CODES: &str = "Exit codes:
   130  interrupted; running jobs continue, and the same command resumes";
 
 /// Options that mean the same for all changes.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub(in crate::cli) struct ChangeOptions {
     /// Only show what would change
     #[arg(short = 'n', long, conflicts_with = "yes")]

@@ -28,7 +28,7 @@ Exit codes:
 /// Width of `    cause: `.
 const DETAIL_INDENT: usize = 11;
 
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(in crate::cli) struct DoctorArgs {
     /// Check this dump instead of a live agency; `-` is stdin

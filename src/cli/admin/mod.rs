@@ -24,13 +24,15 @@ use super::{
     CommandResult, ExitCode, GlobalOptions, OutputFormat, interrupt, output, script_commands,
 };
 use crate::client::AgencyClient;
+use crate::cluster::Role;
 use crate::host::Host;
+use crate::natives::cluster::Clusters;
 use crate::natives::{self, NativeContext, NativeError, NativeResult, escape_control_characters};
 
 /// Width of text on wide terminals, and in pipes.
 const MAX_COLUMNS: usize = 100;
 
-#[derive(Debug, Subcommand)]
+#[derive(Clone, Debug, Subcommand)]
 pub(super) enum AdminCommand {
     /// Find problems in an agency or a dump, and fix those that can be fixed without a loss of data
     ///
@@ -63,8 +65,48 @@ impl AdminCommand {
         commands.get_subcommands().map(|command| command.get_name().to_owned()).collect()
     }
 
-    fn execute(&self, session: &AdminSession<'_>) -> NativeResult<ExitCode> {
+    /// The arguments that name servers.
+    fn servers_mut(&mut self) -> Vec<&mut String> {
+        use server::ServerCommand::{CleanOut, Maintenance, Remove, Resign};
+        use shard::ShardCommand::{Failover, Move, Resync};
+
         match self {
+            Self::CanRestart(args) => args.servers.iter_mut().collect(),
+            Self::Shard(Move { from, to, .. }) => vec![from, to],
+            Self::Server(Resign { server, .. } | Maintenance { server, .. }) => vec![server],
+            Self::Shard(Resync { server, .. } | Failover { server, .. })
+            | Self::Server(CleanOut { server, .. } | Remove { server, .. }) => {
+                server.iter_mut().collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Replaces names such as `dbserver1`, which only the run's cluster knows, by those of the agency's tree.
+    fn with_names_of_agency(&self, run: &NativeContext) -> Self {
+        let mut command = self.clone();
+        let clusters = run.extension::<Clusters>();
+        let Ok(cluster) = clusters.current() else { return command };
+
+        for name in command.servers_mut() {
+            let is_numbered = |role: Role| {
+                let number = name.strip_prefix(&role.to_string());
+                number
+                    .is_some_and(|number| !number.starts_with('0') && number.parse::<u16>().is_ok())
+            };
+            // anything else is a name of the agency already, or a dump
+            if Role::ALL.into_iter().any(is_numbered)
+                && let Ok(server) = cluster.find(name)
+                && let Some(known) = cluster.short_name(&server).or(server.id)
+            {
+                *name = known;
+            }
+        }
+        command
+    }
+
+    fn execute(&self, session: &AdminSession<'_>) -> NativeResult<ExitCode> {
+        match &self.with_names_of_agency(session.run) {
             Self::Doctor(args) => doctor::run(session, args),
             Self::CanRestart(args) => can_restart::run(session, args),
             Self::Shard(command) => shard::run(session, command),

@@ -37,8 +37,8 @@ impl<'a> JobWatch<'a> {
         Ok(Tree::from(self.client.read(&paths.each_ref().map(String::as_str))?))
     }
 
-    pub(super) fn wait(&self) -> NativeResult<()> {
-        self.changes.wait(POLL_INTERVAL, self.client.deadline())?;
+    pub(super) fn wait(&mut self) -> NativeResult<()> {
+        self.changes.wait(POLL_INTERVAL)?;
         Ok(())
     }
 }
@@ -82,7 +82,7 @@ pub(super) fn follow(
         session.note(&format!("job {id} does not run: the supervision of this agency is disabled"));
         return Ok(JobEnd::NotRun);
     }
-    let watch = JobWatch::new(client);
+    let mut watch = JobWatch::new(client);
     let mut shown = String::new();
     let mut wait_for_end = || loop {
         let jobs = watch.read()?;

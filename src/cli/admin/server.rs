@@ -17,7 +17,7 @@ use crate::cli::parse_seconds;
 use crate::client::AgencyClient;
 use crate::natives::NativeResult;
 
-#[derive(Debug, Subcommand)]
+#[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum ServerCommand {
     /// Move all shards and logs away from a DB-server, and wait for the end; without a server, list them
     ///

@@ -1,6 +1,6 @@
 //! `collection set`, `maintenance on` and `maintenance off`.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use agencysh_doctor::repair::collection::{self, Settings};
 use agencysh_doctor::repair::maintenance;
@@ -14,7 +14,7 @@ use crate::cli::parse_seconds;
 use crate::client::AgencyClient;
 use crate::natives::NativeResult;
 
-#[derive(Debug, Subcommand)]
+#[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum CollectionCommand {
     /// Change the write concern, waitForSync or a missing sharding strategy of the collections of a database
     ///
@@ -22,7 +22,7 @@ pub(in crate::cli) enum CollectionCommand {
     Set(SetArgs),
 }
 
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 #[command(after_help = EXIT_CODES, group = ArgGroup::new("settings").required(true).multiple(true))]
 pub(in crate::cli) struct SetArgs {
     /// The database of the collections
@@ -44,7 +44,7 @@ pub(in crate::cli) struct SetArgs {
     change: ChangeOptions,
 }
 
-#[derive(Debug, Subcommand)]
+#[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum MaintenanceCommand {
     /// Stop the supervision: no health is monitored, nothing fails over, and no job runs
     #[command(after_help = EXIT_CODES)]
@@ -116,13 +116,14 @@ pub(super) fn wait_for_supervision(
     if !has_supervision(client)? {
         return Ok(true);
     }
-    let (changes, start) = (client.subscribe(paths), Instant::now());
+    let (mut changes, environment) = (client.subscribe(paths), client.deadline().environment());
+    let start = environment.now();
     while !is_in_effect(&Tree::from(client.read(paths)?)) {
-        let Some(left) = client.timeout().checked_sub(start.elapsed()) else {
+        let Some(left) = client.timeout().checked_sub(environment.since(start)) else {
             session.note("the request is written, but the supervision has not acted on it; see `agencysh doctor`");
             return Ok(false);
         };
-        changes.wait(left, client.deadline())?;
+        changes.wait(left)?;
     }
     Ok(true)
 }

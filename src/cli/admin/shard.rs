@@ -21,7 +21,7 @@ use crate::natives::NativeResult;
 /// Number of times that moves are decided anew because the cluster has changed, as it does all the time meanwhile.
 const MAX_ATTEMPTS: usize = 20;
 
-#[derive(Debug, Subcommand)]
+#[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum ShardCommand {
     /// Move a replica of a shard to another DB-server, and wait for the end
     ///
@@ -72,7 +72,7 @@ pub(in crate::cli) enum ShardCommand {
     },
 }
 
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub(in crate::cli) struct RebalanceArgs {
     /// Only show the moves for this dump
     #[arg(short, long, value_name = "FILE", conflicts_with = "yes")]
@@ -220,7 +220,7 @@ impl MoveQueue<'_> {
             self.session.note("nothing is moved: the supervision of this agency is disabled");
             return Ok(ExitCode::FAILED);
         }
-        let watch = JobWatch::new(self.client);
+        let mut watch = JobWatch::new(self.client);
         while !self.waiting.is_empty() || !self.running.is_empty() {
             let free = parallel.saturating_sub(self.running.len()).min(self.waiting.len());
             let batch: Vec<Move> = self.waiting.drain(..free).collect();

@@ -20,7 +20,7 @@ use super::exit::ExitCode;
 use super::output;
 use super::report::Reporter;
 use crate::auth::{JwtSecret, JwtSecretError};
-use crate::cluster::parent_lock;
+use crate::cluster::processes::parent_lock;
 use crate::emulator::agent::{
     AgentConfig, CompactionRule, JwtSecrets, LogControl, ServerCertificate, Storage,
     SupervisionConfig,
@@ -360,7 +360,7 @@ fn member_process(options: &ArangodOptions, role: MemberRole, setup: ServerSetup
     let agency = options.cluster_agency_endpoint.clone();
     let mut config = MemberConfig::new(role, setup.endpoint, agency);
     config.advertised_endpoint = advertised(options).cloned().unwrap_or_default();
-    config.directory = options.database_directory.clone();
+    config.storage = options.database_directory.clone().map_or(Storage::Memory, Storage::Disk);
     config.authentication = setup.authentication;
     config.certificate = setup.certificate;
     config.log = setup.log;

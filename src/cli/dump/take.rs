@@ -7,12 +7,13 @@ use std::time::{Duration, Instant};
 use super::{ArchiveFormat, DumpArgs, report_error};
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::client::{AgencyClient, ClientOptions};
+use crate::cluster::Cluster;
 use crate::deadline::Deadline;
 use crate::dump::{
     self, AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions,
     DumpTarget, Manifest, discover_agents, dump_agency, timestamped_dump_stem,
 };
-use crate::host::{Cluster, Target};
+use crate::host::Target;
 use crate::natives::escape_control_characters;
 
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
@@ -141,8 +142,7 @@ fn is_unauthorized(manifest: &Manifest) -> bool {
 
 /// The agents of a cluster that `cluster up` started, with the states of their processes; empty if it has ended.
 fn topology_agents(file: &Path) -> Vec<DumpTarget> {
-    let servers = Cluster::adopt(file).and_then(|cluster| cluster.instances()).unwrap_or_default();
-    servers.into_iter().filter(|server| server.role == "agent").map(DumpTarget::from).collect()
+    Cluster::adopt(file).and_then(|cluster| cluster.dump_targets()).unwrap_or_default()
 }
 
 const REFRESH_INTERVAL: Duration = Duration::from_millis(100);

@@ -94,7 +94,7 @@ fn run_files(
     let jsonl = jsonl.map_err(|problem| format!("--report: {problem}"))?;
     // a report on stdout must not be mixed with readable text
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
-    let text = TextReport::new(options, args.show_output, to_stderr);
+    let text = TextReport::new(options, args, to_stderr);
     let reports = LiveReports { text, jsonl };
     let cancel = runner.cancel_handle();
     let handler = cancel.clone();

@@ -10,7 +10,7 @@ use super::last_failed;
 use super::report::ReportOption;
 use crate::cli::CommandResult;
 use crate::cli::options::{GlobalOptions, parse_seconds};
-use crate::cluster::Backend;
+use crate::cluster::BackendKind;
 use crate::host::testing::{
     FileTags, Glob, IdleClusters, LaunchOverrides, Selection, TestSettings, TestShard, TestTarget,
     validate_isolation_check,
@@ -19,19 +19,23 @@ use crate::host::testing::{
 const SELECTION: &str = "Selection";
 const REPORTS: &str = "Reports";
 
+/// Options whose value may be the same as one of the paths with tests.
+const VALUE_IS_PATH: [&str; 4] =
+    ["--module-path", "--output-directory", "--legacy-reports", "--temp-dir"];
+
 #[derive(Debug, Args)]
 pub(in crate::cli) struct TestArgs {
     /// Test scripts, and folders with files `*_test.rhai` or suites of jsunity in them [default: the working directory]
     pub(super) paths: Vec<PathBuf>,
-    /// Run the servers of each file in this process or as processes [default: as configured in the file, or embedded]
-    #[arg(long, alias = "world", value_enum, value_name = "BACKEND")]
+    /// Run the servers of each file in simulated time, in this process or as processes [default: as configured in the file, or simulated]
+    #[arg(long, value_enum, value_name = "BACKEND")]
     backend: Option<BackendChoice>,
     /// Only tests that match this pattern, FILE::TEST or TEST, with * as wildcard; repeatable
     #[arg(long, value_name = "GLOB", help_heading = SELECTION)]
     filter: Vec<String>,
     /// Only tests that failed in their last run
     #[arg(long, help_heading = SELECTION)]
-    failed: bool,
+    pub(super) failed: bool,
     /// Only the N-th of M parts of the files
     #[arg(long, value_name = "N/M", value_parser = TestShard::parse, conflicts_with = "buckets")]
     #[arg(help_heading = SELECTION)]
@@ -63,6 +67,10 @@ pub(in crate::cli) struct TestArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     repeat: u32,
+    /// Run each file on a simulated cluster with N seeds from --seed on, and report the first with which it fails
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
+    seeds: u32,
     /// Write begin and end of each test to the agency, below Testing
     #[arg(long)]
     marks: bool,
@@ -91,6 +99,8 @@ pub(in crate::cli) struct TestArgs {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(super) enum BackendChoice {
+    /// In this process, in virtual time
+    Simulated,
     /// In this process
     Embedded,
     /// As child processes
@@ -124,17 +134,44 @@ impl TestArgs {
 
         let arangod = connection.arangod.clone();
         let backend = match self.backend {
-            Some(BackendChoice::Embedded) => Some(Backend::Embedded),
-            Some(BackendChoice::Processes) => Some(Backend::Processes),
+            Some(BackendChoice::Simulated) => Some(BackendKind::Simulated),
+            Some(BackendChoice::Embedded) => Some(BackendKind::Embedded),
+            Some(BackendChoice::Processes) => Some(BackendKind::Processes),
             None => connection.backend(),
         };
-        if arangod.is_some() && backend == Some(Backend::Embedded) {
+        if arangod.is_some() && backend.is_some_and(BackendKind::is_in_process) {
             return Err("--arangod needs --backend processes".to_owned());
         }
-        let backend = backend.or(arangod.is_some().then_some(Backend::Processes));
+        let backend = backend.or(arangod.is_some().then_some(BackendKind::Processes));
         let idle_clusters = self.watch.then(IdleClusters::default);
         let overrides = LaunchOverrides { backend, arangod, idle_clusters, program: None };
         Ok(TestTarget::Launched(overrides))
+    }
+
+    /// The command line without that which selects files and seeds; a file and its seed complete it.
+    pub(super) fn command_to_repeat(&self) -> Vec<String> {
+        const WITH_VALUE: [&str; 6] =
+            ["--seed", "--seeds", "--repeat", "--shard", "--buckets", "--testBuckets"];
+
+        let mut words = vec!["agencysh".to_owned()];
+        let mut arguments =
+            std::env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned());
+        while let Some(argument) = arguments.next() {
+            let option = argument.split('=').next().unwrap_or_default();
+            let is_path = self.paths.iter().any(|path| path.as_os_str() == argument.as_str());
+            // a folder may have the name of the command, or be the value of an option, too
+            let is_value = words.last().is_some_and(|last| VALUE_IS_PATH.contains(&last.as_str()));
+            let is_path = is_path && !is_value && words.iter().any(|word| word == "test");
+
+            if WITH_VALUE.contains(&option) || option == "--filter" && self.failed {
+                if option == argument {
+                    arguments.next();
+                }
+            } else if !matches!(option, "--watch" | "--failed") && !is_path {
+                words.push(argument);
+            }
+        }
+        words
     }
 
     /// The tests to run.
@@ -159,6 +196,7 @@ impl TestArgs {
             ends_at: options.deadline.and_then(|limit| Instant::now().checked_add(limit)),
             retries: self.retries,
             rounds: self.repeat,
+            seeds: self.seeds,
             marks: self.marks,
             strict: self.strict,
             skipped_checks: self.skip_check.clone(),

@@ -4,6 +4,7 @@ use std::fmt::Write;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use super::TestArgs;
 use crate::cli::output::plural;
 use crate::cli::{GlobalOptions, Reporter, output};
 use crate::host::testing::{
@@ -23,6 +24,10 @@ pub(super) struct TextReport {
     reporter: Reporter,
     is_colored: bool,
     show_output: bool,
+    /// Repeats a run, if a file and a seed are added.
+    command: Vec<String>,
+    /// Whether that command has to name the tests, because `--failed` will select others the next time.
+    names_tests: bool,
     /// Set when another report uses stdout.
     to_stderr: bool,
     /// Prevents that lines of files running in parallel are mixed.
@@ -30,10 +35,19 @@ pub(super) struct TextReport {
 }
 
 impl TextReport {
-    pub(super) fn new(options: &GlobalOptions, show_output: bool, to_stderr: bool) -> Self {
+    pub(super) fn new(options: &GlobalOptions, args: &TestArgs, to_stderr: bool) -> Self {
         let is_colored = if to_stderr { options.colors_stderr() } else { options.colors_stdout() };
         let reporter = Reporter::new(is_colored);
-        Self { reporter, is_colored, show_output, to_stderr, write_lock: Mutex::default() }
+        let (show_output, command) = (args.show_output, args.command_to_repeat());
+        Self {
+            reporter,
+            is_colored,
+            show_output,
+            command,
+            names_tests: args.failed,
+            to_stderr,
+            write_lock: Mutex::default(),
+        }
     }
 
     fn write(&self, text: &str) {
@@ -106,6 +120,25 @@ impl TextReport {
         text
     }
 
+    /// A command for each file that has failed in a simulation; empty if there is none.
+    fn commands_to_repeat(&self, run: &TestRun) -> String {
+        let command = |file: &FileResult| {
+            let mut own = vec![file.name(), "--seed".to_owned(), file.seed?.to_string()];
+            if self.names_tests {
+                own.extend(file.tests.iter().map(|test| format!("--filter={}", test.name)));
+            }
+            let words = self.command.iter().chain(&own).map(String::as_str);
+            Some(format!("    {}\n", shlex::try_join(words).ok()?))
+        };
+        let failed = run.files.iter().filter(|file| file.has_failed_once());
+        let commands: String = failed.filter_map(command).collect();
+        if commands.is_empty() {
+            commands
+        } else {
+            format!("\nto repeat with the same seed:\n{commands}")
+        }
+    }
+
     /// Writes failed and slow tests and the totals.
     pub(super) fn summary(&self, run: &TestRun) {
         let mut text = String::new();
@@ -114,6 +147,7 @@ impl TextReport {
             text += "\nfailures:\n";
             failed.iter().for_each(|name| text += &format!("    {name}\n"));
         }
+        text += &self.commands_to_repeat(run);
         text += &slow_tests(run);
         let verdicts = [Verdict::Passed, Verdict::Flaky, Verdict::Failed, Verdict::Skipped];
         let mut parts: Vec<String> = verdicts

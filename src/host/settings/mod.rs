@@ -72,7 +72,7 @@ pub struct HostSettings {
     pub database: Option<String>,
     /// Arguments of scripts.
     pub arguments: Vec<String>,
-    /// Seed of `random`.
+    /// Seed of `random`, and of a simulation.
     pub seed: Option<u64>,
     /// Log levels, such as `agency=debug`.
     pub log_levels: Vec<String>,

@@ -1,6 +1,6 @@
 //! Checks of the servers that a test file uses.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::Value;
 
@@ -8,9 +8,8 @@ use super::isolation::StateSnapshot;
 use super::requirements::ClusterRequirements;
 use super::results::{Failure, Phase};
 use super::test_host::TestHost;
-use crate::deadline::Deadline;
+use crate::cluster::{Cluster, Role, State};
 use crate::host::{Crash, ScriptError};
-use crate::natives::cluster::{Cluster, InstanceState};
 
 /// Timeout of the requests of one check.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -45,12 +44,12 @@ pub(super) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
     };
     let mut snapshot = StateSnapshot::of_agency(&agency).ok()?;
     let Some(cluster) = host.cluster() else { return Some(snapshot) };
-    let deadline = Deadline::after(Some(PROBE_TIMEOUT));
-    for instance in cluster.provider().instances(&deadline).unwrap_or_default() {
-        if instance.state == InstanceState::Suspended {
+    let cluster = cluster.with_deadline(cluster.deadline().independent_after(PROBE_TIMEOUT));
+    for instance in cluster.servers().unwrap_or_default() {
+        if instance.state == State::Suspended {
             snapshot.add("servers", format!("the server {}, which is suspended", instance.name));
-        } else if instance.role != "agent" && instance.state == InstanceState::Running {
-            for point in failure_points(&cluster, &instance.name, &deadline).unwrap_or_default() {
+        } else if instance.role != Role::Agent && instance.state == State::Running {
+            for point in failure_points(&cluster, &instance.name).unwrap_or_default() {
                 let object = format!("the failure point {point} on {}", instance.name);
                 snapshot.add("failurepoints", object);
             }
@@ -78,25 +77,27 @@ pub(super) fn remaining_objects(
     skipped_checks: &[&[String]],
     wait: bool,
 ) -> StateSnapshot {
-    let deadline = Instant::now() + if wait { SETTLE_TIMEOUT } else { Duration::ZERO };
+    let deadline = host.host.context.deadline.independent_after(if wait {
+        SETTLE_TIMEOUT
+    } else {
+        Duration::ZERO
+    });
     loop {
         let Some(now) = take_snapshot(host) else { return StateSnapshot::default() };
         let remaining = now.added_since(before).without_checks(skipped_checks);
-        if remaining.is_empty() || Instant::now() >= deadline || host.is_cancelled() {
+        if remaining.is_empty() || host.is_cancelled() || deadline.sleep(POLL_INTERVAL).is_err() {
             return remaining;
         }
-        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
 /// Active failure points; only real servers have them.
-fn failure_points(cluster: &Cluster, server: &str, deadline: &Deadline) -> Option<Vec<String>> {
-    if !cluster.provider().capabilities().real_servers {
+fn failure_points(cluster: &Cluster, server: &str) -> Option<Vec<String>> {
+    if !cluster.backend().capabilities().real_servers {
         return None;
     }
-    let instance = cluster.find(server, deadline).ok()?;
     let path = "/_admin/debug/failat";
-    let response = instance.request("GET", path, None, PROBE_TIMEOUT, deadline).ok()?;
+    let response = cluster.request(server, "GET", path, None, PROBE_TIMEOUT).ok()?;
     (response.status == 200).then(|| serde_json::from_slice(&response.body).ok()).flatten()
 }
 

@@ -42,10 +42,11 @@ impl TestTarget {
         &self,
         requirements: &ClusterRequirements,
         run: &NativeContext,
+        seed: u64,
     ) -> NativeResult<Target> {
         match self {
             #[cfg(feature = "emulator")]
-            Self::Launched(overrides) => overrides.target(requirements, run),
+            Self::Launched(overrides) => overrides.target(requirements, run, Some(seed)),
             Self::Existing(target) => Ok(target.clone()),
         }
     }

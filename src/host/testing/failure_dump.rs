@@ -4,12 +4,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::test_host::TestHost;
-use crate::deadline::{Deadline, Stop};
+use crate::deadline::Stop;
 use crate::dump::{
     DumpDestination, DumpOptions, cluster_dump_stem, discover_agents, dump_agency,
     failure_dump_timeout,
 };
-use crate::natives::{NativeError, dump_cluster};
+use crate::natives::NativeError;
 
 /// Timeout for the state of the servers.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -35,16 +35,10 @@ pub(super) fn dump(host: &TestHost, folder: &Path, test: &str, limit: Duration) 
         ..DumpOptions::new(destination)
     };
     let check = || if host.is_cancelled() { Err(Stop::Interrupted) } else { Ok(()) };
-    let dump = match &cluster {
-        Some(cluster) => {
-            dump_cluster(cluster, &options, &Deadline::after(Some(PROBE_TIMEOUT)), &check)
-        }
-        None => {
-            let agents = discover_agents(&client, PROBE_TIMEOUT);
-            dump_agency(&client, &agents, Vec::new(), &options, &check, &mut |_| {})
-                .map_err(NativeError::from)
-        }
-    };
+    let agents = cluster.and_then(|cluster| cluster.dump_targets().ok());
+    let agents = agents.unwrap_or_else(|| discover_agents(&client, PROBE_TIMEOUT));
+    let dump = dump_agency(&client, &agents, Vec::new(), &options, &check, &mut |_| {})
+        .map_err(NativeError::from);
     Some(match dump {
         Ok(dump) => format!("the agency's dump is {}", dump.archive.display()),
         Err(error) => format!("cannot dump the agency: {}", error.message()),

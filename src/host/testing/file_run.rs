@@ -25,6 +25,8 @@ pub(super) struct FileRun<'a> {
     runner: &'a TestRunner,
     file: &'a TestFile,
     name: String,
+    /// For a simulated cluster.
+    seed: u64,
     observer: &'a dyn Observer,
     result: FileResult,
 }
@@ -61,11 +63,12 @@ impl<'a> FileRun<'a> {
         runner: &'a TestRunner,
         file: &'a TestFile,
         round: u32,
+        seed: u64,
         observer: &'a dyn Observer,
     ) -> Self {
         let name = file.path.to_string_lossy().into_owned();
         let result = FileResult { file: file.path.clone(), round, ..FileResult::default() };
-        Self { runner, file, name, observer, result }
+        Self { runner, file, name, seed, observer, result }
     }
 
     pub(super) fn run(mut self) -> FileResult {
@@ -176,7 +179,7 @@ impl<'a> FileRun<'a> {
     }
 
     /// Creates a host with its servers, and loads the file. Fails with the kind [`SKIPPED_KIND`] if requirements are not met.
-    fn create_host(&self, script: &'a TestScript) -> Result<FileHost<'a>, Box<Failure>> {
+    fn create_host(&mut self, script: &'a TestScript) -> Result<FileHost<'a>, Box<Failure>> {
         let failed =
             |phase| move |error: Box<ScriptError>| Box::new(Failure { phase, error: *error });
         let skipped =
@@ -185,18 +188,20 @@ impl<'a> FileRun<'a> {
         let limit = settings.time_limit_from_now();
         let requirements = &script.requirements;
         let restrictions = self.file.builder.restrictions();
-        let target = self.runner.target.target(requirements, &restrictions).map_err(|error| {
-            let mut rejected = ScriptError::new(error.kind(), error.message());
-            if rejected.kind != SKIPPED_KIND {
-                rejected.error_num = error.error_num();
-                rejected.hint =
-                    Some("fn cluster() has the restrictions of cluster::launch".to_owned());
-            }
-            failed(Phase::Cluster)(rejected.into())
-        })?;
+        let target =
+            self.runner.target.target(requirements, &restrictions, self.seed).map_err(|error| {
+                let mut rejected = ScriptError::new(error.kind(), error.message());
+                if rejected.kind != SKIPPED_KIND {
+                    rejected.error_num = error.error_num();
+                    rejected.hint =
+                        Some("fn cluster() has the restrictions of cluster::launch".to_owned());
+                }
+                failed(Phase::Cluster)(rejected.into())
+            })?;
         let builder = self.file.builder.clone().target(target);
         let host = TestHost::build(builder, &self.runner.cancel).map_err(failed(Phase::Cluster))?;
-        host.connect(limit.duration).map_err(failed(Phase::Cluster))?;
+        self.result.seed = host.cluster().and_then(|cluster| cluster.seed());
+        host.connect(limit.for_host(&host.host)).map_err(failed(Phase::Cluster))?;
         if self.runner.target.is_shared()
             && let Some(reason) = cluster_checks::unmet_requirement(&host, requirements)
         {

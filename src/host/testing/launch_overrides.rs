@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex};
 use agencysh_client::lock;
 
 use super::requirements::ClusterRequirements;
-use crate::cluster::{Backend, LaunchOptions, OnCrash};
+use crate::cluster::{BackendKind, Cluster, LaunchOptions, OnCrash};
 use crate::host::clusters::restrict_launch;
-use crate::host::{Cluster, Host, Target};
+use crate::host::{Host, Target};
 use crate::natives::test::SKIPPED_KIND;
 use crate::natives::{NativeContext, NativeError, NativeResult};
 
@@ -18,8 +18,8 @@ const MAX_IDLE_CLUSTERS: usize = 8;
 /// Options that take precedence over those in test files.
 #[derive(Debug, Clone, Default)]
 pub struct LaunchOverrides {
-    /// Backend; by default that of the file, else inside this process.
-    pub backend: Option<Backend>,
+    /// Backend; by default that of the file, else `simulated`, unless its options need processes.
+    pub backend: Option<BackendKind>,
     /// Program to start instead of the emulator, such as a real arangod.
     pub arangod: Option<PathBuf>,
     /// Program `agencysh` that runs the emulator, if this process is another program.
@@ -38,7 +38,7 @@ impl LaunchOverrides {
         match target {
             Target::None => Some(Self::default()),
             Target::Embedded { .. } => {
-                Some(Self { backend: Some(Backend::Embedded), ..Self::default() })
+                Some(Self { backend: Some(BackendKind::Embedded), ..Self::default() })
             }
             Target::Launched(options) => Some(Self {
                 backend: Some(options.backend),
@@ -50,12 +50,20 @@ impl LaunchOverrides {
         }
     }
 
+    /// Without a `seed`, the default backend is `embedded`, as for scripts that are no tests.
     pub(crate) fn target(
         &self,
         requirements: &ClusterRequirements,
         run: &NativeContext,
+        seed: Option<u64>,
     ) -> NativeResult<Target> {
-        let options = self.options(requirements, run)?;
+        let mut options = self.options(requirements, run)?;
+        if options.backend == BackendKind::Simulated {
+            options.seed = options.seed.or(seed);
+            if seed.is_none() && !requirements.has_backend() {
+                options.backend = BackendKind::Embedded;
+            }
+        }
         let idle = self.idle_clusters.as_ref().and_then(|idle| idle.take(&options));
         Ok(idle.map_or_else(|| Target::Launched(Box::new(options)), Target::Shared))
     }
@@ -67,7 +75,7 @@ impl LaunchOverrides {
             // a crash would end the script of the first host
             && options.on_crash == OnCrash::Report
             && let Ok(cluster) = host.cluster()
-            && cluster.is_reusable()
+            && cluster.prepare_reuse()
         {
             idle.add(options, cluster);
         }
@@ -82,12 +90,12 @@ impl LaunchOverrides {
         let mut chosen = requirements.options()?;
         chosen.arangod.take_if(|_| self.arangod.is_some());
         chosen.program.take_if(|_| self.program.is_some());
-        if !requirements.has_backend() && chosen.unsupported_when_embedded().is_none() {
-            chosen.backend = Backend::Embedded;
+        if !requirements.has_backend() && chosen.unsupported_in_process().is_none() {
+            chosen.backend = BackendKind::Simulated;
         }
 
         let needs_processes = self.arangod.is_some() && !requirements.has_backend();
-        let backend = if needs_processes { Backend::Processes } else { chosen.backend };
+        let backend = if needs_processes { BackendKind::Processes } else { chosen.backend };
         let mut options = LaunchOptions {
             backend: self.backend.unwrap_or(backend),
             arangod: self.arangod.clone().or(chosen.arangod.clone()),
@@ -97,7 +105,7 @@ impl LaunchOverrides {
         options.check().map_err(|error| NativeError::internal(SKIPPED_KIND, error.to_string()))?;
 
         if self.backend.is_some() {
-            chosen.backend = Backend::Embedded;
+            chosen.backend = BackendKind::Embedded;
         }
         restrict_launch(run, &mut chosen)?;
         options.hidden_variables = chosen.hidden_variables;

@@ -57,8 +57,7 @@ impl ClusterRequirements {
     /// Returns whether the file specifies where the servers run.
     #[cfg(feature = "emulator")]
     pub(super) fn has_backend(&self) -> bool {
-        let is_set = |key| self.options.get(key).is_some_and(|value| !value.is_null());
-        is_set("backend") || is_set("world")
+        self.options.get("backend").is_some_and(|value| !value.is_null())
     }
 
     /// Number of agents.

@@ -157,6 +157,8 @@ pub struct FileResult {
     pub file: PathBuf,
     /// Number of the round, from 1.
     pub round: u32,
+    /// Seed of its cluster, if that was simulated.
+    pub seed: Option<u64>,
     /// True if it requires DB-servers or coordinators.
     pub has_members: bool,
     /// Results of its tests in order.
@@ -191,6 +193,11 @@ impl FileResult {
             0 | 1 => self.name(),
             round => format!("{} (round {round})", self.name()),
         }
+    }
+
+    /// Returns whether a test or anything else in the file has failed, even if a retry has passed.
+    pub fn has_failed_once(&self) -> bool {
+        !self.succeeded() || self.count(Verdict::Flaky) > 0
     }
 
     /// Failures that are not listed at any test.

@@ -27,12 +27,13 @@ impl TestRun {
 }
 
 impl FileResult {
-    /// An object with `file`, `round`, `success`, `duration` in seconds, `failures` outside of tests, `skip_reason`,
-    /// `output`, `notes`, and `tests`, an array of [`TestResult::to_json`].
+    /// An object with `file`, `round`, `seed` (null unless simulated), `success`, `duration` in seconds, `failures`
+    /// outside of tests, `skip_reason`, `output`, `notes`, and `tests`, an array of [`TestResult::to_json`].
     pub fn to_json(&self) -> Value {
         json!({
             "file": self.name(),
             "round": self.round,
+            "seed": self.seed,
             "tests": self.tests.iter().map(TestResult::to_json).collect::<Vec<_>>(),
             "success": self.succeeded(),
             "duration": self.duration.as_secs_f64(),

@@ -21,6 +21,7 @@ use super::script::TestScript;
 use super::selection::Selection;
 use super::settings::TestSettings;
 use super::test_host::panic_error;
+use crate::environment::random_seed;
 use crate::host::{HostBuilder, ScriptError};
 
 /// Runs test files.
@@ -29,6 +30,8 @@ pub struct TestRunner {
     file_settings: HashMap<PathBuf, FileSettings>,
     pub(super) target: TestTarget,
     pub(super) settings: TestSettings,
+    /// The first seed.
+    seed: u64,
     pub(super) cancel: TestRunCancelHandle,
     /// Reason if the shared cluster can no longer be used.
     broken_cluster: Mutex<Option<String>>,
@@ -40,6 +43,17 @@ pub struct FileSettings {
     pub builder: HostBuilder,
     /// Options of `cluster::launch`, in case that the file has no `fn cluster()` and gets a cluster of its own.
     pub cluster: Option<Map<String, Value>>,
+}
+
+/// Asks an observer which tests to run, and tells it nothing.
+struct Unreported<'a>(&'a dyn Observer);
+
+impl Observer for Unreported<'_> {
+    fn on_event(&self, _: Event<'_>) {}
+
+    fn should_run(&self, file: &str, test: &str) -> bool {
+        self.0.should_run(file, test)
+    }
 }
 
 /// A selected file.
@@ -68,12 +82,15 @@ impl TestFile {
 }
 
 impl TestRunner {
-    /// Creates a runner. Its hosts have the settings of `builder`, except for target and output.
+    /// Creates a runner. Its hosts have the settings of `builder`, except for target and output. Simulated clusters have its
+    /// [seed](HostBuilder::seed), or a random one, in the first round, and the next seeds in later ones.
     pub fn new(builder: HostBuilder, target: TestTarget, settings: TestSettings) -> Self {
+        let seed = builder.context.seed.unwrap_or_else(random_seed);
         Self {
             builder,
             file_settings: HashMap::new(),
             target,
+            seed,
             settings,
             cancel: TestRunCancelHandle::default(),
             broken_cluster: Mutex::default(),
@@ -153,12 +170,48 @@ impl TestRunner {
             Some(reason) => skipped_file(file, round, &reason),
             None => {
                 // a panic in the runner must not affect other files
-                let run = AssertUnwindSafe(|| FileRun::new(self, file, round, observer).run());
+                let run = AssertUnwindSafe(|| self.run_with_seeds(file, round, observer));
                 catch_unwind(run)
                     .unwrap_or_else(|panic| panicked_file(file, round, panic_error(&*panic)))
             }
         };
         observer.on_event(Event::FileEnded { result: &result });
+        result
+    }
+
+    /// Runs a file with one seed after the other, until it fails. Only that run, or the last one, is reported.
+    fn run_with_seeds(&self, file: &TestFile, round: u32, observer: &dyn Observer) -> FileResult {
+        let count = u64::from(self.settings.seeds.max(1));
+        let first = self.seed.wrapping_add(u64::from(round - 1) * count);
+        if count == 1 {
+            return FileRun::new(self, file, round, first, observer).run();
+        }
+
+        let mut tried = 0;
+        let mut result = loop {
+            let seed = first.wrapping_add(tried);
+            let result = FileRun::new(self, file, round, seed, &Unreported(observer)).run();
+            tried += 1;
+
+            // a file with another backend, or with a seed of its own, has only one schedule
+            if tried == count
+                || result.seed != Some(seed)
+                || result.has_failed_once()
+                || self.stopped().is_some()
+            {
+                break result;
+            }
+        };
+
+        if result.seed == Some(first.wrapping_add(tried - 1)) {
+            let passed = tried - u64::from(result.has_failed_once());
+            result.notes.push(format!("passed with {passed} of {tried} seeds from {first} on"));
+        }
+        for test in &result.tests {
+            let file = &*file.path.to_string_lossy();
+            observer.on_event(Event::TestBegan { file, test: &test.name });
+            observer.on_event(Event::TestEnded { file, result: test });
+        }
         result
     }
 

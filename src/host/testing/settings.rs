@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use crate::host::Host;
+
 /// Settings of test runs.
 #[derive(Debug, Clone)]
 pub struct TestSettings {
@@ -16,6 +18,9 @@ pub struct TestSettings {
     pub retries: u32,
     /// Number of runs of each file.
     pub rounds: u32,
+    /// Number of seeds with which each file on a simulated cluster runs, until it fails; at least one. Only the last of these
+    /// runs is reported.
+    pub seeds: u32,
     /// True if begin and end of each test are written to the agency.
     pub marks: bool,
     /// True if files fail if they leave something behind in their own cluster, which is stopped afterwards.
@@ -34,6 +39,7 @@ impl Default for TestSettings {
             ends_at: None,
             retries: 0,
             rounds: 1,
+            seeds: 1,
             marks: false,
             strict: false,
             skipped_checks: Vec::new(),
@@ -46,10 +52,8 @@ impl TestSettings {
     /// Time limit for a function that starts now; 0 s after the deadline of all tests.
     pub(super) fn time_limit_from_now(&self) -> TimeLimit {
         let left = self.ends_at.map(|end| end.saturating_duration_since(Instant::now()));
-        match left.filter(|left| *left < self.timeout) {
-            Some(duration) => TimeLimit { duration, is_run_deadline: true },
-            None => TimeLimit { duration: self.timeout, is_run_deadline: false },
-        }
+        let duration = left.map_or(self.timeout, |left| left.min(self.timeout));
+        TimeLimit { duration, timeout: self.timeout, ends_at: self.ends_at }
     }
 
     /// Returns whether the deadline of all tests has passed.
@@ -61,7 +65,28 @@ impl TestSettings {
 /// Time limit of a function.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct TimeLimit {
+    /// The shorter of the timeout and the time until the deadline of all tests.
     pub(super) duration: Duration,
-    /// True if the deadline of all tests is the limit.
-    pub(super) is_run_deadline: bool,
+    pub(super) timeout: Duration,
+    ends_at: Option<Instant>,
+}
+
+impl TimeLimit {
+    /// The limit on the clock of a host. The deadline of all tests is in real time, so that it does not limit virtual time.
+    pub(super) fn for_host(self, host: &Host) -> Duration {
+        let deadline = &host.context.deadline;
+        if deadline.environment().simulation().is_none() {
+            return self.duration;
+        }
+        self.ends_at.into_iter().for_each(|end| deadline.limit_real_time(end));
+        self.timeout
+    }
+
+    /// Returns whether a function that has exceeded the limit was ended by the deadline of all tests.
+    pub(super) fn is_run_deadline(self, host: &Host) -> bool {
+        match host.context.deadline.environment().simulation() {
+            Some(_) => self.ends_at.is_some_and(|end| Instant::now() >= end),
+            None => self.duration < self.timeout,
+        }
+    }
 }

@@ -14,10 +14,11 @@ use super::cancel::TestRunCancelHandle;
 use super::script::TestScript;
 use super::settings::TimeLimit;
 use crate::client::{AgencyClient, Transaction};
+use crate::cluster::Cluster;
 use crate::deadline::Stop;
 use crate::host::{AgencyProbe, Host, HostBuilder, HostError, RunResult, ScriptError};
 use crate::natives::agency::AgencyTarget;
-use crate::natives::cluster::{Cluster, Clusters};
+use crate::natives::cluster::Clusters;
 use crate::natives::test::{TestFailure, TestRegistry, TestSuite};
 use crate::natives::{NativeResult, with_causes};
 
@@ -69,7 +70,7 @@ impl TestHost {
         call: impl FnOnce(&Host, Option<Duration>) -> RunResult,
     ) -> Result<(), Box<ScriptError>> {
         // a panic in an added function or a hook fails one test; the host remains usable
-        let call = AssertUnwindSafe(|| call(&self.host, Some(limit.duration)));
+        let call = AssertUnwindSafe(|| call(&self.host, Some(limit.for_host(&self.host))));
         let result = catch_unwind(call).map_err(|panic| Box::new(panic_error(&*panic)))?;
         match result.map(|outcome| outcome.exit_code) {
             Ok(None) => Ok(()),
@@ -164,7 +165,7 @@ pub(super) fn test_error(
     if error.stop != Some(Stop::Deadline) {
         return error;
     }
-    let (kind, message, hint) = match limit.is_run_deadline {
+    let (kind, message, hint) = match limit.is_run_deadline(host) {
         true => (
             "test.deadline",
             format!("the deadline of all tests passed before the end of {function}"),
@@ -172,7 +173,7 @@ pub(super) fn test_error(
         ),
         false => (
             "test.timeout",
-            format!("{function} took longer than {} s", limit.duration.as_secs_f64()),
+            format!("{function} took longer than {} s", limit.timeout.as_secs_f64()),
             "--test-timeout sets the time limit of a test",
         ),
     };

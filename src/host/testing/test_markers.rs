@@ -1,12 +1,12 @@
 //! Markers in the agency with begin and end of tests: `Testing/<name>/Begin` and `End`.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::json;
 
 use super::test_host::TestHost;
 use crate::client::Transaction;
-use crate::dump::utc_now;
+use crate::dump::utc_time;
 
 const MARKER_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -19,7 +19,7 @@ pub(super) fn marker_key(test: &str) -> String {
 pub(super) fn write_begin_marker(host: &TestHost, test: &str) -> Result<(), String> {
     let path = format!("/arango/Testing/{}", marker_key(test));
     let operations = json!({
-        (format!("{path}/Begin")): {"op": "set", "new": utc_now()},
+        (format!("{path}/Begin")): {"op": "set", "new": now(host)},
         (format!("{path}/End")): {"op": "delete"},
     });
     write(host, operations)
@@ -28,13 +28,18 @@ pub(super) fn write_begin_marker(host: &TestHost, test: &str) -> Result<(), Stri
 /// Writes the end of a test.
 pub(super) fn write_end_marker(host: &TestHost, test: &str) -> Result<(), String> {
     let path = format!("/arango/Testing/{}/End", marker_key(test));
-    write(host, json!({(path): {"op": "set", "new": utc_now()}}))
+    write(host, json!({(path): {"op": "set", "new": now(host)}}))
+}
+
+fn now(host: &TestHost) -> String {
+    utc_time(host.host.context.deadline.environment().system_now())
 }
 
 fn write(host: &TestHost, operations: serde_json::Value) -> Result<(), String> {
-    let begin = Instant::now();
+    let environment = host.host.context.deadline.environment();
+    let begin = environment.now();
     let written = host.write(&Transaction::new(operations), MARKER_TIMEOUT);
-    written.map_err(|problem| match begin.elapsed() < MARKER_TIMEOUT {
+    written.map_err(|problem| match environment.since(begin) < MARKER_TIMEOUT {
         true => format!("cannot write the test marker to the agency: {problem}"),
         false => format!(
             "cannot write the test marker to the agency within {} s",

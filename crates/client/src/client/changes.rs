@@ -1,104 +1,81 @@
-//! Notifications about changes in the tree.
+//! Waits for changes in the tree.
 
-use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use super::{
-    AgencyClient, ClientError, IMMEDIATE_RESPONSE_TIME, MAX_POLL_TIMEOUT, Result, may_have_changed,
-};
-use crate::detached::spawn_detached;
-use crate::{Deadline, POLL_INTERVAL, Stop};
+use super::watch::WATCH_GRACE;
+use super::{AgencyClient, ClientError, MAX_POLL_TIMEOUT, Result, finish, may_have_changed};
+use crate::Stop;
 use agencysh_agency::absolute_path;
 
-/// Changes within this time are notified together.
+/// Changes within this time are reported together.
 const DEBOUNCE_TIME: Duration = Duration::from_millis(10);
 /// Delay after a failed request.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// A subscription to changes; a background thread follows the agency's log until it is dropped.
+/// A subscription to changes: a position in the agency's log, from which each wait continues.
 #[derive(Debug)]
 pub struct ChangeSubscription {
-    /// Ends the thread.
-    thread_deadline: Deadline,
-    changed: Receiver<()>,
+    client: AgencyClient,
+    paths: Vec<String>,
+    /// Index of the first entry that has not been seen; `None` before the agency's first response.
+    next: Option<u64>,
 }
 
 impl AgencyClient {
     /// Subscribes to changes at, above and below the paths; returns without a request to the agency.
     pub fn subscribe(&self, paths: &[&str]) -> ChangeSubscription {
-        let thread_deadline = Deadline::default();
-        let (sender, changed) = sync_channel(1);
-        let client = Self {
-            redirect_listener: self.redirect_listener.clone(),
-            ..self.with_deadline(thread_deadline.clone())
-        };
-        let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
-        let follow = move || {
-            let follow = || client.follow_log(&paths, &sender);
-            while !matches!(follow(), Err(ClientError::Stopped(_)))
-                && client.deadline().sleep(RETRY_DELAY).is_ok()
-            {}
-        };
-        // without the thread there are no notifications, and callers check the tree after their timeout
-        let _ = spawn_detached("agencysh-changes", follow);
-        ChangeSubscription { thread_deadline, changed }
-    }
+        let paths = paths.iter().map(|path| absolute_path(path)).collect();
 
-    /// Sends a notification for each change at, above or below the paths until a request fails.
-    fn follow_log(&self, paths: &[String], sender: &SyncSender<()>) -> Result<()> {
-        // a notification that has not been received stands for the next one, too
-        let notify = || sender.try_send(()).unwrap_or_default();
-        let mut next = self.commit_index(&self.budget())?.saturating_add(1);
-        notify();
-        loop {
-            let start = Instant::now();
-            let poll = self.poll(next, MAX_POLL_TIMEOUT)?;
-            if paths.iter().any(|path| may_have_changed(&poll, next, path)) {
-                notify();
-            }
-            let is_new = poll.commit_index >= next || poll.first_index.is_some();
-            if is_new {
-                next = poll.commit_index.saturating_add(1);
-            }
-            if is_new || start.elapsed() < IMMEDIATE_RESPONSE_TIME {
-                self.inner.deadline.sleep(DEBOUNCE_TIME)?;
-            }
-        }
+        // a poll that ends without a response must not change this client's idea of the leader
+        let redirect_listener = self.redirect_listener.clone();
+        let client = Self { redirect_listener, ..self.with_deadline(self.deadline().clone()) };
+        ChangeSubscription { client, paths, next: None }
     }
 }
 
 impl ChangeSubscription {
-    /// Waits up to `timeout` for a change since the last wait, or since the subscription; returns whether there was one.
+    /// Waits up to `timeout` for a change since the last wait; returns whether there was one. While the agency does not
+    /// respond there is none.
     ///
-    /// The first notification may come without a change: changes before the agency's first response are unknown.
+    /// The first wait that gets a response returns true, because earlier changes are unknown.
     ///
     /// # Errors
     /// When the run must end; the script's own deadline ends the wait without an error.
-    pub fn wait(&self, timeout: Duration, deadline: &Deadline) -> Result<bool, Stop> {
+    pub fn wait(&mut self, timeout: Duration) -> Result<bool, Stop> {
+        let client = self.client.clone();
+        let deadline = client.deadline();
         deadline.check()?;
-        let end = Instant::now().checked_add(deadline.clamp(timeout));
+
+        let total = client.budget_for(deadline.clamp(timeout));
         loop {
-            let left =
-                end.map_or(POLL_INTERVAL, |end| end.saturating_duration_since(Instant::now()));
-            match self.changed.recv_timeout(left.min(POLL_INTERVAL)) {
-                Ok(()) => return Ok(true),
-                Err(RecvTimeoutError::Timeout) => {
-                    deadline.check_run()?;
-                    if left.is_zero() {
-                        return Ok(false);
-                    }
-                }
-                Err(RecvTimeoutError::Disconnected) => {
-                    deadline.sleep(left)?;
-                    return Ok(false);
-                }
+            let pause = match self.poll(total.remaining()) {
+                Ok(true) => return Ok(true),
+                Ok(false) => DEBOUNCE_TIME,
+                Err(ClientError::Stopped(stop)) if stop.ends_run() => return Err(stop),
+                Err(_) => RETRY_DELAY,
+            };
+            match deadline.sleep(pause.min(total.remaining())) {
+                Err(stop) if stop.ends_run() => return Err(stop),
+                Ok(()) if !total.remaining().is_zero() => {}
+                _ => return Ok(false),
             }
         }
     }
-}
 
-impl Drop for ChangeSubscription {
-    fn drop(&mut self) {
-        self.thread_deadline.interrupt();
+    /// Waits up to `wait` for new entries of the log; returns whether one of them may concern the paths.
+    fn poll(&mut self, wait: Duration) -> Result<bool> {
+        let wait = wait.min(MAX_POLL_TIMEOUT);
+        let limit = wait + WATCH_GRACE;
+        let Some(next) = self.next else {
+            let index = self.client.commit_index(&self.client.budget_for(limit))?;
+            self.next = Some(index.saturating_add(1));
+            return Ok(true);
+        };
+
+        let poll = finish(self.client.poll_within(limit, next, wait, WATCH_GRACE))?;
+        if poll.commit_index >= next || poll.first_index.is_some() {
+            self.next = Some(poll.commit_index.saturating_add(1));
+        }
+        Ok(self.paths.iter().any(|path| may_have_changed(&poll, next, path)))
     }
 }

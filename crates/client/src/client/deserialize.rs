@@ -2,7 +2,7 @@
 
 use serde::de::DeserializeSeed;
 
-use super::{AgencyClient, Result, WRONG_RESULT_COUNT};
+use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;
 use agencysh_agency::{absolute_path, json};
 
@@ -18,7 +18,7 @@ impl AgencyClient {
         seed: impl for<'de> DeserializeSeed<'de, Value = T>,
     ) -> Result<(T, usize)> {
         let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
-        let response = self.send_read(&paths, &self.budget())?;
+        let response = finish(self.send_read(&paths, &self.budget()))?;
         // the result is the only element of an array
         let result = response.body.trim_ascii().strip_prefix(b"[");
         let result = result.and_then(|result| result.strip_suffix(b"]"));

@@ -11,10 +11,12 @@
 //! * `operations`: a method for each everyday operation
 //! * `deserialize`: reads of large values into a type of the caller
 //! * `watch`: poll, watch, wait
-//! * `changes`: background subscription to changes
+//! * `changes`: subscription to changes
+//! * `asynchronous`: the same client for asynchronous programs
 //! * `preview`: the effect of transactions, without writing them
 //! * `status`: configuration, state and health of the agents
 
+mod asynchronous;
 mod changes;
 mod deserialize;
 mod endpoints;
@@ -31,9 +33,10 @@ mod status;
 mod watch;
 mod write;
 
+use asynchronous::{Runtime, finish};
 use operations::WRONG_RESULT_COUNT;
 use response::classify;
-use watch::{IMMEDIATE_RESPONSE_TIME, MAX_POLL_TIMEOUT, may_have_changed};
+use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -43,6 +46,7 @@ use crate::{Deadline, OwnerProcess};
 use endpoints::Endpoints;
 use retry::RetryBudget;
 
+pub use asynchronous::{AsyncAgencyClient, AsyncTransport};
 pub use changes::ChangeSubscription;
 pub use error::ClientError;
 pub use options::{ClientAuth, ClientOptions};
@@ -62,6 +66,8 @@ type Result<T, E = ClientError> = std::result::Result<T, E>;
 #[debug("AgencyClient({})", self.endpoints().join(", "))]
 pub struct AgencyClient {
     http: HttpClient,
+    /// Replaces `http` and the deadline in an [`AsyncAgencyClient`].
+    transport: Option<Arc<dyn AsyncTransport>>,
     inner: Arc<ClientInner>,
     read_only: bool,
     /// Overrides [`ClientOptions::timeout`].
@@ -101,7 +107,6 @@ impl AgencyClient {
             tls: options.tls.clone(),
             hosts: options.hosts.clone(),
             plaintext_auth: options.plaintext_auth(),
-            reachability: options.reachability.clone(),
         })?;
         let endpoints = Endpoints::new(options.endpoints.clone());
         let inner = ClientInner {
@@ -112,7 +117,14 @@ impl AgencyClient {
             owner: OwnerProcess::default(),
         };
         let inner = Arc::new(inner);
-        Ok(Self { http, inner, read_only: false, timeout: None, redirect_listener: None })
+        Ok(Self {
+            http,
+            transport: None,
+            inner,
+            read_only: false,
+            timeout: None,
+            redirect_listener: None,
+        })
     }
 
     /// Before following a redirect, calls `listener` with the redirecting agent, the leader that it names, and the path.
@@ -159,7 +171,11 @@ impl AgencyClient {
     pub fn probe(&self, timeout: Duration) -> Self {
         let options = &self.inner.options;
         let options = ClientOptions { timeout, connect_timeout: timeout, ..options.clone() };
-        Self { read_only: true, timeout: None, ..self.with_options(options, Deadline::default()) }
+        Self {
+            read_only: true,
+            timeout: None,
+            ..self.with_options(options, self.deadline().independent())
+        }
     }
 
     /// The same client under another deadline; shares the connections.
@@ -200,7 +216,11 @@ impl AgencyClient {
     }
 
     fn budget_for(&self, timeout: Duration) -> RetryBudget<'_> {
-        RetryBudget::new(&self.inner.deadline, timeout)
+        RetryBudget::new(self.runtime(), timeout)
+    }
+
+    fn runtime(&self) -> Runtime<'_> {
+        self.transport.as_deref().map_or(Runtime::Blocking(self.deadline()), Runtime::Async)
     }
 
     pub(crate) fn http(&self) -> &HttpClient {

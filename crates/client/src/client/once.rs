@@ -4,7 +4,7 @@
 //! gets a *fence*: the precondition that the agency is still in the term in which it was sent. Once the agency is in a
 //! later term, that request cannot apply any more, an inquiry about it is final, and the rest can be sent again.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
@@ -71,7 +71,7 @@ fn fenced(items: &[Value], term: u64) -> Option<Vec<Value>> {
 
 impl AgencyClient {
     /// Returns the status and one result for each item. All writes among the items must have client ids.
-    pub(super) fn send_once(
+    pub(super) async fn send_once(
         &self,
         call: WriteCall,
         items: &[Value],
@@ -81,7 +81,7 @@ impl AgencyClient {
         let mut done = Progress { status: 200, results: Vec::new() };
 
         loop {
-            let step = match self.attempt_once(call, &items[done.results.len()..], budget) {
+            let step = match self.attempt_once(call, &items[done.results.len()..], budget).await {
                 Ok(step) => step,
                 Err(ClientError::UnknownOutcome { source, .. }) => {
                     return Err(unknown_outcome(ids(), *source));
@@ -101,13 +101,13 @@ impl AgencyClient {
     }
 
     /// Sends the items once. Those without a result have certainly not been applied, and never will be.
-    fn attempt_once(
+    async fn attempt_once(
         &self,
         call: WriteCall,
         items: &[Value],
         budget: &RetryBudget<'_>,
     ) -> Result<Progress> {
-        let mut fence = self.fence(budget)?;
+        let mut fence = self.fence(budget).await?;
         let with_fence = fence.term.and_then(|term| fenced(items, term));
         if with_fence.is_none() {
             fence.term = None;
@@ -120,9 +120,9 @@ impl AgencyClient {
         };
         let request = ApiCall { is_idempotent: false, ..ApiCall::post(target, &body) };
 
-        let cause = match self.request(&request, budget) {
+        let cause = match self.request(&request, budget).await {
             Ok(response) => match parse(call, &response, items.len()) {
-                Ok(received) => return self.without_refused(items, received, fence, budget),
+                Ok(received) => return self.without_refused(items, received, fence, budget).await,
                 Err(error @ ClientError::InvalidResponse { .. }) => error,
                 Err(error) => return Err(error),
             },
@@ -130,8 +130,10 @@ impl AgencyClient {
             Err(error) => return Err(error),
         };
 
-        match self.after_loss(call, items, fence, &cause, budget) {
-            Ok(Some(found)) if found.results.len() == items.len() || budget.backoff()? => Ok(found),
+        match self.after_loss(call, items, fence, &cause, budget).await {
+            Ok(Some(found)) if found.results.len() == items.len() || budget.backoff().await? => {
+                Ok(found)
+            }
             Ok(Some(found)) if found.results.is_empty() => Err(cause),
             Err(stop @ ClientError::Stopped(_)) => Err(stop),
             _ => Err(unknown_outcome(Vec::new(), cause)),
@@ -139,7 +141,7 @@ impl AgencyClient {
     }
 
     /// Drops the results of writes that may have failed because of their fence alone.
-    fn without_refused(
+    async fn without_refused(
         &self,
         items: &[Value],
         mut received: Progress,
@@ -155,7 +157,7 @@ impl AgencyClient {
             return Ok(received);
         }
 
-        let term = match self.read_term(budget) {
+        let term = match self.read_term(budget).await {
             Err(error) if decided > 0 => return Err(unknown_outcome(Vec::new(), error)),
             term => term?,
         };
@@ -169,7 +171,7 @@ impl AgencyClient {
     }
 
     /// Inquires about a request without a response; `None` if its outcome cannot be known.
-    fn after_loss(
+    async fn after_loss(
         &self,
         call: WriteCall,
         items: &[Value],
@@ -194,8 +196,8 @@ impl AgencyClient {
         loop {
             // before the inquiry, which is final only if the request could no longer apply when it was made
             let is_dead =
-                is_answered || fence.term.is_some() && self.read_term(&budget)? > fence.term;
-            let indices = self.inquire_with_budget(&ids, &budget)?;
+                is_answered || fence.term.is_some() && self.read_term(&budget).await? > fence.term;
+            let indices = self.inquire_with_budget(&ids, &budget).await?;
             if !is_unambiguous(&ids, &indices) {
                 return Ok(None);
             }
@@ -214,36 +216,38 @@ impl AgencyClient {
             let is_complete = results.len() == ids.len();
             if is_complete || is_dead {
                 let is_certain =
-                    is_complete && !has_failed || self.retains(fence.index, &budget)?;
+                    is_complete && !has_failed || self.retains(fence.index, &budget).await?;
                 let status = if has_failed { 412 } else { 200 };
                 return Ok(is_certain.then_some(Progress { status, results }));
             }
 
-            let waited = waits_since.get_or_insert_with(Instant::now).elapsed();
-            if waited >= LATE_REQUEST_WAIT || !budget.backoff()? {
+            let now = budget.elapsed();
+            let waited = now - *waits_since.get_or_insert(now);
+            if waited >= LATE_REQUEST_WAIT || !budget.backoff().await? {
                 return Ok(None);
             }
         }
     }
 
     /// Returns whether the leader has its log from an index on: it knows the client ids of no earlier entries.
-    fn retains(&self, index: u64, budget: &RetryBudget<'_>) -> Result<bool> {
-        let poll =
-            self.clone().with_timeout(budget.remaining()).poll(index.max(1), Duration::ZERO)?;
+    async fn retains(&self, index: u64, budget: &RetryBudget<'_>) -> Result<bool> {
+        let client = self.clone().with_timeout(budget.remaining());
+        let poll = client.send_poll(index.max(1), Duration::ZERO).await?;
         Ok(poll.snapshot.is_none())
     }
 
     /// Returns the fence for the next write; before the first one, any agent is asked for it.
-    fn fence(&self, budget: &RetryBudget<'_>) -> Result<Fence> {
+    async fn fence(&self, budget: &RetryBudget<'_>) -> Result<Fence> {
         if !self.inner.options.fence_writes {
             return Ok(Fence::default());
         }
-        if let Some(fence) = *lock(&self.inner.fence) {
+        let known = *lock(&self.inner.fence);
+        if let Some(fence) = known {
             return Ok(fence);
         }
 
         // a wrong term only makes the write fail once
-        let config = self.get_json("/_api/agency/config", budget)?;
+        let config = self.get_json("/_api/agency/config", budget).await?;
         let index = config["commitIndex"].as_u64().unwrap_or(0);
         Ok(*lock(&self.inner.fence).insert(Fence { term: config["term"].as_u64(), index }))
     }
@@ -253,8 +257,8 @@ impl AgencyClient {
     }
 
     /// Reads the term that fences are compared with, and keeps it for later writes.
-    fn read_term(&self, budget: &RetryBudget<'_>) -> Result<Option<u64>> {
-        let term = self.get_with_budget(TERM_PATH, budget)?.and_then(|term| term.as_u64());
+    async fn read_term(&self, budget: &RetryBudget<'_>) -> Result<Option<u64>> {
+        let term = self.get_with_budget(TERM_PATH, budget).await?.and_then(|term| term.as_u64());
         self.update_fence(|fence| fence.term = term);
         Ok(term)
     }

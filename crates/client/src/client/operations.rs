@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::{Map, Value, json};
 
 use super::retry::MIN_ATTEMPT_TIMEOUT;
-use super::{AgencyClient, ClientError, Outcome, Result, RetryBudget, Transaction};
+use super::{AgencyClient, ClientError, Outcome, Result, RetryBudget, Transaction, finish};
 use crate::http::Response;
 use agencysh_agency::{absolute_path, segments};
 
@@ -20,28 +20,36 @@ impl AgencyClient {
     /// [`ClientError`].
     pub fn read(&self, paths: &[&str]) -> Result<Value> {
         let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
-        self.read_with_budget(&paths, &self.budget())
+        finish(self.read_with_budget(&paths, &self.budget()))
     }
 
-    fn read_with_budget(&self, paths: &[String], budget: &RetryBudget<'_>) -> Result<Value> {
-        let response = self.send_read(paths, budget)?;
+    pub(super) async fn read_with_budget(
+        &self,
+        paths: &[String],
+        budget: &RetryBudget<'_>,
+    ) -> Result<Value> {
+        let response = self.send_read(paths, budget).await?;
         match response.json()? {
             Value::Array(mut trees) if trees.len() == 1 => Ok(trees.swap_remove(0)),
             _ => Err(response.rejected_or_invalid(WRONG_RESULT_COUNT)),
         }
     }
 
-    pub(super) fn send_read(&self, paths: &[String], budget: &RetryBudget<'_>) -> Result<Response> {
-        self.post_json("/_api/agency/read", &[paths], budget)
+    pub(super) async fn send_read(
+        &self,
+        paths: &[String],
+        budget: &RetryBudget<'_>,
+    ) -> Result<Response> {
+        self.post_json("/_api/agency/read", &[paths], budget).await
     }
 
     /// The value at an absolute path.
-    pub(super) fn get_with_budget(
+    pub(super) async fn get_with_budget(
         &self,
         path: &str,
         budget: &RetryBudget<'_>,
     ) -> Result<Option<Value>> {
-        Ok(value_at(self.read_with_budget(&[path.to_owned()], budget)?, path))
+        Ok(value_at(self.read_with_budget(&[path.to_owned()], budget).await?, path))
     }
 
     /// The value at a path; `None` if the key does not exist.
@@ -49,7 +57,7 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn get(&self, path: &str) -> Result<Option<Value>> {
-        self.get_with_budget(&absolute_path(path), &self.budget())
+        finish(self.get_with_budget(&absolute_path(path), &self.budget()))
     }
 
     /// Returns whether the key exists, also with the value `null`, `{}` or `[]`.
@@ -187,7 +195,7 @@ impl AgencyClient {
                 return Ok(result);
             }
             tries += 1;
-            if !budget.backoff().map_err(ClientError::from)? {
+            if !finish(budget.backoff()).map_err(ClientError::from)? {
                 return Err(ClientError::CasExhausted { path, tries, last }.into());
             }
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::{AgencyClient, Result};
 use crate::auth::{TokenError, token_problem};
-use crate::http::{AllowedHosts, Auth, Endpoint, Reachability, TlsOptions};
+use crate::http::{AllowedHosts, Auth, Endpoint, TlsOptions};
 use crate::{Deadline, JwtSecret, TokenSource};
 
 /// Credentials for the agents.
@@ -87,8 +87,6 @@ pub struct ClientOptions {
     pub fence_writes: bool,
     /// Servers that may be contacted, also after redirects; `None` means all.
     pub hosts: Option<Arc<AllowedHosts>>,
-    /// Simulated network partitions; `None` means no partitions.
-    pub reachability: Option<Reachability>,
 }
 
 impl Default for ClientOptions {
@@ -102,7 +100,6 @@ impl Default for ClientOptions {
             learn_leaders: true,
             fence_writes: true,
             hosts: None,
-            reachability: None,
         }
     }
 }

@@ -3,7 +3,7 @@
 use percent_encoding::percent_decode_str;
 
 use super::retry::ApiCall;
-use super::{AgencyClient, ClientError, Result};
+use super::{AgencyClient, ClientError, Result, finish};
 use crate::http::{Endpoint, Response};
 
 /// An HTTP request to the agency.
@@ -26,7 +26,7 @@ impl AgencyClient {
     /// [`ClientError`].
     pub fn send(&self, request: &AgencyRequest<'_>) -> Result<Response> {
         let call = self.api_call(request)?;
-        self.request(&call, &self.budget()).map_err(|error| match error {
+        finish(self.request(&call, &self.budget())).map_err(|error| match error {
             ClientError::UnknownOutcome { source, .. } => *source,
             other => other,
         })
@@ -47,7 +47,7 @@ impl AgencyClient {
                 .map_err(|error| ClientError::BadArgument { reason: error.to_string() })?,
             false => self.agent_endpoint(agent)?,
         };
-        self.request_agent(&endpoint, &call)
+        finish(self.request_agent(&endpoint, &call))
     }
 
     fn api_call<'a>(&self, request: &AgencyRequest<'a>) -> Result<ApiCall<'a>> {

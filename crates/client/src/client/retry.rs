@@ -1,15 +1,15 @@
 //! Sends requests with retries, until an agent has responded.
 
-use std::cell::Cell;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use serde::Serialize;
 use serde_json::Value;
 
 use super::write::unknown_outcome;
-use super::{AgencyClient, ClientError, Result, classify};
+use super::{AgencyClient, ClientError, Result, Runtime, classify};
+use crate::Stop;
 use crate::http::{Endpoint, HttpError, Request, Response};
-use crate::{Deadline, Stop};
 
 /// Minimum timeout of one attempt, unless less is left of the operation.
 pub(super) const MIN_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -88,19 +88,19 @@ impl AttemptError {
 
 impl AgencyClient {
     /// Sends an idempotent GET and parses the response.
-    pub(super) fn get_json(&self, target: &str, budget: &RetryBudget<'_>) -> Result<Value> {
-        self.request(&ApiCall::get(target), budget)?.json()
+    pub(super) async fn get_json(&self, target: &str, budget: &RetryBudget<'_>) -> Result<Value> {
+        self.request(&ApiCall::get(target), budget).await?.json()
     }
 
     /// Sends an idempotent POST with a JSON body.
-    pub(super) fn post_json(
+    pub(super) async fn post_json(
         &self,
         target: &str,
         body: &(impl Serialize + ?Sized),
         budget: &RetryBudget<'_>,
     ) -> Result<Response> {
         let body = to_json(body)?;
-        self.request(&ApiCall::post(target, &body), budget)
+        self.request(&ApiCall::post(target, &body), budget).await
     }
 
     /// Sends a request to the leader: follows redirects, tries the next endpoint after a failure, backs off.
@@ -108,7 +108,11 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError::UnknownOutcome`], without client ids, if a request that is not idempotent may have been executed, or
     /// may be executed later.
-    pub(super) fn request(&self, call: &ApiCall<'_>, budget: &RetryBudget<'_>) -> Result<Response> {
+    pub(super) async fn request(
+        &self,
+        call: &ApiCall<'_>,
+        budget: &RetryBudget<'_>,
+    ) -> Result<Response> {
         let endpoints = &self.inner.endpoints;
         // redirects add endpoints, which must not raise the limit
         let max_redirects = endpoints.all().len() + 2;
@@ -123,7 +127,7 @@ impl AgencyClient {
             let endpoint = endpoints.current();
             let was_redirected = std::mem::take(&mut is_redirected);
             let is_cut_short = budget.remaining() < self.attempt_timeout(call);
-            let mut error = match self.attempt(call, &endpoint, budget)? {
+            let mut error = match self.attempt(call, &endpoint, budget).await? {
                 Attempt::Done(response) => return Ok(response),
                 Attempt::Rejected(error) => {
                     if matches!(error, ClientError::Http(_)) {
@@ -168,7 +172,7 @@ impl AgencyClient {
                 }
                 other => other,
             };
-            if is_hopeless || !budget.backoff()? {
+            if is_hopeless || !budget.backoff().await? {
                 return Err(self.give_up(error, budget));
             }
             previous_error = Some(error);
@@ -195,13 +199,13 @@ impl AgencyClient {
     }
 
     /// Sends a request once to one agent.
-    pub(super) fn request_agent(
+    pub(super) async fn request_agent(
         &self,
         endpoint: &Endpoint,
         call: &ApiCall<'_>,
     ) -> Result<Response> {
         let budget = self.budget();
-        let error = match self.attempt(call, endpoint, &budget)? {
+        let error = match self.attempt(call, endpoint, &budget).await? {
             Attempt::Done(response) => return Ok(response),
             Attempt::Rejected(error) => return Err(error),
             Attempt::Redirected(_) => AttemptError::NoLeader(None),
@@ -211,7 +215,7 @@ impl AgencyClient {
     }
 
     /// One HTTP exchange; errors end the run, or there are no credentials to send.
-    fn attempt(
+    async fn attempt(
         &self,
         call: &ApiCall<'_>,
         endpoint: &Endpoint,
@@ -222,7 +226,7 @@ impl AgencyClient {
         let mut timeout = self.attempt_timeout(call);
         let mut url = format!("{}{}", endpoint.url(), call.target);
         if let Some(end) = call.poll_until {
-            let wait = end.saturating_duration_since(Instant::now());
+            let wait = end.saturating_duration_since(self.runtime().now());
             url.push_str(&format!("&timeout={}", (wait.as_secs_f64() * 1000.0).ceil() / 1000.0));
             timeout += wait;
         }
@@ -234,7 +238,12 @@ impl AgencyClient {
         if !call.body.is_empty() {
             request = request.header("content-type", "application/json").body(call.body);
         }
-        Ok(match self.http.send(request, &self.inner.deadline) {
+
+        let result = match &self.transport {
+            Some(transport) => transport.send(request).await,
+            None => self.http.send(request, &self.inner.deadline),
+        };
+        Ok(match result {
             Ok(response) => classify(call, &self.inner.options.auth, response),
             Err(HttpError::Stopped(stop)) => return Err(stop.into()),
             Err(error) if error.is_permanent() => Attempt::Rejected(error.into()),
@@ -308,26 +317,25 @@ const MAX_RETRY_DELAY: Duration = Duration::from_millis(250);
 /// Timeout and exponential backoff of one operation: the only retry policy of the client.
 ///
 /// Delays double from 10 ms to 250 ms, minus a random jitter of up to a half.
-#[derive(Debug)]
 pub(super) struct RetryBudget<'a> {
-    deadline: &'a Deadline,
+    runtime: Runtime<'a>,
     start: Instant,
     operation_timeout: Duration,
-    retries: Cell<u32>,
+    retries: AtomicU32,
 }
 
 impl<'a> RetryBudget<'a> {
-    pub(super) fn new(deadline: &'a Deadline, operation_timeout: Duration) -> Self {
-        Self { deadline, start: Instant::now(), operation_timeout, retries: Cell::default() }
+    pub(super) fn new(runtime: Runtime<'a>, operation_timeout: Duration) -> Self {
+        Self { runtime, start: runtime.now(), operation_timeout, retries: AtomicU32::default() }
     }
 
     /// Returns a budget with the remaining time of this one, but at least `least`.
     pub(super) fn extended_to(&self, least: Duration) -> Self {
-        Self::new(self.deadline, self.remaining().max(least))
+        Self::new(self.runtime, self.remaining().max(least))
     }
 
     pub(super) fn elapsed(&self) -> Duration {
-        self.start.elapsed()
+        self.runtime.now().saturating_duration_since(self.start)
     }
 
     pub(super) fn remaining(&self) -> Duration {
@@ -338,16 +346,11 @@ impl<'a> RetryBudget<'a> {
     ///
     /// # Errors
     /// When the run must end.
-    pub(super) fn backoff(&self) -> Result<bool, Stop> {
-        let retries = self.retries.get();
-        self.retries.set(retries.saturating_add(1));
-        self.wait(retry_delay(retries, rand::random::<f64>()))
-    }
-
-    fn wait(&self, delay: Duration) -> Result<bool, Stop> {
+    pub(super) async fn backoff(&self) -> Result<bool, Stop> {
+        let retries = self.retries.fetch_add(1, Ordering::Relaxed);
+        let delay = retry_delay(retries, self.runtime.random() as f64 / u64::MAX as f64);
         let remaining = self.remaining();
-        self.deadline.sleep(delay.min(remaining))?;
-        self.deadline.check()?;
+        self.runtime.sleep(delay.min(remaining)).await?;
         Ok(remaining > delay)
     }
 }
@@ -371,12 +374,12 @@ mod tests {
 
     #[test]
     fn the_budget_ends() {
-        let deadline = Deadline::default();
-        let budget = RetryBudget::new(&deadline, Duration::from_millis(30));
+        let deadline = crate::Deadline::in_environment(crate::Environment::virtual_time());
+        let budget = RetryBudget::new(Runtime::Blocking(&deadline), Duration::from_millis(30));
         let mut retries = 0;
-        while budget.backoff().unwrap() {
+        while super::super::finish(budget.backoff()).unwrap() {
             retries += 1;
         }
-        assert!(retries <= 4 && budget.remaining().is_zero());
+        assert_eq!((retries, budget.remaining()), (1, Duration::ZERO));
     }
 }

@@ -1,14 +1,13 @@
 //! Reads a live cluster into the model, and asks its servers whether they are alive.
 
 use std::ops::ControlFlow;
-use std::panic::resume_unwind;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use agencysh_agency::{LenientParseError, Value, absolute_path, json};
 use agencysh_model::paths::REPLICATION_STATE;
 use agencysh_model::{AgentState, Agents, Snapshot, Tree};
 
-use super::{AgencyClient, Result, WRONG_RESULT_COUNT};
+use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
 use crate::http::{Endpoint, HttpError, Request};
 
 /// Time that a server has to show that it is alive.
@@ -24,7 +23,11 @@ impl AgencyClient {
     /// As for [`AgencyClient::read`].
     pub fn snapshot_of_tree(&self) -> Result<Snapshot> {
         let tree = Tree::new(self.read_value(&["/arango", REPLICATION_STATE])?);
-        Ok(Snapshot { tree, now: Some(SystemTime::now()), agents: Agents::default() })
+        Ok(Snapshot {
+            tree,
+            now: Some(self.deadline().environment().system_now()),
+            agents: Agents::default(),
+        })
     }
 
     /// Asks all agents, and then reads `paths`, or the whole tree of the cluster if there are none. Without a leader,
@@ -44,7 +47,7 @@ impl AgencyClient {
             [] => self.snapshot_of_tree()?.tree,
             _ => Tree::excerpt(self.read_value(paths)?),
         };
-        Ok(Snapshot { tree, now: Some(SystemTime::now()), agents })
+        Ok(Snapshot { tree, now: Some(self.deadline().environment().system_now()), agents })
     }
 
     /// As [`AgencyClient::read`], as a value whose copies share their memory.
@@ -53,7 +56,7 @@ impl AgencyClient {
     /// [`ClientError`](super::ClientError).
     pub fn read_value(&self, paths: &[&str]) -> Result<Value> {
         let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
-        let response = self.send_read(&paths, &self.budget())?;
+        let response = finish(self.send_read(&paths, &self.budget()))?;
         response.check_value_count()?;
 
         let deadline = self.deadline();
@@ -83,17 +86,9 @@ impl AgencyClient {
 
         let mut silent = Vec::new();
         for servers in endpoints.chunks(MAX_PARALLEL_PROBES) {
-            let results: Vec<_> = std::thread::scope(|scope| {
-                let probe = |(_, endpoint): &(_, Option<&'_ str>)| {
-                    let endpoint = endpoint.map(str::to_owned);
-                    scope.spawn(move || self.probe_server(endpoint.as_deref()))
-                };
-                let threads: Vec<_> = servers.iter().map(probe).collect();
-                threads
-                    .into_iter()
-                    .map(|thread| thread.join().unwrap_or_else(|panic| resume_unwind(panic)))
-                    .collect()
-            });
+            let environment = self.deadline().environment();
+            let results =
+                environment.map_concurrently(servers, |(_, endpoint)| self.probe_server(*endpoint));
             for ((id, _), result) in servers.iter().zip(results) {
                 silent.extend(result?.map(|reason| ((*id).to_owned(), reason)));
             }

@@ -1,16 +1,16 @@
 //! Configuration, state and health of the agents.
 
-use std::panic::resume_unwind;
 use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::Value;
 
 use super::retry::ApiCall;
-use super::{AgencyClient, ClientError, Result};
+use super::{AgencyClient, ClientError, Result, finish};
 use crate::http::{Endpoint, HttpError, Response};
 
-const CONFIG_PATH: &str = "/_api/agency/config";
+pub(super) const LEADER_STATE_PATH: &str = "/_api/agency/state?redirectToLeader=true";
+pub(super) const CONFIG_PATH: &str = "/_api/agency/config";
 
 /// Timeout of a health check of one agent.
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
@@ -90,16 +90,15 @@ impl AgencyClient {
     }
 
     pub(super) fn send_state_request(&self, agent: Option<&str>) -> Result<Response> {
-        let query = if agent.is_none() { "?redirectToLeader=true" } else { "" };
-        self.get_from(agent, &format!("/_api/agency/state{query}"))
+        self.get_from(agent, if agent.is_none() { LEADER_STATE_PATH } else { "/_api/agency/state" })
     }
 
     /// Sends a GET request to the given agent, or to the likely leader.
     fn get_from(&self, agent: Option<&str>, target: &str) -> Result<Response> {
         let call = ApiCall::get(target);
         match agent {
-            Some(id) => self.request_agent(&self.agent_endpoint(id)?, &call),
-            None => self.request(&call, &self.budget()),
+            Some(id) => finish(self.request_agent(&self.agent_endpoint(id)?, &call)),
+            None => finish(self.request(&call, &self.budget())),
         }
     }
 
@@ -111,7 +110,7 @@ impl AgencyClient {
         let endpoints = &self.inner.endpoints;
         let budget = self.budget();
         loop {
-            let config = self.get_json(CONFIG_PATH, &budget)?;
+            let config = finish(self.get_json(CONFIG_PATH, &budget))?;
             if let Some(leader) = parse_agents(&config).into_iter().find(|agent| agent.is_leader)
                 && let Ok(endpoint) = self.pool_endpoint(&leader)
                 && self.is_leader(&endpoint, &leader.id, HEALTH_TIMEOUT.min(budget.remaining()))?
@@ -120,7 +119,7 @@ impl AgencyClient {
                 return Ok(leader);
             }
             endpoints.rotate(&endpoints.current());
-            if !budget.backoff()? {
+            if !finish(budget.backoff())? {
                 let (after, endpoints) = (budget.elapsed(), self.endpoints().join(", "));
                 return Err(ClientError::NoLeader { after, endpoints, source: None });
             }
@@ -140,7 +139,7 @@ impl AgencyClient {
 
     fn fetch_config(&self, endpoint: &Endpoint, timeout: Duration) -> Result<Value> {
         let call = ApiCall { attempt_timeout: Some(timeout), ..ApiCall::get(CONFIG_PATH) };
-        self.request_agent(endpoint, &call)?.json()
+        finish(self.request_agent(endpoint, &call))?.json()
     }
 
     /// The members of the agency, sorted by id.
@@ -148,7 +147,11 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn agents(&self) -> Result<Vec<Agent>> {
-        let agents = parse_agents(&self.config(None)?);
+        self.agents_in(&self.config(None)?)
+    }
+
+    pub(super) fn agents_in(&self, config: &Value) -> Result<Vec<Agent>> {
+        let agents = parse_agents(config);
         match agents.len() {
             ..=MAX_AGENTS => Ok(agents),
             size => Err(ClientError::InvalidResponse {
@@ -164,14 +167,12 @@ impl AgencyClient {
     /// [`ClientError`] if no agent returns the members.
     pub fn health(&self) -> Result<Health> {
         let members = self.agents()?;
-        let mut agents: Vec<AgentHealth> = std::thread::scope(|scope| {
-            let check = |agent| scope.spawn(move || self.agent_health(agent));
-            let threads: Vec<_> = members.into_iter().map(check).collect();
-            let results = threads.into_iter().map(|thread| thread.join());
-            results
-                .map(|result| result.unwrap_or_else(|panic| resume_unwind(panic)))
-                .collect::<Result<_>>()
-        })?;
+        let agents = self
+            .deadline()
+            .environment()
+            .map_concurrently(members, |agent| self.agent_health(agent));
+        let mut agents = agents.into_iter().collect::<Result<Vec<_>>>()?;
+
         let leader_id = majority(&agents);
         for member in &mut agents {
             member.agent.is_leader = leader_id.as_ref() == Some(&member.agent.id);

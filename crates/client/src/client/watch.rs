@@ -1,14 +1,14 @@
 //! Polls the log, watches values, waits for conditions.
 
 use std::ops::ControlFlow;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::response::truncated;
 use super::retry::ApiCall;
-use super::{AgencyClient, ClientError, Result, RetryBudget};
+use super::{AgencyClient, ClientError, Result, RetryBudget, finish};
 use agencysh_agency::{absolute_path, overlap};
 
 /// Maximum duration of a long poll on an agent.
@@ -16,10 +16,10 @@ pub(super) const MAX_POLL_TIMEOUT: Duration = Duration::from_secs(60);
 /// Extra time for the response to a long poll: agents check their clock once per second.
 const POLL_GRACE: Duration = Duration::from_secs(3);
 /// Extra time for the last poll of a watch, which may end without a response.
-const WATCH_GRACE: Duration = Duration::from_millis(20);
+pub(super) const WATCH_GRACE: Duration = Duration::from_millis(20);
 
 /// A poll with a faster response did not wait.
-pub(super) const IMMEDIATE_RESPONSE_TIME: Duration = Duration::from_millis(10);
+const IMMEDIATE_RESPONSE_TIME: Duration = Duration::from_millis(10);
 
 /// An entry of the Raft log.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
@@ -53,13 +53,17 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn poll(&self, index: u64, timeout: Duration) -> Result<PollResult> {
+        finish(self.send_poll(index, timeout))
+    }
+
+    pub(super) async fn send_poll(&self, index: u64, timeout: Duration) -> Result<PollResult> {
         let wait = self.inner.deadline.clamp(timeout.min(MAX_POLL_TIMEOUT));
         let limit = self.timeout().max(wait + POLL_GRACE);
-        self.poll_within(limit, index, wait, POLL_GRACE)
+        self.poll_within(limit, index, wait, POLL_GRACE).await
     }
 
     /// Polls within `limit`; each attempt may take `slack` longer than `wait`.
-    fn poll_within(
+    pub(super) async fn poll_within(
         &self,
         limit: Duration,
         index: u64,
@@ -69,10 +73,10 @@ impl AgencyClient {
         let target = format!("/_api/agency/poll?index={index}");
         let call = ApiCall {
             attempt_timeout: Some(slack),
-            poll_until: Some(Instant::now() + wait),
+            poll_until: Some(self.runtime().now() + wait),
             ..ApiCall::get(&target)
         };
-        let response = self.request(&call, &self.budget_for(limit))?;
+        let response = self.request(&call, &self.budget_for(limit)).await?;
         let mut body = response.json()?;
         let result = body.get_mut("result").map(Value::take).unwrap_or_default();
         serde_json::from_value(result).map_err(|_| response.rejected_or_invalid("no poll result"))
@@ -99,7 +103,7 @@ impl AgencyClient {
             |least: Duration| self.budget_for(total.remaining().max(least).min(max_timeout));
         let first_read = if timeout.is_zero() { max_timeout } else { Duration::ZERO };
         let mut next = self.commit_index(&budget(first_read))?.saturating_add(1);
-        let mut value = self.get_with_budget(&path, &budget(first_read))?;
+        let mut value = finish(self.get_with_budget(&path, &budget(first_read)))?;
         if changed(value.as_ref())?.is_break() {
             return Ok(true);
         }
@@ -114,8 +118,8 @@ impl AgencyClient {
                 true => (POLL_GRACE, max_timeout.max(wait + POLL_GRACE).min(left)),
                 false => (WATCH_GRACE, left + WATCH_GRACE),
             };
-            let start = Instant::now();
-            let poll = match self.poll_within(limit, next, wait, slack) {
+            let polling = self.budget();
+            let poll = match finish(self.poll_within(limit, next, wait, slack)) {
                 Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => {
                     return Ok(false);
                 }
@@ -123,8 +127,8 @@ impl AgencyClient {
             };
             if poll.commit_index < next {
                 // backs off from agents that do not wait
-                if start.elapsed() < IMMEDIATE_RESPONSE_TIME
-                    && !idle.backoff().map_err(ClientError::from)?
+                if polling.elapsed() < IMMEDIATE_RESPONSE_TIME
+                    && !finish(idle.backoff()).map_err(ClientError::from)?
                 {
                     return Ok(false);
                 }
@@ -138,7 +142,7 @@ impl AgencyClient {
             if !has_changed {
                 continue;
             }
-            let newer = match self.get_with_budget(&path, &budget(WATCH_GRACE)) {
+            let newer = match finish(self.get_with_budget(&path, &budget(WATCH_GRACE))) {
                 Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => {
                     return Ok(false);
                 }
@@ -183,7 +187,7 @@ impl AgencyClient {
 
     /// A committed index; later entries can be polled.
     pub(super) fn commit_index(&self, budget: &RetryBudget<'_>) -> Result<u64> {
-        let config = self.get_json("/_api/agency/config", budget)?;
+        let config = finish(self.get_json("/_api/agency/config", budget))?;
         Ok(config.get("commitIndex").and_then(Value::as_u64).unwrap_or(0))
     }
 }

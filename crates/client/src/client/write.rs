@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::once::WriteCall;
-use super::{AgencyClient, ClientError, Result, RetryBudget};
+use super::{AgencyClient, ClientError, Result, RetryBudget, Runtime, finish};
 use crate::http::Response;
 
 impl AgencyClient {
@@ -18,6 +18,10 @@ impl AgencyClient {
     /// [`ClientError::UnknownOutcome`] if a transaction may have been applied, or may still be;
     /// [`ClientError::Stopped`] says nothing about that. After any other error nothing was applied.
     pub fn write(&self, transactions: &[Transaction]) -> Result<WriteOutcome> {
+        finish(self.send_write(transactions))
+    }
+
+    pub(super) async fn send_write(&self, transactions: &[Transaction]) -> Result<WriteOutcome> {
         self.check_writable()?;
 
         // agents do not store empty ids
@@ -25,13 +29,13 @@ impl AgencyClient {
             |transaction: &Transaction| transaction.client_id.clone().filter(|id| !id.is_empty());
         let client_ids: Vec<String> = transactions
             .iter()
-            .map(|transaction| given(transaction).unwrap_or_else(new_client_id))
+            .map(|transaction| given(transaction).unwrap_or_else(|| new_client_id(self.runtime())))
             .collect();
         let items =
             transactions.iter().zip(&client_ids).map(|(transaction, id)| transaction.envelope(id));
+        let items: Vec<Value> = items.collect();
 
-        let (status, results) =
-            self.send_once(WriteCall::Write, &items.collect::<Vec<_>>(), &self.budget())?;
+        let (status, results) = self.send_once(WriteCall::Write, &items, &self.budget()).await?;
         let results = results.iter().map(|index| index.as_u64().unwrap_or(0)).collect();
         Ok(WriteOutcome { status, results, client_ids })
     }
@@ -47,16 +51,16 @@ impl AgencyClient {
         let mut has_writes = false;
         for parts in items.iter_mut().filter_map(Value::as_array_mut) {
             if parts.first().is_some_and(Value::is_object) {
-                ensure_client_id(parts);
+                ensure_client_id(parts, self.runtime());
                 has_writes = true;
             }
         }
 
         if has_writes {
             self.check_writable()?;
-            return self.send_once(WriteCall::Transact, &items, &self.budget());
+            return finish(self.send_once(WriteCall::Transact, &items, &self.budget()));
         }
-        let response = self.post_json("/_api/agency/transact", &items, &self.budget())?;
+        let response = finish(self.post_json("/_api/agency/transact", &items, &self.budget()))?;
         Ok((response.status, results(&response, items.len())?))
     }
 
@@ -65,12 +69,16 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn transient(&self, items: &[Value]) -> Result<Vec<Value>> {
+        finish(self.send_transient(items))
+    }
+
+    pub(super) async fn send_transient(&self, items: &[Value]) -> Result<Vec<Value>> {
         let is_read =
             |item: &Value| item.as_array().is_some_and(|parts| parts.iter().all(Value::is_string));
         if !items.iter().all(is_read) {
             self.check_writable()?;
         }
-        let response = self.post_json("/_api/agency/transient", items, &self.budget())?;
+        let response = self.post_json("/_api/agency/transient", items, &self.budget()).await?;
         results(&response, items.len())
     }
 
@@ -79,15 +87,15 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn inquire(&self, client_ids: &[String]) -> Result<Vec<u64>> {
-        self.inquire_with_budget(client_ids, &self.budget())
+        finish(self.inquire_with_budget(client_ids, &self.budget()))
     }
 
-    pub(super) fn inquire_with_budget(
+    pub(super) async fn inquire_with_budget(
         &self,
         client_ids: &[String],
         budget: &RetryBudget<'_>,
     ) -> Result<Vec<u64>> {
-        let response = self.post_json("/_api/agency/inquire", client_ids, budget)?;
+        let response = self.post_json("/_api/agency/inquire", client_ids, budget).await?;
         log_indices(&response, client_ids.len())
     }
 }
@@ -96,15 +104,16 @@ pub(super) fn unknown_outcome(client_ids: Vec<String>, source: ClientError) -> C
     ClientError::UnknownOutcome { client_ids, source: Box::new(source) }
 }
 
-fn new_client_id() -> String {
-    format!("agencysh:{}", uuid::Uuid::new_v4())
+fn new_client_id(runtime: Runtime<'_>) -> String {
+    let random = u128::from(runtime.random()) << 64 | u128::from(runtime.random());
+    format!("agencysh:{}", uuid::Builder::from_random_bytes(random.to_le_bytes()).into_uuid())
 }
 
 /// Gives a write item a client id if it has none.
-fn ensure_client_id(parts: &mut Vec<Value>) {
+fn ensure_client_id(parts: &mut Vec<Value>, runtime: Runtime<'_>) {
     if parts.get(2).and_then(Value::as_str).is_none_or(str::is_empty) {
         parts.resize(parts.len().max(3), json!({}));
-        parts[2] = new_client_id().into();
+        parts[2] = new_client_id(runtime).into();
     }
 }
 

@@ -1,7 +1,7 @@
 //! One connection.
 
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
@@ -98,8 +98,8 @@ impl Connection {
         deadline: &Deadline,
     ) -> Result<ServerResponse> {
         deadline.check().map_err(HttpError::Stopped)?;
-        let start = Instant::now();
-        let remaining = || settings.timeout.saturating_sub(start.elapsed());
+        let start = deadline.environment().now();
+        let remaining = || settings.timeout.saturating_sub(deadline.environment().since(start));
         let given = match request.headers.iter().any(|(name, _)| name == "authorization") {
             true => None,
             false => self.options.auth.header().map_err(ConnectionError::Credentials)?,

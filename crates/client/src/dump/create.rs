@@ -17,7 +17,7 @@ use super::manifest::{self, Manifest};
 use super::options::{AgentProcessState, DumpDestination, DumpOptions, DumpTarget};
 use super::pack::{DumpWriter, NamedPart};
 use super::{DumpError, Result};
-use crate::{AgencyClient, Deadline, POLL_INTERVAL, Stop, lock};
+use crate::{AgencyClient, POLL_INTERVAL, Stop, lock};
 
 /// Maximum duration of a dump after a failure.
 const MAX_FAILURE_DUMP_TIMEOUT: Duration = Duration::from_secs(90);
@@ -71,12 +71,12 @@ pub fn dump_agency(
         _ => DumpError::Unwritable { path: path.clone(), source },
     };
     let archive = DumpWriter::new_in(folder, options.format).map_err(unwritable)?;
-    let started = utc_now();
+    let started = utc_time(client.deadline().environment().system_now());
     let fetcher = Fetcher {
         http: client.http(),
         auth: client.auth(),
         secrets: Arc::new(secrets),
-        deadline: Deadline::after(Some(options.total_timeout)),
+        deadline: client.deadline().independent_after(options.total_timeout),
         request_timeout: options.request_timeout,
         archive: &archive,
     };
@@ -88,7 +88,7 @@ pub fn dump_agency(
         reason: options.reason.clone(),
         test: options.test.clone(),
         started,
-        ended: utc_now(),
+        ended: utc_time(client.deadline().environment().system_now()),
         agents: Vec::new(),
     };
     let mut parts = Vec::new();
@@ -117,20 +117,28 @@ fn fetch_all(
 ) -> Result<Vec<io::Result<FetchedAgent>>> {
     let labels = unique_labels(agents);
     let received: Vec<AtomicU64> = agents.iter().map(|_| AtomicU64::new(0)).collect();
+    let fetch = |target: &DumpTarget, label: &str, received: &AtomicU64| match &target.state {
+        AgentProcessState::Alive => fetcher.fetch_agent(&SourceAgent { target, label, received }),
+        _ => Ok(skipped(target)),
+    };
+    let sources = agents.iter().zip(&labels).zip(&received);
+
+    // the order of threads could not be repeated
+    if fetcher.deadline.environment().simulation().is_some() {
+        return Ok(sources
+            .map(|((agent, label), received)| fetch(agent, label, received))
+            .collect());
+    }
+
     let (running, all_finished) = channel::<()>();
     std::thread::scope(|scope| {
         let mut threads = Vec::new();
-        for ((agent, label), received) in agents.iter().zip(&labels).zip(&received) {
+        for ((agent, label), received) in sources {
             let running = running.clone();
             let work = move || {
                 // dropped when the thread ends, also by a panic
                 let _running = running;
-                match &agent.state {
-                    AgentProcessState::Alive => {
-                        fetcher.fetch_agent(&SourceAgent { target: agent, label, received })
-                    }
-                    _ => Ok(skipped(agent)),
-                }
+                fetch(agent, label, received)
             };
             let thread = std::thread::Builder::new().name("agencysh-dump".to_owned());
             threads.push(thread.spawn_scoped(scope, work));
@@ -191,11 +199,11 @@ fn unique_labels(agents: &[DumpTarget]) -> Vec<String> {
     agents.iter().map(unique).collect()
 }
 
-/// Current time in ISO 8601: UTC, with milliseconds.
-pub fn utc_now() -> String {
+/// A time in ISO 8601: UTC, with milliseconds.
+pub fn utc_time(time: std::time::SystemTime) -> String {
     let format =
         format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z");
-    OffsetDateTime::now_utc().format(&format).unwrap_or_default()
+    OffsetDateTime::from(time).format(&format).unwrap_or_default()
 }
 
 /// Default file name of a dump, without extension: `agencydump_` and the current time.

@@ -24,7 +24,7 @@ mod read;
 
 pub use create::{
     CompletedDump, DumpDeduplicator, DumpProgress, cluster_dump_stem, dump_agency,
-    failure_dump_timeout, timestamped_dump_stem, utc_now,
+    failure_dump_timeout, timestamped_dump_stem, utc_time,
 };
 pub use discover::discover_agents;
 pub use error::DumpError;

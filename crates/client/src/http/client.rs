@@ -2,7 +2,7 @@
 
 use std::io::{Read, Write};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use ureq::Agent;
@@ -17,7 +17,7 @@ use super::{
 };
 use crate::Deadline;
 
-/// Longer timeouts could exceed the range of [`Instant`].
+/// Longer timeouts could exceed the range of `Instant`.
 const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// Idle connections are closed after this time.
@@ -97,7 +97,7 @@ impl HttpClient {
         if timeout.is_zero() {
             return Err(HttpError::NoTimeLeft { url: request.url });
         }
-        let mut start = Instant::now();
+        let mut start = deadline.environment().now();
         let end = start + timeout;
         let mut followed = 0;
         let is_confidential = request.is_confidential();
@@ -120,13 +120,12 @@ impl HttpClient {
             let _current = current_request::enter(CurrentRequest {
                 deadline: deadline.clone(),
                 endpoint: endpoint.clone(),
-                reachability: self.options.reachability.clone(),
                 start,
                 end,
                 connect_end: end.min(start + connect_timeout),
                 first_byte: None,
             });
-            let response = self.exchange(&request, &endpoint)?;
+            let response = self.exchange(&request, &endpoint, deadline)?;
             let status = response.status().as_u16();
             if !matches!(status, 301 | 302 | 307) || request.max_redirects == 0 {
                 let (url, limit) = (request.url, request.max_body_bytes);
@@ -139,7 +138,7 @@ impl HttpClient {
             }
             followed += 1;
             // each redirect has its own connect timeout
-            start = Instant::now();
+            start = deadline.environment().now();
             redirected_by = Some(endpoint);
             request.url = location;
             request.headers.retain(|(name, _)| {
@@ -157,6 +156,7 @@ impl HttpClient {
         &self,
         request: &Request,
         endpoint: &Endpoint,
+        deadline: &Deadline,
     ) -> Result<http::Response<ureq::Body>> {
         let invalid =
             |reason: http::Error| translate(ureq::Error::Http(reason), request.url.as_str());
@@ -177,6 +177,13 @@ impl HttpClient {
         if matches!(endpoint, Endpoint::Unix { .. }) {
             headers.entry(header::HOST).or_insert(HeaderValue::from_static("localhost"));
         }
+        if let Some(simulation) = deadline.environment().simulation() {
+            let timeout = current_request::remaining(HttpPhase::Read)?;
+            let response =
+                simulation.send(message.map(|()| request.body.clone()), timeout, deadline)?;
+            return Ok(response.map(|body| ureq::Body::builder().data(body)));
+        }
+
         let needs_body = matches!(request.method.as_str(), "POST" | "PUT" | "PATCH");
         let result = if request.body.is_empty() && !needs_body {
             self.agent.run(message)

@@ -42,7 +42,6 @@ impl Connector<()> for PollingConnector {
 
 /// Connects to the endpoint of the current request.
 fn open() -> Result<TcpStream> {
-    current_request::wait_until_reachable(HttpPhase::Connect)?;
     let mut last = Error::new(ErrorKind::NotFound, "the name has no address");
     match current_request::endpoint() {
         // blocks while the server's backlog is full
@@ -130,7 +129,6 @@ mod tests {
             let _current = current_request::enter(current_request::CurrentRequest {
                 deadline: deadline.clone(),
                 endpoint: Endpoint::parse("tcp://never.invalid:1").unwrap(),
-                reachability: None,
                 start,
                 end: start + timeout,
                 connect_end: start + timeout,

@@ -6,8 +6,8 @@
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
-use super::{Endpoint, HttpError, HttpPhase, Reachability, Result, options};
-use crate::{Deadline, POLL_INTERVAL, Stop};
+use super::{Endpoint, HttpError, HttpPhase, Result, options};
+use crate::{Deadline, Stop};
 
 thread_local! {
     static CURRENT: RefCell<Option<CurrentRequest>> = const { RefCell::new(None) };
@@ -18,7 +18,6 @@ thread_local! {
 pub(super) struct CurrentRequest {
     pub(super) deadline: Deadline,
     pub(super) endpoint: Endpoint,
-    pub(super) reachability: Option<Reachability>,
     pub(super) start: Instant,
     /// End of the timeout.
     pub(super) end: Instant,
@@ -69,28 +68,6 @@ pub(super) fn is_tls_only() -> bool {
     current(is_alert).unwrap_or_default()
 }
 
-/// Returns whether a simulated partition separates this client from the server.
-pub(super) fn is_partitioned() -> bool {
-    let is_partitioned = |request: &CurrentRequest| {
-        let reachability = request.reachability.as_ref();
-        reachability.is_some_and(|network| !network.is_reachable(&request.endpoint))
-    };
-    current(is_partitioned).unwrap_or_default()
-}
-
-/// Waits for the end of a simulated partition; returns whether there was one.
-///
-/// # Errors
-/// As [`remaining`].
-pub(super) fn wait_until_reachable(phase: HttpPhase) -> Result<bool> {
-    let mut waited = false;
-    while is_partitioned() {
-        std::thread::sleep(remaining(phase)?.min(POLL_INTERVAL));
-        waited = true;
-    }
-    Ok(waited)
-}
-
 /// The server of the request.
 pub(super) fn endpoint() -> Option<Endpoint> {
     current(|request| request.endpoint.clone())
@@ -113,7 +90,7 @@ pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
         (request.deadline.clone(), request.start, end)
     });
     let Some((deadline, start, end)) = request else { return Ok(Duration::from_secs(1)) };
-    let now = Instant::now();
+    let now = deadline.environment().now();
     // the script's deadline may have changed since the request began
     let remaining = deadline.clamp(end.saturating_duration_since(now));
     // checked last: a deadline that left no time must be reported as such

@@ -37,6 +37,11 @@ pub enum HttpError {
         "credentials and bodies for an https:// server are not sent to '{endpoint}', which has no TLS"
     )]
     PlaintextAuth { endpoint: String },
+    /// The run is simulated, and this is none of its servers; nothing was sent.
+    #[error(
+        "a simulated run cannot reach '{endpoint}': choose the backend embedded or processes, or attach to running servers"
+    )]
+    OutsideSimulation { endpoint: String },
     /// The host name cannot be resolved.
     #[error("could not connect to '{endpoint}': getaddrinfo failed")]
     Resolve { endpoint: String, source: std::io::Error },
@@ -101,6 +106,7 @@ impl HttpError {
             Self::BadRequest { .. } => "http.bad_request",
             Self::HostNotAllowed { .. } => "http.host_refused",
             Self::PlaintextAuth { .. } => "http.plaintext_auth",
+            Self::OutsideSimulation { .. } => "simulation.unsupported",
             Self::Resolve { .. } => "http.resolve",
             Self::Unreachable { .. } => "http.unreachable",
             Self::CaFile { .. } => "http.ca_file",
@@ -128,6 +134,7 @@ impl HttpError {
                 | Self::BadRequest { .. }
                 | Self::HostNotAllowed { .. }
                 | Self::PlaintextAuth { .. }
+                | Self::OutsideSimulation { .. }
                 | Self::Tls { .. }
                 | Self::NoTls { .. }
                 | Self::TlsOnly { .. }

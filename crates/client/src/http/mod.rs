@@ -22,7 +22,7 @@ pub use endpoint::{Endpoint, EndpointError};
 pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use message::{Auth, MAX_BODY_BYTES, Request, Response};
-pub use options::{HttpOptions, Reachability, TlsOptions};
+pub use options::{HttpOptions, TlsOptions};
 
 /// Result of this module's functions, by default with [`HttpError`].
 type Result<T, E = HttpError> = std::result::Result<T, E>;

@@ -19,8 +19,6 @@ pub struct HttpOptions {
     pub hosts: Option<Arc<AllowedHosts>>,
     /// Endpoints without TLS that may receive credentials; `None` means all.
     pub plaintext_auth: Option<Vec<Endpoint>>,
-    /// Simulated network partitions; `None` means no partitions.
-    pub reachability: Option<Reachability>,
 }
 
 impl Default for HttpOptions {
@@ -30,7 +28,6 @@ impl Default for HttpOptions {
             tls: TlsOptions::default(),
             hosts: None,
             plaintext_auth: None,
-            reachability: None,
         }
     }
 }
@@ -42,23 +39,6 @@ pub struct TlsOptions {
     pub insecure: bool,
     /// PEM file with certificate authorities that replace the public ones.
     pub ca_file: Option<PathBuf>,
-}
-
-/// Simulates network partitions: requests to unreachable servers hang until their timeout.
-#[derive(Clone, derive_more::Debug)]
-#[debug("Reachability(…)")]
-pub struct Reachability(Arc<dyn Fn(&Endpoint) -> bool + Send + Sync>);
-
-impl Reachability {
-    /// Calls `is_reachable` repeatedly, also during a request.
-    pub fn new(is_reachable: impl Fn(&Endpoint) -> bool + Send + Sync + 'static) -> Self {
-        Self(Arc::new(is_reachable))
-    }
-
-    /// Returns whether a server can be reached now.
-    pub fn is_reachable(&self, endpoint: &Endpoint) -> bool {
-        (self.0)(endpoint)
-    }
 }
 
 /// First byte of a TLS alert, the response of a TLS server to plain HTTP.

@@ -48,7 +48,6 @@ impl PollingTransport {
         let output = std::mem::take(&mut self.output);
         let mut rest = &output[..];
         while !rest.is_empty() {
-            check_reachable(HttpPhase::Write)?;
             // a slow reader never makes a single write time out
             current_request::remaining(HttpPhase::Write).map_err(to_ureq_error)?;
             match self.socket.write(rest) {
@@ -91,12 +90,9 @@ impl Transport for PollingTransport {
         loop {
             // a slow sender never makes a single read time out
             current_request::remaining(HttpPhase::Read).map_err(to_ureq_error)?;
-            check_reachable(HttpPhase::Read)?;
             let buffer = self.buffers.input_append_buf();
             match self.socket.read(buffer) {
                 Ok(amount) => {
-                    // input that crossed a new partition is lost
-                    check_reachable(HttpPhase::Read)?;
                     if let Some(first) = buffer[..amount].first() {
                         current_request::record_first_byte(*first);
                     }
@@ -110,19 +106,7 @@ impl Transport for PollingTransport {
 
     /// ureq calls this twice per request: right after use, when there is nothing to check, and before reuse.
     fn is_open(&mut self) -> bool {
-        if std::mem::take(&mut self.used) {
-            return true;
-        }
-        !current_request::is_partitioned() && self.is_idle()
-    }
-}
-
-/// Simulates a partition: the connection is silent until the timeout, or until the server can be reached again and
-/// resets the unknown connection.
-fn check_reachable(phase: HttpPhase) -> UreqResult<()> {
-    match current_request::wait_until_reachable(phase).map_err(to_ureq_error)? {
-        true => Err(broken(phase, ErrorKind::ConnectionReset.into())),
-        false => Ok(()),
+        std::mem::take(&mut self.used) || self.is_idle()
     }
 }
 

@@ -33,6 +33,7 @@ impl Agent {
                 return Err(ApiError::LeadershipLost);
             }
             tokio::select! {
+                biased;
                 _ = progress.changed() => deadline = Instant::now() + self.config.commit_timeout,
                 _ = role.changed() => {}
                 () = tokio::time::sleep_until(deadline) => return Err(ApiError::CommitTimeout),

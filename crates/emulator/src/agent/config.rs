@@ -6,7 +6,6 @@ use std::time::Duration;
 use serde_json::{Value as Json, json};
 
 use super::{CompactionRule, PoolMembers, Storage, pool_json};
-use crate::partition::Link;
 use crate::web::{JwtSecrets, LogControl, ServerCertificate, ServerLimits};
 
 /// Configuration of an agent. The defaults are those of `arangod`; id, endpoint and pool are required.
@@ -45,8 +44,6 @@ pub struct AgentConfig {
     pub authentication: Option<JwtSecrets>,
     /// Enables TLS, which clients have to use then.
     pub certificate: Option<ServerCertificate>,
-    /// Network link to the other agents.
-    pub link: Link,
 }
 
 /// Configuration of the supervision; the config endpoint can change it.
@@ -108,7 +105,6 @@ impl AgentConfig {
             log: LogControl::default(),
             authentication: None,
             certificate: None,
-            link: Link::default(),
         }
     }
 

@@ -78,6 +78,7 @@ pub(super) async fn track_role(agent: Arc<Agent>) {
             });
         }
         tokio::select! {
+            biased;
             changed = metrics.changed() => if changed.is_err() {
                 agent.set_role(RaftRole::Leaderless);
                 return;

@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 use axum::body::{self, Body};
 use axum::http::request::Parts;
@@ -14,12 +15,13 @@ use serde_json::{Value as Json, json};
 use tokio::net::TcpListener;
 
 use super::AgentConfig;
+use crate::environment;
+use crate::lock;
 use crate::tasks::BackgroundTasks;
 use crate::web::listener;
 use crate::web::peer_client::{PeerClient, PeerError};
 use crate::web::response;
 use crate::web::{ApiError, ApiResult, ListenerConfig, ServerLimits, auth, to_url};
-use crate::{Link, lock};
 
 const GOSSIP_ROUTE: &str = "/_api/agency_priv/gossip";
 /// Time between two rounds of requests.
@@ -117,11 +119,12 @@ pub async fn discover(
     let own = |value: String| BTreeMap::from([(config.id.clone(), value)]);
     let known = DiscoveredPool {
         members: own(config.endpoint.clone()),
-        incarnations: own(uuid::Uuid::new_v4().to_string()),
+        incarnations: own(environment::uuid().to_string()),
         is_in_use: false,
     };
     let state = Arc::new(GossipState { config: config.clone(), known: Mutex::new(known) });
     tokio::select! {
+        biased;
         found = find_agents(&state, peers, size) => found?,
         never = serve(listener, &state) => match never {},
     }
@@ -136,7 +139,7 @@ pub async fn discover(
 
 /// Announces this agent's endpoint to the others until each of them knows it.
 pub async fn announce_endpoint(config: AgentConfig, peers: Vec<String>) {
-    let client = PeerClient::new(config.authentication.as_ref(), config.link.clone());
+    let client = PeerClient::new(config.authentication.as_ref());
     let mut urls = urls_of_others(&config, config.pool.iter().map(|(_, at)| at).chain(&peers));
     let pool = BTreeMap::from([(config.id.clone(), config.endpoint.clone())]);
     let message = json!({ "id": config.id, "endpoint": config.endpoint, "pool": pool });
@@ -173,7 +176,7 @@ async fn find_agents(
     peers: &[String],
     size: usize,
 ) -> Result<(), GossipError> {
-    let client = PeerClient::new(state.config.authentication.as_ref(), Link::default());
+    let client = PeerClient::new(state.config.authentication.as_ref());
     let mut report_at = Instant::now() + FIRST_REPORT_DELAY;
     while lock(&state.known).members.len() < size {
         let message = state.message();

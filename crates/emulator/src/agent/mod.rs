@@ -17,11 +17,10 @@ mod supervision_handle;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 use serde_json::json;
 use store::Store;
-use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 
 use super::lock;
@@ -29,7 +28,8 @@ use super::tasks::BackgroundTasks;
 use super::web::async_jobs::AsyncJobs;
 use super::web::peer_client::PeerClient;
 use super::web::statistics::ServerStatistics;
-use super::web::{ListenerConfig, listener};
+use super::web::{Listener, ListenerConfig, listener};
+use crate::environment;
 use crate::tasks::run_blocking;
 use agencysh_agency::{LogEntry, Value};
 use commit::PendingPolls;
@@ -54,8 +54,8 @@ pub use election::RaftRole;
 pub use gossip::{DiscoveredPool, GossipError, announce_endpoint, discover};
 pub use pool::{Pool, PoolMembers, PoolState};
 pub use raft::committed_state::CompactionRule;
-pub use raft::disk::{DataDirectoryError, agent_id};
-pub(crate) use raft::disk::{agent_id_or_create, new_agent_id};
+pub(crate) use raft::disk::agent_id_or_create;
+pub use raft::disk::{DataDirectoryError, agent_id, new_agent_id};
 pub use raft::storage::Storage;
 pub(crate) use supervision_handle::{Leadership, LeadershipLost, SupervisionHandle};
 
@@ -213,7 +213,7 @@ impl Agent {
 
 /// Unix time in milliseconds.
 fn now_millis() -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH);
+    let since = environment::system_now().duration_since(UNIX_EPOCH);
     i64::try_from(since.unwrap_or_default().as_millis()).unwrap_or(i64::MAX)
 }
 
@@ -230,8 +230,14 @@ pub struct AgentGuard {
 ///
 /// # Errors
 /// Invalid timeouts, a data directory that cannot be used or has another pool, or an openraft error.
-pub async fn start(listener: TcpListener, config: AgentConfig) -> Result<AgentGuard, AgentError> {
-    let address = listener.local_addr().map_err(AgentError::Listener)?;
+pub async fn start(
+    listener: impl Into<Listener>,
+    config: AgentConfig,
+) -> Result<AgentGuard, AgentError> {
+    let listener = listener.into();
+    let url = listener
+        .url(&config.endpoint, config.certificate.is_some())
+        .map_err(AgentError::Listener)?;
     let raft_config = config.raft_config().validate();
     let raft_config = raft_config.map_err(|e| AgentError::Timeouts(Box::new(e)))?;
     let peers = Arc::new(PeerContacts::default());
@@ -267,7 +273,7 @@ pub async fn start(listener: TcpListener, config: AgentConfig) -> Result<AgentGu
         machine,
         peers,
         rejoin: Rejoin::new(config.rejoins),
-        peer_client: PeerClient::new(config.authentication.as_ref(), config.link.clone()),
+        peer_client: PeerClient::new(config.authentication.as_ref()),
         role: watch::Sender::new(RaftRole::Leaderless),
         resigned_term: watch::Sender::new(None),
         spearhead: Mutex::default(),
@@ -295,17 +301,17 @@ pub async fn start(listener: TcpListener, config: AgentConfig) -> Result<AgentGu
     agent.tasks.spawn(proposer::run(agent.raft.clone(), proposed));
     agent.tasks.spawn(compaction::run(agent.raft.clone(), agent.machine.clone()));
     agent.tasks.spawn(initialize_agency(agent.clone()));
-    let scheme = if agent.config.certificate.is_some() { "https" } else { "http" };
-    Ok(AgentGuard { agent, url: format!("{scheme}://{address}") })
+    Ok(AgentGuard { agent, url })
 }
 
-/// Opens the storage on a blocking thread.
+/// Opens the storage; a directory on a blocking thread.
 async fn open_storage(config: &AgentConfig) -> Result<OpenedStorage, AgentError> {
-    let config = config.clone();
-    let task = run_blocking(move || {
-        config.storage.open(&config.id, config.compaction, config.wait_for_sync)
-    });
-    Ok(task.await.map_err(|error| AgentError::Raft(Box::new(error)))??)
+    let (is_directory, config) = (matches!(config.storage, Storage::Disk(_)), config.clone());
+    let open = move || config.storage.open(&config.id, config.compaction, config.wait_for_sync);
+    if !is_directory {
+        return Ok(open()?);
+    }
+    Ok(run_blocking(open).await.map_err(|error| AgentError::Raft(Box::new(error)))??)
 }
 
 /// Closes the storage and releases the data directory.
@@ -396,7 +402,7 @@ impl AgentGuard {
     }
 
     /// Starts the shutdown, which [`Self::shutdown`] waits for.
-    pub(super) fn begin_shutdown(&self) {
+    fn begin_shutdown(&self) {
         self.agent.tasks.shutdown.cancel();
     }
 

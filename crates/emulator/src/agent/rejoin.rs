@@ -4,7 +4,8 @@
 //! entries. Until it has everything that is committed, it is no candidate, and votes only for the newest log of all agents.
 
 use std::sync::Mutex;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 use axum::http::Method;
 use openraft::error::RaftError;

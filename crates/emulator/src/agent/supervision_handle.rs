@@ -109,6 +109,7 @@ impl Leadership {
     ) -> RoundResult {
         let mut role = self.agent.role.subscribe();
         tokio::select! {
+            biased;
             _ = role.wait_for(|role| role.leader_term() != Some(self.term)) => Err(LeadershipLost),
             changed = commits.changed() => changed.map_err(|_| LeadershipLost),
             () = self.agent.tasks.shutdown.cancelled() => Err(LeadershipLost),

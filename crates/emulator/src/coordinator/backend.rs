@@ -67,26 +67,22 @@ impl CoordinatorBackend for Member {
 
     fn commit_index(&self) -> BoxFuture<'_, ApiResult<u64>> {
         Box::pin(async move {
-            let config =
-                self.agency.with_client(|client| client.probe(COMMIT_INDEX_TIMEOUT).config(None));
-            let config = config.await.map_err(|error| unavailable(&error))?;
+            let config = self.agency.client.with_timeout(COMMIT_INDEX_TIMEOUT).config().await;
+            let config = config.map_err(|error| unavailable(&error))?;
             Ok(config["commitIndex"].as_u64().unwrap_or_default())
         })
     }
 
     fn agency_state(&self) -> BoxFuture<'_, ApiResult<Json>> {
-        Box::pin(async move {
-            self.agency
-                .with_client(|client| client.state(None))
-                .await
-                .map_err(|error| unavailable(&error))
-        })
+        Box::pin(
+            async move { self.agency.client.state().await.map_err(|error| unavailable(&error)) },
+        )
     }
 
     fn heartbeats(&self) -> BoxFuture<'_, ApiResult<Json>> {
         Box::pin(async move {
-            let read = self.agency.with_client(|client| client.transient(&[json!([HEARTBEATS])]));
-            let trees = read.await.map_err(|error| unavailable(&error))?;
+            let trees = self.agency.client.transient(&[json!([HEARTBEATS])]).await;
+            let trees = trees.map_err(|error| unavailable(&error))?;
             Ok(trees.first().and_then(|tree| tree.pointer(HEARTBEATS)).cloned().unwrap_or_default())
         })
     }

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s2_coordinators_and_scripts_never_get_the_same_number() {
         let cluster = TestCluster::bootstrapped();
         let (one, other) = (cluster.coordinator("CRDN-1"), cluster.coordinator("CRDN-2"));
@@ -86,7 +86,7 @@ mod tests {
         assert!(other.unique_id().await.unwrap() > (1 << 40) + 1);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s2_a_stale_view_reserves_no_id_twice() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -100,7 +100,7 @@ mod tests {
         assert_eq!(id.unwrap(), 501);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c7_2_no_number_is_made_up_where_the_count_is_unreadable() {
         for garbage in [
             json!("x"),

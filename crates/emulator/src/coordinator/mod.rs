@@ -40,10 +40,11 @@ use tokio::task::JoinSet;
 use super::member::{AgencyView, MemberTiming};
 use super::web::routes::Segments;
 use super::web::{ApiError, ApiRequest, ApiResult, Routes};
+use crate::environment;
 use agencysh_client::{JwtSecret, Outcome};
 use agencysh_model::{ServerId, Transaction, Tree};
 use backend::{CommitIndexReader, CoordinatorBackend, PeerResponse};
-pub(crate) use bootstrap::{
+pub use bootstrap::{
     BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor,
 };
 use http_json::{not_found, request_timeout};
@@ -203,7 +204,7 @@ impl Coordinator {
         for (id, endpoint) in servers {
             let (backend, target) = (Arc::clone(&self.backend), target.to_owned());
             let timeout = self.timing.probe_timeout;
-            probes.spawn(async move {
+            environment::spawn_in(&mut probes, async move {
                 let response = backend.send(&endpoint, &Method::GET, &target, None, timeout).await;
                 (id, endpoint, response)
             });

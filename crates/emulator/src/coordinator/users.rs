@@ -12,6 +12,7 @@ use sha2::{Digest, Sha256};
 
 use super::http_json::{self, JsonBody, bad_request, object, success};
 use super::{Coordinator, unknown_path};
+use crate::environment;
 use crate::member::AgencyView;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, UserDirectory, response};
 use agencysh_client::auth::sign_session;
@@ -59,7 +60,7 @@ fn password_hash(salt: &str, password: &str) -> String {
 
 impl User {
     fn new(name: &str) -> Self {
-        let salt = uuid::Uuid::new_v4().to_string();
+        let salt = environment::uuid().to_string();
         let hash = password_hash(&salt, "");
         let (extra, databases) = (json!({}), BTreeMap::new());
         Self { user: name.to_owned(), active: true, extra, salt, hash, databases }
@@ -398,7 +399,7 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::{TestCluster, parse_request};
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_new_cluster_has_root_and_others_are_added_and_removed() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -434,7 +435,7 @@ mod tests {
         assert_eq!(all["result"], json!([{"user": "root", "active": true, "extra": {}}]));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn users_do_only_what_their_access_levels_allow() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");

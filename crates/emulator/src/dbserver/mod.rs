@@ -23,7 +23,7 @@ use engine::{LogEngine, LogEngineHandle};
 #[cfg(test)]
 mod tests;
 
-pub(crate) use store::{LogStore, StoreError};
+pub(crate) use store::{LogDisk, LogStore, StoreError};
 
 pub(crate) struct DbServer {
     member: Arc<Member>,
@@ -54,11 +54,8 @@ impl DbServer {
         })
     }
 
-    /// Handles an authorized request. Requests to a suspended server wait.
+    /// Handles an authorized request.
     pub(crate) async fn respond(self: &Arc<Self>, request: ApiRequest) -> ApiResult {
-        self.member.suspension.wait_resumed().await;
-        let response = api::ROUTES.respond(Arc::clone(self), Segments::Raw, request).await;
-        self.member.suspension.wait_resumed().await;
-        response
+        api::ROUTES.respond(Arc::clone(self), Segments::Raw, request).await
     }
 }

@@ -1,19 +1,16 @@
 //! Access of a member to the agency: batched writes, and a connection that retries until the agency responds.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
-use tokio::sync::oneshot::error::RecvError;
-use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot};
 
-use super::suspend::Suspension;
-use super::{MemberConfig, MemberError, Result};
-use crate::tasks::boxed;
-use agencysh_client::detached::spawn_detached;
-use agencysh_client::http::{Endpoint, TlsOptions};
+use super::{MemberConfig, MemberError, PeerClient, Result};
+use crate::environment;
+use agencysh_client::http::Endpoint;
 use agencysh_client::{
-    AgencyClient, ClientAuth, ClientError, ClientOptions, Deadline, Outcome,
-    Transaction as ClientTransaction,
+    AsyncAgencyClient, ClientError, ClientOptions, Outcome, Transaction as ClientTransaction,
 };
 use agencysh_model::{Transaction, Tree};
 
@@ -30,6 +27,12 @@ pub(crate) enum AgencyError {
     ShuttingDown,
 }
 
+impl From<ClientError> for AgencyError {
+    fn from(error: ClientError) -> Self {
+        Self::Client(Arc::new(error))
+    }
+}
+
 type WriteResult = Result<Outcome, AgencyError>;
 
 struct Write {
@@ -40,18 +43,17 @@ struct Write {
 /// Client for the agency that batches concurrent writes into one request; clones share the queue.
 #[derive(Clone, Debug)]
 pub(crate) struct MemberAgency {
-    pub(super) client: AgencyClient,
+    /// For everything but writes.
+    pub(crate) client: AsyncAgencyClient,
     writes: mpsc::UnboundedSender<Write>,
-    /// Admits one blocking call at a time.
-    calls: Arc<Semaphore>,
 }
 
 impl MemberAgency {
-    /// Starts to send writes; they wait while the member is suspended.
-    pub(crate) fn start(client: AgencyClient, suspension: Suspension) -> Self {
+    /// Starts to send writes.
+    pub(crate) fn start(client: AsyncAgencyClient) -> Self {
         let (writes, queue) = mpsc::unbounded_channel();
-        tokio::spawn(boxed(write_all(client.clone(), queue, suspension)));
-        Self { client, writes, calls: Arc::new(Semaphore::new(1)) }
+        environment::spawn(write_all(client.clone(), queue));
+        Self { client, writes }
     }
 
     /// Runs a transaction.
@@ -61,68 +63,44 @@ impl MemberAgency {
         self.writes.send(Write { transaction, result }).map_err(|_| AgencyError::ShuttingDown)?;
         receiver.await.unwrap_or(Err(AgencyError::ShuttingDown))
     }
-
-    /// Runs a blocking call of the client.
-    pub(crate) async fn with_client<T: Send + 'static>(
-        &self,
-        call: impl FnOnce(&AgencyClient) -> Result<T, ClientError> + Send + 'static,
-    ) -> Result<T, AgencyError> {
-        let client = self.client.clone();
-        let permit = self.calls.clone().acquire_owned().await;
-        let call = move || {
-            let _permit = permit;
-            call(&client)
-        };
-        match run_on_own_thread(call).await {
-            Ok(outcome) => outcome.map_err(|error| AgencyError::Client(Arc::new(error))),
-            Err(_) => Err(AgencyError::ShuttingDown),
-        }
-    }
 }
 
 /// Sends queued transactions in batches, one request at a time.
-async fn write_all(
-    client: AgencyClient,
-    mut queue: mpsc::UnboundedReceiver<Write>,
-    suspension: Suspension,
-) {
+async fn write_all(client: AsyncAgencyClient, mut queue: mpsc::UnboundedReceiver<Write>) {
     let mut batch = Vec::new();
     while queue.recv_many(&mut batch, MAX_TRANSACTIONS_PER_REQUEST).await > 0 {
-        suspension.wait_resumed().await;
         let (transactions, senders): (Vec<_>, Vec<_>) =
             batch.drain(..).map(|write| (write.transaction, write.result)).unzip();
-        let client = client.clone();
-        let outcomes = run_on_own_thread(move || write_batch(&client, transactions)).await;
-        for (sender, outcome) in senders.into_iter().zip(outcomes.into_iter().flatten()) {
+        for (sender, outcome) in senders.into_iter().zip(write_batch(&client, &transactions).await)
+        {
             // the caller may have given up
             let _ = sender.send(outcome);
         }
     }
 }
 
-fn write_batch(client: &AgencyClient, transactions: Vec<ClientTransaction>) -> Vec<WriteResult> {
-    match client.write(&transactions) {
+async fn write_batch(
+    client: &AsyncAgencyClient,
+    transactions: &[ClientTransaction],
+) -> Vec<WriteResult> {
+    match client.write(transactions).await {
         Ok(outcome) => (0..transactions.len()).map(|at| Ok(outcome.outcome(at))).collect(),
         // one invalid transaction must not fail the whole batch
         Err(ClientError::Rejected { .. }) if transactions.len() > 1 => {
-            transactions.into_iter().flat_map(|one| write_batch(client, vec![one])).collect()
+            let mut results = Vec::new();
+            for single in transactions.chunks(1) {
+                results.push(
+                    client
+                        .write(single)
+                        .await
+                        .map(|outcome| outcome.outcome(0))
+                        .map_err(Into::into),
+                );
+            }
+            results
         }
-        Err(error) => {
-            let error = Arc::new(error);
-            transactions.iter().map(|_| Err(AgencyError::Client(Arc::clone(&error)))).collect()
-        }
+        Err(error) => vec![Err(error.into()); transactions.len()],
     }
-}
-
-/// Runs a blocking call on its own thread. Not on tokio's blocking threads: long polls would occupy them, and
-/// a runtime waits for their end. Fails if the call panics.
-pub(super) async fn run_on_own_thread<T: Send + 'static>(
-    call: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, RecvError> {
-    let (sender, outcome) = oneshot::channel();
-    // without a thread, the sender is dropped
-    let _ = spawn_detached("agency-request", move || drop(sender.send(call())));
-    outcome.await
 }
 
 /// Timeout of one operation, including retries.
@@ -132,7 +110,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(200);
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Waits for an agent that responds, and takes the endpoints of the others from it.
-pub(super) async fn connect(config: &MemberConfig, deadline: &Deadline) -> Result<AgencyClient> {
+pub(crate) async fn connect(config: &MemberConfig) -> Result<AsyncAgencyClient> {
     let endpoints = config.agency.iter().map(|text| {
         Endpoint::parse(text)
             .map_err(|source| MemberError::AgencyEndpoint { endpoint: text.clone(), source })
@@ -141,35 +119,25 @@ pub(super) async fn connect(config: &MemberConfig, deadline: &Deadline) -> Resul
     if endpoints.is_empty() {
         return Err(MemberError::NoAgency);
     }
-    let first = client(config, endpoints.clone(), deadline)?;
+
+    let transport = Arc::new(PeerClient::new(config.authentication.as_ref()));
+    let client = |endpoints| {
+        let options =
+            ClientOptions { endpoints, timeout: OPERATION_TIMEOUT, ..ClientOptions::default() };
+        AsyncAgencyClient::new(options, transport.clone())
+            .map_err(|error| MemberError::Rejected(Arc::new(error)))
+    };
+
+    let first = client(endpoints.clone())?;
     let mut backoff = ErrorBackoff::new(&config.agency.join(", "));
     let agents = loop {
-        let client = first.clone();
-        match run_on_own_thread(move || client.agents()).await {
-            Ok(Ok(agents)) => break agents,
-            Ok(Err(error)) => backoff.wait(AgencyError::Client(Arc::new(error))).await?,
-            Err(_) => return Err(MemberError::ShuttingDown),
+        match first.agents().await {
+            Ok(agents) => break agents,
+            Err(error) => backoff.wait(error.into()).await?,
         }
     };
     endpoints.extend(agents.iter().filter_map(|agent| Endpoint::parse(&agent.endpoint).ok()));
-    client(config, endpoints, deadline)
-}
-
-fn client(
-    config: &MemberConfig,
-    endpoints: Vec<Endpoint>,
-    deadline: &Deadline,
-) -> Result<AgencyClient> {
-    let auth = match &config.authentication {
-        Some(authentication) => ClientAuth::Signed(authentication.own_tokens()),
-        None => ClientAuth::None,
-    };
-    // like arangod, servers of a cluster do not verify each other's certificates
-    let tls = TlsOptions { insecure: true, ca_file: None };
-    let (timeout, reachability) = (OPERATION_TIMEOUT, config.link.reachability());
-    let defaults = ClientOptions::default();
-    let options = ClientOptions { endpoints, auth, timeout, tls, reachability, ..defaults };
-    AgencyClient::new(options, deadline.clone()).map_err(|e| MemberError::Rejected(Arc::new(e)))
+    client(endpoints)
 }
 
 /// Waits after transient errors, and logs a warning now and then.
@@ -189,13 +157,10 @@ impl ErrorBackoff {
             AgencyError::Client(error) => error,
             AgencyError::ShuttingDown => return Err(MemberError::ShuttingDown),
         };
-        match &*error {
-            ClientError::Stopped(_) => return Err(MemberError::ShuttingDown),
-            ClientError::Unauthorized { .. } | ClientError::Token(_) => {
-                return Err(MemberError::Rejected(error));
-            }
-            _ => {}
+        if matches!(*error, ClientError::Unauthorized { .. }) {
+            return Err(MemberError::Rejected(error));
         }
+
         if self.last_warning.is_none_or(|at| at.elapsed() > WARNING_INTERVAL) {
             self.last_warning = Some(Instant::now());
             let error: &dyn std::error::Error = &*error;
@@ -243,13 +208,9 @@ impl<'a> RetryingAgency<'a> {
     /// Reads these paths.
     pub(super) async fn read<const N: usize>(&mut self, paths: [String; N]) -> Result<Tree> {
         loop {
-            let requested = paths.clone();
-            let read = self
-                .agency
-                .with_client(move |client| client.read(&requested.each_ref().map(String::as_str)));
-            match read.await {
+            match self.agency.client.read(&paths.each_ref().map(String::as_str)).await {
                 Ok(tree) => return Ok(Tree::from(tree)),
-                Err(error) => self.backoff.wait(error).await?,
+                Err(error) => self.backoff.wait(error.into()).await?,
             }
         }
     }

@@ -1,11 +1,10 @@
 //! Configuration and roles of cluster members.
 
-use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
 use crate::ARANGODB_VERSION;
-use crate::partition::Link;
+use crate::agent::Storage;
 use crate::web::{JwtSecrets, LogControl, ServerCertificate, ServerLimits};
 
 /// Configuration of a member.
@@ -19,8 +18,8 @@ pub struct MemberConfig {
     pub advertised_endpoint: String,
     /// Endpoints of agents; one is enough, as it reports the others.
     pub agency: Vec<String>,
-    /// Data directory; without it nothing is persisted.
-    pub directory: Option<PathBuf>,
+    /// Storage of the server's id and of its replicated logs.
+    pub storage: Storage,
     /// Checks the tokens of requests and signs own ones; `None` accepts all requests.
     pub authentication: Option<JwtSecrets>,
     /// TLS certificate; without it the member speaks plain HTTP.
@@ -36,8 +35,6 @@ pub struct MemberConfig {
     pub system_replication_factor: Option<usize>,
     /// Delays and timeouts.
     pub timing: MemberTiming,
-    /// Network link to agents and other members.
-    pub link: Link,
 }
 
 /// Delays and timeouts of a member; some apply to DB-servers only, others to coordinators.
@@ -85,7 +82,7 @@ impl MemberConfig {
             endpoint: endpoint.into(),
             advertised_endpoint: String::new(),
             agency,
-            directory: None,
+            storage: Storage::Memory,
             authentication: None,
             certificate: None,
             limits: ServerLimits::default(),
@@ -93,7 +90,6 @@ impl MemberConfig {
             version: ARANGODB_VERSION.to_owned(),
             system_replication_factor: None,
             timing: MemberTiming::default(),
-            link: Link::default(),
         }
     }
 }
@@ -121,7 +117,7 @@ impl MemberRole {
     }
 
     /// Key below `Plan` and `Current`.
-    pub(crate) fn agency_list_key(self) -> &'static str {
+    pub fn agency_list_key(self) -> &'static str {
         self.select("DBServers", "Coordinators")
     }
 
@@ -136,7 +132,7 @@ impl MemberRole {
     }
 
     /// Name in HTTP APIs and command-line options.
-    pub(crate) fn api_name(self) -> &'static str {
+    pub fn api_name(self) -> &'static str {
         self.select("PRIMARY", "COORDINATOR")
     }
 

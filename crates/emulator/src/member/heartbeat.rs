@@ -7,9 +7,9 @@ use serde_json::{Value as Json, json};
 use tokio::sync::Mutex;
 use tokio::time::MissedTickBehavior;
 
-use super::agency::run_on_own_thread;
 use super::{Member, MemberRole};
-use agencysh_client::AgencyClient;
+use crate::environment;
+use agencysh_client::AsyncAgencyClient;
 use agencysh_model::paths::{CURRENT_VERSION, FOXXMASTER, reboot_id};
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Transaction, Tree};
@@ -32,22 +32,20 @@ fn heartbeat(role: MemberRole, status: &str, now: SystemTime) -> Json {
 
 /// Sends heartbeats, one at a time.
 pub(super) struct Heartbeats {
-    client: Arc<Mutex<AgencyClient>>,
+    client: Mutex<AsyncAgencyClient>,
 }
 
 impl Heartbeats {
-    pub(super) fn new(client: &AgencyClient) -> Self {
-        let client = client.with_deadline(client.deadline().clone());
-        Self { client: Arc::new(Mutex::new(client.with_timeout(HEARTBEAT_TIMEOUT))) }
+    pub(super) fn new(client: &AsyncAgencyClient) -> Self {
+        Self { client: Mutex::new(client.with_timeout(HEARTBEAT_TIMEOUT)) }
     }
 
     /// Sends a heartbeat; a lost one is only logged.
     pub(super) async fn send(&self, member: &Member, status: &str) {
         let path = format!("/arango/Sync/ServerStates/{}", member.id);
-        let beat = heartbeat(member.role, status, SystemTime::now());
+        let beat = heartbeat(member.role, status, environment::system_now());
         let items = vec![json!([{ path: { "op": "set", "new": beat } }])];
-        let client = self.client.clone().lock_owned().await;
-        if let Ok(Err(error)) = run_on_own_thread(move || client.transient(&items)).await {
+        if let Err(error) = self.client.lock().await.transient(&items).await {
             let error: &dyn std::error::Error = &error;
             tracing::debug!(error, "heartbeat failed");
         }
@@ -59,7 +57,6 @@ impl Heartbeats {
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             ticks.tick().await;
-            member.suspension.wait_resumed().await;
             self.send(&member, STATUS_SERVING).await;
         }
     }
@@ -77,7 +74,6 @@ pub(super) async fn watch_tree(member: Arc<Member>) {
         if member.role == MemberRole::Coordinator
             && let Some(claim) = foxxmaster_claim(&tree, &member.id)
         {
-            member.suspension.wait_resumed().await;
             // another coordinator may win, which the tree then shows
             if let Err(error) = member.agency.write(claim).await {
                 tracing::debug!(%error, "claiming the Foxxmaster role failed");

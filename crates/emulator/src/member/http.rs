@@ -12,7 +12,7 @@ use url::form_urlencoded;
 
 use super::heartbeat::Heartbeats;
 use super::service::MemberService;
-use super::{Member, MemberConfig, MemberError, MemberRole, Suspension};
+use super::{Member, MemberConfig, MemberError, MemberRole};
 use crate::tasks::BackgroundTasks;
 use crate::web::async_jobs::{self, AsyncJobs, Next};
 use crate::web::peer_client::PeerRequest;
@@ -20,7 +20,7 @@ use crate::web::routes::Segments;
 use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::ServerStatistics;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, cors, response, service};
-use agencysh_client::{Deadline, Outcome};
+use agencysh_client::Outcome;
 use agencysh_model::{ServerId, Transaction};
 
 /// Timeout of requests that are forwarded to another server.
@@ -68,15 +68,12 @@ pub(super) struct RunningMember {
     id: ServerId,
     pub(super) config: MemberConfig,
     pub(super) started: watch::Sender<StartResult>,
-    pub(super) suspension: Suspension,
     /// Set after the registration.
     pub(super) registered: OnceLock<RegisteredMember>,
     /// Set when a client requests a shutdown.
     pub(super) shutdown_requested: watch::Sender<Option<ShutdownMode>>,
     pub(super) jobs: Arc<AsyncJobs>,
     pub(super) statistics: Arc<ServerStatistics>,
-    /// Ends all requests to the agency.
-    pub(super) deadline: Deadline,
     pub(super) tasks: BackgroundTasks,
 }
 
@@ -91,8 +88,6 @@ impl RunningMember {
             statistics: Arc::default(),
             id,
             config,
-            suspension: Suspension::default(),
-            deadline: Deadline::default(),
             tasks,
         }
     }
@@ -244,32 +239,15 @@ impl Server for RunningMember {
 
 /// Handles a request to `member`.
 pub(super) async fn respond(member: Arc<RunningMember>, request: Request<Body>) -> Response {
-    cors::allow_origin(request, |request| respond_when_resumed(member, request)).await
-}
-
-/// Holds back requests and responses while the member is suspended, as with a stopped process. The number of waiting
-/// requests is limited, as it is by the listen queue of such a process.
-async fn respond_when_resumed(member: Arc<RunningMember>, request: Request<Body>) -> Response {
-    let (suspension, jobs) = (member.suspension.clone(), Arc::clone(&member.jobs));
-    if suspension.wait_resumed_queued().await.is_err() {
-        let mut response = response::encode_json(Err(ApiError::TooManyClients));
-        response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-        return response;
-    }
+    let jobs = Arc::clone(&member.jobs);
     let next: Next = Box::new(|request| Box::pin(respond_authenticated(member, request)));
-    let response = async_jobs::authenticate_and_run(jobs, request, next).await;
-    suspension.wait_resumed().await;
-    response
+    cors::allow_origin(request, |request| async_jobs::authenticate_and_run(jobs, request, next))
+        .await
 }
 
-/// Async jobs run after their request has been answered, so they have to wait for a suspended member themselves.
 async fn respond_authenticated(member: Arc<RunningMember>, request: Request<Body>) -> Response {
-    member.suspension.wait_resumed().await;
     let max_body_bytes = member.config.limits.max_body_bytes;
-    let handle = |request| Arc::clone(&member).handle(request);
-    let response = service::respond(request, max_body_bytes, handle).await;
-    member.suspension.wait_resumed().await;
-    response
+    service::respond(request, max_body_bytes, |request| member.handle(request)).await
 }
 
 fn is_read_only(member: &Member) -> bool {

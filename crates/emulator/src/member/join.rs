@@ -1,10 +1,11 @@
 //! Joining a cluster: registration in the agency.
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use super::agency::RetryingAgency;
 use super::registration::{self, HostInfo, Identity, Registration};
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
+use crate::environment;
 use crate::initial_tree::{initial_tree, write_initial_tree};
 use agencysh_client::Outcome;
 use agencysh_model::Tree;
@@ -60,7 +61,7 @@ async fn register(
     identity: &Identity,
 ) -> Result<u64> {
     let id = &*identity.id;
-    let registration = Registration::new(config, HostInfo::read(), SystemTime::now());
+    let registration = Registration::new(config, HostInfo::read(), environment::system_now());
     let step = registration::register(id, &registration, identity.is_new);
     loop {
         match agency.write_once(&step).await? {

@@ -5,8 +5,7 @@
 //! * `http`: HTTP API, and the interface to the part that is specific to the role
 //! * `join`: joining the cluster; `registration`: server id, and the transactions for it
 //! * `heartbeat`: heartbeats and other background tasks
-//! * `agency`: connection to the agency, reads and batched writes
-//! * `suspend`: suspending a member of this process
+//! * `agency`: connection to the agency, reads and batched writes; `transport`: the requests of its client
 //! * `view`: local copy of the agency's tree
 
 mod agency;
@@ -18,20 +17,21 @@ mod join;
 mod registration;
 mod service;
 mod start;
-mod suspend;
 #[cfg(test)]
 mod tests;
+mod transport;
 mod view;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
 pub(crate) use crate::web::peer_client::{PeerClient, PeerError};
 pub(crate) use agency::MemberAgency;
+#[cfg(test)]
+pub(crate) use agency::connect;
 pub use config::{MemberConfig, MemberRole, MemberTiming, UnknownMemberRole};
 pub use error::MemberError;
 pub(crate) use http::ShutdownMode;
 pub(crate) use start::{MemberHandle, start};
-pub(crate) use suspend::Suspension;
 pub(crate) use view::AgencyView;
 
 use agencysh_model::ServerId;
@@ -44,8 +44,6 @@ type Result<T, E = MemberError> = std::result::Result<T, E>;
 pub(crate) struct Member {
     pub(crate) id: ServerId,
     pub(crate) role: MemberRole,
-    /// Awaited before each step that other servers could notice.
-    pub(crate) suspension: Suspension,
     /// Local copy of the agency's tree.
     pub(crate) view: AgencyView,
     pub(crate) agency: MemberAgency,

@@ -6,6 +6,8 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::SystemTime;
 
+use crate::agent::Storage;
+use crate::environment;
 use agencysh_client::proc_stat::physical_memory;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
@@ -139,6 +141,15 @@ pub(super) struct HostInfo {
 
 impl HostInfo {
     pub(super) fn read() -> Self {
+        // a seed is to give the same tree on every machine
+        if environment::is_simulated() {
+            return Self {
+                host: "simulated".to_owned(),
+                physical_memory: 8 << 30,
+                number_of_cores: 4,
+            };
+        }
+
         let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
         Self {
             host: name.trim().to_owned(),
@@ -163,11 +174,21 @@ pub(super) struct Identity {
 }
 
 impl Identity {
-    /// Reads the id from the data directory, or creates and persists one. Without a directory the id is always new.
-    pub(super) fn load(directory: Option<&Path>, role: MemberRole) -> Result<Self> {
-        let Some(directory) = directory else {
-            return Ok(Self { id: new_id(role), is_new: true, _lock: None });
+    /// Reads the id from the data directory, or creates and persists one. Without persistence the id is always new.
+    pub(super) fn load(storage: &Storage, role: MemberRole) -> Result<Self> {
+        let directory = match storage {
+            Storage::Memory => return Ok(Self { id: new_id(role), is_new: true, _lock: None }),
+            Storage::Emulated(disk) => {
+                let is_new = disk.member_id.get().is_none();
+                return Ok(Self {
+                    id: disk.member_id.get_or_init(|| new_id(role)).clone(),
+                    is_new,
+                    _lock: None,
+                });
+            }
+            Storage::Disk(directory) => directory.as_path(),
         };
+
         fs::create_dir_all(directory).map_err(failed("create", directory))?;
         let lock = DirectoryLock::acquire(directory, LOCK_FILE)?;
         if directory.join(AGENT_FILE).exists() {
@@ -192,7 +213,7 @@ impl Identity {
 }
 
 fn new_id(role: MemberRole) -> ServerId {
-    format!("{}-{}", role.id_prefix(), uuid::Uuid::new_v4()).into()
+    format!("{}-{}", role.id_prefix(), environment::uuid()).into()
 }
 
 fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> MemberError {
@@ -372,13 +393,13 @@ mod identity_tests {
     fn c2_1_an_id_is_made_once_and_kept_in_the_data_directory() {
         let directory = tempfile::tempdir().unwrap();
         let data = directory.path().join("a/b");
-        let first = Identity::load(Some(&data), MemberRole::DbServer).unwrap();
+        let first = Identity::load(&Storage::Disk(data.clone()), MemberRole::DbServer).unwrap();
         let uuid = first.id.strip_prefix("PRMR-").unwrap();
         assert_eq!(uuid::Uuid::parse_str(uuid).unwrap().to_string(), uuid);
         assert!(first.is_new);
         let id = first.id.clone();
         drop(first);
-        let again = Identity::load(Some(&data), MemberRole::DbServer).unwrap();
+        let again = Identity::load(&Storage::Disk(data.clone()), MemberRole::DbServer).unwrap();
         assert_eq!((again.id, again.is_new), (id, false));
     }
 
@@ -386,10 +407,13 @@ mod identity_tests {
     fn c2_1_the_prefix_of_an_id_determines_the_role() {
         let directory = tempfile::tempdir().unwrap();
         fs::write(directory.path().join(ID_FILE), "CRDN-ab12cd34\n").unwrap();
-        let identity = Identity::load(Some(directory.path()), MemberRole::Coordinator).unwrap();
+        let identity =
+            Identity::load(&Storage::Disk(directory.path().into()), MemberRole::Coordinator)
+                .unwrap();
         assert_eq!((&*identity.id, identity.is_new), ("CRDN-ab12cd34", false));
         drop(identity);
-        let other = Identity::load(Some(directory.path()), MemberRole::DbServer).unwrap_err();
+        let other = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::DbServer)
+            .unwrap_err();
         assert!(matches!(other, MemberError::RoleMismatch { .. }));
         assert!(other.to_string().contains("CRDN-ab12cd34"), "{other}");
     }
@@ -398,7 +422,8 @@ mod identity_tests {
     fn an_unusable_data_directory_is_rejected() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
-        let refused = || Identity::load(Some(path), MemberRole::DbServer).unwrap_err();
+        let refused =
+            || Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).unwrap_err();
         fs::write(path.join(AGENT_FILE), "{}").unwrap();
         assert!(matches!(refused(), MemberError::RoleMismatch { .. }));
         fs::remove_file(path.join(AGENT_FILE)).unwrap();
@@ -407,9 +432,9 @@ mod identity_tests {
             assert!(matches!(refused(), MemberError::InvalidId { .. }), "{invalid:?}");
         }
         fs::remove_file(path.join(ID_FILE)).unwrap();
-        let taken = Identity::load(Some(path), MemberRole::DbServer).unwrap();
+        let taken = Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).unwrap();
         assert!(matches!(refused(), MemberError::Lock(LockError::InUse { .. })));
         drop(taken);
-        assert!(Identity::load(Some(path), MemberRole::DbServer).is_ok());
+        assert!(Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).is_ok());
     }
 }

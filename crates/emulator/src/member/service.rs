@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
+use crate::agent::Storage;
 use crate::coordinator::Coordinator;
 use crate::dbserver::{DbServer, LogStore};
 use crate::web::{ApiError, ApiRequest, ApiResult, JwtSecrets};
@@ -19,10 +20,11 @@ impl MemberService {
     pub(super) fn new(member: &Arc<Member>, config: &MemberConfig) -> Result<Self> {
         match config.role {
             MemberRole::DbServer => {
-                let store = match &config.directory {
-                    Some(directory) => LogStore::on_disk(directory)
+                let store = match &config.storage {
+                    Storage::Disk(directory) => LogStore::on_disk(directory)
                         .map_err(|error| MemberError::Data(Box::new(error)))?,
-                    None => LogStore::default(),
+                    Storage::Emulated(disk) => LogStore::emulated(disk.logs.clone()),
+                    Storage::Memory => LogStore::default(),
                 };
                 Ok(Self::DbServer(DbServer::new(member.clone(), store, config.timing)))
             }

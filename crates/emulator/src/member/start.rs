@@ -3,8 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::net::TcpListener;
-
 use super::agency::{RetryingAgency, connect};
 use super::heartbeat::{self, Heartbeats};
 use super::http::{self, RegisteredMember, RunningMember, ShutdownMode};
@@ -12,11 +10,11 @@ use super::registration::Identity;
 use super::service::MemberService;
 use super::{
     AgencyView, Member, MemberAgency, MemberConfig, MemberError, MemberRole, PeerClient, Result,
-    Suspension, join, registration,
+    join, registration,
 };
-use crate::coordinator::{AgencyUsers, is_bootstrapped};
+use crate::coordinator::AgencyUsers;
 use crate::tasks::run_blocking;
-use crate::web::{ListenerConfig, listener};
+use crate::web::{Listener, ListenerConfig, listener};
 use agencysh_model::Transaction;
 use agencysh_model::paths::CURRENT_VERSION;
 
@@ -33,11 +31,12 @@ pub(crate) struct MemberHandle {
 }
 
 /// Starts a member on `listener`. It responds at once, and serves its API once it is registered in the agency.
-pub(crate) async fn start(listener: TcpListener, config: MemberConfig) -> Result<MemberHandle> {
-    let address = listener.local_addr().map_err(MemberError::Listener)?;
-    let scheme = if config.certificate.is_some() { "https" } else { "http" };
-    let (directory, own_role) = (config.directory.clone(), config.role);
-    let identity = run_blocking(move || Identity::load(directory.as_deref(), own_role)).await;
+pub(crate) async fn start(listener: Listener, config: MemberConfig) -> Result<MemberHandle> {
+    let url = listener
+        .url(&config.endpoint, config.certificate.is_some())
+        .map_err(MemberError::Listener)?;
+    let (storage, own_role) = (config.storage.clone(), config.role);
+    let identity = run_blocking(move || Identity::load(&storage, own_role)).await;
     let identity = Arc::new(identity.map_err(|_| MemberError::ShuttingDown)??);
     let running = Arc::new(RunningMember::new(identity.id.clone(), config));
     let shutdown = running.tasks.shutdown.clone();
@@ -57,7 +56,7 @@ pub(crate) async fn start(listener: TcpListener, config: MemberConfig) -> Result
             is_starting
         });
     });
-    Ok(MemberHandle { url: format!("{scheme}://{address}"), identity, running })
+    Ok(MemberHandle { url, identity, running })
 }
 
 fn listener_config(running: &Arc<RunningMember>) -> ListenerConfig {
@@ -72,21 +71,19 @@ fn listener_config(running: &Arc<RunningMember>) -> ListenerConfig {
 
 /// Connects to the agency, registers the member and starts its background tasks.
 async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<()> {
-    let RunningMember { config, suspension, deadline, tasks, .. } = running;
-    let client = connect(config, deadline).await?;
-    let agency = MemberAgency::start(client.clone(), suspension.clone());
+    let RunningMember { config, tasks, .. } = running;
+    let client = connect(config).await?;
+    let agency = MemberAgency::start(client.clone());
     let heartbeats = Arc::new(Heartbeats::new(&client));
     let member = Arc::new(Member {
         id: identity.id.clone(),
         role: config.role,
-        suspension: suspension.clone(),
         view: AgencyView::default(),
         agency,
-        peers: PeerClient::new(config.authentication.as_ref(), config.link.clone()),
+        peers: PeerClient::new(config.authentication.as_ref()),
         reboot_id: Default::default(),
     });
-    let (view, suspension) = (member.view.clone(), suspension.clone());
-    tasks.spawn_graceful(async move { view.poll_changes(client, suspension).await });
+    tasks.spawn(member.view.clone().poll_changes(client));
     let interval = join::join_cluster(&member, config, identity).await?;
     let service = MemberService::new(&member, config)?;
     let registered = RegisteredMember {
@@ -134,15 +131,6 @@ impl MemberHandle {
         }
     }
 
-    /// Returns once the member sees that the cluster is bootstrapped; `None` if the member is not registered.
-    pub(crate) fn wait_bootstrapped(&self) -> Option<impl Future<Output = ()> + Send + use<>> {
-        let view = self.running.registered.get()?.member.view.clone();
-        Some(async move {
-            // cannot fail: the view holds the sender
-            let _ = view.changes().wait_for(|_| is_bootstrapped(&view.tree())).await;
-        })
-    }
-
     /// Returns the error when the member cannot start or continue.
     pub(crate) fn failed(&self) -> impl Future<Output = Arc<MemberError>> + Send + use<> {
         let mut started = self.running.started.subscribe();
@@ -164,15 +152,9 @@ impl MemberHandle {
         async move { requested.wait_for(Option::is_some).await.ok().and_then(|mode| *mode) }
     }
 
-    pub(crate) fn suspension(&self) -> &Suspension {
-        &self.running.suspension
-    }
-
     /// Shuts down gracefully: unregisters from the agency, if it responds, and releases port and data directory.
-    /// Resumes a suspended member first.
     pub(crate) async fn shutdown(self, mode: ShutdownMode) {
         let Self { running, identity, .. } = self;
-        running.suspension.resume();
         running.tasks.shutdown.cancel();
         let registered = running.registered.get().cloned();
         if let Some(registered) = registered
@@ -185,13 +167,11 @@ impl MemberHandle {
                 identity.id
             );
         }
-        running.deadline.interrupt();
         running.tasks.join_or_abort(SHUTDOWN_TIMEOUT).await;
     }
 
     /// Ends the member at once, as SIGKILL does a process.
     pub(crate) async fn kill(self) {
-        self.running.deadline.interrupt();
         self.running.tasks.join_or_abort(Duration::ZERO).await;
     }
 }

@@ -1,14 +1,16 @@
 //! Helpers of unit tests: an in-memory agency for transactions, and members without registration and HTTP server.
 
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use serde_json::Value as Json;
 
-use super::{AgencyView, Member, MemberAgency, MemberConfig, MemberRole, PeerClient, Suspension};
-use crate::partition::Link;
+use super::{AgencyView, Member, MemberAgency, MemberConfig, MemberRole, PeerClient};
+use crate::environment;
 use agencysh_agency::Store;
 use agencysh_agency::store::transaction::{self, TransactionOutcome as Outcome};
-use agencysh_client::AgencyClient;
+use agencysh_client::http::Endpoint;
+use agencysh_client::{AsyncAgencyClient, ClientOptions};
 use agencysh_model::{Transaction, Tree};
 
 #[derive(Debug, Default)]
@@ -45,26 +47,31 @@ pub(super) fn config(role: MemberRole) -> MemberConfig {
 
 impl Member {
     /// A DB-server whose agency view is not updated.
-    pub(crate) fn without_view(id: &str, agency: MemberAgency) -> Self {
+    pub(crate) fn without_view(id: &str, client: AsyncAgencyClient) -> Self {
         Self {
             id: id.into(),
             role: MemberRole::DbServer,
-            suspension: Suspension::default(),
             view: AgencyView::default(),
-            agency,
-            peers: PeerClient::new(None, Link::default()),
+            agency: MemberAgency::start(client),
+            peers: PeerClient::new(None),
             reboot_id: AtomicU64::new(0),
         }
     }
 
+    /// A DB-server without a reachable agency.
+    pub(crate) fn without_agency(id: &str) -> Self {
+        let endpoints = vec![Endpoint::parse("tcp://127.0.0.1:1").unwrap()];
+        let options = ClientOptions { endpoints, ..ClientOptions::default() };
+        let client = AsyncAgencyClient::new(options, Arc::new(PeerClient::new(None))).unwrap();
+        Self::without_view(id, client)
+    }
+
     /// A member whose view follows the agency.
-    pub(crate) fn for_test(role: MemberRole, client: AgencyClient) -> Self {
-        let agency = MemberAgency::start(client.clone(), Suspension::default());
-        let mut member = Self::without_view(&format!("{}-test", role.id_prefix()), agency);
+    pub(crate) fn for_test(role: MemberRole, client: AsyncAgencyClient) -> Self {
+        let mut member = Self::without_view(&format!("{}-test", role.id_prefix()), client.clone());
         member.role = role;
         member.adopt_reboot_id(1);
-        let (view, suspension) = (member.view.clone(), member.suspension.clone());
-        tokio::spawn(async move { view.poll_changes(client, suspension).await });
+        environment::spawn(member.view.clone().poll_changes(client));
         member
     }
 }

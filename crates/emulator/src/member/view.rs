@@ -5,11 +5,9 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
-use super::agency::run_on_own_thread;
-use super::suspend::Suspension;
 use crate::lock;
 use agencysh_agency::{Store, Value};
-use agencysh_client::{AgencyClient, ClientError, PollResult};
+use agencysh_client::{AsyncAgencyClient, PollResult};
 use agencysh_model::Tree;
 
 /// Long-poll timeout.
@@ -60,25 +58,16 @@ impl AgencyView {
         let _ = tokio::time::timeout(CATCH_UP_TIMEOUT, self.wait_for_index(index)).await;
     }
 
-    /// Polls for changes until the client's deadline ends.
-    pub(crate) async fn poll_changes(&self, client: AgencyClient, suspension: Suspension) {
-        while !client.deadline().is_stopped() {
-            suspension.wait_resumed().await;
+    /// Polls for changes, without end.
+    pub(crate) async fn poll_changes(self, client: AsyncAgencyClient) {
+        loop {
             let next = match self.index() {
                 0 => 0,
                 index => index + 1,
             };
-            let poll_client = client.clone();
-            match run_on_own_thread(move || poll_client.poll(next, POLL_TIMEOUT)).await {
-                Ok(Ok(poll)) => {
-                    // a suspended member must not see the response yet
-                    suspension.wait_resumed().await;
-                    self.apply(poll, next);
-                }
-                Ok(Err(ClientError::Stopped(_))) => return,
-                // no thread could be started, or the call panicked
-                Err(_) => tokio::time::sleep(RETRY_DELAY).await,
-                Ok(Err(error)) => {
+            match client.poll(next, POLL_TIMEOUT).await {
+                Ok(poll) => self.apply(poll, next),
+                Err(error) => {
                     tracing::debug!(%error, "polling the agency failed");
                     tokio::time::sleep(RETRY_DELAY).await;
                 }

@@ -10,8 +10,7 @@ use crate::agent::{
     self, AgentConfig, AgentGuard, PoolMembers, Storage, agent_id_or_create, announce_endpoint,
     discover, new_agent_id,
 };
-use crate::tasks::boxed;
-use crate::{WORKER_THREADS, atomic_file, runtime, supervision};
+use crate::{WORKER_THREADS, atomic_file, environment, runtime, supervision};
 
 /// An agent that finds the other agents, serves clients and ends with a signal.
 #[derive(Debug)]
@@ -111,10 +110,10 @@ impl AgentProcess {
             () = &mut terminated => return Ok(()),
         };
         if let Some(announcement) = moved {
-            tokio::spawn(boxed(ResumableTask::Move.finish(directory.clone(), announcement)));
+            environment::spawn(ResumableTask::Move.finish(directory.clone(), announcement));
         }
-        tokio::spawn(boxed(ResumableTask::Rejoin.finish(directory.clone(), agent.caught_up())));
-        tokio::spawn(boxed(supervision::run(agent.supervision_handle())));
+        environment::spawn(ResumableTask::Rejoin.finish(directory.clone(), agent.caught_up()));
+        environment::spawn(supervision::run(agent.supervision_handle()));
         let mut changes = agent.pool_changes();
         // the file may have the endpoint before a move, and others may have announced theirs already
         changes.mark_changed();
@@ -142,7 +141,7 @@ impl AgentProcess {
     fn directory(&self) -> Option<&Path> {
         match &self.config.storage {
             Storage::Disk(directory) => Some(directory),
-            Storage::Memory => None,
+            Storage::Memory | Storage::Emulated(_) => None,
         }
     }
 

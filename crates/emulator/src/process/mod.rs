@@ -87,7 +87,7 @@ impl MemberProcess {
     async fn serve(self) -> Result<(), ServerProcessError> {
         let terminated = termination_signal()?;
         let listener = tokio_listener(self.listener)?;
-        let member = member::start(listener, self.config).await;
+        let member = member::start(listener.into(), self.config).await;
         let member = member.map_err(|error| ServerProcessError::Member(Arc::new(error)))?;
         tracing::info!("{} listens at {}", member.id(), member.url());
         let (failed, shutdown_requested) = (member.failed(), member.shutdown_requested());

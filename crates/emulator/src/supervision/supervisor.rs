@@ -1,9 +1,8 @@
 //! Runs rounds while an agent is the leader. [`Supervisor`] has their stages in order, and the state that they keep between rounds.
 
-use std::time::{Duration, Instant, SystemTime};
+use std::time::Duration;
+use tokio::time::Instant;
 
-use rand::SeedableRng;
-use rand::rngs::StdRng;
 use serde_json::json;
 
 use super::jobs::{self, JobRunner};
@@ -11,6 +10,7 @@ use super::orphaned_builds::clean_up_orphaned_builds;
 use super::servers::{self, ClusterMaintenance, HealthMonitor};
 use super::{AgencyAccess, GroupSupervisor, IdPool, LogSupervisor, Round, RoundResult};
 use crate::agent::{Leadership, LeadershipLost, SupervisionConfig, SupervisionHandle};
+use crate::environment;
 use crate::tasks::run_blocking;
 use agencysh_model::{Transaction, Tree};
 
@@ -38,7 +38,7 @@ pub(crate) async fn run(agent: SupervisionHandle) {
 
 async fn run_rounds(leadership: Leadership) -> RoundResult {
     let mut supervisor = Supervisor::default();
-    let mut random = StdRng::from_rng(&mut rand::rng());
+    let mut random = environment::rng();
     loop {
         let settings = leadership.settings();
         // Changes made during the round, also by the round itself, may be urgent.
@@ -51,7 +51,7 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
                 let result = supervisor.round(&mut Round {
                     leadership_age: agency.age(),
                     agency: &mut agency,
-                    now: SystemTime::now(),
+                    now: environment::system_now(),
                     settings: &settings,
                     random: &mut random,
                 });
@@ -87,6 +87,7 @@ async fn wait(leadership: &Leadership, before: &Tree, delay: Duration) -> RoundR
             return Ok(());
         }
         tokio::select! {
+            biased;
             committed = leadership.next_commit(&mut commits) => committed?,
             () = tokio::time::sleep_until(deadline) => return Ok(()),
         }

@@ -20,6 +20,7 @@ use super::{
     ApiError, ApiRequest, ApiResult, BoxFuture, JwtSecrets, ResponseFormat, ServerLimits,
     TrackedConnection, UserDirectory, body, response,
 };
+use crate::environment;
 use crate::lock;
 use crate::tasks::BackgroundTasks;
 
@@ -87,7 +88,7 @@ impl JobTable {
         let Some(job @ AsyncJob::Running(_)) = self.jobs.get_mut(&id) else { return };
         self.results += 1;
         self.result_bytes += result.body().len();
-        *job = AsyncJob::Done { result: Box::new(result), since: SystemTime::now() };
+        *job = AsyncJob::Done { result: Box::new(result), since: environment::system_now() };
         while self.results > limits.max_job_results
             || self.result_bytes > limits.max_job_result_bytes
         {
@@ -161,7 +162,7 @@ impl AsyncJobs {
         let lifetime = self.limits.job_result_lifetime;
         loop {
             tokio::time::sleep(lifetime.min(MAX_CLEANUP_INTERVAL)).await;
-            let expired = |since: SystemTime| since.elapsed().is_ok_and(|age| age > lifetime);
+            let expired = |since: SystemTime| since + lifetime < environment::system_now();
             lock(&self.table).remove_done(None, expired);
         }
     }

@@ -12,6 +12,7 @@ use axum::response::Response;
 use serde_json::{Map, Value as Json, json};
 
 use super::{ApiError, ApiRequest, ApiResult, body, response};
+use crate::environment;
 use crate::lock;
 use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
@@ -153,7 +154,7 @@ impl LogMessages {
     pub fn add(&self, level: LogLevel, topic: &'static str, text: String) {
         let mut messages = lock(&self.0);
         let id = messages.back().map_or(0, |last| last.id + 1);
-        messages.push_back(LogMessage { id, level, topic, time: SystemTime::now(), text });
+        messages.push_back(LogMessage { id, level, topic, time: environment::system_now(), text });
         if messages.len() > MAX_ENTRIES {
             messages.pop_front();
         }

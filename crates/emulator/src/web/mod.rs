@@ -17,11 +17,13 @@ pub(crate) mod service;
 pub(crate) mod statistics;
 pub(crate) mod tls;
 
+pub use listener::Listener;
 pub(crate) use listener::ListenerConfig;
 use listener::{BodyError, TrackedConnection};
 use response::{BodyFormat, ResponseFormat};
+pub(crate) use service::ApiRequest;
 use service::RequestPath;
-pub(crate) use service::{ApiRequest, to_url};
+pub use service::to_url;
 use tls::{PeerConnector, TlsHandshakes};
 
 use std::pin::Pin;

@@ -1,18 +1,18 @@
-//! HTTP requests between servers, over a network that may be partitioned.
+//! HTTP requests between servers, over the network of their environment.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, Bytes};
-use axum::http::{HeaderName, Method, Request, StatusCode, header};
+use axum::http::{HeaderName, Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Limited};
 use hyper_util::client::legacy::Client;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
+use hyper_util::rt::TokioTimer;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{JwtSecrets, PeerConnector, tls, to_url};
-use crate::partition::Link;
+use crate::environment::{self, Executor, Ports, SimulatedError};
 use agencysh_agency::{from_value, json};
 use agencysh_client::TokenSource;
 use agencysh_client::http::MAX_BODY_BYTES;
@@ -27,7 +27,10 @@ type BoxedError = Box<dyn std::error::Error + Send + Sync>;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PeerError {
     #[error("cannot reach {endpoint}")]
-    Unreachable { endpoint: String, source: hyper_util::client::legacy::Error },
+    Unreachable { endpoint: String, source: BoxedError },
+    /// The request may have been executed.
+    #[error("the connection to {endpoint} was lost")]
+    Disconnected { endpoint: String, source: BoxedError },
     /// The response ended early or is too large.
     #[error("cannot read the response of {endpoint}")]
     BodyUnreadable { endpoint: String, source: BoxedError },
@@ -66,19 +69,26 @@ pub(crate) struct PeerRequest<'a> {
 /// HTTP client for other servers; clones share connections.
 #[derive(Clone, Debug)]
 pub(crate) struct PeerClient {
-    client: Client<PeerConnector, Body>,
+    /// Absent in a simulation.
+    tcp: Option<Client<PeerConnector, Body>>,
     tokens: Option<Arc<TokenSource>>,
-    link: Link,
 }
 
 impl PeerClient {
     /// Opens connections on first use.
-    pub(crate) fn new(authentication: Option<&JwtSecrets>, link: Link) -> Self {
-        let client = Client::builder(TokioExecutor::new())
-            .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE_TIMEOUT)
-            .build(tls::connector(CONNECT_TIMEOUT));
-        Self { client, tokens: authentication.map(JwtSecrets::own_tokens), link }
+    pub(crate) fn new(authentication: Option<&JwtSecrets>) -> Self {
+        let tcp = (!environment::is_simulated()).then(|| {
+            Client::builder(Executor)
+                .pool_timer(TokioTimer::new())
+                .pool_idle_timeout(IDLE_TIMEOUT)
+                .build(tls::connector(CONNECT_TIMEOUT))
+        });
+        Self { tcp, tokens: authentication.map(JwtSecrets::own_tokens) }
+    }
+
+    /// A client without tokens for the tasks of a simulation.
+    pub(crate) fn simulated() -> Self {
+        Self { tcp: None, tokens: None }
     }
 
     /// Sends a request and returns status and body, whatever the status is.
@@ -86,19 +96,15 @@ impl PeerClient {
         &self,
         request: PeerRequest<'_>,
     ) -> Result<(StatusCode, Bytes), PeerError> {
-        let (endpoint, timeout) = (request.endpoint.to_owned(), request.timeout);
-        let response = self.link.run_request(&endpoint, self.send_unlimited(request));
-        match tokio::time::timeout(timeout, response).await {
-            Ok(Some(response)) => response,
-            Ok(None) => Err(PeerError::Partitioned { endpoint }),
-            Err(_) => Err(PeerError::Timeout { endpoint }),
-        }
+        let response = self.exchange(request).await?;
+        Ok((response.status(), response.into_body()))
     }
 
-    async fn send_unlimited(
+    /// As [`Self::send`], with the headers of the response.
+    pub(crate) async fn exchange(
         &self,
         request: PeerRequest<'_>,
-    ) -> Result<(StatusCode, Bytes), PeerError> {
+    ) -> Result<Response<Bytes>, PeerError> {
         let endpoint = || request.endpoint.to_owned();
         let mut message = Request::builder()
             .method(request.method)
@@ -111,16 +117,54 @@ impl PeerClient {
             let token = tokens.token().map_err(|_| PeerError::NoToken { endpoint: endpoint() })?;
             message = message.header(header::AUTHORIZATION, format!("bearer {token}"));
         }
-        let message = message.body(Body::from(request.body));
-        let message = message.map_err(|_| PeerError::InvalidEndpoint { endpoint: endpoint() })?;
-        let response = self.client.request(message).await;
-        let response =
-            response.map_err(|source| PeerError::Unreachable { endpoint: endpoint(), source })?;
-        let status = response.status();
-        let body = Limited::new(response.into_body(), request.max_response_bytes).collect().await;
-        let body =
-            body.map_err(|source| PeerError::BodyUnreadable { endpoint: endpoint(), source })?;
-        Ok((status, body.to_bytes()))
+        let message = message
+            .body(request.body)
+            .map_err(|_| PeerError::InvalidEndpoint { endpoint: endpoint() })?;
+
+        let url = message.uri().clone();
+        let sending = self.send_message(message, request.endpoint, request.max_response_bytes);
+        match tokio::time::timeout(request.timeout, environment::transmit(&url, sending)).await {
+            Ok(Some(response)) => response,
+            Ok(None) => Err(PeerError::Partitioned { endpoint: endpoint() }),
+            Err(_) => Err(PeerError::Timeout { endpoint: endpoint() }),
+        }
+    }
+
+    async fn send_message(
+        &self,
+        message: Request<Bytes>,
+        endpoint: &str,
+        max_response_bytes: usize,
+    ) -> Result<Response<Bytes>, PeerError> {
+        let failed = |may_have_arrived, source| {
+            let endpoint = endpoint.to_owned();
+            if may_have_arrived {
+                PeerError::Disconnected { endpoint, source }
+            } else {
+                PeerError::Unreachable { endpoint, source }
+            }
+        };
+
+        let response = match &self.tcp {
+            Some(tcp) => {
+                let response = tcp.request(message.map(Body::from)).await;
+                response.map_err(|error| failed(!error.is_connect(), error.into()))?.map(Body::new)
+            }
+            None => {
+                let response = Ports::request(message).await;
+                let response = response
+                    .map_err(|error| failed(matches!(error, SimulatedError::Closed), error.into()));
+                response?.map(Body::from)
+            }
+        };
+
+        let (head, body) = response.into_parts();
+        let body = Limited::new(body, max_response_bytes).collect().await;
+        let body = body.map_err(|source| PeerError::BodyUnreadable {
+            endpoint: endpoint.to_owned(),
+            source,
+        })?;
+        Ok(Response::from_parts(head, body.to_bytes()))
     }
 
     /// Sends a request with an optional JSON body to `endpoint` (`tcp://host:port`). Returns status and body; an empty

@@ -1,7 +1,7 @@
 //! Endpoints of all servers for monitoring and about the server itself.
 
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::UNIX_EPOCH;
 
 use axum::body::Body;
 use axum::http::{HeaderValue, header};
@@ -11,6 +11,7 @@ use serde_json::{Value as Json, json};
 use super::async_jobs::{self, AsyncJobs};
 use super::statistics::{Metric, ServerStatistics};
 use super::{ApiRequest, ApiResult, LogControl, Routes, log, response};
+use crate::environment;
 
 /// Types of indexes that a collection may have.
 pub(crate) const INDEX_TYPES: [&str; 11] = [
@@ -63,7 +64,7 @@ pub(crate) fn routes<S: Server>() -> Routes<S> {
         })
         .any("/_admin/echo", async |_, request| ok(echo(&request)))
         .any("/_admin/time", async |_, _| {
-            let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+            let now = environment::system_now().duration_since(UNIX_EPOCH).unwrap_or_default();
             ok(json!({ "error": false, "code": 200, "time": now.as_secs_f64() }))
         })
         .get("/_admin/version", async |server, request| Ok(server.info().version(&request)))

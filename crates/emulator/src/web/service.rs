@@ -172,7 +172,7 @@ pub(crate) fn query_parameter(query: Option<&str>, name: &str) -> Option<String>
 
 /// Converts an endpoint to a URL: `tcp://h:p` to `http://h:p` and `ssl://h:p` to `https://h:p`, with
 /// or without the prefix `http+`. Anything else stays as it is.
-pub(crate) fn to_url(endpoint: &str) -> String {
+pub fn to_url(endpoint: &str) -> String {
     let plain = endpoint.strip_prefix("http+").unwrap_or(endpoint);
     if let Some(rest) = plain.strip_prefix("tcp://") {
         format!("http://{rest}")

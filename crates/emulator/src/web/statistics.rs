@@ -2,8 +2,10 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
+use tokio::time::Instant;
 
+use crate::environment;
 use agencysh_client::proc_stat::{ProcessStat, physical_memory};
 use axum::http::Method;
 use serde_json::{Value as Json, json};
@@ -121,7 +123,8 @@ impl ServerStatistics {
 
     /// The body of `/_admin/statistics`.
     pub(crate) fn to_json(&self) -> Json {
-        let time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
+        let time =
+            environment::system_now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
         let mut body = json!({ "error": false, "code": 200, "time": time, "enabled": true });
         for ((group, ..), figures) in GROUPS.into_iter().zip(self.figures()) {
             for (id, _, _, value) in figures {

@@ -158,6 +158,7 @@ impl TlsHandshakes {
         let handshake = tokio::time::timeout(self.timeout, self.acceptor.accept(stream));
         async move {
             tokio::select! {
+                biased;
                 result = handshake => Ok(result.map_err(|_| HandshakeError::Timeout)??),
                 _ = evicted => Err(HandshakeError::Evicted),
             }
@@ -313,14 +314,14 @@ mod handshakes_tests {
         TlsHandshakes { timeout, max_ongoing, ..TlsHandshakes::new(&certificate) }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_silent_client_ends_in_a_timeout() {
         let (_client, server) = duplex(64);
-        let mut handshakes = handshakes(Duration::from_millis(20), 8);
+        let mut handshakes = handshakes(HANDSHAKE_TIMEOUT, 8);
         assert!(matches!(handshakes.start(server).await, Err(HandshakeError::Timeout)));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn plain_http_gets_a_tls_alert() {
         let (mut client, server) = duplex(4096);
         let mut handshakes = handshakes(HANDSHAKE_TIMEOUT, 8);
@@ -331,7 +332,7 @@ mod handshakes_tests {
         assert_eq!(response[..2], [21, 3], "{response:?}");
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn the_oldest_of_too_many_handshakes_is_evicted() {
         let mut handshakes = handshakes(HANDSHAKE_TIMEOUT, 2);
         let clients: Vec<_> = (0..3).map(|_| duplex(64)).collect();

@@ -139,8 +139,8 @@ pub mod natives {
     /// assert(changes.wait(5));
     /// assert(!changes.wait(0.05));
     /// ```
-    fn wait(run: &Run, changes: &mut Changes, timeout: Dynamic) -> Result<bool> {
+    fn wait(changes: &mut Changes, timeout: Dynamic) -> Result<bool> {
         let timeout = seconds(&timeout, "the timeout")?;
-        Ok(lock(changes).wait(timeout, &run.deadline)?)
+        Ok(lock(changes).wait(timeout)?)
     }
 }

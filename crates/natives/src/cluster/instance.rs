@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use super::{Instance, InstanceAction, status_json};
+use super::{Action, Instance, status_json};
 use crate::response::{lossy_string, response_map};
 use agencysh_runtime::prelude::*;
 
 const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Changes the state of an instance, if the run may.
-pub(super) fn act(run: &Run, instance: &Instance, action: InstanceAction) -> Result<()> {
+fn act(run: &Run, instance: &Instance, action: Action) -> Result<()> {
     run.require(Permission::Processes)?;
     run.deadline.check()?;
-    instance.act(action, &run.deadline)
+    Ok(instance.cluster().act(instance.name(), &action)?)
 }
 
 /// Parses command-line arguments: an array of strings, or a map of option names and values.
@@ -45,7 +45,7 @@ pub mod natives {
     /// assert_eq(dbserver.state, "suspended");
     /// ```
     fn suspend(run: &Run, instance: &mut Instance) -> Result<()> {
-        act(run, instance, InstanceAction::Suspend)
+        act(run, instance, Action::Suspend)
     }
 
     /// Resumes a suspended instance.
@@ -62,7 +62,7 @@ pub mod natives {
     /// assert_eq(dbserver.state, "running");
     /// ```
     fn resume(run: &Run, instance: &mut Instance) -> Result<()> {
-        act(run, instance, InstanceAction::Resume)
+        act(run, instance, Action::Resume)
     }
 
     /// Kills an instance, as a crash would, and waits until it has ended.
@@ -82,7 +82,25 @@ pub mod natives {
     /// ```
     fn kill(run: &Run, instance: &mut Instance, signal: Option<INT>) -> Result<()> {
         let number = i32::try_from(signal.unwrap_or(9)).unwrap_or_default();
-        act(run, instance, InstanceAction::Kill(number))
+        act(run, instance, Action::Kill(number))
+    }
+
+    /// Kills an instance as a crash of its machine would: it loses the data that it has not synced to its disk.
+    ///
+    /// `instance.power_off() -> ()`
+    ///
+    /// A DB-server loses the entries of replicated logs that it got without `waitForSync` in the last 5 s. An agent loses
+    /// only writes that it has not confirmed. `restart` starts it again.
+    /// Errors: `cluster.unsupported` (9) unless it is inside this process; `cluster.wrong_state` (10) when it is not running.
+    ///
+    /// ```rhai
+    /// let dbserver = cluster::current().find("dbserver1");
+    /// dbserver.power_off();
+    /// assert_eq(dbserver.state, "stopped");
+    /// dbserver.restart();
+    /// ```
+    fn power_off(run: &Run, instance: &mut Instance) -> Result<()> {
+        act(run, instance, Action::PowerOff)
     }
 
     /// Stops an instance gracefully and waits until it has ended; it is killed if that takes too long.
@@ -99,7 +117,7 @@ pub mod natives {
     /// assert_eq(dbserver.state, "stopped");
     /// ```
     fn stop(run: &Run, instance: &mut Instance) -> Result<()> {
-        act(run, instance, InstanceAction::Stop)
+        act(run, instance, Action::Stop)
     }
 
     /// Restarts an instance with the same id and endpoint.
@@ -122,7 +140,7 @@ pub mod natives {
     /// ```
     fn restart(run: &Run, instance: &mut Instance, arguments: Option<Dynamic>) -> Result<()> {
         let arguments = arguments.unwrap_or_else(|| rhai::Array::new().into());
-        act(run, instance, InstanceAction::Restart(parse_arguments(&arguments)?))
+        act(run, instance, Action::Restart(parse_arguments(&arguments)?))
     }
 
     /// Returns the properties of an instance as a map.
@@ -138,8 +156,8 @@ pub mod natives {
     /// assert_eq(status.state, "running");
     /// assert_eq(status.exit_status, ());
     /// ```
-    fn status(run: &Run, instance: &mut Instance) -> Result<Dynamic> {
-        Ok(from_json(status_json(instance.status(&run.deadline)?).into()))
+    fn status(instance: &mut Instance) -> Result<Dynamic> {
+        Ok(from_json(status_json(instance.server()?).into()))
     }
 
     /// Returns the last lines of an instance's log.
@@ -153,7 +171,7 @@ pub mod natives {
     /// assert_eq(cluster::current().find("agent1").log_tail(10), "");
     /// ```
     fn log_tail(run: &Run, instance: &mut Instance, max_lines: INT) -> Result<String> {
-        let Some(path) = instance.status(&run.deadline)?.log_file else { return Ok(String::new()) };
+        let Some(path) = instance.server()?.log_file else { return Ok(String::new()) };
         let log = run.permitted_host_path(&path)?.read().map_err(|error| {
             let message = format!("cannot read the log of {}: {error}", instance.name());
             NativeError::arango("cluster.no_log", 2, message)
@@ -190,7 +208,8 @@ pub mod natives {
         run.check_send_to_arangodb(method, path)?;
         let body = options.value("json")?.map(to_json).transpose()?;
         let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_REQUEST_TIMEOUT);
-        let mut response = instance.request(method, path, body.as_ref(), timeout, &run.deadline)?;
+        let mut response =
+            instance.cluster().request(instance.name(), method, path, body.as_ref(), timeout)?;
         let body = lossy_string(std::mem::take(&mut response.body));
         let mut map = response_map(response);
         map.insert("body".into(), body.into());

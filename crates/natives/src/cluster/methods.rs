@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Map as JsonMap, Value, json};
 
-use super::{Cluster, Instance, InstanceState, crashes_json, exit_json, paths_json, snapshot};
+use super::{Cluster, Fault, Instance, Role, State, crashes_json, exit_json, paths_json, snapshot};
 use crate::agency::apply_run_permissions;
 use crate::dump;
 use agencysh_agency::json::has_too_many_values;
@@ -28,10 +28,12 @@ const AGENT_SETTINGS: [(&str, &str); 5] = [
 ];
 
 /// The running instances, or those with one role.
-fn running_instances(cluster: &Cluster, role: Option<&str>, run: &Run) -> Result<Vec<Instance>> {
-    cluster.instances_where(&run.deadline, |instance| {
-        instance.state == InstanceState::Running && role.is_none_or(|role| instance.role == role)
-    })
+fn running_instances(cluster: &Cluster, role: Option<Role>) -> Result<Vec<Instance>> {
+    let mut servers = cluster.servers()?;
+    servers.retain(|server| {
+        server.state == State::Running && role.is_none_or(|role| server.role == role)
+    });
+    Ok(servers.iter().map(|server| Instance::new(cluster, server)).collect())
 }
 
 /// Sends a request to an instance and returns the JSON body of the response.
@@ -46,7 +48,8 @@ pub(super) fn send(
     run: &Run,
 ) -> Result<Value> {
     run.check_send_to_arangodb(method, path)?;
-    let response = instance.request(method, path, body, REQUEST_TIMEOUT, &run.deadline)?;
+    let response =
+        instance.cluster().request(instance.name(), method, path, body, REQUEST_TIMEOUT)?;
     if response.status != 200 {
         let (name, status) = (instance.name(), response.status);
         let body = String::from_utf8_lossy(&response.body);
@@ -119,7 +122,7 @@ fn dump_agency(cluster: &Cluster, run: &Run) -> Dynamic {
 
 /// Switches the supervision to maintenance mode; returns false when no coordinator did so.
 fn enable_maintenance(cluster: &Cluster, run: &Run) -> Result<bool> {
-    for coordinator in running_instances(cluster, Some("coordinator"), run)? {
+    for coordinator in running_instances(cluster, Some(Role::Coordinator))? {
         let path = "/_admin/cluster/maintenance";
         if send(&coordinator, "PUT", path, Some(&json!("on")), run).is_ok() {
             return Ok(true);
@@ -142,8 +145,8 @@ pub mod natives {
     /// let agency = cluster::current().agency();
     /// assert(agency.leader() in cluster::agents());
     /// ```
-    fn agency(ctx: &Call, run: &Run, cluster: &mut Cluster) -> Result<AgencyClient> {
-        apply_run_permissions(ctx, cluster.agency(&run.deadline)?)
+    fn agency(ctx: &Call, cluster: &mut Cluster) -> Result<AgencyClient> {
+        apply_run_permissions(ctx, cluster.agency()?)
     }
 
     /// Lists the instances of a cluster, or those with one role.
@@ -166,10 +169,14 @@ pub mod natives {
     /// assert_eq(dbserver.state, "running");
     /// assert(c.agency().exists("Plan/DBServers/" + dbserver.id));
     /// ```
-    fn instances(run: &Run, cluster: &mut Cluster, role: Option<&str>) -> Result<Array> {
-        role.map_or(Ok(()), check_role)?;
-        let instances = cluster.instances(role, &run.deadline)?;
-        Ok(instances.into_iter().map(Dynamic::from).collect())
+    fn instances(cluster: &mut Cluster, role: Option<&str>) -> Result<Array> {
+        let servers = match role {
+            // arangosh's tests ask for these, too
+            Some("single") => Vec::new(),
+            Some(role) => cluster.servers_with(role.parse()?)?,
+            None => cluster.servers()?,
+        };
+        Ok(servers.iter().map(|server| Dynamic::from(Instance::new(cluster, server))).collect())
     }
 
     /// Finds an instance of a cluster by its id, name, short name, URL or endpoint.
@@ -186,8 +193,8 @@ pub mod natives {
     ///     assert_eq(c.find(identifier).name, "dbserver1");
     /// }
     /// ```
-    fn find(run: &Run, cluster: &mut Cluster, identifier: &str) -> Result<Instance> {
-        cluster.find(identifier, &run.deadline)
+    fn find(cluster: &mut Cluster, identifier: &str) -> Result<Instance> {
+        Ok(Instance::new(cluster, &cluster.find(identifier)?))
     }
 
     /// Returns which features a cluster supports.
@@ -195,21 +202,20 @@ pub mod natives {
     /// `cluster.capabilities() -> map`
     ///
     /// The keys are `real_servers`, `collections` (they store documents), `coordinator_api`, `supervision`, `signals` (instances are
-    /// processes), `control` (instances can be suspended, stopped and started) and `partition` (the network between them can be
-    /// partitioned); each value is a boolean.
+    /// processes), `control` (instances can be suspended, stopped and started) and `faults` (`partition`, `cut`, `delay`,
+    /// `lose_responses`, `power_off`); each value is a boolean.
     ///
     /// ```rhai
     /// let can = cluster::current().capabilities();
     /// assert(can.control && can.coordinator_api && !can.collections);
     /// ```
     fn capabilities(cluster: &mut Cluster) -> Result<Dynamic> {
-        Ok(rhai::serde::to_dynamic(cluster.provider().capabilities())?)
+        Ok(rhai::serde::to_dynamic(cluster.backend().capabilities())?)
     }
 
     fn add_dbserver(run: &Run, cluster: &mut Cluster) -> Result<Instance> {
         run.require(Permission::Processes)?;
-        let name = cluster.provider().add_dbserver(&run.deadline)?;
-        Ok(cluster.instance(name))
+        Ok(Instance::new(cluster, &cluster.add_dbserver()?))
     }
 
     /// Partitions the network between groups of instances.
@@ -220,7 +226,7 @@ pub mod natives {
     /// groups cannot reach each other; those in no group, and those added later, form one group. A restarted instance stays in its group.
     /// The script itself still reaches all instances. Requests across the partition get no response and time out. A second call replaces
     /// the first.
-    /// Errors: `cluster.unsupported` (9) unless the instances are inside this process, see `capabilities().partition`;
+    /// Errors: `cluster.unsupported` (9) unless the instances are inside this process, see `capabilities().faults`;
     /// `cluster.unknown_server` (10); `argument.invalid` (10) for an instance that is named twice; `argument.type` (10). The network is
     /// unchanged then.
     ///
@@ -234,11 +240,81 @@ pub mod natives {
     /// ```
     fn partition(run: &Run, cluster: &mut Cluster, groups: Array) -> Result<()> {
         run.require(Permission::Processes)?;
-        let groups = groups.iter().map(instance_names).collect::<Result<Vec<_>>>()?;
-        cluster.partition(&groups, &run.deadline)
+        let groups = groups.iter().map(instance_names).collect::<Result<_>>()?;
+        Ok(cluster.inject(Fault::Partition(groups))?)
     }
 
-    /// Removes the network partition of a cluster; it may have none.
+    /// Cuts the network in one direction: nothing that one instance sends reaches another.
+    ///
+    /// `cluster.cut(from: Instance | string, to: Instance | string)`
+    ///
+    /// Requests of `from` to `to` time out. Requests of `to` to `from` are executed, but their responses are lost. Cuts add
+    /// up, and last until `heal`.
+    /// Errors: as for `partition`.
+    ///
+    /// ```rhai
+    /// let c = cluster::current();
+    /// let leader = c.find(c.agency().leader());
+    /// for follower in c.instances("agent").filter(|agent| agent != leader) {
+    ///     c.cut(leader, follower);
+    /// }
+    /// c.agency().set("Test/while_cut", 1);   // the followers miss its heartbeats, and elect another
+    /// assert(c.agency().leader() != leader.id);
+    /// ```
+    fn cut(run: &Run, cluster: &mut Cluster, from: Dynamic, to: Dynamic) -> Result<()> {
+        run.require(Permission::Processes)?;
+        Ok(cluster.inject(Fault::Cut { from: instance_name(&from)?, to: instance_name(&to)? })?)
+    }
+
+    /// Delays every request and response that an instance sends, also its responses to the script.
+    ///
+    /// `cluster.delay(instance: Instance | string, seconds: integer | float)`
+    ///
+    /// It replaces an earlier delay of that instance, and lasts until `heal`.
+    /// Errors: as for `partition`.
+    ///
+    /// ```rhai
+    /// let c = cluster::current();
+    /// c.delay("coordinator1", 0.2);
+    /// let start = time::now();
+    /// c.find("coordinator1").request("GET", "/_api/version");
+    /// assert(time::now() - start >= 0.2);
+    /// ```
+    fn delay(run: &Run, cluster: &mut Cluster, instance: Dynamic, seconds: Dynamic) -> Result<()> {
+        run.require(Permission::Processes)?;
+        let (server, delay) =
+            (instance_name(&instance)?, argument::seconds(&seconds, "the delay")?);
+        Ok(cluster.inject(Fault::Delay { server, delay })?)
+    }
+
+    /// Lets an instance execute requests, and then close the connection without a response.
+    ///
+    /// `cluster.lose_responses(instance: Instance | string, probability?: float)`
+    ///
+    /// `probability` (1.0) applies to each request, of other instances and of the script. It lasts until `heal`.
+    /// Errors: as for `partition`; `argument.invalid` (10) unless the probability is between 0 and 1.
+    ///
+    /// ```rhai
+    /// let c = cluster::current();
+    /// c.lose_responses("coordinator1");
+    /// let kind = "";
+    /// try { c.find("coordinator1").request("GET", "/_api/version"); } catch (error) { kind = error.kind; }
+    /// assert_eq(kind, "http.closed");
+    /// ```
+    fn lose_responses(
+        run: &Run,
+        cluster: &mut Cluster,
+        instance: Dynamic,
+        probability: Option<Dynamic>,
+    ) -> Result<()> {
+        run.require(Permission::Processes)?;
+        let probability =
+            probability.map_or(Ok(1.0), |given| argument::number(&given, "the probability"))?;
+        Ok(cluster
+            .inject(Fault::LoseResponses { server: instance_name(&instance)?, probability })?)
+    }
+
+    /// Ends all faults of the network: partition, cuts, delays and lost responses.
     ///
     /// `cluster.heal()`
     ///
@@ -253,7 +329,7 @@ pub mod natives {
     /// ```
     fn heal(run: &Run, cluster: &mut Cluster) -> Result<()> {
         run.require(Permission::Processes)?;
-        cluster.provider().heal(&run.deadline)
+        Ok(cluster.heal()?)
     }
 
     /// Lists the crashed instances of a cluster.
@@ -270,7 +346,7 @@ pub mod natives {
     /// assert_eq(c.check_alive(), []);
     /// ```
     fn check_alive(cluster: &mut Cluster) -> Result<Dynamic> {
-        Ok(from_json(crashes_json(cluster.provider().crashes())))
+        Ok(from_json(crashes_json(cluster.crashes())))
     }
 
     /// Stops all instances of a cluster.
@@ -299,21 +375,21 @@ pub mod natives {
         let with_dump = options.bool("dump", true)?;
         let maintenance = options.bool("maintenance", true)?;
         let timeout = options.duration("timeout")?.unwrap_or(SHUTDOWN_TIMEOUT);
-        let provider = cluster.provider();
-        provider.check_shutdown_allowed()?;
+        let backend = cluster.backend();
+        backend.check_shutdown_allowed()?;
         // before the first server stops, or the supervision would start failovers
-        let maintenance = provider.is_started()
+        let maintenance = backend.is_started()
             && maintenance
-            && provider.capabilities().control
+            && backend.capabilities().control
             && enable_maintenance(cluster, run)?;
-        let dump = match with_dump && provider.is_started() {
+        let dump = match with_dump && backend.is_started() {
             true => dump_agency(cluster, run),
             false => Dynamic::UNIT,
         };
         run.deadline.check_run()?;
-        cluster.shutdown(run.deadline.clamp(timeout), &run.deadline)?;
-        let instances = match provider.is_started() || provider.is_shut_down() {
-            true => provider.instances(&run.deadline)?,
+        cluster.shutdown_within(run.deadline.clamp(timeout))?;
+        let instances = match backend.is_started() || backend.is_shut_down() {
+            true => cluster.servers()?,
             false => Vec::new(),
         };
         let (mut exits, mut killed, mut crash_files) = (JsonMap::new(), Vec::new(), Vec::new());
@@ -324,7 +400,7 @@ pub mod natives {
             crash_files.extend(instance.crash_files);
             exits.insert(instance.name, instance.exit.map(exit_json).into());
         }
-        let crashes = provider.crashes();
+        let crashes = backend.crashes();
         let is_clean = crashes.is_empty() && killed.is_empty() && crash_files.is_empty();
         let crash_files = paths_json(crash_files);
         let mut report = from_json(json!({
@@ -361,9 +437,9 @@ pub mod natives {
     /// assert_eq(again.snapshot().arangods, taken.arangods);
     /// ```
     #[options("secrets")]
-    fn snapshot(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
+    fn snapshot(cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
         let with_secrets = options.bool("secrets", false)?;
-        Ok(from_json(snapshot::snapshot(cluster, with_secrets, run)?))
+        Ok(from_json(snapshot::snapshot(cluster, with_secrets)?))
     }
 
     /// Changes the configuration of all running agents.
@@ -385,8 +461,8 @@ pub mod natives {
     /// ```
     fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map) -> Result<Map> {
         run.require(Permission::AgencyWrites)?;
-        let known = cluster.instances(Some("agent"), &run.deadline)?;
-        let is_agent = |key: &str| known.iter().any(|agent| agent.name() == key);
+        let known = cluster.servers_with(Role::Agent)?;
+        let is_agent = |key: &str| known.iter().any(|agent| agent.name == key);
         let is_restore = !changes.is_empty() && changes.keys().all(|key| is_agent(key));
         if !is_restore {
             check_keys(&changes, &AGENT_SETTINGS.map(|(key, _)| key))?;
@@ -394,7 +470,7 @@ pub mod natives {
                 check_setting(key, value)?;
             }
         }
-        let agents = running_instances(cluster, Some("agent"), run)?;
+        let agents = running_instances(cluster, Some(Role::Agent))?;
         change_all(&agents, run, "the change of the configuration", |agent| {
             let changes = match is_restore {
                 true => changes.get(agent.name()).and_then(|own| own.clone().try_cast::<Map>()),
@@ -438,10 +514,7 @@ pub mod natives {
         run.require(Permission::AgencyWrites)?;
         let role = Some(role).filter(|role| !role.is_unit());
         let role = role.map(|role| argument::string(&role, "role")).transpose()?;
-        if let Some(role) = &role {
-            check_role(role)?;
-        }
-        let instances = running_instances(cluster, role.as_deref(), run)?;
+        let instances = running_instances(cluster, role.map(|role| role.parse()).transpose()?)?;
         change_all(&instances, run, "the change of the log level", |instance| {
             let path = "/_admin/log/level";
             let before = send(instance, "GET", path, None, run)?;
@@ -457,17 +530,12 @@ fn instance_names(group: &Dynamic) -> Result<Vec<String>> {
     let Some(members) = group.read_lock::<Array>() else {
         return Err(argument::wrong_type("a group", "an array", group));
     };
-    let name = |member: &Dynamic| match member.read_lock::<Instance>() {
-        Some(instance) => Ok(instance.name().to_owned()),
-        None => argument::string(member, "an instance").map(Into::into),
-    };
-    members.iter().map(name).collect()
+    members.iter().map(instance_name).collect()
 }
 
-fn check_role(role: &str) -> Result<()> {
-    ensure!(
-        ["agent", "dbserver", "coordinator", "single"].contains(&role),
-        "a role must be agent, dbserver or coordinator, not '{role}'"
-    );
-    Ok(())
+fn instance_name(instance: &Dynamic) -> Result<String> {
+    match instance.read_lock::<Instance>() {
+        Some(instance) => Ok(instance.name().to_owned()),
+        None => argument::string(instance, "an instance").map(Into::into),
+    }
 }

@@ -16,10 +16,8 @@ use serde_json::{Value, json};
 
 use agencysh_runtime::prelude::*;
 
-pub use agencysh_runtime::cluster::{
-    Capabilities, Cluster, ClusterLauncher, ClusterProvider, ClusterSource, Clusters, Crash,
-    Instance, InstanceAction, InstanceExit, InstanceState, InstanceStatus, ServerAccess,
-};
+use agencysh_cluster::{Action, Cluster, Crash, Exit, Fault, Role, Server, State};
+pub use agencysh_runtime::cluster::{ClusterLauncher, ClusterSource, Clusters, Instance};
 #[doc(hidden)]
 pub use properties::register;
 
@@ -29,7 +27,6 @@ const LAUNCH_OPTIONS: &[&str] = &[
     "dbservers",
     "coordinators",
     "backend",
-    "world",
     "arangod",
     "program",
     "supervision",
@@ -52,9 +49,9 @@ const LAUNCH_OPTIONS: &[&str] = &[
 ];
 
 /// Changes the state of an instance of the run's own cluster.
-fn act(run: &Run, server: &str, action: InstanceAction) -> Result<()> {
+fn act(run: &Run, server: &str, action: &Action) -> Result<()> {
     run.require(Permission::Processes)?;
-    instance::act(run, &natives::current(run)?.find(server, &run.deadline)?, action)
+    Ok(natives::current(run)?.act(server, action)?)
 }
 
 #[natives("cluster")]
@@ -63,7 +60,7 @@ pub mod natives {
     ///
     /// `cluster::launch(options: map) -> Cluster`
     ///
-    /// Options: `agents` (3, an odd number), `dbservers` (0), `coordinators` (0); `backend`, formerly `world`: "processes" or "embedded" ("processes");
+    /// Options: `agents` (3, an odd number), `dbservers` (0), `coordinators` (0); `backend`: "processes", "embedded" or "simulated" (in a simulated run "simulated", else "processes");
     /// `arangod`, a program to start in place of the emulator, such as a real arangod; `program`, the agencysh binary that starts the
     /// emulator when this program is not one (default: `AGENCYSH_PROGRAM`); `supervision` (true), `supervision_grace_period` (10),
     /// `supervision_ok_threshold` (5, or half of the grace period if that is less), `supervision_frequency` (1), all in seconds;
@@ -93,7 +90,7 @@ pub mod natives {
         };
         let cluster = run.extension::<Clusters>().launch(run, &options)?;
         // starts the servers and waits for them
-        cluster.agency(&run.deadline)?;
+        cluster.agency()?;
         Ok(cluster)
     }
 
@@ -112,7 +109,7 @@ pub mod natives {
     /// ```rhai
     /// let agent = cluster::current().find("agent1");
     /// let adopted = cluster::adopt(#{ agents: [agent.endpoint] });
-    /// assert_eq(adopted.backend, "adopted");
+    /// assert_eq(adopted.backend, "attached");
     /// assert(!adopted.capabilities().control);
     /// assert(adopted.agency().leader() in cluster::agents());
     /// ```
@@ -161,8 +158,8 @@ pub mod natives {
     /// assert(agency::current().leader() in cluster::agents());
     /// ```
     fn agents(run: &Run) -> Result<Array> {
-        let mut instances = current(run)?.provider().instances(&run.deadline)?;
-        instances.retain(|one| one.role == "agent" && one.state == InstanceState::Running);
+        let mut instances = current(run)?.servers()?;
+        instances.retain(|one| one.role == Role::Agent && one.state == State::Running);
         Ok(instances.into_iter().filter_map(|agent| agent.id.map(Dynamic::from)).collect())
     }
 
@@ -171,7 +168,7 @@ pub mod natives {
     /// `cluster::servers() -> array`
     ///
     /// Each element is a map of `id`, `name` (such as `dbserver1`), `role` (`agent`, `dbserver`, `coordinator`), `url` and `state`
-    /// (`running`, `paused`, `stopped`).
+    /// (`running`, `suspended`, `stopped`, `crashed`).
     /// Errors: `cluster.not_ours` (11) when the run has no cluster; `cluster.start` (4).
     ///
     /// ```rhai
@@ -180,18 +177,14 @@ pub mod natives {
     /// assert(agency::current().exists("Plan/DBServers/" + dbservers[0].id));
     /// ```
     fn servers(run: &Run) -> Result<Array> {
-        let instances = current(run)?.provider().instances(&run.deadline)?;
-        let server = |one: InstanceStatus| {
-            let state = match one.state {
-                InstanceState::Suspended => "paused",
-                other => other.name(),
-            };
+        let instances = current(run)?.servers()?;
+        let server = |one: Server| {
             from_json(json!({
                 "id": one.id.unwrap_or_default(),
                 "name": one.name,
                 "role": one.role,
                 "url": one.url,
-                "state": state,
+                "state": one.state,
             }))
         };
         Ok(instances.into_iter().map(server).collect())
@@ -201,8 +194,7 @@ pub mod natives {
     ///
     /// `cluster::stop(server: string) -> ()`
     ///
-    /// `server` is an id or name from `cluster::servers()`. A DB-server or coordinator unregisters from the agency; an agent cannot be
-    /// started again.
+    /// `server` is any of its names, see `cluster.find`. A DB-server or coordinator unregisters from the agency.
     /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.shutdownArangod(true)`.
     ///
@@ -212,14 +204,14 @@ pub mod natives {
     /// assert(!(leader in cluster::agents()));
     /// ```
     fn stop(run: &Run, server: &str) -> Result<()> {
-        act(run, server, InstanceAction::Stop)
+        act(run, server, &Action::Stop)
     }
 
     /// Kills a server of the run's own cluster, as a crash would, and waits until it has ended.
     ///
     /// `cluster::kill(server: string) -> ()`
     ///
-    /// `server` is an id or name from `cluster::servers()`. The server does not unregister from the agency.
+    /// `server` is any of its names, see `cluster.find`. The server does not unregister from the agency.
     /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11).
     ///
     /// ```rhai
@@ -228,51 +220,64 @@ pub mod natives {
     /// assert(agency::current().exists("Current/DBServers/" + id));
     /// ```
     fn kill(run: &Run, server: &str) -> Result<()> {
-        act(run, server, InstanceAction::Kill(9))
+        act(run, server, &Action::KILL)
     }
 
     /// Suspends a server of the run's own cluster, as SIGSTOP does a process: it sends nothing, and requests to it wait.
     ///
-    /// `cluster::pause(server: string) -> ()`
+    /// `cluster::suspend(server: string) -> ()`
     ///
-    /// `server` is an id or name from `cluster::servers()`.
+    /// `server` is any of its names, see `cluster.find`.
     /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.suspend()`.
     ///
     /// ```rhai
+    /// cluster::suspend("DBServer0001");
+    /// assert_eq(cluster::current().find("DBServer0001").state, "suspended");
+    /// ```
+    fn suspend(run: &Run, server: &str) -> Result<()> {
+        act(run, server, &Action::Suspend)
+    }
+
+    /// Suspends a server, as the command `cluster pause` does; the same as `cluster::suspend`.
+    ///
+    /// `cluster::pause(server: string) -> ()`
+    ///
+    /// Errors: those of `cluster::suspend`.
+    ///
+    /// ```rhai
     /// cluster::pause("dbserver1");
-    /// let paused = cluster::servers().find(|server| server.name == "dbserver1");
-    /// assert_eq(paused.state, "paused");
+    /// assert_eq(cluster::current().find("dbserver1").state, "suspended");
     /// ```
     fn pause(run: &Run, server: &str) -> Result<()> {
-        act(run, server, InstanceAction::Suspend)
+        suspend(run, server)
     }
 
     /// Resumes a suspended server of the run's own cluster.
     ///
     /// `cluster::resume(server: string) -> ()`
     ///
-    /// `server` is an id or name from `cluster::servers()`.
+    /// `server` is any of its names, see `cluster.find`.
     /// Errors: `cluster.unknown_server` (10); `cluster.wrong_state` (10) when it is not suspended; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.resume()`.
     ///
     /// ```rhai
-    /// cluster::pause("coordinator1");
+    /// cluster::suspend("coordinator1");
     /// cluster::resume("coordinator1");
     /// let coordinator = cluster::servers().find(|server| server.name == "coordinator1");
     /// assert_eq(coordinator.state, "running");
     /// ```
     fn resume(run: &Run, server: &str) -> Result<()> {
-        act(run, server, InstanceAction::Resume)
+        act(run, server, &Action::Resume)
     }
 
-    /// Restarts a DB-server or coordinator of the run's own cluster with the same id and endpoint.
+    /// Restarts a server of the run's own cluster with the same id and endpoint.
     ///
     /// `cluster::restart(server: string) -> ()`
     ///
-    /// `server` is an id or name from `cluster::servers()`; one that is running is stopped first. Returns when the server is registered
+    /// `server` is any of its names, see `cluster.find`; one that is running is stopped first. Returns when the server is registered
     /// again.
-    /// Errors: `cluster.unknown_server` (10); `cluster.nothing_kept` (11) for an agent; `cluster.not_ours` (11); `cluster.start` (4).
+    /// Errors: `cluster.unknown_server` (10); `cluster.not_ours` (11); `cluster.start` (4).
     /// arangosh equivalent: `instance.restartOneInstance(options)`.
     ///
     /// ```rhai
@@ -281,10 +286,10 @@ pub mod natives {
     /// assert_eq(agency::current().get("Current/ServersKnown/" + id + "/rebootId"), 2);
     /// ```
     fn restart(run: &Run, server: &str) -> Result<()> {
-        act(run, server, InstanceAction::Restart(Vec::new()))
+        act(run, server, &Action::Restart(Vec::new()))
     }
 
-    /// Adds a DB-server to the run's own cluster and returns its id, such as `PRMR-…`, once it is registered.
+    /// Adds a DB-server to the run's own cluster and returns its id, such as `PRMR-…`, once it is GOOD.
     ///
     /// `cluster::add_dbserver() -> string`
     ///
@@ -298,9 +303,6 @@ pub mod natives {
     /// ```
     fn add_dbserver(run: &Run) -> Result<ImmutableString> {
         run.require(Permission::Processes)?;
-        let cluster = current(run)?;
-        let name = cluster.provider().add_dbserver(&run.deadline)?;
-        let id = cluster.instance(name).status(&run.deadline)?.id;
-        Ok(id.unwrap_or_default().into())
+        Ok(current(run)?.add_dbserver()?.id.unwrap_or_default().into())
     }
 }

@@ -5,8 +5,7 @@ use std::path::PathBuf;
 use rhai::Module;
 use serde_json::{Map as JsonMap, Value};
 
-use super::{Cluster, Crash, Instance, InstanceExit, InstanceState, InstanceStatus};
-use agencysh_client::Deadline;
+use super::{Cluster, Crash, Exit, Instance, Server, State};
 use agencysh_runtime::call;
 use agencysh_runtime::did_you_mean;
 use agencysh_runtime::prelude::*;
@@ -25,7 +24,7 @@ pub fn register(module: &mut Module) {
 
     module.set_custom_type::<Instance>("Instance");
     module.set_native_fn("index$get$", |ctx: Call, instance: &mut Instance, key: &str| {
-        call(&ctx, "instance", |run| instance_property(instance, key, &run.deadline))
+        call(&ctx, "instance", |_| instance_property(instance, key))
     });
     module.set_native_fn("to_string", |instance: Instance| Ok(instance.name().to_owned()));
     module.set_native_fn("to_debug", |instance: Instance| {
@@ -44,24 +43,24 @@ fn unknown_property(of: &str, key: &str, known: &[&str]) -> NativeError {
 fn cluster_property(cluster: &Cluster, key: &str) -> Result<Dynamic> {
     Ok(match key {
         "number" => cluster.number().into(),
-        // `world` is the former name
-        "backend" | "world" => cluster.provider().backend().into(),
-        "root" => from_json(to_lossy(cluster.provider().root())),
-        _ => return Err(unknown_property("a cluster", key, &["backend", "number", "root"])),
+        "backend" => cluster.backend().kind().to_string().into(),
+        "seed" => from_json(cluster.seed().into()),
+        "root" => from_json(to_lossy(cluster.backend().root())),
+        _ => {
+            return Err(unknown_property("a cluster", key, &["backend", "number", "root", "seed"]));
+        }
     })
 }
 
-fn instance_property(instance: &Instance, key: &str, deadline: &Deadline) -> Result<Dynamic> {
+fn instance_property(instance: &Instance, key: &str) -> Result<Dynamic> {
     Ok(match key {
         "name" => instance.name().to_owned().into(),
         "cluster" => Dynamic::from(instance.cluster().clone()),
         "short_name" => {
-            let id = instance.status(deadline)?.id;
-            let name = id.and_then(|id| instance.cluster().short_name(&id, deadline));
-            name.map_or(Dynamic::UNIT, Into::into)
+            instance.cluster().short_name(&instance.server()?).map_or(Dynamic::UNIT, Into::into)
         }
         _ => {
-            let mut properties = status_json(instance.status(deadline)?);
+            let mut properties = status_json(instance.server()?);
             let Some(value) = properties.remove(key) else {
                 let others = ["cluster", "short_name"];
                 let known: Vec<&str> = properties.keys().map(|key| &**key).chain(others).collect();
@@ -77,10 +76,10 @@ fn to_lossy(path: Option<PathBuf>) -> Value {
 }
 
 /// The properties of an instance except `cluster` and `short_name`.
-pub(super) fn status_json(status: InstanceStatus) -> JsonMap<String, Value> {
+pub(super) fn status_json(status: Server) -> JsonMap<String, Value> {
     let port = status.url.rsplit(':').next().and_then(|port| port.parse::<u16>().ok());
     // the pid of a stopped process may have been reused
-    let pid = status.pid.filter(|_| status.state != InstanceState::Stopped);
+    let pid = status.pid.filter(|_| status.state != State::Stopped);
     let properties = [
         ("arguments", status.arguments.into()),
         ("data_dir", to_lossy(status.data_dir)),
@@ -91,15 +90,15 @@ pub(super) fn status_json(status: InstanceStatus) -> JsonMap<String, Value> {
         ("name", status.name.into()),
         ("pid", pid.into()),
         ("port", port.into()),
-        ("role", status.role.into()),
-        ("state", status.state.name().into()),
+        ("role", status.role.to_string().into()),
+        ("state", status.state.to_string().into()),
         ("url", status.url.into()),
     ];
     properties.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
 }
 
 /// An object with `exit` or `signal`.
-pub(super) fn exit_json(exit: InstanceExit) -> JsonMap<String, Value> {
+pub(super) fn exit_json(exit: Exit) -> JsonMap<String, Value> {
     let members = [("exit", exit.code), ("signal", exit.signal)];
     members.into_iter().filter_map(|(key, number)| Some((key.into(), number?.into()))).collect()
 }
@@ -107,9 +106,9 @@ pub(super) fn exit_json(exit: InstanceExit) -> JsonMap<String, Value> {
 pub(super) fn crashes_json(crashes: Vec<Crash>) -> Value {
     let crash = |crash: Crash| {
         let mut members = exit_json(crash.exit);
-        members.insert("end".into(), crash.end.into());
+        members.insert("end".into(), crash.exit.to_string().into());
         members.insert("files".into(), paths_json(crash.files));
-        members.insert("instance".into(), crash.instance.into());
+        members.insert("instance".into(), crash.server.into());
         members.insert("log".into(), crash.log.into());
         members.insert("pid".into(), crash.pid.into());
         Value::Object(members)

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use super::{Cluster, InstanceState, InstanceStatus};
+use super::{Cluster, Role, Server, State};
 use agencysh_runtime::prelude::*;
 
 /// Replaces secrets.
@@ -15,16 +15,17 @@ const SECRET_KEYS: [&str; 5] = ["JWT", "authHeaders", "jwt", "jwtFiles", "restKe
 const VERSION: i64 = 2;
 
 /// Secrets are masked unless `with_secrets` is set.
-pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool, run: &Run) -> Result<Value> {
-    let provider = cluster.provider();
-    let instances = provider.instances(&run.deadline)?;
-    let options = provider.options();
+pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
+    let backend = cluster.backend();
+    let instances = cluster.servers()?;
+    let options = backend.options();
     let flag = |key, default| options.get(key).and_then(Value::as_bool).unwrap_or(default);
-    let with_role = |role: &str| instances.iter().filter(|one| one.role == role).collect();
-    let (agents, coordinators): (Vec<_>, Vec<_>) = (with_role("agent"), with_role("coordinator"));
+    let with_role = |role: Role| instances.iter().filter(|one| one.role == role).collect();
+    let (agents, coordinators): (Vec<_>, Vec<_>) =
+        (with_role(Role::Agent), with_role(Role::Coordinator));
     let client_facing = if coordinators.is_empty() { &agents } else { &coordinators };
     let uses_tls = instances.first().is_some_and(|one| one.url.starts_with("https:"));
-    let jwt_secret = Value::from(provider.jwt_secret());
+    let jwt_secret = Value::from(backend.jwt_secret());
     let jwt_file = options.get("jwt_secret_file").cloned().unwrap_or_default();
     let common = json!({
         "protocol": if uses_tls { "ssl" } else { "tcp" },
@@ -48,8 +49,8 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool, run: &Run) -> Resu
         "cleanup": flag("cleanup", false),
         "options": options,
         "addArgs": options.get("arguments").unwrap_or(&json!({})),
-        "rootDir": provider.root().map(|root| root.to_string_lossy().into_owned()),
-        "leader": leader(cluster, &agents, run),
+        "rootDir": backend.root().map(|root| root.to_string_lossy().into_owned()),
+        "leader": leader(cluster, &agents),
         "httpAuthOptions": match &jwt_secret {
             Value::Null => json!({}),
             secret => json!({ "jwt": secret }),
@@ -74,11 +75,11 @@ fn merge(mut own: Value, common: &Value) -> Value {
 }
 
 /// The name of the agency's leader; empty if there is none.
-fn leader(cluster: &Cluster, agents: &[&InstanceStatus], run: &Run) -> String {
-    if agents.iter().all(|agent| agent.state != InstanceState::Running) {
+fn leader(cluster: &Cluster, agents: &[&Server]) -> String {
+    if agents.iter().all(|agent| agent.state != State::Running) {
         return String::new();
     }
-    let leader = cluster.agency(&run.deadline).ok().and_then(|agency| agency.leader().ok());
+    let leader = cluster.agency().ok().and_then(|agency| agency.leader().ok());
     let instance = leader.and_then(|leader| {
         agents.iter().find(|agent| {
             agent.id.as_deref() == Some(&*leader.id) || agent.endpoint == leader.endpoint
@@ -87,16 +88,16 @@ fn leader(cluster: &Cluster, agents: &[&InstanceStatus], run: &Run) -> String {
     instance.map(|agent| agent.name.clone()).unwrap_or_default()
 }
 
-fn collect(instances: &[&InstanceStatus], field: fn(&InstanceStatus) -> &String) -> Value {
+fn collect(instances: &[&Server], field: fn(&Server) -> &String) -> Value {
     instances.iter().map(|one| Value::from(field(one).clone())).collect()
 }
 
-fn instance_json(instance: &InstanceStatus, jwt_secret: &Value, jwt_file: &Value) -> Value {
+fn instance_json(instance: &Server, jwt_secret: &Value, jwt_file: &Value) -> Value {
     let to_string = |path: &Path| path.to_string_lossy().into_owned();
     let root = instance.data_dir.as_deref().and_then(Path::parent);
     let directory = |name: &str| root.map(|root| to_string(&root.join(name)));
     let port = instance.url.rsplit(':').next().and_then(|port| port.parse::<u16>().ok());
-    let is_up = matches!(instance.state, InstanceState::Running | InstanceState::Suspended);
+    let is_up = instance.state.is_alive();
     json!({
         "name": instance.name,
         "instanceRole": instance.role,
@@ -104,7 +105,7 @@ fn instance_json(instance: &InstanceStatus, jwt_secret: &Value, jwt_file: &Value
         "rootDir": root.map(to_string),
         "authHeaders": jwt_secret,
         "upAndRunning": is_up,
-        "suspended": instance.state == InstanceState::Suspended,
+        "suspended": instance.state == State::Suspended,
         "port": port,
         "url": instance.url,
         "endpoint": instance.endpoint,
@@ -118,7 +119,7 @@ fn instance_json(instance: &InstanceStatus, jwt_secret: &Value, jwt_file: &Value
         "JWT": jwt_secret,
         "jwtFiles": if jwt_file.is_null() { Value::Null } else { json!([jwt_file]) },
         "exitStatus": instance.exit.map(|exit| json!({ "exit": exit.code, "signal": exit.signal })),
-        "serverCrashedLocal": instance.state == InstanceState::Crashed,
+        "serverCrashedLocal": instance.state == State::Crashed,
     })
 }
 

@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use serde_json::{Map as JsonMap, Value, json};
 
-use crate::cluster::{Cluster, Clusters, Instance};
+use crate::cluster::{Clusters, Instance};
 use agencysh_client::AgencyClient;
 use agencysh_client::deadline::{Deadline, Stop};
 use agencysh_client::dump::{
     CompletedDump, DumpDeduplicator, DumpDestination, DumpError, DumpFormat, DumpOptions,
     DumpTarget, cluster_dump_stem, discover_agents, dump_agency, failure_dump_timeout,
 };
+use agencysh_cluster::Cluster;
 use agencysh_runtime::argument::string;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
@@ -56,16 +57,6 @@ pub(super) fn dump(
 pub(crate) fn before_shutdown(run: &Run, cluster: &Cluster) -> Result<Dynamic> {
     let defaults = CallOptions::new(None, &[COMMON_OPTIONS, IF_NOT_YET_OPTIONS].concat())?;
     natives::if_not_yet(run, Dynamic::from(cluster.clone()), "shutdown", defaults)
-}
-
-/// Dumps the agents of a cluster. `deadline` limits their discovery; `check` cancels the dump.
-pub fn dump_cluster(
-    cluster: &Cluster,
-    options: &DumpOptions,
-    deadline: &Deadline,
-    check: &dyn Fn() -> Result<(), Stop>,
-) -> Result<CompletedDump> {
-    DumpSource::Cluster(cluster.clone()).dump(Vec::new(), options, deadline, check)
 }
 
 /// Further strings to mask.
@@ -163,7 +154,7 @@ impl DumpSource {
 
     /// Launch options of the cluster.
     fn options(&self) -> JsonMap<String, Value> {
-        self.cluster().map(|cluster| cluster.provider().options()).unwrap_or_default()
+        self.cluster().map(|cluster| cluster.backend().options()).unwrap_or_default()
     }
 
     /// Returns a stable key.
@@ -187,19 +178,18 @@ impl DumpSource {
         check: &dyn Fn() -> Result<(), Stop>,
     ) -> Result<CompletedDump> {
         let (client, agents) = self.agents(deadline)?;
-        Ok(dump_agency(&client, &agents, secrets, options, check, &mut |_| {})?)
+
+        // finding the agents may have taken a part of the time
+        let total_timeout = deadline.clamp(options.total_timeout);
+        let options = DumpOptions { total_timeout, ..options.clone() };
+        Ok(dump_agency(&client, &agents, secrets, &options, check, &mut |_| {})?)
     }
 
     /// Returns the client of the agency, and its agents.
     fn agents(&self, deadline: &Deadline) -> Result<(AgencyClient, Vec<DumpTarget>)> {
         let (client, mut agents) = match self {
             Self::Agency(client) => (client.clone(), Vec::new()),
-            Self::Cluster(cluster) => {
-                let client = cluster.agency(deadline)?;
-                let mut agents = cluster.provider().instances(deadline)?;
-                agents.retain(|instance| instance.role == "agent");
-                (client, agents.into_iter().map(DumpTarget::from).collect())
-            }
+            Self::Cluster(cluster) => (cluster.agency()?, cluster.dump_targets()?),
         };
         if agents.is_empty() {
             agents = discover_agents(&client, deadline.remaining().unwrap_or(Duration::MAX));
@@ -218,14 +208,9 @@ fn agent_name(agent: &Dynamic) -> Result<String> {
 
 /// Returns whether `client` is connected to the agents of a running cluster.
 fn is_client_of(cluster: &Cluster, client: &AgencyClient) -> bool {
-    let provider = cluster.provider();
-    if !provider.is_started() {
-        return false;
-    }
-    // returns at once, as the cluster is running
-    let instances = provider.instances(&Deadline::default()).unwrap_or_default();
     let endpoints = client.endpoints();
-    instances.iter().any(|instance| instance.role == "agent" && endpoints.contains(&instance.url))
+    cluster.backend().is_started()
+        && cluster.agent_urls().unwrap_or_default().iter().any(|url| endpoints.contains(url))
 }
 
 #[natives("dump")]
@@ -266,7 +251,7 @@ pub mod natives {
             |key| options.bool(key, of_cluster.get(key).and_then(Value::as_bool).unwrap_or(true));
         if !is_enabled("dump_agency_on_error")?
             || reason == "shutdown" && !is_enabled("dump_agency_on_shutdown")?
-            || source.cluster().is_some_and(|cluster| !cluster.provider().is_started())
+            || source.cluster().is_some_and(|cluster| !cluster.backend().is_started())
         {
             return Ok(Dynamic::UNIT);
         }
@@ -276,7 +261,7 @@ pub mod natives {
         // the script's deadline is often the reason for the dump: only that of the run applies
         run.deadline.check_run()?;
         let timeout = run.deadline.run_remaining().unwrap_or(Duration::MAX).min(dump.total_timeout);
-        let deadline = Deadline::after(Some(timeout));
+        let deadline = run.deadline.independent_after(timeout);
         let once = run
             .extension::<DumpDeduplicator>()
             .dump_once([&source.key(), reason, &test], || {

@@ -18,7 +18,6 @@ use agencysh_runtime::{cancel_check, stop_error};
 
 use create::COMMON_OPTIONS;
 pub(super) use create::before_shutdown;
-pub use create::dump_cluster;
 
 /// Reads a file of a dump; `read` stops when its argument says so.
 pub(crate) fn read_part<T>(

@@ -6,7 +6,6 @@ use std::path::Path;
 use super::{paths, resolve};
 use crate::{Environment, io_error};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::random::secure_bytes;
 use agencysh_runtime::temp_directory;
 
 fn to_string(path: &Path) -> String {
@@ -49,7 +48,8 @@ pub(crate) mod natives {
         let directory = paths::natives::safe_join(&to_string(&temp_directory(run)?), subdirectory)?;
         let directory = resolve(run, &directory)?;
         directory.create_dir_all().map_err(io_error("creating directory", &directory))?;
-        let random = hex::encode(secure_bytes(8)?);
+        // also in a simulation: runs with the same seed may share the directory
+        let random = format!("{:016x}", rand::random::<u64>());
         let path = directory.join(format!("tmp-{}-{random}", std::process::id()));
         if create.unwrap_or_default() {
             let file = run.permitted_path(&path, FinalSymlink::Follow)?;

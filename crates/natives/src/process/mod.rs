@@ -30,7 +30,6 @@ use serde::Serialize;
 use agencysh_runtime::prelude::*;
 
 pub use children::kill_children;
-pub use signals::ForeignProcess;
 
 /// Error for a process that is not a child of this run.
 fn unknown(pid: INT) -> NativeError {

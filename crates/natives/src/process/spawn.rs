@@ -48,6 +48,7 @@ impl SpawnRequest {
     /// `permission.processes`, `process.not_found`, `process.not_started`, and `argument.invalid` for a NUL character.
     pub(super) fn spawn(&self, run: &Run) -> Result<i32> {
         run.require(Permission::Processes)?;
+        run.require_real_time("other processes")?;
 
         let arguments = &self.c_strings().map_err(|_| {
             let message =

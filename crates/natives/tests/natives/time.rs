@@ -2,10 +2,24 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh_client::deadline::Deadline;
+use agencysh_client::{Deadline, Environment};
+use agencysh_emulator::environment::Simulation;
 use rhai::EvalAltResult;
 
 use crate::engine::TestEngine;
+
+/// An engine in virtual time, and its deadline.
+fn simulated() -> (TestEngine, Deadline) {
+    let deadline = Deadline::in_environment(Environment::simulated(Simulation::start(1).unwrap()));
+    (TestEngine::with(|builder| builder.deadline(deadline.clone())), deadline)
+}
+
+/// The virtual time that `work` takes.
+fn duration_of(deadline: &Deadline, work: impl FnOnce()) -> Duration {
+    let start = deadline.environment().now();
+    work();
+    deadline.environment().since(start)
+}
 
 #[test]
 fn d1_now_is_the_system_clock() {
@@ -17,20 +31,25 @@ fn d1_now_is_the_system_clock() {
 
 #[test]
 fn d2_sleep_takes_integers_floats_and_negatives() {
+    let (engine, deadline) = simulated();
+    let script = "sleep(2); sleep(0.25); time::sleep(-5); time::sleep(-0.5); sleep(0);";
+    assert_eq!(duration_of(&deadline, || engine.exec(script)), Duration::from_millis(2250));
+}
+
+#[test]
+fn d2_d3_a_real_sleep_lasts_for_its_duration_or_until_the_deadline() {
     let engine = TestEngine::new();
     let start = Instant::now();
-    engine.exec("sleep(0.1); time::sleep(-5); time::sleep(-0.5); sleep(0);");
-    assert!(
-        start.elapsed() >= Duration::from_millis(100) && start.elapsed() < Duration::from_secs(10)
-    );
+    assert_eq!(engine.error_num("sleep(0.05); time::set_deadline(0.05); sleep(1e9); sleep(0)"), 36);
+    assert!(start.elapsed() >= Duration::from_millis(100));
 }
 
 #[test]
 fn d3_a_sleep_returns_normally_at_the_deadline_and_the_next_call_raises() {
-    let engine = TestEngine::new();
-    let start = Instant::now();
-    assert_eq!(engine.error_num("time::set_deadline(0.1); sleep(60); sleep(60)"), 36);
-    assert!(start.elapsed() < Duration::from_secs(30));
+    let (engine, deadline) = simulated();
+    let slept = duration_of(&deadline, || engine.exec("time::set_deadline(7); sleep(60);"));
+    assert_eq!(slept, Duration::from_secs(7));
+    assert_eq!(engine.error_num("sleep(60)"), 36);
 }
 
 #[test]
@@ -93,12 +112,15 @@ fn d13_remaining_is_unit_without_a_deadline_and_never_negative() {
 
 #[test]
 fn d14_the_run_deadline_cannot_be_caught_or_cleared() {
-    let deadline = Deadline::after(Some(Duration::from_millis(50)));
-    let engine = TestEngine::with(|builder| builder.deadline(deadline));
-    let error = engine
-        .try_eval("loop { try { time::clear_deadline(); sleep(5); } catch (e) { } }")
-        .unwrap_err();
-    assert!(matches!(*error, EvalAltResult::ErrorTerminated(..)), "{error}");
+    let (engine, deadline) = simulated();
+    deadline.set_run_timeout(Some(Duration::from_secs(12)));
+
+    let elapsed = duration_of(&deadline, || {
+        let script = "loop { try { time::clear_deadline(); sleep(5); } catch (e) { } }";
+        let error = engine.try_eval(script).unwrap_err();
+        assert!(matches!(*error, EvalAltResult::ErrorTerminated(..)), "{error}");
+    });
+    assert_eq!(elapsed, Duration::from_secs(12));
 }
 
 #[test]
@@ -147,17 +169,14 @@ fn d1_now_has_a_precision_below_one_millisecond() {
 
 #[test]
 fn d2_invalid_durations_return_immediately() {
-    let engine = TestEngine::new();
-    let start = Instant::now();
-    engine.exec("sleep(0.0 / 0.0); sleep(-1.0 / 0.0); time::sleep(-9223372036854775807 - 1)");
-    assert!(start.elapsed() < Duration::from_secs(10));
+    let (engine, deadline) = simulated();
+    let script = "sleep(0.0 / 0.0); sleep(-1.0 / 0.0); time::sleep(-9223372036854775807 - 1)";
+    assert_eq!(duration_of(&deadline, || engine.exec(script)), Duration::ZERO);
+
     for endless in ["1.0 / 0.0", "9223372036854775807", "1e300"] {
-        let start = Instant::now();
-        assert_eq!(
-            engine.error_num(&format!("time::set_deadline(0.05); sleep({endless}); sleep(0)")),
-            36
-        );
-        assert!(start.elapsed() < Duration::from_secs(10), "{endless}");
+        let script = format!("time::set_deadline(5); sleep({endless}); sleep(0)");
+        let elapsed = duration_of(&deadline, || assert_eq!(engine.error_num(&script), 36));
+        assert_eq!(elapsed, Duration::from_secs(5), "{endless}");
     }
 }
 

@@ -237,6 +237,16 @@ impl NativeContext {
         if self.permissions.includes(permission) { Ok(()) } else { Err(permission.denied(None)) }
     }
 
+    /// Fails with number 9 in a simulated run, whose time would stand still while the system works on `what`.
+    pub fn require_real_time(&self, what: &str) -> Result<()> {
+        if self.deadline.environment().simulation().is_none() {
+            return Ok(());
+        }
+        let message =
+            format!("a simulated run cannot use {what}: choose the backend embedded or processes");
+        Err(NativeError::arango("simulation.unsupported", 9, message))
+    }
+
     /// Checks file access and returns the path to use instead of `path`.
     ///
     /// # Errors

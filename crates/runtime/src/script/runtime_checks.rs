@@ -3,13 +3,15 @@
 //! Rhai's callback for operations can only end the run. Errors that `try` can catch, for the script's own deadline, the
 //! depth of calls and memory, are raised when a variable is used next.
 
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use nix::time::{ClockId, clock_gettime};
 use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
 
 use agencysh_client::deadline::{Deadline, Stop};
+use agencysh_client::lock;
 
 use super::ExitRequest;
 use crate::{ErrorName, NativeError};
@@ -18,6 +20,9 @@ use crate::{Limits, MAX_CALL_DEPTH};
 /// Processor time that a script has after its deadline to notice it and to clean up; then again after each error. Time in which it
 /// waits, or is not scheduled, does not count.
 const GRACE_PERIOD: Duration = Duration::from_millis(250);
+
+/// Speed of a script in a simulation, which is about its real speed.
+const OPERATIONS_PER_MILLISECOND: u32 = 1 << 14;
 
 /// Milliseconds between two checks of deadline and memory.
 const TICK_MS: u64 = 4;
@@ -40,6 +45,10 @@ pub(crate) struct RuntimeChecks {
     memory_limit: u64,
     /// Operations since the clock last ticked.
     operations: AtomicU32,
+    /// All operations; unlike `operations`, this does not depend on real time.
+    total_operations: AtomicU32,
+    /// Virtual time after the last call of `pass_virtual_time`.
+    virtual_time: Mutex<Option<Instant>>,
     /// Time of the last tick, in milliseconds.
     tick: AtomicU64,
     /// Set when the next use of a variable has to check deadline and memory.
@@ -57,6 +66,8 @@ impl RuntimeChecks {
             call_depth: limits.call_depth.min(MAX_CALL_DEPTH),
             memory_limit: limits.memory,
             operations: AtomicU32::new(0),
+            total_operations: AtomicU32::new(0),
+            virtual_time: Mutex::new(None),
             tick: AtomicU64::new(0),
             is_due: AtomicBool::new(false),
             grace_start: AtomicU64::new(u64::MAX),
@@ -75,6 +86,14 @@ impl RuntimeChecks {
             self.deadline.count_operation();
         }
 
+        let total = self.total_operations.load(Ordering::Relaxed).wrapping_add(1);
+        self.total_operations.store(total, Ordering::Relaxed);
+        if total.is_multiple_of(OPERATIONS_PER_MILLISECOND)
+            && let Err(stop) = self.pass_virtual_time()
+        {
+            return Some(Dynamic::from(stop));
+        }
+
         let operations = self.operations.load(Ordering::Relaxed).wrapping_add(1);
         self.operations.store(operations, Ordering::Relaxed);
         let is_watched = operations <= WATCHED_OPERATIONS
@@ -83,6 +102,22 @@ impl RuntimeChecks {
             return self.check_run().err().map(Dynamic::from);
         }
         None
+    }
+
+    /// Computing takes virtual time, too: otherwise a loop that waits for the clock would never end. The delays
+    /// of a script that waits now and then stay exact: time passes only if it has stood still since the last call.
+    #[cold]
+    fn pass_virtual_time(&self) -> Result<(), Stop> {
+        let Some(simulation) = self.deadline.environment().simulation() else { return Ok(()) };
+        let has_stood_still = *lock(&self.virtual_time) == Some(simulation.now());
+        if has_stood_still {
+            simulation.sleep(Duration::from_millis(1), &self.deadline);
+        }
+        *lock(&self.virtual_time) = Some(simulation.now());
+
+        // here, because the ticks of the real clock could not be repeated
+        self.deadline.check_run()?;
+        self.check_deadline()
     }
 
     /// For `Engine::on_var`.
@@ -118,7 +153,11 @@ impl RuntimeChecks {
     fn check_run(&self) -> Result<(), Stop> {
         self.deadline.check_run()?;
         self.check_memory();
-        self.check_deadline()
+        if self.is_simulated() { Ok(()) } else { self.check_deadline() }
+    }
+
+    fn is_simulated(&self) -> bool {
+        self.deadline.environment().simulation().is_some()
     }
 
     /// Checks the script's own deadline. Fails if the script has ignored it without using a variable.
@@ -139,8 +178,11 @@ impl RuntimeChecks {
             self.grace_start.store(u64::MAX, Ordering::Relaxed);
             return None;
         }
-        let time = clock_gettime(ClockId::CLOCK_THREAD_CPUTIME_ID).ok()?;
-        let now = millis(time.into());
+        let now = if self.is_simulated() {
+            u64::from(self.total_operations.load(Ordering::Relaxed) / OPERATIONS_PER_MILLISECOND)
+        } else {
+            millis(clock_gettime(ClockId::CLOCK_THREAD_CPUTIME_ID).ok()?.into())
+        };
         let start = self.grace_start.fetch_min(now, Ordering::Relaxed);
         Some(Duration::from_millis(now.saturating_sub(start)))
     }

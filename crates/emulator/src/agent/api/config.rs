@@ -1,6 +1,6 @@
 //! `/_api/agency/config`.
 
-use std::time::Instant;
+use tokio::time::Instant;
 
 use axum::http::Method;
 use serde_json::{Map, Value as Json, json};

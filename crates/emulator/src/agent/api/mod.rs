@@ -199,6 +199,7 @@ async fn serving_term(agent: &Agent, request: &ApiRequest) -> ApiResult<u64> {
             }
         }
         tokio::select! {
+            biased;
             _ = role.changed() => {}
             () = agent.peers.wait_for_response() => {}
             () = tokio::time::sleep(agent.config.heartbeat()) => {}

@@ -3,13 +3,13 @@
 use std::fmt::Debug;
 use std::io;
 use std::ops::RangeBounds;
-use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{
     AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, RaftLogReader, StorageIOError,
 };
+use tokio::sync::mpsc::UnboundedSender;
 use tokio::sync::oneshot;
 
 use super::disk::{LogContents, WriteCallback, WriteJob};
@@ -25,7 +25,7 @@ const MAX_AGENCY_ENTRIES_PER_MESSAGE: usize = 512;
 pub struct RaftLog {
     state: Arc<Mutex<RaftLogState>>,
     /// Writes to disk; absent without a data directory.
-    writer: Option<Sender<WriteJob>>,
+    writer: Option<UnboundedSender<WriteJob>>,
 }
 
 #[derive(Debug, Default)]
@@ -61,7 +61,7 @@ impl RaftLog {
         vote: Option<Vote>,
         own_id: NodeId,
         log: LogContents,
-        writer: Sender<WriteJob>,
+        writer: UnboundedSender<WriteJob>,
     ) -> Self {
         // A restarted leader needs a new election, as it does not know what it has sent. The lease of
         // another leader continues from now on, as the time of its last message is unknown, too.

@@ -3,10 +3,12 @@
 pub mod committed_state;
 pub mod compaction;
 pub mod disk;
+pub(crate) mod emulated_disk;
 pub mod log_store;
 pub mod network;
 pub mod peer_contacts;
 pub mod proposer;
+pub mod runtime;
 pub mod state_machine;
 pub mod storage;
 pub mod types;

@@ -9,11 +9,13 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
+use crate::environment;
 use crate::tasks::run_blocking;
 use agencysh_agency::Value;
 
 use super::super::Pool;
 use super::disk::{SnapshotDescription, SnapshotFiles};
+use super::emulated_disk::AgentDisk;
 use super::{
     AgencyLogPosition, CommittedState, CompactionRule, Entry, LogId, RaftCommand, RaftLog,
     Snapshot, SnapshotMeta, StorageResult, StoredMembership, TypeConfig,
@@ -45,8 +47,14 @@ struct PoolUpdates {
 }
 
 #[derive(Debug)]
+pub(super) enum SnapshotTarget {
+    Files(SnapshotFiles),
+    Emulated(AgentDisk),
+}
+
+#[derive(Debug)]
 struct SnapshotStore {
-    files: SnapshotFiles,
+    target: SnapshotTarget,
     /// Is notified when a snapshot is durable.
     log: RaftLog,
 }
@@ -82,7 +90,7 @@ impl StateMachine {
     pub(super) fn on_disk(
         rule: CompactionRule,
         snapshot: Option<(SnapshotDescription, CommittedState)>,
-        files: SnapshotFiles,
+        target: SnapshotTarget,
         log: &RaftLog,
     ) -> Self {
         let state = match snapshot {
@@ -91,7 +99,7 @@ impl StateMachine {
             }
             None => AppliedState::new(CommittedState::new(rule)),
         };
-        Self::with_state(state, rule, Some(SnapshotStore { files, log: log.clone() }))
+        Self::with_state(state, rule, Some(SnapshotStore { target, log: log.clone() }))
     }
 
     fn with_state(
@@ -158,8 +166,9 @@ impl StateMachine {
 
     /// Waits for a snapshot that is being written, and prevents further ones. Blocks.
     pub fn finish_snapshots(&self) {
-        if let Some(snapshots) = &self.0.snapshots {
-            snapshots.files.close();
+        if let Some(SnapshotStore { target: SnapshotTarget::Files(files), .. }) = &self.0.snapshots
+        {
+            files.close();
         }
     }
 
@@ -266,7 +275,7 @@ impl AppliedState {
             Some((checkpoint, state)) => (Some(checkpoint.raft), state),
             None => (self.last_applied, self.committed.without_older_snapshots()),
         };
-        let snapshot_id = uuid::Uuid::new_v4().to_string();
+        let snapshot_id = environment::uuid().to_string();
         // the set of agents never changes
         let last_membership = self.membership.clone();
         let meta = SnapshotMeta { last_log_id, last_membership, snapshot_id };
@@ -282,7 +291,14 @@ impl SnapshotStore {
         description: SnapshotDescription,
         state: Arc<CommittedState>,
     ) -> StorageResult {
-        let files = self.files.clone();
+        let files = match &self.target {
+            SnapshotTarget::Files(files) => files.clone(),
+            SnapshotTarget::Emulated(disk) => {
+                disk.store_snapshot(description, state);
+                return Ok(());
+            }
+        };
+
         let (signature, last) = (description.meta.signature(), description.meta.last_log_id);
         let task = run_blocking(move || files.write(&description, &state));
         let result = match task.await {

@@ -4,15 +4,18 @@ use std::path::PathBuf;
 
 use super::disk::{self, DataDirectoryError};
 use super::{CompactionRule, RaftLog, StateMachine};
+use crate::environment::EmulatedDisk;
 
-/// Storage of log, vote and snapshots.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// The place where a server keeps its data.
+#[derive(Clone, Debug, Default)]
 pub enum Storage {
     /// In memory: an agent must not be restarted with the same id, as it has lost its vote.
     #[default]
     Memory,
     /// In this directory, which is created if necessary.
     Disk(PathBuf),
+    /// In memory that outlives the server.
+    Emulated(EmulatedDisk),
 }
 
 /// The storage of a starting agent.
@@ -27,7 +30,7 @@ pub struct OpenedStorage {
 }
 
 impl Storage {
-    /// Opens the storage of the agent `id`. Blocks.
+    /// Opens the storage of the agent `id`. Blocks for a directory; for an emulated disk it starts a task.
     ///
     /// # Errors
     /// The directory is in use, damaged or belongs to another agent.
@@ -42,6 +45,7 @@ impl Storage {
                 let (log, machine) = (RaftLog::default(), StateMachine::new(rule));
                 Ok(OpenedStorage { log, machine, restarted: false })
             }
+            Self::Emulated(disk) => Ok(disk.agent.open(id, rule)),
             Self::Disk(directory) => disk::open(directory, id, rule, sync),
         }
     }

@@ -40,6 +40,7 @@ openraft::declare_raft_types!(
         Node = AgentNode,
         Entry = openraft::Entry<TypeConfig>,
         SnapshotData = Arc<CommittedState>,
+        AsyncRuntime = super::runtime::AgentRuntime,
 );
 
 /// A running Raft node.

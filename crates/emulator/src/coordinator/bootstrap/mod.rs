@@ -15,6 +15,7 @@ use super::collections::{
     is_name_taken,
 };
 use super::lookup::{SYSTEM_DATABASE, available_db_servers, combined_result, database};
+use crate::environment;
 use crate::web::ApiResult;
 use crate::web::server_info::version_number;
 use agencysh_model::collection::system_collection_names;
@@ -25,24 +26,24 @@ const SYSTEM_COLLECTIONS_CREATED: &str = "/arango/SystemCollectionsCreated";
 const UPGRADE_VERSION: &str = "/arango/ClusterUpgradeVersion";
 
 /// The paths that [`is_bootstrapped`] and [`system_collections_leader`] read.
-pub(crate) const BOOTSTRAP_PATHS: [&str; 2] = [BOOTSTRAP, "/arango/Plan/Collections/_system"];
+pub const BOOTSTRAP_PATHS: [&str; 2] = [BOOTSTRAP, "/arango/Plan/Collections/_system"];
 
 /// Without a configured replication factor: time after which the first DB-server is taken to be the only one.
 const SECOND_DB_SERVER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns whether a coordinator has finished the bootstrap.
-pub(crate) fn is_bootstrapped(tree: &Tree) -> bool {
+pub fn is_bootstrapped(tree: &Tree) -> bool {
     tree.string(BOOTSTRAP).is_some_and(|state| state.ends_with(": done"))
 }
 
 /// The DB-server that has to report the system collections of `_system`, once they are planned.
-pub(crate) fn system_collections_leader(tree: &Tree) -> Option<ServerId> {
+pub fn system_collections_leader(tree: &Tree) -> Option<ServerId> {
     let first = find_collection(tree, SYSTEM_DATABASE, FIRST_SYSTEM_COLLECTION).ok()?;
     first.shards().first()?.servers.first().cloned()
 }
 
 /// The replication factor of `_system`'s collections in a cluster that is started with so many DB-servers.
-pub(crate) fn system_replication_factor(db_servers: usize) -> usize {
+pub fn system_replication_factor(db_servers: usize) -> usize {
     db_servers.clamp(1, SYSTEM_REPLICATION_FACTOR)
 }
 
@@ -122,7 +123,7 @@ impl Placement {
             None => system_replication_factor(serving.len()),
         };
 
-        serving.shuffle(&mut rand::rng());
+        serving.shuffle(&mut environment::rng());
         serving.get(..replicas).map(<[ServerId]>::to_vec)
     }
 }

@@ -30,7 +30,7 @@ fn report_shards(cluster: &TestCluster) {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn ds1_of_two_coordinators_one_plans_the_collections() {
     let cluster = cluster(&["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-b"]);
     let tree = cluster.tree();
@@ -42,7 +42,7 @@ async fn ds1_of_two_coordinators_one_plans_the_collections() {
     assert_eq!(cluster.json(BOOTSTRAP), "CRDN-1");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn ds1_any_coordinator_finishes_the_bootstrap_once_the_shards_are_reported() {
     let cluster = cluster(&["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-b"]);
     step(&cluster, "CRDN-1", &cluster.tree()).await;
@@ -59,7 +59,7 @@ async fn ds1_any_coordinator_finishes_the_bootstrap_once_the_shards_are_reported
     assert_eq!(cluster.json(PLANNED), planned);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn ds1_db_servers_without_heartbeats_get_no_replica() {
     let cluster = cluster(&["PRMR-a", "PRMR-b", "PRMR-dumped"], &["PRMR-a"]);
     step(&cluster, "CRDN-1", &cluster.tree()).await;
@@ -92,7 +92,7 @@ fn ds1_a_single_db_server_suffices_after_a_timeout_unless_the_factor_is_configur
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn c1_1_the_bootstrap_continues_from_any_value_and_keeps_a_newer_version() {
     for left in [json!("CRDN-gone"), json!(7), json!({}), json!(null)] {
         let cluster = cluster(&["PRMR-a"], &["PRMR-a"]);
@@ -107,7 +107,7 @@ async fn c1_1_the_bootstrap_continues_from_any_value_and_keeps_a_newer_version()
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn c1_1_an_incomplete_tree_is_bootstrapped_without_system_collections() {
     for missing in ["/arango/Plan/Databases", paths::LATEST_ID, paths::PLAN_VERSION] {
         let cluster = cluster(&["PRMR-a"], &["PRMR-a"]);

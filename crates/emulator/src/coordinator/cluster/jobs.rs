@@ -1,7 +1,5 @@
 //! Jobs for the supervision: creation, status, cancellation (§7, §8.2).
 
-use std::time::SystemTime;
-
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 
@@ -11,6 +9,7 @@ use crate::coordinator::http_json::{
     self, JsonBody, bad_request, not_found, object, precondition_failed,
 };
 use crate::coordinator::lookup::{child_at, db_server_id, server_id};
+use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
 use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
@@ -43,7 +42,7 @@ impl Coordinator {
         for (id, mut job) in (first..).zip(jobs) {
             job["jobId"] = json!(id.to_string());
             job["creator"] = json!(&*self.id);
-            job["timeCreated"] = json!(timestamp(SystemTime::now()));
+            job["timeCreated"] = json!(timestamp(environment::system_now()));
             let path = paths::job("ToDo", id.to_string());
             transaction = transaction.set(&*path, job).when_missing(path);
         }
@@ -141,7 +140,7 @@ mod tests {
         TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1"])
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s45_resign_leadership_is_a_job_that_can_be_followed() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -183,7 +182,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s46_s47_clean_out_jobs_are_created_for_any_name() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -198,7 +197,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s41_a_job_is_searched_in_all_four_states() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -218,7 +217,7 @@ mod tests {
         assert_eq!(coordinator.status(inside, None).await, 404);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_jobs_that_are_under_way_can_be_cancelled() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -248,7 +247,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_a_job_that_moved_on_meanwhile_is_not_cancelled() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -260,7 +259,7 @@ mod tests {
         assert!(!cluster.has("/arango/Target/ToDo/7"));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_orders_need_a_server() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -314,7 +313,7 @@ mod move_shard_tests {
 
     const MOVE: &str = "POST /_admin/cluster/moveShard";
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_move_shard_orders_a_job() {
         for (change, is_leader, remains, undo) in [
             (json!({}), true, true, false),
@@ -338,7 +337,7 @@ mod move_shard_tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_move_shard_needs_what_it_names() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");

@@ -1,6 +1,6 @@
 //! Maintenance modes: of the supervision, which then does nothing, and of one DB-server (§3.5).
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use serde_json::{Value as Json, json};
 
@@ -9,6 +9,7 @@ use crate::coordinator::http_json::{
     self, JsonBody, as_unsigned, bad_request, ok, precondition_failed,
 };
 use crate::coordinator::lookup::{child_at, db_server_id};
+use crate::environment;
 use crate::web::{ApiRequest, ApiResult};
 use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
@@ -31,7 +32,7 @@ fn maintenance_seconds(body: &Json) -> Option<u64> {
 }
 
 fn timestamp_in(seconds: u64) -> String {
-    timestamp(SystemTime::now() + Duration::from_secs(seconds))
+    timestamp(environment::system_now() + Duration::from_secs(seconds))
 }
 
 impl Coordinator {
@@ -127,7 +128,7 @@ mod tests {
             .then(|| Transaction::new().set(SUPERVISION_MODE, mode))
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s31_maintenance_is_on_once_the_supervision_confirms_it() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -142,7 +143,8 @@ mod tests {
             assert!(response["warning"].is_string());
             let until = cluster.json(MAINTENANCE);
             let until = timestamp::parse_timestamp(until.as_str().unwrap()).unwrap();
-            let left = until.duration_since(SystemTime::now()).unwrap_or_default().as_secs();
+            let left =
+                until.duration_since(environment::system_now()).unwrap_or_default().as_secs();
             assert!((seconds - 10..=seconds).contains(&left), "{body}: {left}");
             assert_eq!(coordinator.send(get, None).await.1["result"], "Maintenance");
         }
@@ -152,7 +154,7 @@ mod tests {
         assert_eq!(coordinator.send(get, None).await.1["result"], normal);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_maintenance_that_the_supervision_ignores_times_out() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.impatient_coordinator("CRDN-1");
@@ -187,7 +189,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c3_5_a_server_is_in_maintenance_once_it_is_in_current() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
@@ -202,14 +204,14 @@ mod tests {
         let entry = coordinator.send(get, None).await.1["result"].clone();
         assert_eq!(entry["Mode"], "maintenance");
         let until = timestamp::parse_timestamp(entry["Until"].as_str().unwrap()).unwrap();
-        let left = until.duration_since(SystemTime::now()).unwrap_or_default().as_secs();
+        let left = until.duration_since(environment::system_now()).unwrap_or_default().as_secs();
         assert!((90..=100).contains(&left), "{left}");
         let request = coordinator.send(put, Some(json!({"mode": "normal"})));
         assert_eq!(cluster.simulating(copy_entries, request).await, (200, done));
         assert!(!cluster.has("/arango/Target/MaintenanceDBServers/PRMR-a"));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_maintenance_of_a_server_needs_one_that_is_good() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.impatient_coordinator("CRDN-1");

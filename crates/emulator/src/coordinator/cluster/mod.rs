@@ -109,7 +109,7 @@ mod tests {
 
     use crate::coordinator::tests::TestCluster;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_wrong_methods_and_unknown_paths() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");

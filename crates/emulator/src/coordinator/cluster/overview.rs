@@ -1,7 +1,5 @@
 //! Health of all servers, endpoints of the coordinators, agency dump, unique ids for clients, target numbers of servers.
 
-use std::time::SystemTime;
-
 use serde_json::{Map, Value as Json, json};
 
 use super::remove_server::is_responsible;
@@ -10,6 +8,7 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{JsonBody, bad_request, ok};
 use crate::coordinator::ids::ID_BLOCK_SIZE;
 use crate::coordinator::lookup::{child_at, server_id};
+use crate::environment;
 use crate::member::MemberRole;
 use crate::web::{ApiRequest, ApiResult, response};
 use agencysh_agency::Value;
@@ -54,7 +53,7 @@ impl Coordinator {
         let servers = servers.filter(|(_, server)| server.as_object().is_some());
         let servers = servers.map(|(id, server)| (id.to_owned(), Json::from(server)));
         Ok(response::ok(&json!({
-            "date": timestamp(SystemTime::now()),
+            "date": timestamp(environment::system_now()),
             "deployment": {
                 "type": "cluster",
                 "servers": servers.collect::<Map<String, Json>>(),
@@ -191,7 +190,7 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_endpoints_are_those_of_the_current_coordinators() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1", "CRDN-2", "CRDN-3"]);
         let registered = json!({"endpoint": "tcp://in:1", "advertisedEndpoint": "tcp://out:1"});
@@ -209,7 +208,7 @@ mod tests {
         );
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_the_dump_is_the_state_of_the_agency() {
         let cluster = TestCluster::bootstrapped();
         let (status, body) =
@@ -219,7 +218,7 @@ mod tests {
         assert!(body["log"].is_array() && body["index"].is_number() && body["term"].is_number());
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s2_clients_get_unique_numbers() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -252,7 +251,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_the_number_of_servers_is_shown_and_set() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
@@ -305,7 +304,7 @@ mod health_tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_health_contains_members_and_agents() {
         let cluster = TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1", "CRDN-2"]);
         let pool = json!({"AGNT-x": "tcp://x:1", "AGNT-y": "tcp://y:1", "AGNT-z": "tcp://z:1"});
@@ -353,7 +352,7 @@ mod health_tests {
         );
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_2_a_failed_leader_cannot_be_deleted_and_invalid_entries_are_omitted() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &[]);
         cluster.set("/arango/Supervision/Health/PRMR-a/Status", json!("FAILED"));

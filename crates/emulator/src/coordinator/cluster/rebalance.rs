@@ -285,7 +285,7 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn moves_balance_the_leaders_and_become_jobs() {
         let cluster = TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");

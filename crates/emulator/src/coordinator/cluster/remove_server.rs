@@ -1,7 +1,5 @@
 //! Removes a failed server from the cluster: `/_admin/cluster/removeServer` (§8.1).
 
-use std::time::SystemTime;
-
 use axum::body::Body;
 use axum::response::Response;
 
@@ -9,6 +7,7 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::collections::server_ids;
 use crate::coordinator::http_json::{bad_request, not_found, precondition_failed, read_json};
 use crate::coordinator::lookup::{child_at, server_id};
+use crate::environment;
 use crate::web::{ApiRequest, ApiResult};
 use agencysh_agency::{Object, Value};
 use agencysh_model::timestamp::timestamp;
@@ -47,7 +46,7 @@ fn removal(tree: &Tree, server: &str) -> Option<Transaction> {
     let removed = format!("/arango/Target/RemovedServers/{server}");
     let transaction = Transaction::new()
         .delete_server(server)
-        .set(removed, timestamp(SystemTime::now()))
+        .set(removed, timestamp(environment::system_now()))
         .when_equal(paths::health_status(server), "FAILED")
         .when_missing(format!("/arango/Supervision/DBServers/{server}"))
         .when_equal(paths::PLAN_VERSION, plan_version);
@@ -121,7 +120,7 @@ mod tests {
         })
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s48_a_running_server_is_not_removed_and_an_unknown_one_not_found() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -131,7 +130,7 @@ mod tests {
         assert!(cluster.has("/arango/Plan/DBServers/PRMR-a"));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s49_a_failed_server_is_removed_even_if_it_is_a_follower_of_a_log() {
         for name in [json!("PRMR-a"), json!({"server": "DBServer0001"})] {
             let cluster = cluster();
@@ -165,7 +164,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s50_a_removal_waits_for_another_leader() {
         let cluster = cluster();
         fail(&cluster, "PRMR-a");
@@ -186,7 +185,7 @@ mod tests {
         assert_eq!(status, 200);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s51_a_removed_coordinator_is_no_endpoint_any_more() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -199,7 +198,7 @@ mod tests {
         assert!(!cluster.has("/arango/Current/Coordinators/CRDN-2"));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c8_1_a_locked_server_is_not_removed_and_bodies_must_name_a_server() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");

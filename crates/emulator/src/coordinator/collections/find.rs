@@ -294,7 +294,7 @@ mod show_tests {
     use super::*;
     use crate::coordinator::tests::simulated_servers::cluster;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_2_collections_are_listed_and_shown() {
         let cluster = cluster("2");
         let coordinator = cluster.coordinator("CRDN-1");
@@ -352,7 +352,7 @@ mod show_tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_operations_on_documents_are_rejected_with_a_clear_message() {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");

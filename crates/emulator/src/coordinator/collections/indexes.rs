@@ -185,7 +185,7 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn indexes_are_created_listed_and_dropped() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");

@@ -194,7 +194,7 @@ mod tests {
     const CREATE: &str = "POST /_db/d/_api/collection";
     const CHANGE: &str = "PUT /_db/d/_api/collection/a/properties";
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s54_properties_are_changed_in_the_group() {
         let cluster = cluster("2");
         let coordinator = cluster.coordinator("CRDN-1");
@@ -227,7 +227,7 @@ mod tests {
         assert_eq!(coordinator.status(CHANGE, Some(json!({"waitForSync": false}))).await, 408);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_2_properties_are_changed_in_the_plan() {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");
@@ -250,7 +250,7 @@ mod tests {
         );
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_invalid_changes_have_no_effect() {
         for (version, play) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
             let cluster = cluster(version);
@@ -288,7 +288,7 @@ mod drop_tests {
     use super::*;
     use crate::coordinator::tests::simulated_servers::{cluster, db_servers, supervision};
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s55_a_dropped_collection_leaves_its_group() {
         let cluster = cluster("2");
         let coordinator = cluster.coordinator("CRDN-1");
@@ -315,7 +315,7 @@ mod drop_tests {
         assert_eq!(send("DELETE /_db/d/_api/collection/a", None).await.0, 404);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_2_a_dropped_collection_leaves_plan_and_current() {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");
@@ -339,7 +339,7 @@ mod drop_tests {
         assert_eq!(send("DELETE /_db/d/_api/collection/a", None).await.0, 404);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_a_collection_that_does_not_go_times_out() {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");

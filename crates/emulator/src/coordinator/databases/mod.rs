@@ -219,7 +219,7 @@ mod tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_1_databases_are_listed_and_shown() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -239,7 +239,7 @@ mod tests {
         assert_eq!((&system["isSystem"], &system["id"]), (&json!(true), &json!("1")));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_1_requests_about_all_databases_need_the_system_database() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -289,7 +289,7 @@ mod create_tests {
         supervision(tree).or_else(|| db_servers(tree))
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_1_a_database_with_logs_has_its_collections_in_one_group() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -322,7 +322,7 @@ mod create_tests {
         assert!(list.len() == 8 && list.iter().all(|collection| collection["isSystem"] == true));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_1_a_database_without_logs_has_its_collections_on_the_same_servers() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -345,7 +345,7 @@ mod create_tests {
         assert!(!cluster.has("/arango/Target/CollectionGroups"));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_1_a_database_is_begun_awaited_and_taken_back_if_a_server_fails() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -374,7 +374,7 @@ mod create_tests {
         assert!(!cluster.has("/arango/Plan/Databases/d"));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_read_only_cluster_has_no_new_databases() {
         let cluster = cluster();
         cluster.set("/arango/Readonly", json!(true));
@@ -384,7 +384,7 @@ mod create_tests {
         assert_eq!(coordinator.status("GET /_api/database", None).await, 200);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_1_names_are_validated_and_unique() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -403,7 +403,7 @@ mod create_tests {
         assert_eq!(coordinator.status(CREATE, None).await, 400);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_1_databases_that_an_earlier_incarnation_was_creating_are_removed() {
         let cluster = cluster();
         let building = |coordinator: &str, reboot_id: u64| {
@@ -505,7 +505,7 @@ mod drop_tests {
         "Current/ReplicatedLogs",
     ];
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_1_a_dropped_database_leaves_nothing() {
         let cluster = TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
@@ -539,7 +539,7 @@ mod drop_tests {
         assert_eq!(coordinator.status("DELETE /_api/database/d", None).await, 404);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c6_1_a_database_that_a_server_keeps_times_out() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         cluster.add_database("d", "2");

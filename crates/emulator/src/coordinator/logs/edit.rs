@@ -6,6 +6,7 @@ use serde_json::json;
 use super::server_key;
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, JsonBody, bad_request, ok, precondition_failed};
+use crate::environment;
 use crate::web::{ApiRequest, ApiResult};
 use agencysh_agency::{Value, from_value};
 use agencysh_model::{
@@ -135,7 +136,7 @@ fn read_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Optio
     servers.extend(leader.clone().filter(|leader| !servers.contains(leader)));
     let others = tree.children("/arango/Current/DBServers").map(|(id, _)| ServerId::from(id));
     let mut others: Vec<ServerId> = others.filter(|id| !servers.contains(id)).collect();
-    others.shuffle(&mut rand::rng());
+    others.shuffle(&mut environment::rng());
     let max = (servers.len() + others.len()) as u64;
     let number = requested.unwrap_or(DEFAULT_NUMBER_OF_SERVERS.min(max));
     if number > max {
@@ -210,7 +211,7 @@ mod tests {
         (status, cluster.json(TARGET), grown)
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s61_calls_change_the_target_at_once_or_not_at_all() {
         let with = |leader: Option<&str>, participants: Json| {
             let mut target = target(leader);
@@ -256,7 +257,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s61_a_leader_that_changed_meanwhile_is_not_overwritten() {
         for (before, meanwhile) in
             [(Some("PRMR-a"), Some("PRMR-b")), (None, Some("PRMR-a")), (Some("PRMR-a"), None)]
@@ -271,7 +272,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s61_what_a_script_has_just_written_counts() {
         let cluster = cluster();
         cluster.set(TARGET, target(None));
@@ -288,7 +289,7 @@ mod tests {
         assert_eq!((status, &after["leader"]), (200, &json!("PRMR-c")));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_11_a_missing_log_cannot_be_edited() {
         let cluster = cluster();
         assert_eq!(edited(&cluster, "POST /_db/d/_api/log/4/leader/PRMR-b").await.0, 412);
@@ -297,7 +298,7 @@ mod tests {
         assert!(!cluster.has("/arango/Target/ReplicatedLogs"));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s12_a_log_is_deleted_everywhere_at_once() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -340,7 +341,7 @@ mod create_tests {
         cluster.simulating(supervision, coordinator.send(CREATE, Some(body))).await
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s60_creation_returns_when_the_log_is_ready() {
         let cluster = cluster();
         let coordinator = cluster.impatient_coordinator("CRDN-1");
@@ -367,7 +368,7 @@ mod create_tests {
         );
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_11_creation_does_not_wait_if_it_need_not() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -379,7 +380,7 @@ mod create_tests {
         assert_eq!(cluster.json("/arango/Target"), before);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_11_all_options_of_creation() {
         for (body, participants, config, leader) in [
             (json!({"numberOfServers": 1}), None, [1, 1], None),
@@ -450,7 +451,7 @@ mod create_tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_11_creation_rejects_invalid_specifications() {
         let cluster = cluster();
         let before = cluster.json("/arango/Target");

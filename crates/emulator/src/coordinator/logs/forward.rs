@@ -75,6 +75,7 @@ impl Coordinator {
         let timeout = self.timing.forward_timeout;
         let sending = self.backend.send(leader, &request.method, &target, body, timeout);
         let response = tokio::select! {
+            biased;
             response = sending => response,
             () = self.term_ended(log, plan.term()) => return Err(no_leader()),
         };
@@ -114,7 +115,7 @@ mod tests {
         cluster
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_12_calls_for_data_go_to_the_planned_leader_and_back() {
         let cluster = cluster_with_log(Some("PRMR-b"));
         cluster.serve("tcp://PRMR-b:1", |request, body| {
@@ -145,7 +146,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s59_data_requests_fail_without_a_leader() {
         let head = "GET /_db/d/_api/log/4/head";
         let number = async |cluster: &TestCluster| {
@@ -193,12 +194,13 @@ mod tests {
             std::future::pending().await
         };
         tokio::select! {
+            biased;
             status = coordinator.status(request, Some(json!(1))) => status,
             () = catching_up => unreachable!(),
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s59_a_stale_plan_does_not_decide_the_response() {
         let (read, insert) = ("GET /_db/d/_api/log/4/head", "POST /_db/d/_api/log/4/insert");
         for request in [read, insert] {
@@ -208,7 +210,7 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn s59_requests_do_not_wait_for_a_suspended_leader_whose_term_is_over() {
         let cluster = cluster_with_log(Some("PRMR-a"));
         cluster.suspend("tcp://PRMR-a:1");
@@ -226,7 +228,7 @@ mod tests {
         assert_eq!((status, &body["errorNum"]), (503, &json!(1422)));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_12_entries_that_are_too_large_are_not_forwarded() {
         let cluster = cluster_with_log(Some("PRMR-a"));
         cluster.serve("tcp://PRMR-a:1", |_, _| (201, json!({"code": 201})));
@@ -238,7 +240,7 @@ mod tests {
         assert_eq!(cluster.sent().len(), 1);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_12_a_leader_may_reject_entries_of_clients() {
         let cluster = cluster();
         let mut documents = plan(Some("PRMR-a"));

@@ -155,7 +155,7 @@ mod tests {
 
     use super::testing::{cluster, plan};
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_12_logs_are_listed_with_their_leaders_first() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
@@ -171,7 +171,7 @@ mod tests {
         assert_eq!(body, json!({"error": false, "code": 200, "result": lists}));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_11_logs_need_a_database_that_has_them() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");

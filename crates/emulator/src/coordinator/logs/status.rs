@@ -128,7 +128,7 @@ mod tests {
 
     use crate::coordinator::logs::testing::{cluster, plan};
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_12_the_global_status_contains_the_status_of_each_participant() {
         let cluster = cluster();
         cluster.set("/arango/Plan/ReplicatedLogs/d/4", plan(Some("PRMR-a")));
@@ -165,7 +165,7 @@ mod tests {
         assert!(cluster.sent().iter().any(|request| request == sent));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_12_the_status_of_a_log_without_leader_or_sense() {
         let cluster = cluster();
         cluster.set("/arango/Plan/ReplicatedLogs/d/4", plan(None));
@@ -181,7 +181,7 @@ mod tests {
         assert_eq!((status, &body["result"]["participants"]), (200, &json!({})));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_12_the_logs_of_a_collection_are_those_of_its_group() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");

@@ -7,145 +7,171 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
+use tokio::task::JoinSet;
 
 pub(crate) use self::test_cluster::{TestCluster, parse_request};
 use super::Coordinator;
-use crate::EmbeddedAgency;
+use crate::environment::{self, Environment, Simulation, simulate};
+use crate::in_process::{InProcessServer, test_agency};
 use crate::member::{Member, MemberRole, MemberTiming};
 use crate::tasks::BackgroundTasks;
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, ClientOptions, Deadline, JwtSecret};
+use agencysh_client::{
+    AgencyClient, AsyncAgencyClient, ClientOptions, Deadline, JwtSecret, Outcome,
+};
+use agencysh_model::{Transaction, Tree};
 
 /// An agency of one agent without supervision, and a coordinator.
-fn cluster() -> (EmbeddedAgency, AgencyClient, Arc<Coordinator>) {
-    let agency = EmbeddedAgency::start(1).unwrap();
-    let endpoints = vec![Endpoint::parse(&agency.endpoints()[0]).unwrap()];
-    let options = ClientOptions { endpoints, ..ClientOptions::default() };
-    let client = AgencyClient::new(options, Deadline::default()).unwrap();
+async fn cluster(
+    environment: &Environment,
+) -> (InProcessServer, AsyncAgencyClient, Arc<Coordinator>) {
+    let (agent, client) = test_agency(environment).await;
     let member = Arc::new(Member::for_test(MemberRole::Coordinator, client.clone()));
-    let completion_timeout = Duration::from_secs(10);
-    let timing = MemberTiming { completion_timeout, ..MemberTiming::default() };
-    (agency, client, Coordinator::new(member.id.clone(), member, timing, JwtSecret::random()))
+    let timing = MemberTiming::default();
+    (agent, client, Coordinator::new(member.id.clone(), member, timing, JwtSecret::random()))
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn coordinator_futures_are_send_and_unknown_paths_are_not_handled() {
-    fn sendable<T: Send>(future: T) -> T {
-        future
+/// Sets a key below `/arango`, and returns the log index.
+async fn set(client: &AsyncAgencyClient, key: &str, value: Json) -> u64 {
+    let transaction = Transaction::new().set(format!("/arango/{key}"), value);
+    match client.write(&[transaction.into()]).await.unwrap().outcome(0) {
+        Outcome::Applied { index } => index,
+        outcome => panic!("{key}: {outcome:?}"),
     }
-    let (_agency, _client, coordinator) = cluster();
-    for request in ["GET /_api/version", "GET /", "GET /_admin/server/id", "GET /_api"] {
-        assert_eq!(sendable(coordinator.status(request, None)).await, 501, "{request}");
-    }
-    let tasks = BackgroundTasks::default();
-    tasks.spawn(async move { coordinator.remove_unfinished_databases().await });
-    tasks.shutdown.cancel();
-    tasks.join_or_abort(Duration::MAX).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
-    let (_agency, client, coordinator) = cluster();
-    coordinator.wait_for(Duration::from_secs(10), |tree| tree.has("/arango").then_some(())).await;
-    let drawing = (0..20).map(|_| {
-        let coordinator = Arc::clone(&coordinator);
-        tokio::spawn(async move { coordinator.unique_ids(600_000).await.unwrap() })
-    });
-    let scripts = std::thread::spawn(move || {
-        let mut own = Vec::new();
-        for _ in 0..20 {
-            client.increment("Sync/LatestID", 1).unwrap();
-            own.push(client.unique_id(1).unwrap());
+/// The value of a key below `/arango`.
+async fn get(client: &AsyncAgencyClient, key: &str) -> Option<Json> {
+    let path = format!("/arango/{key}");
+    Tree::from(client.read(&[&path]).await.unwrap()).get(&path).map(Json::from)
+}
+
+#[test]
+fn coordinator_futures_are_send_and_unknown_paths_are_not_handled() {
+    simulate(async |environment| {
+        fn sendable<T: Send>(future: T) -> T {
+            future
         }
-        own
+        let (_agent, _client, coordinator) = cluster(&environment).await;
+        for request in ["GET /_api/version", "GET /", "GET /_admin/server/id", "GET /_api"] {
+            assert_eq!(sendable(coordinator.status(request, None)).await, 501, "{request}");
+        }
+        let tasks = BackgroundTasks::default();
+        tasks.spawn(async move { coordinator.remove_unfinished_databases().await });
+        tasks.shutdown.cancel();
+        tasks.join_or_abort(Duration::MAX).await;
     });
-    let mut firsts = Vec::new();
-    for drawn in drawing.collect::<Vec<_>>() {
-        firsts.push(drawn.await.unwrap());
+}
+
+#[test]
+fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
+    let simulation = Simulation::start(1).unwrap();
+    let driver = Environment::simulated(Arc::clone(&simulation));
+    let deadline = Deadline::in_environment(agencysh_client::Environment::simulated(simulation));
+    let environment = driver.environment().clone();
+    let start_drawing = async move {
+        let (_agent, client, coordinator) = cluster(&environment).await;
+        coordinator
+            .wait_for(Duration::from_secs(10), |tree| tree.has("/arango").then_some(()))
+            .await;
+        let mut drawing = JoinSet::new();
+        for _ in 0..20 {
+            let coordinator = Arc::clone(&coordinator);
+            environment::spawn_in(&mut drawing, async move {
+                coordinator.unique_ids(600_000).await.unwrap()
+            });
+        }
+        (Endpoint::parse(&client.endpoints()[0]).unwrap(), drawing)
+    };
+    let (endpoint, drawing) = driver.run(start_drawing, &deadline).unwrap();
+
+    // the coordinator runs while the script waits for responses
+    let options = ClientOptions { endpoints: vec![endpoint], ..ClientOptions::default() };
+    let script = AgencyClient::new(options, deadline.clone()).unwrap();
+    let mut own = Vec::new();
+    for _ in 0..20 {
+        script.increment("Sync/LatestID", 1).unwrap();
+        own.push(script.unique_id(1).unwrap());
     }
-    let own = tokio::task::spawn_blocking(|| scripts.join().unwrap()).await.unwrap();
+
+    let mut firsts = driver.run(drawing.join_all(), &deadline).unwrap();
     firsts.sort_unstable();
     assert!(firsts.windows(2).all(|pair| pair[1] - pair[0] >= 600_000));
     let is_free = |id: &u64| !firsts.iter().any(|first| (*first..first + 600_000).contains(id));
     assert!(own.iter().all(is_free), "{own:?} {firsts:?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn s60_s61_and_s12_in_a_real_agency() {
-    let (_agency, client, coordinator) = cluster();
-    let send = |request: &'static str, body: Option<Json>| coordinator.send(request, body);
-    let write = async |path: &'static str, value: Json| {
-        let client = client.clone();
-        tokio::task::spawn_blocking(move || client.set(path, value)).await.unwrap().unwrap()
-    };
-    let read = async |path: &'static str| {
-        let client = client.clone();
-        tokio::task::spawn_blocking(move || client.get(path)).await.unwrap().unwrap()
-    };
-    for id in ["Current/DBServers/PRMR-a", "Current/DBServers/PRMR-b"] {
-        write(id, json!("none")).await;
-    }
-    let entry = json!({"id": "7", "name": "d", "replicationVersion": "2"});
-    let index = write("Plan/Databases/d", entry).await;
-    coordinator.view().wait_for_index(index).await;
-    let ready = async {
-        let there = |tree: &agencysh_model::Tree| {
-            tree.has("/arango/Target/ReplicatedLogs/d/4").then_some(())
+#[test]
+fn s60_s61_and_s12_in_a_real_agency() {
+    simulate(async |environment| {
+        let (_agent, client, coordinator) = cluster(&environment).await;
+        let send = |request: &'static str, body: Option<Json>| coordinator.send(request, body);
+        let write = |key, value| set(&client, key, value);
+        let read = |key| get(&client, key);
+        for id in ["Current/DBServers/PRMR-a", "Current/DBServers/PRMR-b"] {
+            write(id, json!("none")).await;
+        }
+        let entry = json!({"id": "7", "name": "d", "replicationVersion": "2"});
+        let index = write("Plan/Databases/d", entry).await;
+        coordinator.view().wait_for_index(index).await;
+        let ready = async {
+            let there = |tree: &Tree| tree.has("/arango/Target/ReplicatedLogs/d/4").then_some(());
+            coordinator.wait_for(Duration::from_secs(10), there).await.unwrap();
+            write("Current/ReplicatedLogs/d/4/supervision", json!({"targetVersion": 1})).await;
         };
+        let creating = send("POST /_db/d/_api/log", Some(json!({"id": 4, "servers": ["PRMR-a"]})));
+        let ((status, body), ()) = tokio::join!(creating, ready);
+        assert_eq!((status, &body["result"]), (200, &json!({"id": 4, "servers": ["PRMR-a"]})));
+        assert_eq!(send("POST /_db/d/_api/log/4/leader/PRMR-a", None).await.0, 200);
+        let replace = "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-b";
+        assert_eq!(send(replace, None).await.0, 200);
+        let target = read("Target/ReplicatedLogs/d/4").await.unwrap();
+        assert_eq!(
+            (&target["leader"], &target["participants"]),
+            (&json!("PRMR-b"), &json!({"PRMR-b": {}}))
+        );
+        assert_eq!(send(replace, None).await.0, 412);
+        assert_eq!(send("DELETE /_db/d/_api/log/4", None).await.0, 200);
+        assert_eq!(read("Target/ReplicatedLogs/d/4").await, None);
+        assert_eq!(read("Current/ReplicatedLogs/d/4").await, None);
+    });
+}
+
+#[test]
+fn c8_2_a_real_agency_reports_its_agents_and_its_state() {
+    simulate(async |environment| {
+        let (agent, _client, coordinator) = cluster(&environment).await;
+        let there = |tree: &Tree| tree.has("/.agency/pool").then_some(());
         coordinator.wait_for(Duration::from_secs(10), there).await.unwrap();
-        write("Current/ReplicatedLogs/d/4/supervision", json!({"targetVersion": 1})).await;
-    };
-    let creating = send("POST /_db/d/_api/log", Some(json!({"id": 4, "servers": ["PRMR-a"]})));
-    let ((status, body), ()) = tokio::join!(creating, ready);
-    assert_eq!((status, &body["result"]), (200, &json!({"id": 4, "servers": ["PRMR-a"]})));
-    assert_eq!(send("POST /_db/d/_api/log/4/leader/PRMR-a", None).await.0, 200);
-    let replace = "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-b";
-    assert_eq!(send(replace, None).await.0, 200);
-    let target = read("Target/ReplicatedLogs/d/4").await.unwrap();
-    assert_eq!(
-        (&target["leader"], &target["participants"]),
-        (&json!("PRMR-b"), &json!({"PRMR-b": {}}))
-    );
-    assert_eq!(send(replace, None).await.0, 412);
-    assert_eq!(send("DELETE /_db/d/_api/log/4", None).await.0, 200);
-    assert_eq!(read("Target/ReplicatedLogs/d/4").await, None);
-    assert_eq!(read("Current/ReplicatedLogs/d/4").await, None);
+        let (status, body) = coordinator.send("GET /_admin/cluster/health", None).await;
+        let health = &body["Health"][agent.id()];
+        assert_eq!(
+            (status, &health["Status"], &health["Leading"]),
+            (200, &json!("GOOD"), &json!(true))
+        );
+        assert_eq!((&health["Role"], &health["Leader"]), (&json!("Agent"), &json!(agent.id())));
+        assert!(health["LastAckedTime"].is_number() && health["Version"].is_string());
+        let (status, dump) = coordinator.send("GET /_api/cluster/agency-dump", None).await;
+        assert_eq!((status, &dump["agency"]["arango"]["InitDone"]), (200, &json!(true)));
+        assert!(dump["log"].as_array().is_some_and(|log| !log.is_empty()));
+    });
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn c8_2_a_real_agency_reports_its_agents_and_its_state() {
-    let (agency, _client, coordinator) = cluster();
-    let there = |tree: &agencysh_model::Tree| tree.has("/.agency/pool").then_some(());
-    coordinator.wait_for(Duration::from_secs(10), there).await.unwrap();
-    let (status, body) = coordinator.send("GET /_admin/cluster/health", None).await;
-    let agent = &body["Health"][&agency.agent_ids()[0]];
-    assert_eq!((status, &agent["Status"], &agent["Leading"]), (200, &json!("GOOD"), &json!(true)));
-    assert_eq!(
-        (&agent["Role"], &agent["Leader"]),
-        (&json!("Agent"), &json!(agency.agent_ids()[0]))
-    );
-    assert!(agent["LastAckedTime"].is_number() && agent["Version"].is_string());
-    let (status, dump) = coordinator.send("GET /_api/cluster/agency-dump", None).await;
-    assert_eq!((status, &dump["agency"]["arango"]["InitDone"]), (200, &json!(true)));
-    assert!(dump["log"].as_array().is_some_and(|log| !log.is_empty()));
-}
+#[test]
+fn recent_writes_of_others_are_visible() {
+    simulate(async |environment| {
+        let (_agent, client, coordinator) = cluster(&environment).await;
+        for n in 0..20 {
+            let name = format!("d{n}");
+            set(&client, &format!("Plan/Databases/{name}"), json!({"replicationVersion": "2"}))
+                .await;
+            set(&client, &format!("Target/ToDo/{n}"), json!({"type": "moveShard"})).await;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn recent_writes_of_others_are_visible() {
-    let (_agency, client, coordinator) = cluster();
-    for n in 0..20 {
-        let client = client.clone();
-        let name = format!("d{n}");
-        let (database, job) = (format!("Plan/Databases/{name}"), format!("Target/ToDo/{n}"));
-        let writing = tokio::task::spawn_blocking(move || {
-            client.set(&database, json!({"replicationVersion": "2"})).unwrap();
-            client.set(&job, json!({"type": "moveShard"})).unwrap();
-        });
-        writing.await.unwrap();
-        let query = format!("GET /_admin/cluster/queryAgencyJob?id={n}");
-        assert_eq!(coordinator.send(&query, None).await.1["status"], "ToDo");
-        assert_eq!(coordinator.send(&format!("GET /_db/{name}/_api/log"), None).await.0, 200);
-    }
+            let query = format!("GET /_admin/cluster/queryAgencyJob?id={n}");
+            assert_eq!(coordinator.send(&query, None).await.1["status"], "ToDo");
+            assert_eq!(coordinator.send(&format!("GET /_db/{name}/_api/log"), None).await.0, 200);
+        }
+    });
 }
 
 /// Values that a script may write anywhere.
@@ -161,7 +187,7 @@ fn invalid_values() -> [Json; 6] {
     ]
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn invalid_values_in_the_tree_cause_no_crashes() {
     let paths = [
         "Plan",
@@ -247,14 +273,16 @@ async fn invalid_values_in_the_tree_cause_no_crashes() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn c8_2_concurrent_requests_read_the_agency_once() {
     let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
     let coordinator = cluster.coordinator("CRDN-1");
-    let mut sending = tokio::task::JoinSet::new();
+    let mut sending = JoinSet::new();
     for _ in 0..50 {
         let coordinator = Arc::clone(&coordinator);
-        sending.spawn(async move { coordinator.status("GET /_api/cluster/endpoints", None).await });
+        environment::spawn_in(&mut sending, async move {
+            coordinator.status("GET /_api/cluster/endpoints", None).await
+        });
     }
     assert!(sending.join_all().await.into_iter().all(|status| status == 200));
     // Each request to an agency that does not respond takes the whole timeout.

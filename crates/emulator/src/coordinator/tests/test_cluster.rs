@@ -230,6 +230,7 @@ impl TestCluster {
             }
         };
         tokio::select! {
+            biased;
             done = future => done,
             () = simulation => unreachable!("the simulation never ends"),
         }

@@ -1,6 +1,6 @@
 //! Inserts, releases and compacts entries.
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
 use serde_json::{Map, Value as Json, json};
@@ -9,6 +9,7 @@ use super::{committed, internal, result};
 use crate::dbserver::DbServer;
 use crate::dbserver::engine::ReplicatedLogError;
 use crate::dbserver::log::message::{EntryContent, MetaPayload};
+use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 use agencysh_agency::Value;
 use agencysh_model::log::MAX_INSERT_BYTES;
@@ -65,7 +66,8 @@ pub(super) async fn multi_insert(
 pub(super) async fn ping(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let body = body(request).await?;
     let message = body.as_ref().and_then(Value::as_object).and_then(|body| body.get("message"));
-    let ping = MetaPayload::Ping { message: message.cloned(), time: timestamp(SystemTime::now()) };
+    let ping =
+        MetaPayload::Ping { message: message.cloned(), time: timestamp(environment::system_now()) };
     append(server, request, log, vec![EntryContent::Meta(ping)], one_index).await
 }
 
@@ -117,7 +119,7 @@ pub(super) async fn compact(server: &DbServer, log: LogName) -> ApiResult {
     let mut requests = tokio::task::JoinSet::new();
     for follower in followers.await? {
         let request = compact_follower(server, follower.clone(), log.clone());
-        requests.spawn(async move { (follower, request.await) });
+        environment::spawn_in(&mut requests, async move { (follower, request.await) });
     }
     let own = (server.member.id.clone(), Ok(()));
     let results = requests.join_all().await.into_iter().chain([own]).map(|(id, outcome)| {

@@ -13,9 +13,9 @@ mod plan;
 mod reports;
 mod running_log;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Instant;
+use tokio::time::Instant;
 
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
@@ -49,7 +49,7 @@ pub(super) struct LogEngine {
     dirty: BTreeSet<LogName>,
     /// Logs with an invalid Plan, which is logged once.
     invalid_plans: BTreeSet<LogName>,
-    peers: HashMap<ServerId, PeerQueue>,
+    peers: BTreeMap<ServerId, PeerQueue>,
     /// Requests to other servers and to the agency, which return a command that handles the result.
     tasks: JoinSet<EngineCommand>,
     reports: ReportTracker,
@@ -79,7 +79,7 @@ impl LogEngine {
             reboot_ids: BTreeMap::new(),
             dirty: BTreeSet::new(),
             invalid_plans: BTreeSet::new(),
-            peers: HashMap::new(),
+            peers: BTreeMap::new(),
             tasks: JoinSet::new(),
             records: Vec::new(),
             sync: false,
@@ -102,13 +102,12 @@ impl LogEngine {
                 next_check => next_check.unwrap_or(next_refresh).min(next_refresh),
             };
             tokio::select! {
+                biased;
                 _ = self.commands.recv_many(&mut commands, MAX_COMMANDS) => {}
                 _ = changes.changed() => tree_changed = true,
                 Some(Ok(command)) = self.tasks.join_next() => commands.push(command),
-                () = tokio::time::sleep_until(wake_up.into()) => {}
+                () = tokio::time::sleep_until(wake_up) => {}
             }
-            let suspension = self.member.suspension.clone();
-            suspension.wait_resumed().await;
             while let Some(Ok(command)) = self.tasks.try_join_next() {
                 commands.push(command);
             }
@@ -270,34 +269,27 @@ mod tests {
     use super::running_log::tests::led;
     use super::*;
     use crate::dbserver::log::message::{EntryContent, MetaPayload};
-    use crate::member::{MemberAgency, Suspension};
-    use agencysh_client::http::Endpoint;
-    use agencysh_client::{AgencyClient, ClientOptions, Deadline};
+    use crate::environment;
 
     /// An engine without an agency, with a log of which it is the leader.
-    fn engine() -> (LogEngineHandle, LogEngine, LogName, Deadline) {
-        let deadline = Deadline::default();
-        let endpoints = vec![Endpoint::parse("tcp://127.0.0.1:1").unwrap()];
-        let options = ClientOptions { endpoints, ..ClientOptions::default() };
-        let client = AgencyClient::new(options, deadline.clone()).unwrap();
-        let agency = MemberAgency::start(client, Suspension::default());
-        let member = Arc::new(Member::without_view("PRMR-a", agency));
+    fn engine() -> (LogEngineHandle, LogEngine, LogName) {
+        let member = Arc::new(Member::without_agency("PRMR-a"));
         let timing = MemberTiming::default();
         let (handle, mut engine) = LogEngine::new(member, LogStore::default(), timing);
         let name = LogName { database: "d".into(), log: 4 };
         engine.logs.insert(name.clone(), led());
-        (handle, engine, name, deadline)
+        (handle, engine, name)
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn c4_12_nothing_is_acknowledged_before_it_is_stored() {
-        let (handle, mut engine, log, deadline) = engine();
+        let (handle, mut engine, log) = engine();
         let now = Instant::now();
         let inserting = {
             let (handle, log) = (handle.clone(), log.clone());
             let ping = MetaPayload::Ping { message: None, time: String::new() };
             let contents = vec![EntryContent::Meta(ping)];
-            tokio::spawn(async move {
+            environment::spawn(async move {
                 let inserted = handle.with_log(log, |running| running.insert(contents, false));
                 inserted.await.unwrap().0
             })
@@ -305,10 +297,14 @@ mod tests {
         let last = |running: &RunningLog| running.participant.persisted.last().index;
         let reading = {
             let (handle, log) = (handle.clone(), log.clone());
-            tokio::spawn(async move { handle.with_log(log, move |r| Ok(last(r))).await.unwrap() })
+            environment::spawn(
+                async move { handle.with_log(log, move |r| Ok(last(r))).await.unwrap() },
+            )
         };
         let all =
-            tokio::spawn(async move { handle.with_all_logs("d".to_owned(), last).await.unwrap() });
+            environment::spawn(
+                async move { handle.with_all_logs("d".to_owned(), last).await.unwrap() },
+            );
         for _ in 0..3 {
             let command = engine.commands.recv().await.unwrap();
             command(&mut engine);
@@ -323,6 +319,5 @@ mod tests {
         assert_eq!(engine.store.get(&log).unwrap().last().index, 2);
         assert_eq!(inserting.await.unwrap(), [2]);
         assert_eq!((reading.await.unwrap(), all.await.unwrap()), (2, vec![(4, 2)]));
-        deadline.interrupt();
     }
 }

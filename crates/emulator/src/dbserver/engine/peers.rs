@@ -1,13 +1,15 @@
 //! Requests to other servers: one at a time to each server, with the messages of all logs.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 use axum::http::{Method, StatusCode};
 use serde::{Deserialize, Serialize};
 
 use super::{EngineCommand, LogEngine};
 use crate::dbserver::log::message::{AppendEntries, AppendResponse};
+use crate::environment;
 use crate::member::PeerError;
 use agencysh_model::{LogName, ServerId};
 
@@ -83,7 +85,7 @@ impl LogEngine {
         }
         peer.is_busy = true;
         let peers = self.member.peers.clone();
-        self.tasks.spawn(async move {
+        environment::spawn_in(&mut self.tasks, async move {
             let sent = batch.messages.iter();
             let sent = sent.map(|m| (m.log.clone(), m.append.term, m.append.sequence)).collect();
             let response = peers

@@ -1,7 +1,7 @@
 //! Starts, configures and drops logs as planned.
 
 use std::collections::BTreeSet;
-use std::time::Instant;
+use tokio::time::Instant;
 
 use super::{LogEngine, ReplicatedLogError, RunningLog};
 use crate::dbserver::log::participant::{Participant, PlannedConfig};

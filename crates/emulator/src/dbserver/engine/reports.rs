@@ -1,8 +1,10 @@
 //! Reports to Current.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 use super::{EngineCommand, LogEngine};
+use crate::environment;
 use agencysh_client::Outcome;
 use agencysh_model::{LogName, Transaction};
 
@@ -17,7 +19,7 @@ impl LogEngine {
         handle: impl FnOnce(&mut Self, bool) + Send + 'static,
     ) {
         let member = self.member.clone();
-        self.tasks.spawn(async move {
+        environment::spawn_in(&mut self.tasks, async move {
             let outcome = member.agency.write(report).await;
             let is_applied = matches!(outcome, Ok(Outcome::Applied { .. }));
             match outcome {

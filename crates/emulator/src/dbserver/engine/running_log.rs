@@ -1,7 +1,7 @@
 //! A running log, with the clients that wait for commits.
 
 use std::collections::VecDeque;
-use std::time::Instant;
+use tokio::time::Instant;
 
 use tokio::sync::oneshot;
 

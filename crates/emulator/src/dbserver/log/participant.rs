@@ -1,7 +1,7 @@
 //! The role of a server in a term of a log.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Instant;
+use tokio::time::Instant;
 
 use super::follower::FollowerState;
 use super::leader::LeaderState;

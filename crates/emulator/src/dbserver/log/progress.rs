@@ -1,6 +1,7 @@
 //! Replication progress of a follower according to its leader.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 use agencysh_model::TermIndex;
 

@@ -1,6 +1,7 @@
 //! The status of a participant: reports to `Current/ReplicatedLogs`, and the HTTP API.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 use serde::de::Deserialize;
 use serde_json::{Map, Value as Json, json};

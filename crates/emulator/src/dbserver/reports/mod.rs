@@ -9,7 +9,7 @@ mod databases;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use agencysh_model::tree::{changed_database_entries, changed_keys};
@@ -30,7 +30,7 @@ pub(super) struct ReportTracker {
     /// Collections that may have changed.
     collections: BTreeSet<CollectionKey>,
     /// The collections with shards in a log.
-    by_log: HashMap<LogName, BTreeSet<CollectionKey>>,
+    by_log: BTreeMap<LogName, BTreeSet<CollectionKey>>,
     /// Paths of reports that are not yet visible in the local tree.
     in_progress: BTreeSet<String>,
 }

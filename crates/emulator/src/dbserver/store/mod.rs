@@ -1,5 +1,6 @@
-//! Stores the persistent state of all logs of a server, in memory or in a journal.
+//! Stores the persistent state of all logs of a server, in memory, on an emulated disk or in a journal.
 
+mod emulated_disk;
 mod journal;
 
 #[cfg(test)]
@@ -11,21 +12,23 @@ use std::sync::{Arc, Mutex};
 
 use crate::tasks::run_blocking;
 use agencysh_model::LogName;
+pub(crate) use emulated_disk::LogDisk;
 use journal::Journal;
 pub(crate) use journal::{JournalRecord, StoreError};
 
 use super::log::persistent_state::PersistentState;
-use crate::lock;
+use crate::{environment, lock};
 
 /// Result of this module's functions, by default with [`StoreError`].
 type Result<T, E = StoreError> = std::result::Result<T, E>;
 
 type Logs = BTreeMap<LogName, PersistentState>;
 
-/// Clones share the logs: a server that restarts in this process finds those in memory again.
+/// Clones share the logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogStore {
     state: Arc<Mutex<LogStoreState>>,
+    emulated_disk: Option<LogDisk>,
 }
 
 #[derive(Debug, Default)]
@@ -39,7 +42,13 @@ impl LogStore {
     pub(crate) fn on_disk(directory: &Path) -> Result<Self> {
         let (journal, logs) = Journal::open(directory)?;
         let state = LogStoreState { logs, journal: Some(journal) };
-        Ok(Self { state: Arc::new(Mutex::new(state)) })
+        Ok(Self { state: Arc::new(Mutex::new(state)), emulated_disk: None })
+    }
+
+    /// Continues with the logs on an emulated disk.
+    pub(crate) fn emulated(disk: LogDisk) -> Self {
+        let state = LogStoreState { logs: disk.open(), journal: None };
+        Self { state: Arc::new(Mutex::new(state)), emulated_disk: Some(disk) }
     }
 
     /// The names of all stored logs.
@@ -55,6 +64,12 @@ impl LogStore {
     pub(crate) async fn write(&self, records: Vec<JournalRecord>, sync: bool) -> Result<()> {
         if records.is_empty() {
             return Ok(());
+        }
+        if let Some(disk) = &self.emulated_disk {
+            if sync {
+                environment::latency().await;
+            }
+            disk.write(&records, sync);
         }
         if lock(&self.state).journal.is_none() {
             return lock(&self.state).write(records, sync);

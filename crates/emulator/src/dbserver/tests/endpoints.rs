@@ -1,9 +1,13 @@
 //! HTTP API of replicated logs.
 
+use std::time::Duration;
+
 use axum::http::{Method, StatusCode};
 use serde_json::{Value as Json, json};
+use tokio::time::Instant;
 
 use super::{DbServerCluster, is_operational, plan};
+use crate::environment::{Environment, simulate};
 use crate::member::MemberTiming;
 
 const ABC: [&str; 3] = ["PRMR-a", "PRMR-b", "PRMR-c"];
@@ -11,15 +15,15 @@ const ABC: [&str; 3] = ["PRMR-a", "PRMR-b", "PRMR-c"];
 impl DbServerCluster {
     /// Waits until a server has dropped a log.
     pub(super) async fn wait_until_dropped(&self, server: &str, id: u64) {
-        let end = std::time::Instant::now() + super::TEST_TIMEOUT;
+        let end = Instant::now() + super::TEST_TIMEOUT;
         loop {
             let (status, body) = self.get(server, &format!("/_api/log/{id}/local-status")).await;
             if status == StatusCode::NOT_FOUND {
                 assert_eq!(body["errorNum"], 1418);
                 return;
             }
-            assert!(std::time::Instant::now() < end, "{server} keeps the log: {body}");
-            tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+            assert!(Instant::now() < end, "{server} keeps the log: {body}");
+            tokio::time::sleep(Duration::from_millis(10)).await;
         }
     }
 
@@ -29,287 +33,314 @@ impl DbServerCluster {
 }
 
 /// A cluster with log 1, of which PRMR-a is the leader.
-async fn with_log() -> DbServerCluster {
-    let cluster = DbServerCluster::start(&ABC).await;
+async fn with_log(environment: Environment) -> DbServerCluster {
+    let cluster = DbServerCluster::start(environment, &ABC).await;
     cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
     cluster.wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC)).await;
     cluster
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn s57_s58_entries_are_added_and_read() {
-    let cluster = with_log().await;
-    let (status, body) = cluster.get("PRMR-a", "/_api/log/1/head").await;
-    assert_eq!((status, body["result"].as_array().unwrap().len()), (StatusCode::OK, 1));
-    assert_eq!(body["result"][0]["meta"]["type"], "FirstEntryOfTerm");
-    cluster.suspend("PRMR-b");
-    let (status, body) = cluster.post("PRMR-a", "/_api/log/1/insert", json!({"a": 1})).await;
-    assert_eq!(
-        (status, &body["code"], &body["error"]),
-        (StatusCode::CREATED, &json!(201), &json!(false))
-    );
-    assert_eq!(body["result"]["index"], 2);
-    assert_eq!(body["result"]["result"]["commitIndex"], 2);
-    let quorum = json!({"index": 2, "term": 1, "quorum": ["PRMR-a", "PRMR-c"]});
-    assert_eq!(body["result"]["result"]["quorum"], quorum);
-    cluster.resume("PRMR-b");
-    let (status, body) = cluster.post("PRMR-a", "/_api/log/1/multi-insert", json!([3, null])).await;
-    assert_eq!((status, &body["result"]["indexes"]), (StatusCode::CREATED, &json!([3, 4])));
-    let (status, body) =
-        cluster.post("PRMR-a", "/_api/log/1/insert?dontWaitForCommit=true", json!("x")).await;
-    assert_eq!((status, &body["result"]), (StatusCode::ACCEPTED, &json!({"index": 5})));
-    let (status, body) = cluster.post("PRMR-a", "/_api/log/1/ping", json!({"message": "hi"})).await;
-    assert_eq!((status, &body["result"]["index"]), (StatusCode::CREATED, &json!(6)));
+#[test]
+fn s57_s58_entries_are_added_and_read() {
+    simulate(async |environment| {
+        let cluster = with_log(environment).await;
+        let (status, body) = cluster.get("PRMR-a", "/_api/log/1/head").await;
+        assert_eq!((status, body["result"].as_array().unwrap().len()), (StatusCode::OK, 1));
+        assert_eq!(body["result"][0]["meta"]["type"], "FirstEntryOfTerm");
+        cluster.suspend("PRMR-b");
+        let (status, body) = cluster.post("PRMR-a", "/_api/log/1/insert", json!({"a": 1})).await;
+        assert_eq!(
+            (status, &body["code"], &body["error"]),
+            (StatusCode::CREATED, &json!(201), &json!(false))
+        );
+        assert_eq!(body["result"]["index"], 2);
+        assert_eq!(body["result"]["result"]["commitIndex"], 2);
+        let quorum = json!({"index": 2, "term": 1, "quorum": ["PRMR-a", "PRMR-c"]});
+        assert_eq!(body["result"]["result"]["quorum"], quorum);
+        cluster.resume("PRMR-b");
+        let (status, body) =
+            cluster.post("PRMR-a", "/_api/log/1/multi-insert", json!([3, null])).await;
+        assert_eq!((status, &body["result"]["indexes"]), (StatusCode::CREATED, &json!([3, 4])));
+        let (status, body) =
+            cluster.post("PRMR-a", "/_api/log/1/insert?dontWaitForCommit=true", json!("x")).await;
+        assert_eq!((status, &body["result"]), (StatusCode::ACCEPTED, &json!({"index": 5})));
+        let (status, body) =
+            cluster.post("PRMR-a", "/_api/log/1/ping", json!({"message": "hi"})).await;
+        assert_eq!((status, &body["result"]["index"]), (StatusCode::CREATED, &json!(6)));
 
-    let indices = |body: &Json| -> Vec<u64> {
-        let entries = body["result"].as_array().unwrap().iter();
-        entries.map(|entry| entry["logIndex"].as_u64().unwrap()).collect()
-    };
-    for (query, expected) in [
-        ("head?limit=2", vec![1, 2]),
-        ("tail?limit=2", vec![5, 6]),
-        ("tail", vec![1, 2, 3, 4, 5, 6]),
-        ("slice?start=2&stop=4", vec![2, 3]),
-        ("slice", vec![1, 2, 3, 4, 5, 6]),
-        ("poll?first=5", vec![5, 6]),
-        ("poll?first=2&limit=2", vec![2, 3]),
-    ] {
-        let (status, body) = cluster.get("PRMR-a", &format!("/_api/log/1/{query}")).await;
-        assert_eq!((status, indices(&body)), (StatusCode::OK, expected), "{query}");
-    }
-    let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/4").await;
-    assert_eq!(body["result"], json!({"logIndex": 4, "logTerm": 1, "payload": null}));
-    let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/6").await;
-    assert_eq!(body["result"]["meta"]["message"], "hi");
-    let (status, _) = cluster.get("PRMR-a", "/_api/log/1/entry/7").await;
-    assert_eq!(status, StatusCode::NOT_FOUND);
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn c4_12_a_poll_waits_for_a_commit() {
-    let cluster = with_log().await;
-    let polling = cluster.get("PRMR-a", "/_api/log/1/poll?first=2");
-    let inserting = async {
-        // Polling waits for this insert.
-        cluster.post("PRMR-a", "/_api/log/1/insert", json!("x")).await
-    };
-    let ((_, polled), (status, _)) = tokio::join!(polling, inserting);
-    assert_eq!((status, &polled["result"][0]["payload"]), (StatusCode::CREATED, &json!("x")));
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn c4_12_a_poll_returns_the_requested_number_of_entries_from_its_first_index() {
-    let cluster = with_log().await;
-    cluster.post("PRMR-a", "/_api/log/1/multi-insert", json!([2, 3, 4, 5, 6, 7, 8, 9, 10])).await;
-    for (query, first, last) in [
-        ("poll", 1, 9),
-        ("poll?limit=2", 1, 1),
-        ("poll?limit=0", 1, 0),
-        ("poll?first=0&limit=4", 1, 3),
-        ("poll?first=3", 3, 10),
-        ("poll?first=3&limit=18446744073709551615", 3, 10),
-    ] {
-        let (status, body) = cluster.get("PRMR-a", &format!("/_api/log/1/{query}")).await;
-        let entries = body["result"].as_array().unwrap().iter();
-        let indices: Vec<u64> = entries.map(|entry| entry["logIndex"].as_u64().unwrap()).collect();
-        assert_eq!(status, StatusCode::OK, "{query}");
-        assert_eq!(indices, (first..=last).collect::<Vec<u64>>(), "{query}");
-    }
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn c4_12_waiting_for_a_commit_times_out() {
-    let commit_timeout = std::time::Duration::from_millis(300);
-    let timing = MemberTiming { commit_timeout, ..MemberTiming::default() };
-    let cluster = DbServerCluster::start_with(&ABC, timing).await;
-    cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-    cluster.wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC)).await;
-    let (status, body) = cluster.get("PRMR-a", "/_api/log/1/poll?first=9").await;
-    assert_eq!((status.as_u16(), &body["errorNum"]), (408, &json!(408)));
-    cluster.suspend("PRMR-b");
-    cluster.suspend("PRMR-c");
-    let (status, body) = cluster.post("PRMR-a", "/_api/log/1/insert", json!("x")).await;
-    assert_eq!((status.as_u16(), &body["errorNum"]), (408, &json!(408)));
-    // The entry is in the log nevertheless.
-    let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/2").await;
-    assert_eq!(body["result"]["payload"], "x");
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn c4_12_released_entries_are_compacted_on_all_servers() {
-    let cluster = with_log().await;
-    cluster.post("PRMR-a", "/_api/log/1/multi-insert", json!([1, 2, 3])).await;
-    let (status, _) = cluster.post("PRMR-a", "/_api/log/1/release?index=3", json!({})).await;
-    assert_eq!(status, StatusCode::ACCEPTED);
-    let end = std::time::Instant::now() + super::TEST_TIMEOUT;
-    for server in ABC {
-        loop {
-            let (status, body) = cluster.post("PRMR-a", "/_api/log/1/compact", json!({})).await;
-            let ok = json!({"result": "ok"});
-            let all = json!({"PRMR-a": ok, "PRMR-b": ok, "PRMR-c": ok});
-            assert_eq!((status, &body["result"]), (StatusCode::ACCEPTED, &all));
-            let (_, body) = cluster.get(server, "/_api/log/1/local-status").await;
-            if body["result"]["local"]["firstIndex"] == 4 {
-                break;
-            }
-            assert!(std::time::Instant::now() < end, "{body}");
+        let indices = |body: &Json| -> Vec<u64> {
+            let entries = body["result"].as_array().unwrap().iter();
+            entries.map(|entry| entry["logIndex"].as_u64().unwrap()).collect()
+        };
+        for (query, expected) in [
+            ("head?limit=2", vec![1, 2]),
+            ("tail?limit=2", vec![5, 6]),
+            ("tail", vec![1, 2, 3, 4, 5, 6]),
+            ("slice?start=2&stop=4", vec![2, 3]),
+            ("slice", vec![1, 2, 3, 4, 5, 6]),
+            ("poll?first=5", vec![5, 6]),
+            ("poll?first=2&limit=2", vec![2, 3]),
+        ] {
+            let (status, body) = cluster.get("PRMR-a", &format!("/_api/log/1/{query}")).await;
+            assert_eq!((status, indices(&body)), (StatusCode::OK, expected), "{query}");
         }
-    }
-    // A new participant needs the compacted entries.
-    let four = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"];
-    let mut cluster = cluster;
-    cluster.launch("PRMR-d").await;
-    cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 2, &four)).await;
-    cluster.wait_until("the newcomer", |t| is_operational(t, 1, 1, 2, &four)).await;
-    let (_, body) = cluster.get("PRMR-d", "/_api/log/1/local-status").await;
-    assert_eq!(body["result"]["local"]["firstIndex"], 4);
-    assert_eq!(body["result"]["snapshotAvailable"], true);
-    cluster.end().await;
+        let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/4").await;
+        assert_eq!(body["result"], json!({"logIndex": 4, "logTerm": 1, "payload": null}));
+        let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/6").await;
+        assert_eq!(body["result"]["meta"]["message"], "hi");
+        let (status, _) = cluster.get("PRMR-a", "/_api/log/1/entry/7").await;
+        assert_eq!(status, StatusCode::NOT_FOUND);
+    });
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn c5_2_local_status_of_leader_and_follower() {
-    let cluster = with_log().await;
-    let (status, body) = cluster.get("PRMR-a", "/_api/log/1").await;
-    let leader = &body["result"];
-    assert_eq!(
-        (status, &leader["role"], &leader["term"]),
-        (StatusCode::OK, &json!("leader"), &json!(1))
-    );
-    assert_eq!(leader["leadershipEstablished"], true);
-    assert_eq!(leader["lastCommitStatus"], json!({"reason": "NothingToCommit"}));
-    assert_eq!(leader["activeParticipantsConfig"], leader["committedParticipantsConfig"]);
-    assert_eq!(leader["safeRebootIds"], json!({"PRMR-a": 1, "PRMR-b": 1, "PRMR-c": 1}));
-    let mut followers: Vec<_> = leader["follower"].as_object().unwrap().keys().collect();
-    followers.sort();
-    assert_eq!(followers, ABC);
-    assert_eq!(leader["follower"]["PRMR-a"]["spearhead"], json!({"term": 1, "index": 1}));
-    for key in
-        ["spearhead", "commitIndex", "firstIndex", "releaseIndex", "syncIndex", "appliedIndex"]
-    {
-        assert!(leader["local"].get(key).is_some(), "{key}");
-    }
-    let (_, all) = cluster.get("PRMR-b", "/_api/log").await;
-    let (_, one) = cluster.get("PRMR-b", "/_api/log/1/local-status").await;
-    assert_eq!(all["result"]["1"], one["result"]);
-    let follower = &one["result"];
-    assert_eq!(
-        (&follower["role"], &follower["snapshotAvailable"]),
-        (&json!("follower"), &json!(true))
-    );
-    assert_eq!(follower["local"]["commitIndex"], 1);
-    cluster.end().await;
+#[test]
+fn c4_12_a_poll_waits_for_a_commit() {
+    simulate(async |environment| {
+        let cluster = with_log(environment).await;
+        let polling = cluster.get("PRMR-a", "/_api/log/1/poll?first=2");
+        let inserting = async {
+            // Polling waits for this insert.
+            cluster.post("PRMR-a", "/_api/log/1/insert", json!("x")).await
+        };
+        let ((_, polled), (status, _)) = tokio::join!(polling, inserting);
+        assert_eq!((status, &polled["result"][0]["payload"]), (StatusCode::CREATED, &json!("x")));
+    });
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn s39_with_wait_for_sync_all_is_on_disk() {
-    let cluster = with_log().await;
-    let mut synced = plan(1, 1, Some(("PRMR-a", 1)), 2, &ABC);
-    synced["participantsConfig"]["config"]["waitForSync"] = json!(true);
-    cluster.plan(1, synced).await;
-    cluster.wait_until("generation 2", |t| is_operational(t, 1, 1, 2, &ABC)).await;
-    cluster.post("PRMR-a", "/_api/log/1/insert", json!(1)).await;
-    let (_, body) = cluster.get("PRMR-a", "/_api/log/1").await;
-    let local = &body["result"]["local"];
-    assert_eq!((&local["syncIndex"], &local["spearhead"]["index"]), (&json!(3), &json!(3)));
-    assert_eq!(body["result"]["syncCommitIndex"], 3);
-    cluster.end().await;
+#[test]
+fn c4_12_a_poll_returns_the_requested_number_of_entries_from_its_first_index() {
+    simulate(async |environment| {
+        let cluster = with_log(environment).await;
+        cluster
+            .post("PRMR-a", "/_api/log/1/multi-insert", json!([2, 3, 4, 5, 6, 7, 8, 9, 10]))
+            .await;
+        for (query, first, last) in [
+            ("poll", 1, 9),
+            ("poll?limit=2", 1, 1),
+            ("poll?limit=0", 1, 0),
+            ("poll?first=0&limit=4", 1, 3),
+            ("poll?first=3", 3, 10),
+            ("poll?first=3&limit=18446744073709551615", 3, 10),
+        ] {
+            let (status, body) = cluster.get("PRMR-a", &format!("/_api/log/1/{query}")).await;
+            let entries = body["result"].as_array().unwrap().iter();
+            let indices: Vec<u64> =
+                entries.map(|entry| entry["logIndex"].as_u64().unwrap()).collect();
+            assert_eq!(status, StatusCode::OK, "{query}");
+            assert_eq!(indices, (first..=last).collect::<Vec<u64>>(), "{query}");
+        }
+    });
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn s59_inserts_fail_without_a_leader() {
-    let cluster = with_log().await;
-    cluster.post("PRMR-a", "/_api/log/1/insert", json!("kept")).await;
-    // This insert never gets a quorum.
-    cluster.suspend("PRMR-b");
-    cluster.suspend("PRMR-c");
-    let waiting = cluster.post("PRMR-a", "/_api/log/1/insert", json!("lost"));
-    let ending = async {
-        loop {
-            let (_, body) = cluster.get("PRMR-a", "/_api/log/1").await;
-            if body["result"]["local"]["spearhead"]["index"] == 3 {
-                break cluster.plan(1, plan(1, 2, None, 1, &ABC)).await;
+#[test]
+fn c4_12_waiting_for_a_commit_times_out() {
+    simulate(async |environment| {
+        let cluster = with_log(environment).await;
+        let timeout = MemberTiming::default().commit_timeout;
+        let begun = Instant::now();
+        let (status, body) = cluster.get("PRMR-a", "/_api/log/1/poll?first=9").await;
+        assert_eq!((status.as_u16(), &body["errorNum"]), (408, &json!(408)));
+        assert_eq!(begun.elapsed().as_secs(), timeout.as_secs());
+
+        cluster.suspend("PRMR-b");
+        cluster.suspend("PRMR-c");
+        let (status, body) = cluster.post("PRMR-a", "/_api/log/1/insert", json!("x")).await;
+        assert_eq!((status.as_u16(), &body["errorNum"]), (408, &json!(408)));
+        assert_eq!(begun.elapsed().as_secs(), 2 * timeout.as_secs());
+
+        // The entry is in the log nevertheless.
+        let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/2").await;
+        assert_eq!(body["result"]["payload"], "x");
+    });
+}
+
+#[test]
+fn c4_12_released_entries_are_compacted_on_all_servers() {
+    simulate(async |environment| {
+        let cluster = with_log(environment).await;
+        cluster.post("PRMR-a", "/_api/log/1/multi-insert", json!([1, 2, 3])).await;
+        let (status, _) = cluster.post("PRMR-a", "/_api/log/1/release?index=3", json!({})).await;
+        assert_eq!(status, StatusCode::ACCEPTED);
+        let end = Instant::now() + super::TEST_TIMEOUT;
+        for server in ABC {
+            loop {
+                let (status, body) = cluster.post("PRMR-a", "/_api/log/1/compact", json!({})).await;
+                let ok = json!({"result": "ok"});
+                let all = json!({"PRMR-a": ok, "PRMR-b": ok, "PRMR-c": ok});
+                assert_eq!((status, &body["result"]), (StatusCode::ACCEPTED, &all));
+                let (_, body) = cluster.get(server, "/_api/log/1/local-status").await;
+                if body["result"]["local"]["firstIndex"] == 4 {
+                    break;
+                }
+                assert!(Instant::now() < end, "{body}");
             }
         }
-    };
-    let ((status, body), ()) = tokio::join!(waiting, ending);
-    assert_eq!((status, &body["errorNum"]), (StatusCode::SERVICE_UNAVAILABLE, &json!(1422)));
-    for path in ["insert", "ping", "release?index=1"] {
-        let (status, body) = cluster.post("PRMR-a", &format!("/_api/log/1/{path}"), json!(1)).await;
+        // A new participant needs the compacted entries.
+        let four = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"];
+        let mut cluster = cluster;
+        cluster.launch("PRMR-d").await;
+        cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 2, &four)).await;
+        cluster.wait_until("the newcomer", |t| is_operational(t, 1, 1, 2, &four)).await;
+        let (_, body) = cluster.get("PRMR-d", "/_api/log/1/local-status").await;
+        assert_eq!(body["result"]["local"]["firstIndex"], 4);
+        assert_eq!(body["result"]["snapshotAvailable"], true);
+    });
+}
+
+#[test]
+fn c5_2_local_status_of_leader_and_follower() {
+    simulate(async |environment| {
+        let cluster = with_log(environment).await;
+        let (status, body) = cluster.get("PRMR-a", "/_api/log/1").await;
+        let leader = &body["result"];
+        assert_eq!(
+            (status, &leader["role"], &leader["term"]),
+            (StatusCode::OK, &json!("leader"), &json!(1))
+        );
+        assert_eq!(leader["leadershipEstablished"], true);
+        assert_eq!(leader["lastCommitStatus"], json!({"reason": "NothingToCommit"}));
+        assert_eq!(leader["activeParticipantsConfig"], leader["committedParticipantsConfig"]);
+        assert_eq!(leader["safeRebootIds"], json!({"PRMR-a": 1, "PRMR-b": 1, "PRMR-c": 1}));
+        let mut followers: Vec<_> = leader["follower"].as_object().unwrap().keys().collect();
+        followers.sort();
+        assert_eq!(followers, ABC);
+        assert_eq!(leader["follower"]["PRMR-a"]["spearhead"], json!({"term": 1, "index": 1}));
+        for key in
+            ["spearhead", "commitIndex", "firstIndex", "releaseIndex", "syncIndex", "appliedIndex"]
+        {
+            assert!(leader["local"].get(key).is_some(), "{key}");
+        }
+        let (_, all) = cluster.get("PRMR-b", "/_api/log").await;
+        let (_, one) = cluster.get("PRMR-b", "/_api/log/1/local-status").await;
+        assert_eq!(all["result"]["1"], one["result"]);
+        let follower = &one["result"];
+        assert_eq!(
+            (&follower["role"], &follower["snapshotAvailable"]),
+            (&json!("follower"), &json!(true))
+        );
+        assert_eq!(follower["local"]["commitIndex"], 1);
+    });
+}
+
+#[test]
+fn s39_with_wait_for_sync_all_is_on_disk() {
+    simulate(async |environment| {
+        let cluster = with_log(environment).await;
+        let mut synced = plan(1, 1, Some(("PRMR-a", 1)), 2, &ABC);
+        synced["participantsConfig"]["config"]["waitForSync"] = json!(true);
+        cluster.plan(1, synced).await;
+        cluster.wait_until("generation 2", |t| is_operational(t, 1, 1, 2, &ABC)).await;
+        cluster.post("PRMR-a", "/_api/log/1/insert", json!(1)).await;
+        let (_, body) = cluster.get("PRMR-a", "/_api/log/1").await;
+        let local = &body["result"]["local"];
+        assert_eq!((&local["syncIndex"], &local["spearhead"]["index"]), (&json!(3), &json!(3)));
+        assert_eq!(body["result"]["syncCommitIndex"], 3);
+    });
+}
+
+#[test]
+fn s59_inserts_fail_without_a_leader() {
+    simulate(async |environment| {
+        let cluster = with_log(environment).await;
+        cluster.post("PRMR-a", "/_api/log/1/insert", json!("kept")).await;
+        // This insert never gets a quorum.
+        cluster.suspend("PRMR-b");
+        cluster.suspend("PRMR-c");
+        let waiting = cluster.post("PRMR-a", "/_api/log/1/insert", json!("lost"));
+        let ending = async {
+            loop {
+                let (_, body) = cluster.get("PRMR-a", "/_api/log/1").await;
+                if body["result"]["local"]["spearhead"]["index"] == 3 {
+                    break cluster.plan(1, plan(1, 2, None, 1, &ABC)).await;
+                }
+            }
+        };
+        let ((status, body), ()) = tokio::join!(waiting, ending);
         assert_eq!((status, &body["errorNum"]), (StatusCode::SERVICE_UNAVAILABLE, &json!(1422)));
-    }
-    let (status, _) = cluster.get("PRMR-a", "/_api/log/1/poll?first=1").await;
-    assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE);
-    cluster.resume("PRMR-b");
-    cluster.resume("PRMR-c");
-    cluster.plan(1, plan(1, 3, Some(("PRMR-a", 1)), 2, &ABC)).await;
-    cluster.wait_until("leadership", |t| is_operational(t, 1, 3, 2, &ABC)).await;
-    let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/2").await;
-    assert_eq!(body["result"]["payload"], "kept");
-    cluster.end().await;
+        for path in ["insert", "ping", "release?index=1"] {
+            let (status, body) =
+                cluster.post("PRMR-a", &format!("/_api/log/1/{path}"), json!(1)).await;
+            assert_eq!(
+                (status, &body["errorNum"]),
+                (StatusCode::SERVICE_UNAVAILABLE, &json!(1422))
+            );
+        }
+        let (status, _) = cluster.get("PRMR-a", "/_api/log/1/poll?first=1").await;
+        assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE);
+        cluster.resume("PRMR-b");
+        cluster.resume("PRMR-c");
+        cluster.plan(1, plan(1, 3, Some(("PRMR-a", 1)), 2, &ABC)).await;
+        cluster.wait_until("leadership", |t| is_operational(t, 1, 3, 2, &ABC)).await;
+        let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/2").await;
+        assert_eq!(body["result"]["payload"], "kept");
+    });
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn c4_12_rejected_requests() {
-    let cluster = with_log().await;
-    let mut other = plan(2, 1, Some(("PRMR-a", 1)), 1, &ABC);
-    other["properties"]["implementation"]["type"] = json!("document");
-    cluster.plan(2, other).await;
-    cluster.wait_until("leadership", |t| is_operational(t, 2, 1, 1, &ABC)).await;
-    let deep = (0..190).fold(json!(1), |inside, _| json!([inside]));
-    let big = Json::String("x".repeat(9 << 20));
-    for (server, method, path, body, status, number) in [
-        ("PRMR-a", "GET", "9", json!(1), 404, 1418),
-        ("PRMR-a", "GET", "9/local-status", json!(1), 404, 1418),
-        ("PRMR-a", "GET", "9/head", json!(1), 404, 1418),
-        ("PRMR-a", "POST", "9/insert", json!(1), 404, 1418),
-        ("PRMR-b", "POST", "1/insert", json!(1), 403, 403),
-        ("PRMR-b", "POST", "1/ping", json!({}), 403, 403),
-        ("PRMR-b", "GET", "1/poll?first=1", json!(1), 403, 403),
-        ("PRMR-a", "POST", "2/insert", json!(1), 403, 403),
-        ("PRMR-a", "POST", "2/multi-insert", json!([1]), 403, 403),
-        ("PRMR-a", "POST", "2/release?index=1", json!(1), 403, 403),
-        ("PRMR-a", "GET", "1/global-status", json!(1), 501, 9),
-        ("PRMR-a", "GET", "collection-status/x", json!(1), 400, 400),
-        ("PRMR-a", "GET", "x/head", json!(1), 400, 400),
-        ("PRMR-a", "GET", "1/entry/x", json!(1), 400, 400),
-        ("PRMR-a", "GET", "1/head?limit=x", json!(1), 400, 400),
-        ("PRMR-a", "POST", "1/release", json!(1), 400, 400),
-        ("PRMR-a", "POST", "1/multi-insert", json!({}), 400, 400),
-        ("PRMR-a", "POST", "1/multi-insert", json!([]), 400, 400),
-        ("PRMR-a", "POST", "1/insert", big, 413, 413),
-        ("PRMR-a", "POST", "1/head", json!(1), 405, 405),
-        ("PRMR-a", "GET", "1/insert", json!(1), 405, 405),
-        ("PRMR-a", "DELETE", "1", json!(1), 405, 405),
-        ("PRMR-a", "GET", "1/other", json!(1), 501, 9),
-        ("PRMR-a", "POST", "internal/append", json!({"to": "PRMR-z", "messages": []}), 403, 403),
-        ("PRMR-a", "POST", "internal/append", json!([1]), 400, 400),
-        ("PRMR-a", "GET", "internal/append", json!([1]), 405, 405),
-        ("PRMR-a", "POST", "internal/compact", json!({"to": "PRMR-a"}), 400, 400),
-        ("PRMR-a", "POST", "internal/other", json!(1), 501, 9),
-    ] {
-        let method = Method::from_bytes(method.as_bytes()).unwrap();
-        let description = format!("{method} {path}");
-        let (actual, response) =
-            cluster.send(server, method, &format!("/_api/log/{path}"), Some(&body)).await;
-        assert_eq!(
-            (actual.as_u16(), &response["errorNum"]),
-            (status, &json!(number)),
-            "{description}"
-        );
-        assert_eq!(
-            (&response["error"], &response["code"]),
-            (&json!(true), &json!(status)),
-            "{description}"
-        );
-    }
-    let (status, _) = cluster.post("PRMR-a", "/_api/log/1/insert", deep).await;
-    assert_eq!(status, StatusCode::BAD_REQUEST);
-    let (status, response) = cluster.get("PRMR-a", "/_api/other").await;
-    assert_eq!((status.as_u16(), &response["errorNum"]), (501, &json!(9)));
-    cluster.end().await;
+#[test]
+fn c4_12_rejected_requests() {
+    simulate(async |environment| {
+        let cluster = with_log(environment).await;
+        let mut other = plan(2, 1, Some(("PRMR-a", 1)), 1, &ABC);
+        other["properties"]["implementation"]["type"] = json!("document");
+        cluster.plan(2, other).await;
+        cluster.wait_until("leadership", |t| is_operational(t, 2, 1, 1, &ABC)).await;
+        let deep = (0..190).fold(json!(1), |inside, _| json!([inside]));
+        let big = Json::String("x".repeat(9 << 20));
+        for (server, method, path, body, status, number) in [
+            ("PRMR-a", "GET", "9", json!(1), 404, 1418),
+            ("PRMR-a", "GET", "9/local-status", json!(1), 404, 1418),
+            ("PRMR-a", "GET", "9/head", json!(1), 404, 1418),
+            ("PRMR-a", "POST", "9/insert", json!(1), 404, 1418),
+            ("PRMR-b", "POST", "1/insert", json!(1), 403, 403),
+            ("PRMR-b", "POST", "1/ping", json!({}), 403, 403),
+            ("PRMR-b", "GET", "1/poll?first=1", json!(1), 403, 403),
+            ("PRMR-a", "POST", "2/insert", json!(1), 403, 403),
+            ("PRMR-a", "POST", "2/multi-insert", json!([1]), 403, 403),
+            ("PRMR-a", "POST", "2/release?index=1", json!(1), 403, 403),
+            ("PRMR-a", "GET", "1/global-status", json!(1), 501, 9),
+            ("PRMR-a", "GET", "collection-status/x", json!(1), 400, 400),
+            ("PRMR-a", "GET", "x/head", json!(1), 400, 400),
+            ("PRMR-a", "GET", "1/entry/x", json!(1), 400, 400),
+            ("PRMR-a", "GET", "1/head?limit=x", json!(1), 400, 400),
+            ("PRMR-a", "POST", "1/release", json!(1), 400, 400),
+            ("PRMR-a", "POST", "1/multi-insert", json!({}), 400, 400),
+            ("PRMR-a", "POST", "1/multi-insert", json!([]), 400, 400),
+            ("PRMR-a", "POST", "1/insert", big, 413, 413),
+            ("PRMR-a", "POST", "1/head", json!(1), 405, 405),
+            ("PRMR-a", "GET", "1/insert", json!(1), 405, 405),
+            ("PRMR-a", "DELETE", "1", json!(1), 405, 405),
+            ("PRMR-a", "GET", "1/other", json!(1), 501, 9),
+            (
+                "PRMR-a",
+                "POST",
+                "internal/append",
+                json!({"to": "PRMR-z", "messages": []}),
+                403,
+                403,
+            ),
+            ("PRMR-a", "POST", "internal/append", json!([1]), 400, 400),
+            ("PRMR-a", "GET", "internal/append", json!([1]), 405, 405),
+            ("PRMR-a", "POST", "internal/compact", json!({"to": "PRMR-a"}), 400, 400),
+            ("PRMR-a", "POST", "internal/other", json!(1), 501, 9),
+        ] {
+            let method = Method::from_bytes(method.as_bytes()).unwrap();
+            let description = format!("{method} {path}");
+            let (actual, response) =
+                cluster.send(server, method, &format!("/_api/log/{path}"), Some(&body)).await;
+            assert_eq!(
+                (actual.as_u16(), &response["errorNum"]),
+                (status, &json!(number)),
+                "{description}"
+            );
+            assert_eq!(
+                (&response["error"], &response["code"]),
+                (&json!(true), &json!(status)),
+                "{description}"
+            );
+        }
+        let (status, _) = cluster.post("PRMR-a", "/_api/log/1/insert", deep).await;
+        assert_eq!(status, StatusCode::BAD_REQUEST);
+        let (status, response) = cluster.get("PRMR-a", "/_api/other").await;
+        assert_eq!((status.as_u16(), &response["errorNum"]), (501, &json!(9)));
+    });
 }

@@ -5,82 +5,55 @@ mod engine;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use axum::extract::Request;
 use axum::http::{Method, StatusCode};
 use axum::response::Response;
 use serde_json::{Value as Json, json};
-use tokio::net::TcpListener;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
 
 use super::{DbServer, LogStore};
-use crate::EmbeddedAgency;
-use crate::member::{Member, MemberAgency, MemberTiming, PeerClient, Suspension};
-use crate::tasks::BackgroundTasks;
+use crate::environment::{self, Environment, Node};
+use crate::in_process::test_agency;
+use crate::member::{Member, MemberTiming, PeerClient};
 use crate::web::listener::{self, ListenerConfig};
 use crate::web::{ServerLimits, service};
-use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, ClientOptions, Deadline, Outcome};
+use agencysh_client::{AsyncAgencyClient, Outcome};
 use agencysh_model::{Transaction, Tree, paths};
 
-/// Long enough for a busy machine.
-const TEST_TIMEOUT: Duration = Duration::from_secs(60);
+/// Limit of a request or a wait, in simulated time.
+const TEST_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Has replication version 2.
 const DATABASE: &str = "shop";
 
 struct RunningServer {
     endpoint: String,
-    member: Arc<Member>,
-    deadline: Deadline,
-    tasks: BackgroundTasks,
-}
-
-impl RunningServer {
-    async fn end(self) {
-        self.deadline.interrupt();
-        self.tasks.shutdown.cancel();
-        self.member.suspension.resume();
-        self.tasks.join_or_abort(TEST_TIMEOUT).await;
-    }
+    node: Arc<Node>,
 }
 
 struct DbServerCluster {
-    agency: EmbeddedAgency,
-    client: AgencyClient,
-    writer: MemberAgency,
+    environment: Environment,
+    client: AsyncAgencyClient,
     peers: PeerClient,
     stores: BTreeMap<String, LogStore>,
     servers: BTreeMap<String, RunningServer>,
-    timing: MemberTiming,
-}
-
-fn client(agency: &EmbeddedAgency, deadline: Deadline) -> AgencyClient {
-    let endpoints = agency.endpoints();
-    let endpoints = endpoints.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
-    AgencyClient::new(ClientOptions { endpoints, ..ClientOptions::default() }, deadline).unwrap()
 }
 
 impl DbServerCluster {
     /// Starts an agency with [`DATABASE`], and servers.
-    async fn start(servers: &[&str]) -> Self {
-        Self::start_with(servers, MemberTiming::default()).await
-    }
-
-    async fn start_with(servers: &[&str], timing: MemberTiming) -> Self {
-        let starting = tokio::task::spawn_blocking(|| EmbeddedAgency::start(1).unwrap());
-        let agency = starting.await.unwrap();
-        let client = client(&agency, Deadline::after(None));
-        let writer = MemberAgency::start(client.clone(), Suspension::default());
+    async fn start(environment: Environment, servers: &[&str]) -> Self {
+        let (_agent, client) = test_agency(&environment).await;
         let mut cluster = Self {
-            agency,
+            environment,
             client,
-            writer,
-            peers: PeerClient::new(None, crate::partition::Link::default()),
+            peers: PeerClient::new(None),
             stores: BTreeMap::new(),
             servers: BTreeMap::new(),
-            timing,
         };
+
         let database = json!({"id": "7", "name": DATABASE, "replicationVersion": "2"});
         let planned = format!("/arango/Plan/Databases/{DATABASE}");
         cluster.write(Transaction::new().set(planned, database)).await;
@@ -92,59 +65,58 @@ impl DbServerCluster {
 
     /// Starts or restarts a server.
     async fn launch(&mut self, id: &str) {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let endpoint = format!("tcp://{}", listener.local_addr().unwrap());
-        let deadline = Deadline::after(None);
-        let client = client(&self.agency, deadline.clone());
-        let suspension = Suspension::default();
-        let agency = MemberAgency::start(client.clone(), suspension);
-        let member = Arc::new(Member::without_view(id, agency));
+        let address = self.environment.reserve_address().unwrap();
+        let listener = self.environment.listen(&address).unwrap();
+        let endpoint = address.endpoint().to_owned();
         let registered = format!("/arango/Current/ServersRegistered/{id}");
         let register = Transaction::new()
             .set(registered, json!({"endpoint": &endpoint}))
             .increment(paths::reboot_id(id));
         self.write(register).await;
         let reboot_id = self.tree().await.number(&paths::reboot_id(id)).unwrap();
-        member.adopt_reboot_id(reboot_id);
+
+        let node = Node::new(self.environment.clone(), address.port());
         let store = self.stores.entry(id.to_owned()).or_default().clone();
-        let server = DbServer::new(member.clone(), store, self.timing);
-        let tasks = BackgroundTasks::default();
-        let site = ListenerConfig {
-            handler: listener::handler(&server, serve),
-            is_peer: Arc::new(|_| true),
-            limits: ServerLimits::default(),
-            statistics: Arc::default(),
-            certificate: None,
-        };
-        tasks.spawn_graceful(listener::run(listener, site, tasks.shutdown.clone()));
-        tasks.spawn(async move { server.run().await.unwrap() });
-        let (view, suspension) = (member.view.clone(), member.suspension.clone());
-        tasks.spawn_graceful(async move { view.poll_changes(client, suspension).await });
-        self.servers.insert(id.to_owned(), RunningServer { endpoint, deadline, tasks, member });
+        let (own_id, client) = (id.to_owned(), self.client.clone());
+        node.spawn(async move {
+            let member = Arc::new(Member::without_view(&own_id, client.clone()));
+            member.adopt_reboot_id(reboot_id);
+            environment::spawn(member.view.clone().poll_changes(client));
+
+            let server = DbServer::new(member, store, MemberTiming::default());
+            let site = ListenerConfig {
+                handler: listener::handler(&server, serve),
+                is_peer: Arc::new(|_| true),
+                limits: ServerLimits::default(),
+                statistics: Arc::default(),
+                certificate: None,
+            };
+            environment::spawn(listener::run(listener, site, CancellationToken::new()));
+            server.run().await.unwrap();
+        });
+        self.servers.insert(id.to_owned(), RunningServer { endpoint, node });
     }
 
-    /// Stops a server. Its store remains.
+    /// Ends a server. Its store remains.
     async fn kill(&mut self, id: &str) {
-        self.servers.remove(id).unwrap().end().await;
+        self.servers.remove(id).unwrap().node.kill().await;
     }
 
     fn suspend(&self, id: &str) {
-        self.servers[id].member.suspension.suspend();
+        self.servers[id].node.suspend();
     }
 
     fn resume(&self, id: &str) {
-        self.servers[id].member.suspension.resume();
+        self.servers[id].node.resume();
     }
 
     async fn write(&self, transaction: Transaction) {
-        let outcome = self.writer.write(transaction.clone()).await.unwrap();
+        let outcome = self.client.write(&[transaction.clone().into()]).await.unwrap().outcome(0);
         assert!(matches!(outcome, Outcome::Applied { .. }), "{transaction:?}");
     }
 
     async fn tree(&self) -> Tree {
-        let client = self.client.clone();
-        let read = tokio::task::spawn_blocking(move || client.read(&["/arango"]).unwrap());
-        Tree::from(read.await.unwrap())
+        Tree::from(self.client.read(&["/arango"]).await.unwrap())
     }
 
     /// Waits until a condition on the tree holds.
@@ -181,15 +153,6 @@ impl DbServerCluster {
 
     async fn get(&self, server: &str, path: &str) -> (StatusCode, Json) {
         self.send(server, Method::GET, path, None).await
-    }
-
-    async fn end(mut self) {
-        for (_, server) in std::mem::take(&mut self.servers) {
-            server.end().await;
-        }
-        self.client.deadline().interrupt();
-        let agency = self.agency;
-        tokio::task::spawn_blocking(move || agency.shutdown()).await.unwrap();
     }
 }
 

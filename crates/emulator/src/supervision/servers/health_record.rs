@@ -124,6 +124,7 @@ mod tests {
     use HealthStatus::{Bad, Failed, Good};
 
     use super::*;
+    use crate::environment;
 
     fn tree(registered: Json, persisted: Json) -> Tree {
         Tree::from(json!({"arango": {
@@ -166,7 +167,7 @@ mod tests {
         let matches = |persisted: Json| {
             // not registered: the details of the persisted record are kept
             let tree = tree(json!({}), good.clone());
-            let now = SystemTime::now();
+            let now = environment::system_now();
             let record = health_record(&tree, "PRMR-a", "y", None, None, HealthStatus::Failed, now);
             assert_eq!(
                 (&record["SyncTime"], &record["LastAckedTime"]),

@@ -1,6 +1,6 @@
 //! Checks the health of all servers.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
 use serde_json::{Value as Json, json};
@@ -18,14 +18,14 @@ use agencysh_model::{HealthStatus, JobState, ServerId, Transaction, Tree, paths}
 #[derive(Debug, Default)]
 pub(crate) struct HealthMonitor {
     /// The last heartbeat of each server, and when it was noticed.
-    heartbeats: HashMap<ServerId, (Option<Value>, Option<Acknowledgement>)>,
+    heartbeats: BTreeMap<ServerId, (Option<Value>, Option<Acknowledgement>)>,
     /// Age of the leadership at the last search for expired servers.
     last_expiry_check: Option<Duration>,
     /// Set once enough heartbeats may have arrived at this leader.
     is_ready: bool,
     waiting_logged: bool,
     /// Servers whose missing short name or invalid id has been logged.
-    logged: HashSet<ServerId>,
+    logged: BTreeSet<ServerId>,
 }
 
 /// Time at which a new heartbeat was noticed.

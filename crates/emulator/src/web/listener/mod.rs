@@ -3,25 +3,30 @@
 mod connection_limits;
 mod timeouts;
 
-use std::convert::Infallible;
+use std::io;
 use std::os::fd::AsRawFd;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
-use axum::body::Body;
+use axum::body::{Body, Bytes};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Request, Version, header};
 use axum::response::Response;
 use hyper::body::{Body as _, Incoming};
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use nix::sys::socket::{Shutdown, shutdown};
 use tokio::net::TcpListener;
+use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::async_jobs::ASYNC_HEADER;
 use super::statistics::ServerStatistics;
-use super::{ApiError, BoxFuture, ServerCertificate, ServerLimits, TlsHandshakes, response};
+use super::{
+    ApiError, BoxFuture, ServerCertificate, ServerLimits, TlsHandshakes, response, to_url,
+};
+use crate::environment::{Delivery, Executor, deliver};
 use crate::tasks::BackgroundTasks;
 use connection_limits::ConnectionLimiter;
 use timeouts::{ClientStream, LimitedBody, TimeoutStream};
@@ -72,6 +77,33 @@ pub(crate) struct ListenerConfig {
     pub(crate) certificate: Option<ServerCertificate>,
 }
 
+/// The source of a server's requests.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Listener {
+    /// A socket.
+    Tcp(TcpListener),
+    /// A port of a simulation, whose requests have no connection.
+    Simulated(mpsc::Receiver<Delivery>),
+}
+
+impl From<TcpListener> for Listener {
+    fn from(listener: TcpListener) -> Self {
+        Self::Tcp(listener)
+    }
+}
+
+impl Listener {
+    /// The base URL; that of the advertised `endpoint` if there is no socket.
+    pub(crate) fn url(&self, endpoint: &str, has_tls: bool) -> io::Result<String> {
+        let scheme = if has_tls { "https" } else { "http" };
+        match self {
+            Self::Tcp(listener) => Ok(format!("{scheme}://{}", listener.local_addr()?)),
+            Self::Simulated(_) => Ok(to_url(endpoint)),
+        }
+    }
+}
+
 /// Stops listening when dropped, also if a forked child has a copy of the socket.
 struct OwnedListener(TcpListener);
 
@@ -82,16 +114,37 @@ impl Drop for OwnedListener {
 }
 
 /// Serves `listener` until the shutdown, then ends all connections.
-pub(crate) async fn run(
-    listener: TcpListener,
-    config: ListenerConfig,
-    shutdown: CancellationToken,
-) {
+pub(crate) async fn run(listener: Listener, config: ListenerConfig, shutdown: CancellationToken) {
     let connections = BackgroundTasks { shutdown, ..BackgroundTasks::default() };
-    let listener = OwnedListener(listener);
-    accept(&listener.0, config, &connections).await;
-    drop(listener);
+    match listener {
+        Listener::Tcp(listener) => accept(&OwnedListener(listener).0, config, &connections).await,
+        Listener::Simulated(requests) => receive(requests, config, &connections).await,
+    }
     connections.join_or_abort(SHUTDOWN_TIMEOUT).await;
+}
+
+/// Serves the requests of a simulation until the shutdown.
+async fn receive(
+    mut requests: mpsc::Receiver<Delivery>,
+    config: ListenerConfig,
+    tasks: &BackgroundTasks,
+) {
+    let config = Arc::new(config);
+    while let Some(Some((request, client))) =
+        tasks.shutdown.run_until_cancelled(requests.recv()).await
+    {
+        let config = Arc::clone(&config);
+        tasks.spawn_graceful(async move {
+            let responding =
+                respond(&config, request.map(Body::from), |request| (config.handler)(request));
+            let Some(response) = deliver(responding).await else { return };
+            let (head, body) = response.into_parts();
+            if let Ok(body) = axum::body::to_bytes(body, usize::MAX).await {
+                // the client may have given up
+                let _ = client.send(Response::<Bytes>::from_parts(head, body));
+            }
+        });
+    }
 }
 
 /// Serves `listener` until the shutdown.
@@ -105,6 +158,8 @@ pub(crate) async fn accept(
     let config = Arc::new(config);
     loop {
         let stream = tokio::select! {
+            biased;
+            () = connections.shutdown.cancelled() => return,
             accepted = listener.accept() => match accepted {
                 Ok((stream, _)) => stream,
                 Err(error) => {
@@ -115,7 +170,6 @@ pub(crate) async fn accept(
                     continue;
                 }
             },
-            () = connections.shutdown.cancelled() => return,
         };
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%error, "connection lost before its first request");
@@ -130,6 +184,7 @@ pub(crate) async fn accept(
         let handshake = handshakes.start(stream);
         connections.spawn_graceful(async move {
             let stream = tokio::select! {
+                biased;
                 stream = handshake => stream,
                 () = connection.closing.cancelled() => return,
             };
@@ -147,8 +202,8 @@ pub(crate) async fn accept(
 /// HTTP/1.1, and HTTP/2 for clients that begin with its preface. As with `arangod`, header names are in
 /// title case and there is no `Date`. A client may close its side or disconnect after its request, which
 /// is completed anyway.
-fn http_protocol() -> auto::Builder<TokioExecutor> {
-    let mut protocol = auto::Builder::new(TokioExecutor::new());
+fn http_protocol() -> auto::Builder<Executor> {
+    let mut protocol = auto::Builder::new(Executor);
     protocol
         .http1()
         .timer(TokioTimer::new())
@@ -179,11 +234,15 @@ async fn serve(
     let tracked = connection.clone();
     let service = hyper::service::service_fn(move |request| {
         let (config, connection) = (config.clone(), tracked.clone());
-        async move { Ok::<_, Infallible>(respond(&config, &connection, request).await) }
+        async move {
+            let response = deliver(respond_on_connection(&config, &connection, request)).await;
+            response.ok_or_else(|| io::Error::other("the response is lost by an injected fault"))
+        }
     });
     let http = protocol.serve_connection(transport, service);
     tokio::pin!(http);
     let result = tokio::select! {
+        biased;
         result = http.as_mut() => result,
         () = connection.closing.cancelled() => {
             // ends at once if idle, otherwise after the active requests
@@ -203,24 +262,44 @@ async fn serve(
     }
 }
 
-async fn respond(
+async fn respond_on_connection(
     config: &ListenerConfig,
     connection: &Arc<TrackedConnection>,
     request: Request<Incoming>,
 ) -> Response {
-    let begin = Instant::now();
     let (mut head, body) = request.into_parts();
-    let (version, method) = (head.version, head.method.clone());
-    let is_async = head.headers.contains_key(&ASYNC_HEADER);
+    let version = head.version;
     let active = connection.begin_request(|| (config.is_peer)(&head));
     head.extensions.insert(connection.clone());
     let body = Body::new(LimitedBody::new(body, connection, &config.limits));
-    let request = Request::from_parts(head, body);
-    let mut response = if active.is_rejected {
-        response::reject(request, ApiError::TooManyClients)
-    } else {
-        (config.handler)(request).await
+
+    let handle = |request| -> BoxFuture<'static, Response> {
+        if active.is_rejected {
+            return Box::pin(std::future::ready(response::reject(
+                request,
+                ApiError::TooManyClients,
+            )));
+        }
+        (config.handler)(request)
     };
+    let mut response = respond(config, Request::from_parts(head, body), handle).await;
+
+    if version < Version::HTTP_2 && connection.has_unread_body() {
+        response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+    }
+    response
+}
+
+/// Counts a request, and adapts the response of `handle` to its method.
+async fn respond(
+    config: &ListenerConfig,
+    request: Request<Body>,
+    handle: impl FnOnce(Request<Body>) -> BoxFuture<'static, Response>,
+) -> Response {
+    let (begin, method) = (Instant::now(), request.method().clone());
+    let is_async = request.headers().contains_key(&ASYNC_HEADER);
+    let mut response = handle(request).await;
+
     if method == Method::CONNECT && response.status().is_success() {
         *response.body_mut() = Body::empty();
     } else if let Some(length) = response.body().size_hint().exact() {
@@ -231,8 +310,5 @@ async fn respond(
         *response.body_mut() = Body::empty();
     }
     config.statistics.record_request(&method, is_async, begin.elapsed());
-    if version < Version::HTTP_2 && connection.has_unread_body() {
-        response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-    }
     response
 }

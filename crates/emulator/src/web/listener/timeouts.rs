@@ -5,7 +5,8 @@ use std::os::fd::AsRawFd;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 use axum::body::Bytes;
 use hyper::body::{Body, Frame, Incoming, SizeHint};
@@ -141,7 +142,7 @@ impl StallTimeout {
 
     /// Called while no byte can be transferred; ready after the deadline.
     pub(super) fn poll_expired(&mut self, context: &mut Context<'_>) -> Poll<()> {
-        let deadline = self.deadline(Instant::now()).into();
+        let deadline = self.deadline(Instant::now());
         self.timer.get_or_insert_with(|| Box::pin(sleep_until(deadline))).as_mut().poll(context)
     }
 }

@@ -27,9 +27,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::state_machine::SnapshotTarget;
 use super::storage::OpenedStorage;
 use super::{CompactionRule, RaftLog, StateMachine, Vote, node_id};
 use crate::directory_lock::{DirectoryLock, LOCK_FILE};
+use crate::environment;
 
 pub use files::DataDirectoryError;
 pub(super) use recovery::LogContents;
@@ -68,8 +70,8 @@ pub fn agent_id(directory: &Path) -> Result<String> {
 }
 
 /// A random id for a new agent.
-pub(crate) fn new_agent_id() -> String {
-    format!("AGNT-{}", uuid::Uuid::new_v4())
+pub fn new_agent_id() -> String {
+    format!("AGNT-{}", environment::uuid())
 }
 
 /// As [`agent_id`], but a new agent gets the id `new_id`.
@@ -159,6 +161,6 @@ pub(super) fn open(
     };
     let writer = writer::start(writer, lock).map_err(files::io_error("write", directory))?;
     let log = RaftLog::on_disk(vote, node_id(id), log, writer);
-    let machine = StateMachine::on_disk(rule, snapshot, snapshots, &log);
+    let machine = StateMachine::on_disk(rule, snapshot, SnapshotTarget::Files(snapshots), &log);
     Ok(OpenedStorage { log, machine, restarted })
 }

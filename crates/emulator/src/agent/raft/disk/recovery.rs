@@ -14,7 +14,7 @@ use super::{DataDirectoryError, Result, Segments};
 use crate::agent::raft::{Entry, LogId};
 
 /// Contents of openraft's log.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct LogContents {
     pub(crate) entries: BTreeMap<u64, Entry>,
     /// Last purged entry.

@@ -22,7 +22,7 @@ const FILE_HEADER_BYTES: usize = 28;
 const MAGIC: [u8; 8] = *b"AGSHSNAP";
 
 /// Description of a snapshot, stored with it.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct SnapshotDescription {
     /// openraft's metadata.
     pub(crate) meta: SnapshotMeta,

@@ -206,7 +206,7 @@ fn f4_truncating_and_purging_survive_a_crash_at_any_time() {
     let mut log = Log::new();
     let mut model: BTreeMap<u64, Entry> = BTreeMap::new();
     let (mut next, mut purged) = (0_u64, None::<u64>);
-    let seed: u64 = rand::random();
+    let seed: u64 = crate::environment::random();
     let mut random = rand::rngs::StdRng::seed_from_u64(seed);
     for step in 0..400 {
         let first = purged.map_or(0, |p| p + 1);

@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, Sender, channel};
 use std::{io, thread};
 
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 
 use super::frame::{self, HEADER_BYTES, MAX_PAYLOAD_BYTES, RaftLogRecord};
@@ -51,8 +51,11 @@ pub(super) struct Writer {
 }
 
 /// Starts the thread. It ends with [`WriteJob::Close`], or when all senders are dropped.
-pub(super) fn start(writer: Writer, lock: Arc<DirectoryLock>) -> io::Result<Sender<WriteJob>> {
-    let (sender, jobs) = channel();
+pub(super) fn start(
+    writer: Writer,
+    lock: Arc<DirectoryLock>,
+) -> io::Result<UnboundedSender<WriteJob>> {
+    let (sender, jobs) = unbounded_channel();
     let thread = thread::Builder::new().name("raft-log".to_owned()).stack_size(STACK_BYTES);
     thread.spawn(move || {
         let mut thread = WriterThread {
@@ -87,7 +90,7 @@ struct PendingFrame {
 
 struct WriterThread {
     writer: Writer,
-    jobs: Receiver<WriteJob>,
+    jobs: UnboundedReceiver<WriteJob>,
     /// Jobs that arrived during the wait for a snapshot.
     postponed: VecDeque<WriteJob>,
     /// A purge whose entries are not in a durable snapshot yet.
@@ -127,7 +130,7 @@ impl WriterThread {
     fn next_job(&mut self, wait: bool) -> Option<WriteJob> {
         match self.postponed.pop_front() {
             Some(job) => Some(job),
-            None if wait => self.jobs.recv().ok(),
+            None if wait => self.jobs.blocking_recv(),
             None => self.jobs.try_recv().ok(),
         }
     }
@@ -177,13 +180,13 @@ impl WriterThread {
             && self.requested_purge.is_some()
             && self.writer.last.map_or(0, |last| last + 1) < first
         {
-            match self.jobs.recv() {
-                Ok(job @ WriteJob::Snapshot(_)) => self.process(job),
-                Ok(job) => {
+            match self.jobs.blocking_recv() {
+                Some(job @ WriteJob::Snapshot(_)) => self.process(job),
+                Some(job) => {
                     self.has_failed = matches!(job, WriteJob::Close(_));
                     later.push_back(job);
                 }
-                Err(_) => self.has_failed = true,
+                None => self.has_failed = true,
             }
         }
         self.postponed.append(&mut later);

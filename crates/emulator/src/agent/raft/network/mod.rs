@@ -3,7 +3,8 @@
 mod outbox;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 use axum::body::Bytes;
 use axum::http::{HeaderName, Method, StatusCode};
@@ -19,6 +20,7 @@ use super::{
     AgentNode, AppendRequest, CommittedState, LogId, NodeId, PeerContacts, Snapshot, SnapshotMeta,
     TypeConfig, Vote, decode_any_depth, encode_state,
 };
+use crate::environment;
 use crate::tasks::run_blocking;
 use crate::web::peer_client::{PeerClient, PeerError, PeerRequest};
 use crate::web::to_url;
@@ -76,7 +78,7 @@ impl AgentNetwork {
         pool: Pool,
         config: &AgentConfig,
     ) -> Self {
-        let client = PeerClient::new(config.authentication.as_ref(), config.link.clone());
+        let client = PeerClient::new(config.authentication.as_ref());
         Self { client, heartbeat_interval: config.heartbeat(), peers, pool, outboxes }
     }
 }
@@ -157,7 +159,7 @@ impl RaftPeer {
     fn start_heartbeat(&self, message: AppendRequest) -> PendingHeartbeat {
         let connection = Arc::clone(&self.outbox.connection);
         let (vote, prev_log_id) = (message.vote, message.prev_log_id);
-        let response = tokio::spawn(async move { connection.send_heartbeat(&message).await });
+        let response = environment::spawn(async move { connection.send_heartbeat(&message).await });
         PendingHeartbeat { vote, prev_log_id, response }
     }
 }
@@ -214,6 +216,7 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
             connection.post::<SnapshotResponse<NodeId>>(SNAPSHOT_ROUTE, body).await
         };
         let response = tokio::select! {
+            biased;
             closed = cancel => return Err(StreamingError::Closed(closed)),
             response = post => response,
         };

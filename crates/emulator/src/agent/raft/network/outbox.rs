@@ -6,7 +6,8 @@
 
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 use axum::body::Bytes;
 use openraft::raft::AppendEntriesResponse;
@@ -14,6 +15,7 @@ use tokio::sync::{Notify, oneshot};
 
 use super::{APPEND_ROUTE, PeerConnection, RaftAppendResult};
 use crate::agent::raft::{AppendRequest, LogId, Vote};
+use crate::environment;
 use crate::lock;
 use crate::tasks::boxed;
 use crate::web::peer_client::PeerError;
@@ -188,7 +190,7 @@ impl Outbox {
         drop(state);
         let number = append.number;
         let outbox = Arc::clone(self);
-        tokio::spawn(boxed(async move {
+        environment::spawn(boxed(async move {
             let body = outbox.connection.encode(&message);
             drop(message);
             outbox.send(append, body).await;
@@ -200,6 +202,7 @@ impl Outbox {
         self.connection.peers.record_append(self.connection.target);
         let post = async { self.connection.post(APPEND_ROUTE, body?).await };
         let result = tokio::select! {
+            biased;
             result = post => result,
             _ = &mut append.cancelled => return,
         };
@@ -258,7 +261,7 @@ impl Outbox {
         if state.known_commit < state.commit && !state.has_commit_task {
             state.has_commit_task = true;
             let outbox = Arc::clone(self);
-            tokio::spawn(boxed(async move { outbox.send_commit().await }));
+            environment::spawn(async move { outbox.send_commit().await });
         }
         true
     }
@@ -268,7 +271,7 @@ impl Outbox {
         loop {
             let send_at = lock(&self.state).last_append.map(|at| at + COMMIT_DELAY);
             match send_at.filter(|at| *at > Instant::now()) {
-                Some(at) => tokio::time::sleep_until(at.into()).await,
+                Some(at) => tokio::time::sleep_until(at).await,
                 None => break,
             }
         }
@@ -331,7 +334,7 @@ impl Outboxes {
         if started.is_empty() {
             return;
         }
-        tokio::spawn(boxed(async move {
+        environment::spawn(boxed(async move {
             let body = serde_json::to_vec(&message).map(Bytes::from);
             drop(message);
             for (outbox, append) in started {
@@ -339,7 +342,7 @@ impl Outboxes {
                     Ok(body) => Ok(body.clone()),
                     Err(_) => Err(outbox.connection.timeout_error()),
                 };
-                tokio::spawn(boxed(async move { outbox.send(append, body).await }));
+                environment::spawn(async move { outbox.send(append, body).await });
             }
         }));
     }
@@ -347,16 +350,16 @@ impl Outboxes {
 
 #[cfg(test)]
 mod tests {
-    use axum::Router;
-    use axum::routing::post;
+    use axum::http::Response;
     use openraft::{CommittedLeaderId, Entry, EntryPayload};
     use tokio::sync::mpsc;
 
     use super::*;
     use crate::agent::pool::Pool;
     use crate::agent::raft::types::TypeConfig;
-    use crate::partition::Link;
+    use crate::environment::{Environment, simulate};
     use crate::web::peer_client::PeerClient;
+    use crate::web::{Listener, to_url};
 
     type Received = mpsc::UnboundedReceiver<AppendRequest>;
 
@@ -378,25 +381,28 @@ mod tests {
     }
 
     /// Outboxes for one agent that accepts every message, and a receiver of these messages.
-    async fn one_agent() -> (Outboxes, Arc<Outbox>, Received) {
+    fn one_agent(environment: &Environment) -> (Outboxes, Arc<Outbox>, Received) {
         let (sender, received) = mpsc::unbounded_channel();
-        let append = move |body: Bytes| async move {
-            let _ = sender.send(serde_json::from_slice(&body).unwrap());
-            serde_json::to_string(&AppendEntriesResponse::<u64>::Success).unwrap()
+        let address = environment.reserve_address().unwrap();
+        let Ok(Listener::Simulated(mut requests)) = environment.listen(&address) else {
+            panic!("not in a simulation");
         };
-        let route = format!("{}{}", super::super::PRIVATE_PREFIX, super::super::APPEND_ROUTE);
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
-        let app = Router::new().route(&route, post(append));
-        tokio::spawn(async move { axum::serve(listener, app).await });
+        environment::spawn(async move {
+            let success = serde_json::to_vec(&AppendEntriesResponse::<u64>::Success).unwrap();
+            while let Some((request, client)) = requests.recv().await {
+                let _ = sender.send(serde_json::from_slice(request.body()).unwrap());
+                let _ = client.send(Response::new(success.clone().into()));
+            }
+        });
+
         let outboxes = Outboxes::default();
         let outbox = outboxes.for_peer(PeerConnection {
-            client: PeerClient::new(None, Link::default()),
+            client: PeerClient::new(None),
             heartbeat_interval: Duration::from_millis(250),
             peers: Arc::default(),
             pool: Pool::new(Vec::new()),
             target: 8,
-            endpoint: url,
+            endpoint: to_url(address.endpoint()),
             address: String::new(),
         });
         (outboxes, outbox, received)
@@ -406,53 +412,55 @@ mod tests {
         panic!("openraft has requested the message before");
     }
 
-    #[tokio::test]
-    async fn entries_sent_early_are_not_sent_again() {
-        let (outboxes, outbox, mut received) = one_agent().await;
-        assert!(matches!(
-            outbox.append_entries(message(0), never_slow).await,
-            Ok(AppendEntriesResponse::Success)
-        ));
-        outboxes.replicate_early(message(1));
-        assert_eq!(received.recv().await.unwrap().entries[0].log_id, log_id(0));
-        assert_eq!(received.recv().await.unwrap().entries[0].log_id, log_id(1));
-        assert!(matches!(
-            outbox.append_entries(message(1), never_slow).await,
-            Ok(AppendEntriesResponse::Success)
-        ));
-        assert!(outbox.append_entries(message(2), never_slow).await.is_ok());
-        assert_eq!(received.recv().await.unwrap().entries[0].log_id, log_id(2));
+    #[test]
+    fn entries_sent_early_are_not_sent_again() {
+        simulate(async |environment| {
+            let (outboxes, outbox, mut received) = one_agent(&environment);
+            assert!(matches!(
+                outbox.append_entries(message(0), never_slow).await,
+                Ok(AppendEntriesResponse::Success)
+            ));
+            outboxes.replicate_early(message(1));
+            assert_eq!(received.recv().await.unwrap().entries[0].log_id, log_id(0));
+            assert_eq!(received.recv().await.unwrap().entries[0].log_id, log_id(1));
+            assert!(matches!(
+                outbox.append_entries(message(1), never_slow).await,
+                Ok(AppendEntriesResponse::Success)
+            ));
+            assert!(outbox.append_entries(message(2), never_slow).await.is_ok());
+            assert_eq!(received.recv().await.unwrap().entries[0].log_id, log_id(2));
+        });
     }
 
-    #[tokio::test]
-    async fn entries_are_not_sent_early_to_an_agent_that_lacks_earlier_ones() {
-        let (outboxes, outbox, mut received) = one_agent().await;
-        outboxes.replicate_early(message(1));
-        assert!(outbox.append_entries(message(0), never_slow).await.is_ok());
-        outboxes.replicate_early(message(2));
-        assert!(outbox.append_entries(message(1), never_slow).await.is_ok());
-        let first = received.recv().await.unwrap().entries[0].log_id;
-        let second = received.recv().await.unwrap().entries[0].log_id;
-        assert_eq!((first, second), (log_id(0), log_id(1)));
+    #[test]
+    fn entries_are_not_sent_early_to_an_agent_that_lacks_earlier_ones() {
+        simulate(async |environment| {
+            let (outboxes, outbox, mut received) = one_agent(&environment);
+            outboxes.replicate_early(message(1));
+            assert!(outbox.append_entries(message(0), never_slow).await.is_ok());
+            outboxes.replicate_early(message(2));
+            assert!(outbox.append_entries(message(1), never_slow).await.is_ok());
+            let first = received.recv().await.unwrap().entries[0].log_id;
+            let second = received.recv().await.unwrap().entries[0].log_id;
+            assert_eq!((first, second), (log_id(0), log_id(1)));
+        });
     }
 
-    #[tokio::test]
-    async fn the_commit_index_follows_soon_after_a_skipped_heartbeat() {
-        let (_outboxes, outbox, mut received) = one_agent().await;
-        // on a busy machine a response may not be recent
-        for index in 0..100 {
-            let mut heartbeat = message(index + 1);
+    #[test]
+    fn the_commit_index_follows_soon_after_a_skipped_heartbeat() {
+        simulate(async |environment| {
+            let (_outboxes, outbox, mut received) = one_agent(&environment);
+            let mut heartbeat = message(1);
             heartbeat.entries.clear();
-            assert!(index > 0 || !outbox.can_skip_heartbeat(&heartbeat), "no response yet");
-            assert!(outbox.append_entries(message(index), never_slow).await.is_ok());
+            assert!(!outbox.can_skip_heartbeat(&heartbeat), "no response yet");
+
+            assert!(outbox.append_entries(message(0), never_slow).await.is_ok());
             received.recv().await.unwrap();
-            if outbox.can_skip_heartbeat(&heartbeat) {
-                let commit = received.recv().await.unwrap();
-                assert_eq!(commit.leader_commit, Some(log_id(index)));
-                assert!(commit.entries.is_empty());
-                return;
-            }
-        }
-        panic!("no response was recent");
+            assert!(outbox.can_skip_heartbeat(&heartbeat));
+
+            let commit = received.recv().await.unwrap();
+            assert_eq!(commit.leader_commit, Some(log_id(0)));
+            assert!(commit.entries.is_empty());
+        });
     }
 }

@@ -14,6 +14,7 @@ use super::{replication1, replication2};
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{JsonBody, bad_request, ok};
 use crate::coordinator::lookup::{available_db_servers, database};
+use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 use agencysh_model::{ServerId, Tree, paths};
 
@@ -151,7 +152,7 @@ fn check_servers(tree: &Tree, create: &CreateCollection) -> ApiResult<Vec<Server
         let message = format!("{required} DB-servers are required, {} available", servers.len());
         return Err(bad_request(message));
     }
-    servers.shuffle(&mut rand::rng());
+    servers.shuffle(&mut environment::rng());
     Ok(servers)
 }
 

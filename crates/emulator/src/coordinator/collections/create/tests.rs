@@ -7,7 +7,7 @@ use crate::coordinator::tests::simulated_servers::{cluster, db_servers, supervis
 
 const CREATE: &str = "POST /_db/d/_api/collection";
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn s52_a_collection_is_created_in_target_with_its_group_and_awaited() {
     let cluster = cluster("2");
     let coordinator = cluster.coordinator("CRDN-1");
@@ -45,7 +45,7 @@ async fn s52_a_collection_is_created_in_target_with_its_group_and_awaited() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn s55_a_collection_that_is_distributed_like_another_joins_its_group() {
     let cluster = cluster("2");
     let coordinator = cluster.coordinator("CRDN-1");
@@ -69,7 +69,7 @@ async fn s55_a_collection_that_is_distributed_like_another_joins_its_group() {
     assert_eq!(status, 400);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn s56_the_collections_of_smart_edges_are_in_one_group() {
     let cluster = cluster("2");
     let coordinator = cluster.coordinator("CRDN-1");
@@ -93,7 +93,7 @@ async fn s56_the_collections_of_smart_edges_are_in_one_group() {
     assert_eq!(cluster.json("/arango/Target/Collections/d"), json!({}));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn c6_2_a_collection_with_leaders_is_planned_and_awaited() {
     let cluster = cluster("1");
     let coordinator = cluster.coordinator("CRDN-1");
@@ -123,7 +123,7 @@ async fn c6_2_a_collection_with_leaders_is_planned_and_awaited() {
     assert!(!cluster.has("/arango/Target/Collections"));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn c6_2_shards_are_on_the_servers_of_those_that_they_go_with() {
     let cluster = cluster("1");
     let coordinator = cluster.coordinator("CRDN-1");
@@ -150,7 +150,7 @@ async fn c6_2_shards_are_on_the_servers_of_those_that_they_go_with() {
     assert!(servers("e").is_empty());
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn c6_2_a_collection_is_removed_if_a_server_cannot_create_its_shards() {
     let cluster = cluster("1");
     let coordinator = cluster.coordinator("CRDN-1");
@@ -170,7 +170,7 @@ async fn c6_2_a_collection_is_removed_if_a_server_cannot_create_its_shards() {
     assert_eq!(cluster.json("/arango/Plan/Collections/d"), json!({}));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn c6_invalid_and_existing_collections_are_not_created() {
     for (version, play) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
         let cluster = cluster(version);
@@ -198,7 +198,7 @@ async fn c6_invalid_and_existing_collections_are_not_created() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn c6_two_coordinators_do_not_make_the_same_name_twice() {
     for (version, play) in [("1", db_servers as fn(&Tree) -> _), ("2", supervision)] {
         let cluster = cluster(version);

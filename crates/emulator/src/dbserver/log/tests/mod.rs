@@ -6,7 +6,8 @@ mod replication;
 mod simulation;
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 use super::message::AppendEntries;
 use super::participant::{Participant, PlannedConfig};

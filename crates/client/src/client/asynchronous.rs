@@ -1,0 +1,135 @@
+//! The client for asynchronous programs.
+//!
+//! The protocol (`retry`, `once`) is written once, as asynchronous functions. The blocking client runs them with
+//! [`finish`]: its requests and sleeps block, so that they never yield.
+
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use super::{AgencyClient, Agent, ClientOptions, PollResult, Result, Transaction, WriteOutcome};
+use crate::http::{HttpError, Request, Response};
+use crate::{Deadline, Stop};
+use agencysh_agency::absolute_path;
+
+type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+/// What an [`AsyncAgencyClient`] needs from the runtime of its program.
+pub trait AsyncTransport: Send + Sync {
+    /// Monotonic time.
+    fn now(&self) -> Instant;
+
+    /// A random number.
+    fn random(&self) -> u64;
+
+    /// Waits for `duration`.
+    fn sleep(&self, duration: Duration) -> BoxFuture<'_, ()>;
+
+    /// Sends a request within its timeout, without following redirects.
+    fn send(&self, request: Request) -> BoxFuture<'_, Result<Response, HttpError>>;
+}
+
+/// The way in which a client tells the time and waits.
+#[derive(Clone, Copy)]
+pub(super) enum Runtime<'a> {
+    Blocking(&'a Deadline),
+    Async(&'a dyn AsyncTransport),
+}
+
+impl Runtime<'_> {
+    pub(super) fn now(self) -> Instant {
+        match self {
+            Self::Blocking(deadline) => deadline.environment().now(),
+            Self::Async(transport) => transport.now(),
+        }
+    }
+
+    pub(super) fn random(self) -> u64 {
+        match self {
+            Self::Blocking(deadline) => deadline.environment().random(),
+            Self::Async(transport) => transport.random(),
+        }
+    }
+
+    pub(super) async fn sleep(self, duration: Duration) -> Result<(), Stop> {
+        match self {
+            Self::Blocking(deadline) => deadline.sleep(duration).and_then(|()| deadline.check()),
+            Self::Async(transport) => {
+                transport.sleep(duration).await;
+                Ok(())
+            }
+        }
+    }
+}
+
+/// Runs an operation of a blocking client.
+pub(super) fn finish<T>(operation: impl Future<Output = T>) -> T {
+    match pin!(operation).poll(&mut Context::from_waker(Waker::noop())) {
+        Poll::Ready(result) => result,
+        Poll::Pending => unreachable!("only a client with an `AsyncTransport` yields"),
+    }
+}
+
+/// A client of one agency for asynchronous programs; clones share the likely leader. The methods are those of
+/// [`AgencyClient`], with the same retries, guarantees and errors. An operation ends when its future is dropped.
+#[derive(Clone, Debug)]
+pub struct AsyncAgencyClient(AgencyClient);
+
+#[allow(clippy::missing_errors_doc, reason = "see the methods of the blocking client")]
+impl AsyncAgencyClient {
+    /// Creates a client whose requests are sent by `transport`, which is in charge of TLS, too.
+    pub fn new(options: ClientOptions, transport: Arc<dyn AsyncTransport>) -> Result<Self> {
+        let client = AgencyClient::new(options, Deadline::default())?;
+        Ok(Self(AgencyClient { transport: Some(transport), ..client }))
+    }
+
+    /// A client with another timeout of each operation, and with its own idea of the leader.
+    #[must_use]
+    pub fn with_timeout(&self, timeout: Duration) -> Self {
+        Self(self.0.with_deadline(Deadline::default()).with_timeout(timeout))
+    }
+
+    /// See [`AgencyClient::endpoints`].
+    pub fn endpoints(&self) -> Vec<String> {
+        self.0.endpoints()
+    }
+
+    /// See [`AgencyClient::read`].
+    pub async fn read(&self, paths: &[&str]) -> Result<Value> {
+        let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
+        self.0.read_with_budget(&paths, &self.0.budget()).await
+    }
+
+    /// See [`AgencyClient::write`].
+    pub async fn write(&self, transactions: &[Transaction]) -> Result<WriteOutcome> {
+        self.0.send_write(transactions).await
+    }
+
+    /// See [`AgencyClient::transient`].
+    pub async fn transient(&self, items: &[Value]) -> Result<Vec<Value>> {
+        self.0.send_transient(items).await
+    }
+
+    /// See [`AgencyClient::poll`].
+    pub async fn poll(&self, index: u64, timeout: Duration) -> Result<PollResult> {
+        self.0.send_poll(index, timeout).await
+    }
+
+    /// The configuration of the likely leader; see [`AgencyClient::config`].
+    pub async fn config(&self) -> Result<Value> {
+        self.0.get_json(super::status::CONFIG_PATH, &self.0.budget()).await
+    }
+
+    /// Tree and log of the leader; see [`AgencyClient::state`].
+    pub async fn state(&self) -> Result<Value> {
+        self.0.get_json(super::status::LEADER_STATE_PATH, &self.0.budget()).await
+    }
+
+    /// See [`AgencyClient::agents`].
+    pub async fn agents(&self) -> Result<Vec<Agent>> {
+        self.0.agents_in(&self.config().await?)
+    }
+}

@@ -1,0 +1,210 @@
+//! The backend `attached`: the cluster of a `cluster up`, which can be controlled, or servers of which only the endpoints
+//! are known.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+use crate::backend::agent_urls;
+use crate::processes::{ControlRequest, ServerStatus, Topology, log_tail, send_request};
+use crate::{
+    Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess,
+};
+use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_client::{ClientAuth, Deadline, JwtSecret};
+
+/// Running servers and the way to them. No file that it names has been read yet, so that a caller can check them.
+#[derive(Debug, Clone)]
+pub struct Attachment {
+    /// The servers.
+    pub servers: Vec<Server>,
+    /// File with their JWT secret.
+    pub jwt_secret_file: Option<PathBuf>,
+    /// Verification of their certificates.
+    pub tls: TlsOptions,
+    /// Topology file of a `cluster up` that accepts control requests.
+    topology: Option<PathBuf>,
+}
+
+/// Argument of `cluster::adopt`.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ClusterDescription {
+    agents: Vec<ServerDescription>,
+    #[serde(default)]
+    dbservers: Vec<ServerDescription>,
+    #[serde(default)]
+    coordinators: Vec<ServerDescription>,
+    jwt_secret_file: Option<PathBuf>,
+    ca_file: Option<PathBuf>,
+    #[serde(default)]
+    insecure: bool,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(untagged)]
+enum ServerDescription {
+    Endpoint(String),
+    Server { endpoint: String, id: Option<String>, name: Option<String>, pid: Option<i64> },
+}
+
+impl ServerDescription {
+    fn into_server(self, role: Role, number: usize) -> Result<Server> {
+        let (endpoint, id, name, pid) = match self {
+            Self::Endpoint(endpoint) => (endpoint, None, None, None),
+            Self::Server { endpoint, id, name, pid } => (endpoint, id, name, pid),
+        };
+        let name = name.unwrap_or_else(|| format!("{role}{number}"));
+        let known = Server::new(name, role, Endpoint::parse(&endpoint)?.url());
+        Ok(Server { id: id.filter(|id| !id.is_empty()), pid, ..known })
+    }
+}
+
+impl Attachment {
+    /// Reads a topology file.
+    ///
+    /// # Errors
+    /// It is missing or invalid.
+    pub fn from_topology(path: &Path) -> Result<Self> {
+        let topology = Topology::read(path)?;
+        Ok(Self {
+            servers: topology
+                .servers()
+                .map(|server| ServerStatus::running(server.clone()).into())
+                .collect(),
+            topology: topology.control.map(|_| path.to_owned()),
+            jwt_secret_file: topology.jwt_secret_file,
+            tls: TlsOptions { insecure: false, ca_file: topology.ca_file },
+        })
+    }
+
+    /// Reads an object with `agents`, and optionally `dbservers`, `coordinators`, `jwt_secret_file`, `ca_file`, `insecure`.
+    ///
+    /// # Errors
+    /// It has another shape, or no agent.
+    pub fn from_description(description: &Map<String, Value>) -> Result<Self> {
+        let ClusterDescription {
+            agents,
+            dbservers,
+            coordinators,
+            jwt_secret_file,
+            ca_file,
+            insecure,
+        } = serde_json::from_value(description.clone().into())
+            .map_err(ClusterError::Description)?;
+        if agents.is_empty() {
+            return Err(ClusterError::InvalidArgument(
+                "a cluster has at least one agent".to_owned(),
+            ));
+        }
+
+        let mut servers = Vec::new();
+        for (role, described) in Role::ALL.into_iter().zip([agents, dbservers, coordinators]) {
+            for (server, number) in described.into_iter().zip(1..) {
+                servers.push(server.into_server(role, number)?);
+            }
+        }
+        Ok(Self { servers, jwt_secret_file, tls: TlsOptions { insecure, ca_file }, topology: None })
+    }
+
+    /// Creates the cluster, without any request to its servers. They continue to run when it is dropped.
+    ///
+    /// # Errors
+    /// The secret cannot be read.
+    pub fn attach(self, deadline: Deadline) -> Result<Cluster> {
+        let secret = self.jwt_secret_file.map(|file| JwtSecret::from_file(&file)).transpose()?;
+        let access = ServerAccess {
+            auth: secret.map_or(ClientAuth::None, ClientAuth::secret),
+            tls: self.tls,
+        };
+        Ok(Cluster::new(
+            Arc::new(Attached { servers: self.servers, topology: self.topology, access }),
+            deadline,
+        ))
+    }
+}
+
+struct Attached {
+    servers: Vec<Server>,
+    topology: Option<PathBuf>,
+    access: ServerAccess,
+}
+
+impl Attached {
+    fn control_file(&self) -> Result<&Path> {
+        self.topology.as_deref().ok_or_else(|| {
+            ClusterError::NotOurs(
+                "these servers cannot be controlled: only their endpoints are known".to_owned(),
+            )
+        })
+    }
+
+    fn send(&self, request: &ControlRequest) -> Result<Vec<ServerStatus>> {
+        Ok(send_request(self.control_file()?, request)?)
+    }
+}
+
+impl Backend for Attached {
+    fn capabilities(&self) -> Capabilities {
+        let can_control = self.topology.is_some();
+        Capabilities {
+            coordinator_api: self.servers.iter().any(|server| server.role == Role::Coordinator),
+            supervision: self.servers.iter().any(|server| server.role != Role::Agent),
+            signals: can_control,
+            control: can_control,
+            ..Capabilities::default()
+        }
+    }
+
+    fn access(&self) -> Result<ServerAccess> {
+        Ok(self.access.clone())
+    }
+
+    fn servers(&self, _deadline: &Deadline) -> Result<Vec<Server>> {
+        if self.topology.is_none() {
+            return Ok(self.servers.clone());
+        }
+        Ok(self.send(&ControlRequest::Status)?.into_iter().map(Server::from).collect())
+    }
+
+    /// The agents may have outlived their `cluster up`.
+    fn agent_urls(&self, _deadline: &Deadline) -> Result<Vec<String>> {
+        Ok(agent_urls(&self.servers))
+    }
+
+    fn act(&self, server: &str, action: &Action, _deadline: &Deadline) -> Result<()> {
+        // `cluster up` would wait without end for a server that survives its signal
+        let is_supported = match action {
+            Action::Kill(_) => *action == Action::KILL,
+            Action::Restart(arguments) => arguments.is_empty(),
+            _ => true,
+        };
+        if !is_supported {
+            return Err(ClusterError::Unsupported(
+                "`cluster up` supports only signal 9, and restarts without arguments",
+            ));
+        }
+        self.send(&ControlRequest::Act { server: server.to_owned(), action: action.clone() })
+            .map(drop)
+    }
+
+    fn crashes(&self) -> Vec<Crash> {
+        let servers = self.send(&ControlRequest::Status).unwrap_or_default().into_iter();
+        let crash = |status: ServerStatus| {
+            let log = log_tail(&status.server.log);
+            status.into_crash(log)
+        };
+        servers.filter_map(crash).collect()
+    }
+
+    fn check_shutdown_allowed(&self) -> Result<()> {
+        self.control_file().map(drop)
+    }
+
+    fn shutdown(&self, _timeout: Duration, _deadline: &Deadline) -> Result<()> {
+        self.send(&ControlRequest::Down).map(drop)
+    }
+}

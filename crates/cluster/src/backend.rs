@@ -1,0 +1,162 @@
+//! The interface between a [`Cluster`](crate::Cluster) and that which runs its servers.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use crate::{Action, ClusterError, Crash, Fault, Result, Role, Server};
+use agencysh_client::http::TlsOptions;
+use agencysh_client::{ClientAuth, Deadline};
+
+/// The place where the servers of a cluster run.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum BackendKind {
+    /// On one thread of this process, in virtual time, with a network in memory.
+    Simulated,
+    /// In this process, on loopback ports.
+    Embedded,
+    /// As child processes.
+    #[default]
+    Processes,
+    /// Wherever another process has started them.
+    #[serde(skip_deserializing)]
+    Attached,
+}
+
+impl BackendKind {
+    /// Returns whether the servers run inside this process.
+    pub fn is_in_process(self) -> bool {
+        matches!(self, Self::Simulated | Self::Embedded)
+    }
+}
+
+impl fmt::Display for BackendKind {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(formatter)
+    }
+}
+
+/// Features of a cluster.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+pub struct Capabilities {
+    /// Servers are real ones, not emulators.
+    pub real_servers: bool,
+    /// There is a coordinator.
+    pub coordinator_api: bool,
+    /// The agency supervises the servers.
+    pub supervision: bool,
+    /// Servers are processes, which can be sent any signal.
+    pub signals: bool,
+    /// Collections store documents.
+    pub collections: bool,
+    /// Servers can be suspended, stopped and started.
+    pub control: bool,
+    /// The network can have [faults](Fault), and servers can be [powered off](Action::PowerOff).
+    pub faults: bool,
+}
+
+/// Credentials and TLS settings for requests to the servers.
+#[derive(Debug, Clone, Default)]
+pub struct ServerAccess {
+    /// Authentication.
+    pub auth: ClientAuth,
+    /// Verification of certificates.
+    pub tls: TlsOptions,
+}
+
+/// Runs the servers of one cluster. They are started on first use, and are GOOD when that call returns. Servers are
+/// given by their own names, such as `dbserver1`; all methods with a deadline end when it passes.
+///
+/// The default methods are those of running servers that belong to another process.
+#[allow(clippy::missing_errors_doc, reason = "see the methods of `Cluster`")]
+pub trait Backend: Send + Sync {
+    /// The place where the servers run.
+    fn kind(&self) -> BackendKind {
+        BackendKind::Attached
+    }
+
+    /// Features of the cluster.
+    fn capabilities(&self) -> Capabilities;
+
+    /// Returns whether the servers have been started, and not shut down.
+    fn is_started(&self) -> bool {
+        true
+    }
+
+    /// Returns whether the servers have been shut down.
+    fn is_shut_down(&self) -> bool {
+        false
+    }
+
+    /// Directory of all files of the cluster.
+    fn root(&self) -> Option<PathBuf> {
+        None
+    }
+
+    /// Options that the cluster was launched with.
+    fn options(&self) -> Map<String, Value> {
+        Map::new()
+    }
+
+    /// JWT secret of the servers.
+    fn jwt_secret(&self) -> Option<String> {
+        None
+    }
+
+    /// Credentials for requests to the servers.
+    fn access(&self) -> Result<ServerAccess>;
+
+    /// All servers: agents, DB-servers, coordinators, each in start order.
+    fn servers(&self, deadline: &Deadline) -> Result<Vec<Server>>;
+
+    /// The URLs of all agents, whatever their states.
+    fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {
+        Ok(agent_urls(&self.servers(deadline)?))
+    }
+
+    /// Changes the state of a server, for which the action is possible.
+    fn act(&self, server: &str, action: &Action, deadline: &Deadline) -> Result<()>;
+
+    /// Changes the network.
+    fn inject(&self, _fault: &Fault, _deadline: &Deadline) -> Result<()> {
+        Err(no_faults())
+    }
+
+    /// Adds a DB-server and returns its name.
+    fn add_dbserver(&self, _deadline: &Deadline) -> Result<String> {
+        Err(ClusterError::NotOurs(
+            "cannot add servers to a cluster that another process has started".to_owned(),
+        ))
+    }
+
+    /// Servers that have crashed so far.
+    fn crashes(&self) -> Vec<Crash> {
+        Vec::new()
+    }
+
+    /// Fails if this process must not shut the cluster down.
+    fn check_shutdown_allowed(&self) -> Result<()> {
+        Ok(())
+    }
+
+    /// Stops all servers, the agents last. Those still running after the timeout are killed.
+    fn shutdown(&self, timeout: Duration, deadline: &Deadline) -> Result<()>;
+}
+
+pub(crate) fn agent_urls(servers: &[Server]) -> Vec<String> {
+    servers
+        .iter()
+        .filter(|server| server.role == Role::Agent)
+        .map(|agent| agent.url.clone())
+        .collect()
+}
+
+pub(crate) fn no_faults() -> ClusterError {
+    ClusterError::Unsupported(
+        "processes share the machine's network and disk: this fault needs the backend simulated or embedded",
+    )
+}

@@ -1,0 +1,445 @@
+//! The handle of a cluster.
+
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde_json::Value;
+
+use crate::backend::no_faults;
+use crate::{
+    Action, Backend, BackendKind, ClusterError, Crash, Fault, Result, Role, Server, State,
+};
+use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, Request, Response};
+use agencysh_client::{AgencyClient, ClientOptions, Deadline, OwnerProcess, lock};
+
+/// Number of the newest cluster in this process. Names of dumps contain it, so that they are unique.
+static LAST_NUMBER: AtomicI64 = AtomicI64::new(0);
+
+/// The agency's map from the id of a DB-server or coordinator to its short name.
+const SHORT_NAMES: &str = "Target/MapUniqueToShortID";
+
+/// Returns whether a name has the form of `DBServer0001` or `Coordinator0001`.
+fn is_short_name(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    let number = name.strip_prefix("dbserver").or_else(|| name.strip_prefix("coordinator"));
+    number
+        .is_some_and(|number| number.len() >= 4 && number.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+/// Looks a server up in the value of [`SHORT_NAMES`].
+fn short_name<'a>(names: &'a Value, server: &Server) -> Option<&'a str> {
+    names[server.id.as_deref()?]["ShortName"].as_str()
+}
+
+/// A cluster: simulated, in this process, in other processes, or one that is already running. Clones refer to the same
+/// one, whose servers end with the last of them.
+///
+/// A server is given by any of its names, see [`Cluster::find`]. All waits end with [`Cluster::deadline`]. A cluster
+/// belongs to the process that created it: in a forked child all operations fail, and dropping it has no effect.
+///
+/// ```
+/// # use agencysh_cluster::Cluster;
+/// # #[cfg(feature = "emulator")] {
+/// let cluster = Cluster::simulated(3, 0, 0, 42)?;
+/// let agency = cluster.agency()?;
+/// agency.set("Plan/Version", 1.into())?;
+///
+/// cluster.kill(&agency.leader()?.id)?;
+/// assert_eq!(agency.get("Plan/Version")?, Some(1.into()));
+/// # }
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Clone, derive_more::Debug)]
+#[debug("Cluster({number}, {})", backend.kind())]
+pub struct Cluster {
+    backend: Arc<dyn Backend>,
+    number: i64,
+    owner: OwnerProcess,
+    deadline: Deadline,
+    /// Timeout of one operation on the agency; by default that of the client.
+    operation_timeout: Option<Duration>,
+    /// Servers that the agency client may connect to besides the agents; `None` means all.
+    hosts: Option<Arc<AllowedHosts>>,
+    /// Created on first use.
+    agency: Arc<Mutex<Option<AgencyClient>>>,
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        if !self.owner.is_current() {
+            // the servers are those of the parent process: a reference that is never dropped keeps them
+            std::mem::forget(Arc::clone(&self.backend));
+        }
+    }
+}
+
+/// Handles are equal if they refer to the same cluster.
+impl PartialEq for Cluster {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.backend, &other.backend)
+    }
+}
+
+impl Cluster {
+    /// A cluster with the next number, whose servers `backend` runs.
+    pub fn new(backend: Arc<dyn Backend>, deadline: Deadline) -> Self {
+        Self::numbered(backend, deadline, LAST_NUMBER.fetch_add(1, Ordering::Relaxed) + 1)
+    }
+
+    pub(crate) fn numbered(backend: Arc<dyn Backend>, deadline: Deadline, number: i64) -> Self {
+        let (owner, agency) = (OwnerProcess::default(), Arc::default());
+        Self { backend, number, owner, deadline, operation_timeout: None, hosts: None, agency }
+    }
+
+    /// The same cluster with another deadline, which must have the same environment as [`Self::deadline`]. It has an agency
+    /// client of its own.
+    #[must_use]
+    pub fn with_deadline(&self, deadline: Deadline) -> Self {
+        let mut other = self.clone();
+        (other.deadline, other.agency) = (deadline, Arc::default());
+        other
+    }
+
+    /// Lets its agency client connect only to the agents and to `hosts`; `None` means all.
+    #[must_use]
+    pub fn restrict_hosts(mut self, hosts: Option<Arc<AllowedHosts>>) -> Self {
+        (self.hosts, self.agency) = (hosts, Arc::default());
+        self
+    }
+
+    /// Limits each operation of its agency client, retries included; `None` is the client's default.
+    #[must_use]
+    pub fn with_operation_timeout(mut self, timeout: Option<Duration>) -> Self {
+        (self.operation_timeout, self.agency) = (timeout, Arc::default());
+        self
+    }
+
+    /// Deadline of all waits of this handle and its clients. [`Deadline::sleep`] lets the time of a simulation pass.
+    pub fn deadline(&self) -> &Deadline {
+        &self.deadline
+    }
+
+    /// Number among the clusters of this process, from 1.
+    pub fn number(&self) -> i64 {
+        self.number
+    }
+
+    /// That which runs the servers, for its properties.
+    pub fn backend(&self) -> &dyn Backend {
+        &*self.backend
+    }
+
+    /// The seed of a simulated cluster.
+    pub fn seed(&self) -> Option<u64> {
+        let simulation = self.deadline.environment().simulation();
+        simulation
+            .filter(|_| self.backend.kind() == BackendKind::Simulated)
+            .map(|simulation| simulation.seed())
+    }
+
+    /// Fails in a forked child.
+    ///
+    /// # Errors
+    /// [`ClusterError::Forked`].
+    pub fn check_owner(&self) -> Result<()> {
+        Ok(self.owner.check()?)
+    }
+
+    /// Client of its agency; always the same one.
+    ///
+    /// # Errors
+    /// The servers do not start.
+    pub fn agency(&self) -> Result<AgencyClient> {
+        self.check_owner()?;
+        let mut agency = lock(&self.agency);
+        if let Some(client) = &*agency {
+            return Ok(client.clone());
+        }
+
+        let urls = self.agent_urls()?;
+        let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
+        let (access, defaults) = (self.backend.access()?, ClientOptions::default());
+        let timeout = self.operation_timeout.unwrap_or(defaults.timeout);
+        let options =
+            ClientOptions { endpoints, timeout, auth: access.auth, tls: access.tls, ..defaults };
+
+        let mut client = AgencyClient::new(options, self.deadline.clone())?;
+        if let Some(hosts) = &self.hosts {
+            client = client.restrict_hosts(hosts);
+        }
+        Ok(agency.insert(client).clone())
+    }
+
+    /// The URLs of all agents, whatever their states.
+    ///
+    /// # Errors
+    /// The servers do not start.
+    pub fn agent_urls(&self) -> Result<Vec<String>> {
+        self.check_owner()?;
+        self.backend.agent_urls(&self.deadline)
+    }
+
+    /// All servers: agents, DB-servers and coordinators, each in start order.
+    ///
+    /// # Errors
+    /// The servers do not start.
+    pub fn servers(&self) -> Result<Vec<Server>> {
+        self.check_owner()?;
+        self.backend.servers(&self.deadline)
+    }
+
+    /// The servers with one role, in start order.
+    ///
+    /// # Errors
+    /// The servers do not start.
+    pub fn servers_with(&self, role: Role) -> Result<Vec<Server>> {
+        Ok(self.servers()?.into_iter().filter(|server| server.role == role).collect())
+    }
+
+    /// Finds a server by its name (`dbserver1`), id (`PRMR-…`), short name (`DBServer0001`), URL or endpoint. The case of
+    /// names does not matter.
+    ///
+    /// # Errors
+    /// [`ClusterError::UnknownServer`]; the servers do not start; the agency, which has the short names, does not respond.
+    pub fn find(&self, name: &str) -> Result<Server> {
+        let mut servers = self.servers()?;
+        let url = Endpoint::parse(name).ok().map(|endpoint| endpoint.url());
+        let found = servers.iter().position(|server| {
+            server.name.eq_ignore_ascii_case(name)
+                || server.id.as_deref() == Some(name)
+                || url.as_ref() == Some(&server.url)
+        });
+
+        let found = match found {
+            None if is_short_name(name)
+                && servers.iter().any(|server| server.role != Role::Agent) =>
+            {
+                let names = self.agency()?.get(SHORT_NAMES)?.unwrap_or_default();
+                let has_name = |short: &str| short.eq_ignore_ascii_case(name);
+                servers.iter().position(|server| short_name(&names, server).is_some_and(has_name))
+            }
+            found => found,
+        };
+
+        match found {
+            Some(index) => Ok(servers.swap_remove(index)),
+            None => Err(ClusterError::UnknownServer {
+                name: name.to_owned(),
+                known: servers.into_iter().map(|server| server.name).collect(),
+            }),
+        }
+    }
+
+    /// The short name of a server, such as `DBServer0001`; `None` for an agent, and while the agency does not respond.
+    pub fn short_name(&self, server: &Server) -> Option<String> {
+        if server.role == Role::Agent {
+            return None;
+        }
+        let names = self.agency().ok()?.get(SHORT_NAMES).ok()??;
+        short_name(&names, server).map(str::to_owned)
+    }
+
+    /// Changes the state of a server, and waits until that is done.
+    ///
+    /// # Errors
+    /// There is no such server, it is in the wrong state, the backend cannot do this, or it does not start again.
+    pub fn act(&self, server: &str, action: &Action) -> Result<()> {
+        let server = self.find(server)?;
+        if *action == Action::PowerOff && !self.backend.capabilities().faults {
+            return Err(no_faults());
+        }
+        // otherwise the state is not known, and the backend says what is missing
+        if self.backend.capabilities().control {
+            action.check(&server.name, server.state)?;
+        }
+        self.backend.act(&server.name, action, &self.deadline)
+    }
+
+    /// Suspends a server, as SIGSTOP does a process: it sends nothing, and requests wait.
+    ///
+    /// # Errors
+    /// As [`Self::act`].
+    pub fn suspend(&self, server: &str) -> Result<()> {
+        self.act(server, &Action::Suspend)
+    }
+
+    /// Resumes a suspended server.
+    ///
+    /// # Errors
+    /// As [`Self::act`].
+    pub fn resume(&self, server: &str) -> Result<()> {
+        self.act(server, &Action::Resume)
+    }
+
+    /// Kills a server with SIGKILL.
+    ///
+    /// # Errors
+    /// As [`Self::act`].
+    pub fn kill(&self, server: &str) -> Result<()> {
+        self.act(server, &Action::KILL)
+    }
+
+    /// Kills a server, which loses the data that it has not synced to its disk.
+    ///
+    /// # Errors
+    /// As [`Self::act`].
+    pub fn power_off(&self, server: &str) -> Result<()> {
+        self.act(server, &Action::PowerOff)
+    }
+
+    /// Stops a server gracefully.
+    ///
+    /// # Errors
+    /// As [`Self::act`].
+    pub fn stop(&self, server: &str) -> Result<()> {
+        self.act(server, &Action::Stop)
+    }
+
+    /// Restarts a server with the same id, endpoint and data; a running one is stopped before.
+    ///
+    /// # Errors
+    /// As [`Self::act`].
+    pub fn restart(&self, server: &str) -> Result<()> {
+        self.act(server, &Action::Restart(Vec::new()))
+    }
+
+    /// Gives the network a fault. Partitions and cuts apply between servers: this program still reaches all of them.
+    ///
+    /// ```
+    /// # use agencysh_cluster::{Cluster, Fault};
+    /// # #[cfg(feature = "emulator")] {
+    /// let cluster = Cluster::simulated(3, 0, 0, 42)?;
+    /// let agency = cluster.agency()?;
+    /// let isolated = agency.leader()?.id;
+    ///
+    /// cluster.inject(Fault::Partition(vec![vec![isolated.clone()]]))?;
+    /// cluster.deadline().sleep(std::time::Duration::from_secs(5))?;
+    /// assert_ne!(agency.leader()?.id, isolated);
+    /// cluster.heal()?;
+    /// # }
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// # Errors
+    /// The servers are not in this process; a server is unknown or named twice; a probability is not between 0 and 1.
+    pub fn inject(&self, mut fault: Fault) -> Result<()> {
+        self.check_owner()?;
+        if !self.backend.capabilities().faults {
+            return Err(no_faults());
+        }
+
+        let servers: Vec<&mut String> = match &mut fault {
+            Fault::Partition(groups) => groups.iter_mut().flatten().collect(),
+            Fault::Cut { from, to } => vec![from, to],
+            Fault::LoseResponses { probability, .. } if !(0.0..=1.0).contains(probability) => {
+                let message = format!("a probability must be between 0 and 1, not {probability}");
+                return Err(ClusterError::InvalidArgument(message));
+            }
+            Fault::Delay { server, .. } | Fault::LoseResponses { server, .. } => vec![server],
+            Fault::Heal => Vec::new(),
+        };
+
+        let mut named = Vec::new();
+        for server in servers {
+            *server = self.find(server)?.name;
+            if named.contains(server) {
+                return Err(ClusterError::InvalidArgument(format!("'{server}' is named twice")));
+            }
+            named.push(server.clone());
+        }
+        self.backend.inject(&fault, &self.deadline)
+    }
+
+    /// Separates groups of servers from each other and from the rest; short for [`Fault::Partition`].
+    ///
+    /// # Errors
+    /// As [`Self::inject`].
+    pub fn partition<G: AsRef<[S]>, S: AsRef<str>>(&self, groups: &[G]) -> Result<()> {
+        let names =
+            |group: &G| group.as_ref().iter().map(|name| name.as_ref().to_owned()).collect();
+        self.inject(Fault::Partition(groups.iter().map(names).collect()))
+    }
+
+    /// Ends all faults of the network.
+    ///
+    /// # Errors
+    /// The servers are not in this process.
+    pub fn heal(&self) -> Result<()> {
+        self.inject(Fault::Heal)
+    }
+
+    /// Starts another DB-server and returns it once it is GOOD.
+    ///
+    /// # Errors
+    /// It does not start, or the backend cannot do this.
+    pub fn add_dbserver(&self) -> Result<Server> {
+        self.check_owner()?;
+        self.find(&self.backend.add_dbserver(&self.deadline)?)
+    }
+
+    /// Sends an HTTP request to a server, with the cluster's credentials; redirects are not followed.
+    ///
+    /// # Errors
+    /// There is no such server, or no response.
+    pub fn request(
+        &self,
+        server: &str,
+        method: &str,
+        path: &str,
+        body: Option<&Value>,
+        timeout: Duration,
+    ) -> Result<Response> {
+        let (server, access) = (self.find(server)?, self.backend.access()?);
+        let url = format!("{}/{}", server.url, path.trim_start_matches('/'));
+        let mut request = Request::new(method, url).auth(access.auth.header()?);
+        if let Some(body) = body {
+            request = request.header("content-type", "application/json").body(body.to_string());
+        }
+
+        let http =
+            HttpClient::new(HttpOptions { timeout, tls: access.tls, ..HttpOptions::default() });
+        let response = http.and_then(|http| http.send(request, &self.deadline));
+        response.map_err(|source| ClusterError::Request { server: server.name, source })
+    }
+
+    /// Ends the faults of the network, and returns whether another run can use the cluster: all its servers run, and it is not
+    /// simulated, since a seed determines a run only from the start of its simulation.
+    pub fn prepare_reuse(&self) -> bool {
+        if !self.backend.is_started() || self.seed().is_some() {
+            return false;
+        }
+        // processes have no such faults
+        let _ = self.heal();
+        self.servers()
+            .is_ok_and(|servers| servers.iter().all(|server| server.state == State::Running))
+    }
+
+    /// Servers that have crashed so far.
+    pub fn crashes(&self) -> Vec<Crash> {
+        self.backend.crashes()
+    }
+
+    /// Stops all servers gracefully, even if other handles use the cluster; those still running after `timeout` are killed.
+    /// Does nothing after the first call.
+    ///
+    /// # Errors
+    /// The cluster belongs to another process.
+    pub fn shutdown_within(&self, timeout: Duration) -> Result<()> {
+        self.check_owner()?;
+        self.backend.check_shutdown_allowed()?;
+        self.backend.shutdown(timeout, &self.deadline)?;
+
+        // closes the connections, which a run would keep until its end otherwise
+        *lock(&self.agency) = None;
+        Ok(())
+    }
+
+    /// [`Self::shutdown_within`] ten seconds.
+    ///
+    /// # Errors
+    /// The cluster belongs to another process.
+    pub fn shutdown(&self) -> Result<()> {
+        self.shutdown_within(Duration::from_secs(10))
+    }
+}

@@ -1,0 +1,56 @@
+//! Dumps of the agents of a cluster.
+
+use std::path::PathBuf;
+
+use crate::{Cluster, Result, Role, Server, State};
+use agencysh_client::dump::{
+    AgentProcessState, DumpDestination, DumpOptions, DumpTarget, cluster_dump_stem, dump_agency,
+};
+
+impl Cluster {
+    /// Writes a dump of all reachable agents to a zip archive in `folder` and returns its path.
+    ///
+    /// # Errors
+    /// The archive cannot be written. Agents that do not respond are no error.
+    pub fn dump(&self, folder: impl Into<PathBuf>) -> Result<PathBuf> {
+        let number = u64::try_from(self.number()).ok();
+        let stem = cluster_dump_stem(number.unwrap_or(1));
+        let destination = DumpDestination::Folder { folder: folder.into(), stem };
+        let options = DumpOptions { number, ..DumpOptions::new(destination) };
+
+        let (client, agents) = (self.agency()?, self.dump_targets()?);
+        let check = || self.deadline().check();
+        Ok(dump_agency(&client, &agents, Vec::new(), &options, &check, &mut |_| {})?.archive)
+    }
+
+    /// The agents, with their states, for [`dump_agency`].
+    ///
+    /// # Errors
+    /// The servers do not start.
+    pub fn dump_targets(&self) -> Result<Vec<DumpTarget>> {
+        Ok(self.servers_with(Role::Agent)?.into_iter().map(DumpTarget::from).collect())
+    }
+}
+
+impl From<Server> for DumpTarget {
+    fn from(server: Server) -> Self {
+        let state = match server.state {
+            State::Running => AgentProcessState::Alive,
+            State::Suspended => AgentProcessState::Suspended,
+            State::Stopped | State::Crashed => {
+                AgentProcessState::Dead { end: describe_end(&server) }
+            }
+        };
+        Self { pid: server.process_id(), name: server.name, id: server.id, url: server.url, state }
+    }
+}
+
+fn describe_end(server: &Server) -> String {
+    let exit = server.exit.unwrap_or_default();
+    let how = match (exit.signal, exit.code) {
+        (Some(signal), _) => format!("signal {signal}"),
+        (None, Some(code)) => format!("exit code {code}"),
+        (None, None) => server.state.to_string(),
+    };
+    if server.state == State::Crashed { format!("{how} (crashed)") } else { how }
+}

@@ -1,0 +1,135 @@
+//! Errors of clusters.
+
+use agencysh_client::auth::{JwtSecretError, TokenError};
+use agencysh_client::dump::DumpError;
+use agencysh_client::http::{EndpointError, HttpError};
+use agencysh_client::{ClientError, ForkedError, Stop};
+
+use crate::State;
+
+/// Reason why an operation on a cluster fails.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the messages name the fields")]
+pub enum ClusterError {
+    /// No server has this name.
+    #[error("unknown server '{name}'; the servers are {}", known.join(", "))]
+    UnknownServer { name: String, known: Vec<String> },
+    /// The action, a past participle, is impossible in the server's state.
+    #[error("{name} cannot be {action}: it is {state}")]
+    WrongState { name: String, action: &'static str, state: State },
+    /// The servers have been stopped.
+    #[error("the cluster has been shut down")]
+    ShutDown,
+    /// The backend cannot do this; the message names one that can.
+    #[error("{0}")]
+    Unsupported(&'static str),
+    /// Only the process that has started the servers can do this.
+    #[error("{0}")]
+    NotOurs(String),
+    /// An argument is out of range.
+    #[error("{0}")]
+    InvalidArgument(String),
+    /// The description of running servers is invalid.
+    #[error("invalid description of a cluster")]
+    Description(#[source] serde_json::Error),
+    /// Servers inside this process did not become ready in time.
+    #[error("the cluster is not ready within {seconds} s: {problem}")]
+    NotReady { seconds: u64, problem: String },
+    /// A server ignores the signal that should end it.
+    #[error("{name} is still running after {seconds} s")]
+    NotEnded { name: String, seconds: u64 },
+    /// Threads or ports for servers inside this process are not available.
+    #[error("cannot start servers inside this process")]
+    Resources(#[source] std::io::Error),
+    /// A server did not respond to a request.
+    #[error("{server}")]
+    Request { server: String, source: HttpError },
+    /// The options are invalid.
+    #[cfg(feature = "emulator")]
+    #[error(transparent)]
+    Options(#[from] crate::LaunchError),
+    /// A server inside this process does not start.
+    #[cfg(feature = "emulator")]
+    #[error(transparent)]
+    Start(#[from] agencysh_emulator::in_process::StartError),
+    /// Server processes cannot be started or controlled.
+    #[cfg(feature = "emulator")]
+    #[error(transparent)]
+    Processes(#[from] crate::processes::ProcessClusterError),
+    /// An endpoint is invalid.
+    #[error(transparent)]
+    Endpoint(#[from] EndpointError),
+    /// The JWT secret cannot be read.
+    #[error(transparent)]
+    Secret(#[from] JwtSecretError),
+    /// A token cannot be signed.
+    #[error(transparent)]
+    Token(#[from] TokenError),
+    /// A request to the agency has failed.
+    #[error(transparent)]
+    Agency(#[from] ClientError),
+    /// A dump cannot be written.
+    #[error(transparent)]
+    Dump(#[from] DumpError),
+    /// The cluster belongs to the parent of this process.
+    #[error(transparent)]
+    Forked(#[from] ForkedError),
+    /// The run must end.
+    #[error(transparent)]
+    Stopped(#[from] Stop),
+}
+
+impl ClusterError {
+    /// Stable dotted name.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Self::UnknownServer { .. } => "cluster.unknown_server",
+            Self::WrongState { .. } | Self::ShutDown => "cluster.wrong_state",
+            Self::Unsupported(_) => "cluster.unsupported",
+            Self::NotOurs(_) => "cluster.not_ours",
+            Self::InvalidArgument(_) => "argument.invalid",
+            Self::Description(_) => "usage.options",
+            Self::NotReady { .. } => "cluster.not_ready",
+            Self::NotEnded { .. } => "cluster.not_ended",
+            Self::Resources(_) => "cluster.start",
+            Self::Request { source, .. } => source.kind(),
+            #[cfg(feature = "emulator")]
+            Self::Options(error) => error.kind(),
+            #[cfg(feature = "emulator")]
+            Self::Start(_) => "cluster.start",
+            #[cfg(feature = "emulator")]
+            Self::Processes(error) => error.kind(),
+            Self::Endpoint(error) => error.kind(),
+            Self::Secret(error) => error.kind(),
+            Self::Token(_) => "auth.token",
+            Self::Agency(error) => error.kind(),
+            Self::Dump(error) => error.kind(),
+            Self::Forked(_) => ForkedError::KIND,
+            Self::Stopped(stop) => stop.kind(),
+        }
+    }
+
+    /// The ArangoDB error number that is closest in meaning.
+    pub fn error_num(&self) -> i64 {
+        match self {
+            Self::Unsupported(_) => 9,
+            #[cfg(feature = "emulator")]
+            Self::Options(error) if error.kind() == "cluster.unsupported" => 9,
+            #[cfg(feature = "emulator")]
+            Self::Options(_) => 10,
+            #[cfg(feature = "emulator")]
+            Self::Processes(error) => error.error_num(),
+            Self::UnknownServer { .. }
+            | Self::WrongState { .. }
+            | Self::ShutDown
+            | Self::InvalidArgument(_)
+            | Self::Description(_)
+            | Self::Endpoint(_)
+            | Self::Secret(_) => 10,
+            Self::NotOurs(_) | Self::Forked(_) => 11,
+            Self::Request { .. } | Self::Token(_) => 2001,
+            _ => 4,
+        }
+    }
+}

@@ -1,0 +1,538 @@
+//! The backends `simulated` and `embedded`: emulated servers inside this process. They differ in their environment only.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde_json::{Map, Value};
+
+use crate::readiness::member_problem;
+use crate::server::FIRST_PSEUDO_PID;
+use crate::{
+    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, Fault, LaunchOptions,
+    Result, Role, Server, ServerAccess, State,
+};
+use agencysh_client::http::Endpoint;
+use agencysh_client::{AgencyClient, ClientOptions, Deadline, lock};
+use agencysh_emulator::agent::{AgentConfig, Storage, new_agent_id};
+use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment, Simulation};
+use agencysh_emulator::in_process::{InProcessServer, ServerConfig};
+use agencysh_emulator::web::to_url;
+use agencysh_emulator::{
+    BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor,
+};
+
+/// Election timeouts: short, but long enough to prevent elections on a busy machine.
+const MIN_PING: Duration = Duration::from_millis(400);
+const MAX_PING: Duration = Duration::from_millis(1200);
+
+/// Time for the first election, and for the servers to become GOOD.
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
+const READY_POLL_INTERVAL: Duration = Duration::from_millis(5);
+
+const GRACEFUL_EXIT: Exit = Exit { code: Some(0), signal: None };
+/// As that of a Rust program.
+const PANIC_EXIT: Exit = Exit { code: Some(101), signal: None };
+
+/// Time for the agents to release their data directories at the end.
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Settings of servers inside this process that [`LaunchOptions`] do not have, mostly for tests of the emulator.
+#[derive(Clone, derive_more::Debug)]
+pub struct EmulatorSettings {
+    /// Whether the agency begins with the tree of a new cluster, rather than empty.
+    pub has_initial_tree: bool,
+    /// Heartbeat interval of DB-servers and coordinators.
+    pub heartbeat: Duration,
+    /// Their delays and timeouts.
+    pub timing: MemberTiming,
+    /// Changes the configuration of each agent.
+    #[debug(skip)]
+    pub configure_agent: Arc<dyn Fn(&mut AgentConfig) + Send + Sync>,
+    /// Called before the servers are started.
+    #[debug(skip)]
+    pub on_start: Option<Arc<dyn Fn() + Send + Sync>>,
+}
+
+impl Default for EmulatorSettings {
+    fn default() -> Self {
+        Self {
+            has_initial_tree: true,
+            heartbeat: Duration::from_secs(1),
+            timing: MemberTiming::default(),
+            configure_agent: Arc::new(|_| {}),
+            on_start: None,
+        }
+    }
+}
+
+pub(crate) struct InProcess {
+    options: LaunchOptions,
+    settings: EmulatorSettings,
+    simulation: Option<Arc<Simulation>>,
+    phase: Mutex<Phase>,
+    /// In the order in which they were noticed.
+    crashes: Mutex<Vec<Crash>>,
+}
+
+enum Phase {
+    New,
+    Running(Arc<Running>),
+    /// With the last status of the servers.
+    Ended(Vec<Server>),
+}
+
+/// The servers; they end when this is dropped.
+struct Running {
+    driver: Driver,
+    /// By role and number.
+    slots: Mutex<BTreeMap<(Role, usize), Slot>>,
+    /// The environment of requests, without a deadline.
+    unlimited: Deadline,
+}
+
+/// A server with what it keeps over restarts.
+#[derive(Clone)]
+struct Slot {
+    address: Address,
+    config: ServerConfig,
+    /// Its latest start.
+    server: InProcessServer,
+    pid: i64,
+    /// Set when it has been killed.
+    signal: Option<i32>,
+}
+
+impl Slot {
+    fn status(&self, (role, number): (Role, usize)) -> Server {
+        let (state, exit) = match (self.server.has_ended(), self.signal) {
+            _ if self.server.panic().is_some() => (State::Crashed, Some(PANIC_EXIT)),
+            (true, Some(signal)) => {
+                (State::Stopped, Some(Exit { code: None, signal: Some(signal) }))
+            }
+            (true, None) => (State::Stopped, Some(GRACEFUL_EXIT)),
+            (false, _) if self.server.is_suspended() => (State::Suspended, None),
+            (false, _) => (State::Running, None),
+        };
+        let known = Server::new(format!("{role}{number}"), role, to_url(self.address.endpoint()));
+        Server { id: Some(self.server.id().to_owned()), pid: Some(self.pid), state, exit, ..known }
+    }
+}
+
+impl Running {
+    fn servers(&self) -> Vec<Server> {
+        lock(&self.slots).iter().map(|(key, slot)| slot.status(*key)).collect()
+    }
+
+    fn slot(&self, name: &str) -> Result<((Role, usize), Slot)> {
+        let slots = lock(&self.slots);
+        let found = slots.iter().find(|((role, number), _)| format!("{role}{number}") == name);
+        let unknown = || ClusterError::UnknownServer { name: name.to_owned(), known: Vec::new() };
+        found.map(|(key, slot)| (*key, slot.clone())).ok_or_else(unknown)
+    }
+
+    fn agents(&self) -> Vec<InProcessServer> {
+        let slots = lock(&self.slots);
+        slots
+            .iter()
+            .filter(|((role, _), _)| *role == Role::Agent)
+            .map(|(_, slot)| slot.server.clone())
+            .collect()
+    }
+
+    fn reserve_address(&self) -> Result<Address> {
+        self.driver.environment().reserve_address().map_err(ClusterError::Resources)
+    }
+
+    /// Starts servers at the same time; each replaces an earlier one with its role and number.
+    fn start(
+        &self,
+        servers: Vec<((Role, usize), Address, ServerConfig)>,
+        deadline: &Deadline,
+    ) -> Result<()> {
+        let environment = self.driver.environment().clone();
+        let wanted =
+            servers.iter().map(|(_, address, config)| (address.clone(), config.clone())).collect();
+
+        // after an interrupt nobody would record the servers, so their start ends with this call
+        let (_waiting, abandoned) = tokio::sync::oneshot::channel::<()>();
+        let starting = async move {
+            tokio::select! {
+                biased;
+                _ = abandoned => Vec::new(),
+                started = InProcessServer::start_all(environment, wanted) => started,
+            }
+        };
+        let started = self.driver.run(starting, deadline)?;
+
+        // all that run are recorded, so that they end with the cluster
+        let mut slots = lock(&self.slots);
+        let mut result = Ok(());
+        for ((key, address, config), server) in servers.into_iter().zip(started) {
+            match server {
+                Ok(server) => {
+                    let pid =
+                        slots.values().map(|slot| slot.pid + 1).max().unwrap_or(FIRST_PSEUDO_PID);
+                    slots.insert(key, Slot { address, config, server, pid, signal: None });
+                }
+                Err(error) => result = Err(error.into()),
+            }
+        }
+        result
+    }
+
+    /// Waits until `problem` finds none.
+    fn wait_ready(
+        &self,
+        deadline: &Deadline,
+        problem: impl Fn(&AgencyClient) -> Option<String>,
+    ) -> Result<()> {
+        let urls = crate::backend::agent_urls(&self.servers());
+        let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
+        let agency = AgencyClient::new(
+            ClientOptions { endpoints, ..ClientOptions::default() },
+            deadline.clone(),
+        )?;
+
+        let start = deadline.environment().now();
+        while let Some(problem) = problem(&agency) {
+            deadline.sleep(READY_POLL_INTERVAL)?;
+            if deadline.environment().since(start) >= READY_TIMEOUT {
+                return Err(ClusterError::NotReady { seconds: READY_TIMEOUT.as_secs(), problem });
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let slots = std::mem::take(&mut *lock(&self.slots));
+        let end_all = async move {
+            // members need not unregister, as the agency ends, too
+            for ((role, _), slot) in slots.into_iter().rev() {
+                if role == Role::Agent {
+                    let _ = tokio::time::timeout(STOP_TIMEOUT, slot.server.stop()).await;
+                }
+                slot.server.kill().await;
+            }
+        };
+        let _ = self.driver.run(end_all, &self.unlimited);
+    }
+}
+
+impl InProcess {
+    pub(crate) fn new(
+        options: LaunchOptions,
+        settings: EmulatorSettings,
+        simulation: Option<Arc<Simulation>>,
+    ) -> Self {
+        Self {
+            options,
+            settings,
+            simulation,
+            phase: Mutex::new(Phase::New),
+            crashes: Mutex::default(),
+        }
+    }
+
+    /// Records the servers that have panicked, before a restart or the shutdown forgets them.
+    fn record_crashes(&self) {
+        let Phase::Running(running) = &*lock(&self.phase) else { return };
+        let mut crashes = lock(&self.crashes);
+
+        for (key, slot) in lock(&running.slots).iter() {
+            if let Some(message) = slot.server.panic()
+                && !crashes.iter().any(|crash| crash.pid == slot.pid)
+            {
+                let (server, log) = (slot.status(*key).name, format!("panicked: {message}"));
+                crashes.push(Crash {
+                    server,
+                    pid: slot.pid,
+                    exit: PANIC_EXIT,
+                    log,
+                    files: Vec::new(),
+                });
+            }
+        }
+    }
+
+    /// The servers, which are started now unless they run.
+    fn running(&self, deadline: &Deadline) -> Result<Arc<Running>> {
+        let mut phase = lock(&self.phase);
+        match &*phase {
+            Phase::Running(running) => Ok(Arc::clone(running)),
+            Phase::Ended(_) => Err(ClusterError::ShutDown),
+            Phase::New => {
+                let running = Arc::new(self.start(deadline)?);
+                *phase = Phase::Running(Arc::clone(&running));
+                Ok(running)
+            }
+        }
+    }
+
+    fn start(&self, deadline: &Deadline) -> Result<Running> {
+        deadline.check()?;
+        if let Some(on_start) = &self.settings.on_start {
+            on_start();
+        }
+        let driver = match &self.simulation {
+            Some(simulation) => Environment::simulated(Arc::clone(simulation)),
+            None => Environment::embedded().map_err(ClusterError::Resources)?,
+        };
+        let unlimited = Deadline::in_environment(deadline.environment().clone());
+        let running = Running { driver, slots: Mutex::default(), unlimited };
+
+        self.start_agency(&running, deadline)?;
+        let LaunchOptions { dbservers, coordinators, .. } = self.options;
+        let members = (1..=dbservers).map(|number| (Role::DbServer, number));
+        let members: Vec<_> =
+            members.chain((1..=coordinators).map(|number| (Role::Coordinator, number))).collect();
+        self.start_members(&running, &members, deadline)?;
+
+        // only now, so that its first round finds the heartbeats of all members
+        running.agents().iter().for_each(InProcessServer::supervise);
+        self.wait_good(&running, &members, deadline)?;
+        if dbservers > 0 && coordinators > 0 {
+            running.wait_ready(deadline, |agency| match agency.read(&BOOTSTRAP_PATHS) {
+                Ok(tree) => (!is_bootstrapped(&tree.into()))
+                    .then(|| "the system collections do not exist".to_owned()),
+                Err(error) => Some(error.to_string()),
+            })?;
+        }
+        Ok(running)
+    }
+
+    /// Returns when the agency has a leader and its initial contents.
+    fn start_agency(&self, running: &Running, deadline: &Deadline) -> Result<()> {
+        let count = self.options.agents;
+        let ids = running
+            .driver
+            .run(async move { (0..count).map(|_| new_agent_id()).collect::<Vec<_>>() }, deadline)?;
+        let addresses =
+            (0..count).map(|_| running.reserve_address()).collect::<Result<Vec<_>>>()?;
+        let pool: Vec<_> = ids
+            .into_iter()
+            .zip(addresses.iter().map(|address| address.endpoint().to_owned()))
+            .collect();
+
+        // the first agent of the pool calls the election, so it starts last; the seed decides which one that is
+        let first = self
+            .simulation
+            .as_ref()
+            .map_or(0, |_| deadline.environment().random() as usize % count);
+        let mut ordered_pool = pool.clone();
+        ordered_pool.rotate_left(first);
+        for index in (0..count).rev().map(|position| (position + first) % count) {
+            let (id, endpoint) = &pool[index];
+            let mut config = AgentConfig {
+                min_ping: MIN_PING,
+                max_ping: MAX_PING,
+                wait_for_sync: self.options.wait_for_sync,
+                storage: Storage::Emulated(EmulatedDisk::default()),
+                supervision: self.options.supervision_config(),
+                ..AgentConfig::new(id, endpoint, ordered_pool.clone())
+            };
+            (self.settings.configure_agent)(&mut config);
+            let agent = (
+                (Role::Agent, index + 1),
+                addresses[index].clone(),
+                ServerConfig::Agent(config.into()),
+            );
+            running.start(vec![agent], deadline)?;
+        }
+
+        let (agents, EmulatorSettings { has_initial_tree, heartbeat, .. }) =
+            (running.agents(), self.settings.clone());
+        let initialize = async move {
+            let mut tree = agencysh_emulator::initial_tree();
+            tree["Sync"]["HeartbeatIntervalMs"] =
+                u64::try_from(heartbeat.as_millis()).unwrap_or(u64::MAX).into();
+            let initializing =
+                InProcessServer::initialize_agency(&agents, has_initial_tree.then_some(&tree));
+            tokio::time::timeout(READY_TIMEOUT, initializing).await
+        };
+        running.driver.run(initialize, deadline)?.map_err(|_| ClusterError::NotReady {
+            seconds: READY_TIMEOUT.as_secs(),
+            problem: "the agents have elected no leader".to_owned(),
+        })
+    }
+
+    fn start_members(
+        &self,
+        running: &Running,
+        members: &[(Role, usize)],
+        deadline: &Deadline,
+    ) -> Result<()> {
+        let agents = crate::backend::agent_urls(&running.servers());
+        let mut servers = Vec::new();
+        for &(role, number) in members {
+            let (Some(member_role), address) = (role.member_role(), running.reserve_address()?)
+            else {
+                continue;
+            };
+            let config = MemberConfig {
+                storage: Storage::Emulated(EmulatedDisk::default()),
+                timing: self.settings.timing,
+                system_replication_factor: Some(system_replication_factor(self.options.dbservers)),
+                ..MemberConfig::new(member_role, address.endpoint(), agents.clone())
+            };
+            servers.push(((role, number), address, ServerConfig::Member(config.into())));
+        }
+        running.start(servers, deadline)
+    }
+
+    fn wait_good(
+        &self,
+        running: &Running,
+        members: &[(Role, usize)],
+        deadline: &Deadline,
+    ) -> Result<()> {
+        for (role, number) in members {
+            let name = format!("{role}{number}");
+            let server = running.slot(&name)?.1.server;
+            running.wait_ready(deadline, |agency| {
+                let problem = member_problem(agency, *role, server.id(), self.options.supervision)?;
+                Some(format!("{name} {problem}"))
+            })?;
+        }
+        Ok(())
+    }
+}
+
+impl Backend for InProcess {
+    fn kind(&self) -> BackendKind {
+        self.options.backend
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            coordinator_api: self.options.coordinators > 0,
+            supervision: self.options.supervision,
+            control: true,
+            faults: true,
+            ..Capabilities::default()
+        }
+    }
+
+    fn is_started(&self) -> bool {
+        matches!(*lock(&self.phase), Phase::Running(_))
+    }
+
+    fn is_shut_down(&self) -> bool {
+        matches!(*lock(&self.phase), Phase::Ended(_))
+    }
+
+    fn options(&self) -> Map<String, Value> {
+        self.options.to_map()
+    }
+
+    fn access(&self) -> Result<ServerAccess> {
+        Ok(ServerAccess::default())
+    }
+
+    fn servers(&self, deadline: &Deadline) -> Result<Vec<Server>> {
+        if let Phase::Ended(servers) = &*lock(&self.phase) {
+            return Ok(servers.clone());
+        }
+        Ok(self.running(deadline)?.servers())
+    }
+
+    fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {
+        Ok(crate::backend::agent_urls(&self.running(deadline)?.servers()))
+    }
+
+    fn act(&self, name: &str, action: &Action, deadline: &Deadline) -> Result<()> {
+        let running = self.running(deadline)?;
+        let (key, Slot { address, config, server, .. }) = running.slot(name)?;
+        let signal = match action {
+            Action::Restart(arguments) if !arguments.is_empty() => {
+                return Err(ClusterError::Unsupported(
+                    "servers inside this process have no command line",
+                ));
+            }
+            Action::Kill(signal) => Some(*signal),
+            Action::PowerOff => Some(9),
+            _ => None,
+        };
+        lock(&running.slots).entry(key).and_modify(|slot| slot.signal = signal.or(slot.signal));
+
+        let own_action = action.clone();
+        let acting = async move {
+            match own_action {
+                Action::Suspend => server.suspend(),
+                Action::Resume => server.resume(),
+                Action::Kill(_) => server.kill().await,
+                Action::PowerOff => server.power_off().await,
+                Action::Stop | Action::Restart(_) => server.stop().await,
+            }
+        };
+        running.driver.run(acting, deadline)?;
+
+        if matches!(action, Action::Restart(_)) {
+            self.record_crashes();
+            running.start(vec![(key, address, config)], deadline)?;
+            running.slot(name)?.1.server.supervise();
+        }
+        Ok(())
+    }
+
+    fn inject(&self, fault: &Fault, deadline: &Deadline) -> Result<()> {
+        let running = self.running(deadline)?;
+        let address = |name: &String| running.slot(name).map(|(_, slot)| slot.address);
+        let network = running.driver.environment().network().clone();
+
+        let change: Box<dyn FnOnce() + Send> = match fault {
+            Fault::Partition(groups) => {
+                let groups = groups.iter().map(|group| group.iter().map(address).collect());
+                let groups = groups.collect::<Result<Vec<Vec<_>>>>()?;
+                Box::new(move || network.partition(&groups))
+            }
+            Fault::Cut { from, to } => {
+                let (from, to) = (address(from)?, address(to)?);
+                Box::new(move || network.cut(&from, &to))
+            }
+            Fault::Delay { server, delay } => {
+                let (server, delay) = (address(server)?, *delay);
+                Box::new(move || network.delay(&server, delay))
+            }
+            Fault::LoseResponses { server, probability } => {
+                let (server, probability) = (address(server)?, *probability);
+                Box::new(move || network.lose_responses(&server, probability))
+            }
+            Fault::Heal => Box::new(move || network.heal()),
+        };
+
+        // as a task, so that the requests that have waited continue in an order that can be repeated
+        Ok(running.driver.run(async { change() }, deadline)?)
+    }
+
+    fn add_dbserver(&self, deadline: &Deadline) -> Result<String> {
+        let running = self.running(deadline)?;
+        let number =
+            running.servers().iter().filter(|server| server.role == Role::DbServer).count() + 1;
+        let new = [(Role::DbServer, number)];
+        self.start_members(&running, &new, deadline)?;
+        self.wait_good(&running, &new, deadline)?;
+        Ok(format!("{}{number}", Role::DbServer))
+    }
+
+    fn crashes(&self) -> Vec<Crash> {
+        self.record_crashes();
+        lock(&self.crashes).clone()
+    }
+
+    fn shutdown(&self, _timeout: Duration, deadline: &Deadline) -> Result<()> {
+        self.record_crashes();
+        let mut servers = self.servers(deadline)?;
+        for server in &mut servers {
+            server.exit.get_or_insert(GRACEFUL_EXIT);
+            server.state = State::Stopped;
+        }
+
+        // dropped after the lock: the servers may need some time to stop
+        let running = std::mem::replace(&mut *lock(&self.phase), Phase::Ended(servers));
+        drop(running);
+        Ok(())
+    }
+}

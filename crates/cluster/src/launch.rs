@@ -1,0 +1,115 @@
+//! The ways to get a [`Cluster`].
+
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::in_process::InProcess;
+use crate::processes::Processes;
+use crate::{
+    Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions,
+    Result,
+};
+use agencysh_client::environment::random_seed;
+use agencysh_client::{Deadline, Environment};
+use agencysh_emulator::environment::Simulation;
+
+impl LaunchOptions {
+    /// Creates the environment of a run with this cluster: a new simulation, or that of the system.
+    ///
+    /// # Errors
+    /// The thread of a simulation cannot be started.
+    pub fn environment(&self) -> Result<Environment> {
+        if self.backend != BackendKind::Simulated {
+            return Ok(Environment::default());
+        }
+        let seed = self.seed.unwrap_or_else(random_seed);
+        Ok(Environment::simulated(Simulation::start(seed).map_err(ClusterError::Resources)?))
+    }
+}
+
+impl Cluster {
+    /// Starts a cluster. Returns when the agency has a leader, and all servers are registered and GOOD.
+    ///
+    /// Servers in other processes need the program `agencysh`. If this program is another one, set
+    /// [`LaunchOptions::program`] or the environment variable `AGENCYSH_PROGRAM`.
+    ///
+    /// # Errors
+    /// The options are invalid, or the cluster does not start.
+    pub fn launch(options: LaunchOptions) -> Result<Self> {
+        Self::launch_with(options, EmulatorSettings::default())
+    }
+
+    /// As [`Self::launch`], with other settings for servers inside this process.
+    ///
+    /// # Errors
+    /// As [`Self::launch`].
+    pub fn launch_with(options: LaunchOptions, settings: EmulatorSettings) -> Result<Self> {
+        let deadline = Deadline::in_environment(options.environment()?);
+        let cluster = Self::prepare(options, settings, deadline)?;
+        cluster.servers()?;
+        Ok(cluster)
+    }
+
+    /// Starts agents in this process, on loopback ports, without other servers and without supervision.
+    ///
+    /// # Errors
+    /// As [`Self::launch`].
+    pub fn embedded(agents: usize) -> Result<Self> {
+        Self::launch(LaunchOptions::new(BackendKind::Embedded, agents, 0, 0))
+    }
+
+    /// Starts a cluster in a new simulation.
+    ///
+    /// # Errors
+    /// As [`Self::launch`].
+    pub fn simulated(
+        agents: usize,
+        dbservers: usize,
+        coordinators: usize,
+        seed: u64,
+    ) -> Result<Self> {
+        let options = LaunchOptions::new(BackendKind::Simulated, agents, dbservers, coordinators);
+        Self::launch(LaunchOptions { seed: Some(seed), ..options })
+    }
+
+    /// Creates a cluster in the environment of `deadline`; its servers are started on first use.
+    ///
+    /// # Errors
+    /// The options are invalid, or only one of backend and environment is simulated.
+    pub fn prepare(
+        options: LaunchOptions,
+        settings: EmulatorSettings,
+        deadline: Deadline,
+    ) -> Result<Self> {
+        options.check()?;
+        let backend: Arc<dyn Backend> = match (options.backend, Simulation::of(&deadline)) {
+            (BackendKind::Simulated, simulation @ Some(_))
+            | (BackendKind::Embedded, simulation @ None) => {
+                Arc::new(InProcess::new(options, settings, simulation))
+            }
+            (BackendKind::Simulated, None) => {
+                return Err(ClusterError::Unsupported(
+                    "a simulated cluster needs a simulated run: use --simulated",
+                ));
+            }
+            (_, Some(_)) => return Err(needs_real_time()),
+            (_, None) => Arc::new(Processes::new(options)),
+        };
+        Ok(Self::new(backend, deadline))
+    }
+
+    /// Attaches to the cluster of a topology file from `agencysh cluster up`, without any request to its servers. The
+    /// cluster continues to run when this is dropped.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn adopt(topology: impl AsRef<Path>) -> Result<Self> {
+        Attachment::from_topology(topology.as_ref())?.attach(Deadline::default())
+    }
+}
+
+fn needs_real_time() -> ClusterError {
+    ClusterError::Unsupported(
+        "a simulated run can have only simulated servers: choose the backend embedded or processes for the whole run",
+    )
+}

@@ -1,0 +1,43 @@
+//! ArangoDB clusters for tests. Begin with [`Cluster`]: it has [`Server`]s, each with a [`Role`] and a [`State`], and
+//! is the same whichever [`Backend`] runs them:
+//!
+//! | Backend | Servers | Clock, network | File |
+//! |---|---|---|---|
+//! | `simulated` | the emulator, on one thread | virtual, in memory, seeded | `in_process` |
+//! | `embedded` | the emulator, in this process | real, loopback | `in_process` |
+//! | `processes` | the emulator, or arangod | real | `processes/` |
+//! | `attached` | whatever another process has started | real | `attached`, `snapshot` |
+
+#[cfg(feature = "emulator")]
+mod attached;
+mod backend;
+mod cluster;
+mod dump;
+mod error;
+#[cfg(feature = "emulator")]
+mod in_process;
+#[cfg(feature = "emulator")]
+mod launch;
+#[cfg(feature = "emulator")]
+mod options;
+#[cfg(feature = "emulator")]
+pub mod processes;
+#[cfg(feature = "emulator")]
+mod readiness;
+mod server;
+#[cfg(feature = "emulator")]
+mod snapshot;
+
+#[cfg(feature = "emulator")]
+pub use attached::Attachment;
+pub use backend::{Backend, BackendKind, Capabilities, ServerAccess};
+pub use cluster::Cluster;
+pub use error::ClusterError;
+#[cfg(feature = "emulator")]
+pub use in_process::EmulatorSettings;
+#[cfg(feature = "emulator")]
+pub use options::{LaunchError, LaunchOptions, OnCrash, program_from_environment};
+pub use server::{Action, Crash, Exit, Fault, Role, Server, State};
+
+/// Result of this crate's functions, by default with [`ClusterError`].
+type Result<T, E = ClusterError> = std::result::Result<T, E>;

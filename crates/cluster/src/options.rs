@@ -1,0 +1,393 @@
+//! Options of `cluster::launch`.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use crate::BackendKind;
+use crate::processes::import::has_files;
+use crate::processes::{ClusterOptions, ProcessClusterError, file_error};
+use agencysh_emulator::agent::SupervisionConfig;
+use agencysh_emulator::{initial_tree, temporary_folder};
+
+/// Reaction of a script to a crashed server.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum OnCrash {
+    /// The script continues; `crashes()` lists the server.
+    #[default]
+    Report,
+    /// The script ends as if its deadline had passed, with an error that names the server.
+    Deadline,
+}
+
+/// Value of the environment variable `AGENCYSH_PROGRAM`, the program of servers without the option `program`.
+pub fn program_from_environment() -> Option<PathBuf> {
+    std::env::var_os("AGENCYSH_PROGRAM").filter(|program| !program.is_empty()).map(PathBuf::from)
+}
+
+const MAX_AGENTS: usize = 99;
+const MAX_MEMBERS_PER_ROLE: usize = 100;
+
+/// Options of `cluster::launch`, with their names in scripts.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct LaunchOptions {
+    /// Number of agents; must be odd.
+    pub agents: usize,
+    /// Number of DB-servers.
+    pub dbservers: usize,
+    /// Number of coordinators.
+    pub coordinators: usize,
+    /// Location of the servers.
+    pub backend: BackendKind,
+    /// Seed of a new simulation; by default a random one.
+    pub seed: Option<u64>,
+    /// Program to start instead of the emulator, such as a real arangod.
+    pub arangod: Option<PathBuf>,
+    /// Program `agencysh` that runs the emulator, if this process is another program.
+    pub program: Option<PathBuf>,
+    /// True if the agents supervise the cluster.
+    pub supervision: bool,
+    /// Seconds without a heartbeat after which a server counts as failed.
+    pub supervision_grace_period: Option<f64>,
+    /// Seconds without a heartbeat for which a server counts as good.
+    pub supervision_ok_threshold: Option<f64>,
+    /// Seconds between two rounds of the supervision.
+    pub supervision_frequency: Option<f64>,
+    /// True if writes in the agency wait for the disk.
+    pub wait_for_sync: bool,
+    /// Additional command-line arguments by role.
+    pub arguments: BTreeMap<String, Vec<String>>,
+    /// JWT secret file; without it the servers accept all requests.
+    pub jwt_secret_file: Option<PathBuf>,
+    /// True if the servers use TLS.
+    pub tls: bool,
+    /// Folder of all files of the cluster; by default a temporary one.
+    pub root: Option<PathBuf>,
+    /// Name of a test or purpose, used in the name of the temporary folder.
+    pub name: Option<String>,
+    /// Half-open range of ports; by default any free ports.
+    pub ports: Option<(u16, u16)>,
+    /// Folder for files that outlive the cluster, such as dumps and core files.
+    pub output_directory: PathBuf,
+    /// True if the agency is dumped after errors.
+    pub dump_agency_on_error: bool,
+    /// True if the agency is dumped before a shutdown.
+    pub dump_agency_on_shutdown: bool,
+    /// True if the temporary folder is removed if no server has crashed.
+    pub cleanup: bool,
+    /// Reaction to a crashed server.
+    pub on_crash: OnCrash,
+    /// Memory limit of all servers together in bytes.
+    pub memory: Option<u64>,
+    /// Environment variables of this process that the servers do not get.
+    #[serde(skip)]
+    pub hidden_variables: Vec<OsString>,
+}
+
+impl Default for LaunchOptions {
+    fn default() -> Self {
+        Self {
+            agents: 3,
+            dbservers: 0,
+            coordinators: 0,
+            backend: BackendKind::default(),
+            seed: None,
+            arangod: None,
+            program: None,
+            supervision: true,
+            supervision_grace_period: None,
+            supervision_ok_threshold: None,
+            supervision_frequency: None,
+            wait_for_sync: false,
+            arguments: BTreeMap::new(),
+            jwt_secret_file: None,
+            tls: false,
+            root: None,
+            name: None,
+            ports: None,
+            output_directory: "out".into(),
+            dump_agency_on_error: true,
+            dump_agency_on_shutdown: true,
+            cleanup: true,
+            on_crash: OnCrash::default(),
+            memory: None,
+            hidden_variables: Vec::new(),
+        }
+    }
+}
+
+/// Errors in the options.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the messages name the fields")]
+pub enum LaunchError {
+    /// The number of agents is even or too large.
+    #[error("the number of agents must be odd and at most {MAX_AGENTS}, not {agents}")]
+    AgencySize { agents: usize },
+    /// An option is unknown or has an invalid value.
+    #[error("{0}")]
+    Invalid(String),
+    /// Wrong type of a value.
+    #[error("invalid cluster options")]
+    Malformed(#[from] serde_json::Error),
+    /// The option is not available for servers inside this process.
+    #[error("servers inside this process do not support '{option}'")]
+    Unsupported { option: &'static str },
+}
+
+impl LaunchError {
+    /// Error kind, such as `usage.options`.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Self::AgencySize { .. } => "usage.agency_size",
+            Self::Invalid(_) | Self::Malformed(_) => "usage.options",
+            Self::Unsupported { .. } => "cluster.unsupported",
+        }
+    }
+}
+
+impl LaunchOptions {
+    /// The default options with these numbers of servers; supervised only if there are DB-servers or coordinators.
+    pub fn new(backend: BackendKind, agents: usize, dbservers: usize, coordinators: usize) -> Self {
+        let supervision = dbservers + coordinators > 0;
+        Self { backend, agents, dbservers, coordinators, supervision, ..Self::default() }
+    }
+
+    /// The options that are set, as scripts pass them.
+    pub fn to_map(&self) -> Map<String, Value> {
+        let json = serde_json::to_value(self).unwrap_or_default();
+        let mut options = json.as_object().cloned().unwrap_or_default();
+        options.retain(|_, value| !value.is_null());
+        options
+    }
+
+    /// Reads the options that a script passes.
+    ///
+    /// # Errors
+    /// An option is unknown or has an invalid value.
+    pub fn from_map(map: &Map<String, Value>) -> Result<Self, LaunchError> {
+        let defaults = serde_json::to_value(Self::default())?;
+        let known = defaults.as_object().into_iter().flat_map(Map::keys);
+        let known: Vec<&str> = known.map(String::as_str).collect();
+        if let Some(key) = map.keys().find(|key| !known.contains(&&***key)) {
+            let near = known
+                .iter()
+                .map(|candidate| (strsim::damerau_levenshtein(candidate, key), candidate))
+                .min()
+                .filter(|(distance, _)| *distance <= 3);
+            let hint = match near {
+                Some((_, near)) => format!("did you mean '{near}'?"),
+                None => format!("known options: {}", known.join(", ")),
+            };
+            return Err(LaunchError::Invalid(format!("unknown option '{key}': {hint}")));
+        }
+        // an option with the value `()` counts as omitted
+        let mut given = map.clone();
+        given.retain(|_, value| !value.is_null());
+        let options: Self = serde_json::from_value(given.into())?;
+        options.check()?;
+        Ok(options)
+    }
+
+    /// Checks the values.
+    ///
+    /// # Errors
+    /// An option has an invalid value.
+    pub fn check(&self) -> Result<(), LaunchError> {
+        let wrong = |key: &str, problem: &str| {
+            Err(LaunchError::Invalid(format!("option '{key}' {problem}")))
+        };
+        if self.agents.is_multiple_of(2) || self.agents > MAX_AGENTS {
+            return Err(LaunchError::AgencySize { agents: self.agents });
+        }
+        for (key, number) in [("dbservers", self.dbservers), ("coordinators", self.coordinators)] {
+            if number > MAX_MEMBERS_PER_ROLE {
+                return wrong(
+                    key,
+                    &format!("must be at most {MAX_MEMBERS_PER_ROLE}, not {number}"),
+                );
+            }
+        }
+        for (key, seconds) in [
+            ("supervision_grace_period", self.supervision_grace_period),
+            ("supervision_ok_threshold", self.supervision_ok_threshold),
+            ("supervision_frequency", self.supervision_frequency),
+        ] {
+            let time = seconds.map(Duration::try_from_secs_f64);
+            if time.is_some_and(|time| time.is_err() || time.is_ok_and(|time| time.is_zero())) {
+                return wrong(key, "must be a number of seconds above 0");
+            }
+        }
+        let supervision = self.supervision_config();
+        if supervision.ok_threshold >= supervision.grace_period {
+            return wrong("supervision_ok_threshold", "must be less than supervision_grace_period");
+        }
+        if let Some((from, to)) = self.ports {
+            let needed = self.agents + self.dbservers + self.coordinators;
+            if from == 0 || usize::from(to.saturating_sub(from)) < needed {
+                let problem = format!("must be [FIRST, END] with room for {needed} servers");
+                return wrong("ports", &problem);
+            }
+        }
+        let roles = ["agent", "dbserver", "coordinator"];
+        if let Some(role) = self.arguments.keys().find(|role| !roles.contains(&role.as_str())) {
+            let problem = format!("has keys {}, not '{role}'", roles.join(", "));
+            return wrong("arguments", &problem);
+        }
+        if self.backend == BackendKind::Attached {
+            return wrong("backend", "must be simulated, embedded or processes");
+        }
+        if self.backend.is_in_process()
+            && let Some(option) = self.unsupported_in_process()
+        {
+            return Err(LaunchError::Unsupported { option });
+        }
+        Ok(())
+    }
+
+    /// First of the given options that is not available for servers inside this process.
+    pub fn unsupported_in_process(&self) -> Option<&'static str> {
+        let given = [
+            ("arangod", self.arangod.is_some()),
+            ("arguments", !self.arguments.is_empty()),
+            ("jwt_secret_file", self.jwt_secret_file.is_some()),
+            ("tls", self.tls),
+            ("root", self.root.is_some()),
+            ("ports", self.ports.is_some()),
+            ("memory", self.memory.is_some()),
+        ];
+        given.into_iter().find(|(_, given)| *given).map(|(option, _)| option)
+    }
+
+    /// Configuration of the supervision.
+    pub fn supervision_config(&self) -> SupervisionConfig {
+        let defaults = SupervisionConfig::default();
+        let grace_period = self.supervision_grace_period.unwrap_or(defaults.grace_period);
+        let ok_threshold = defaults.ok_threshold.min(grace_period / 2.0);
+        SupervisionConfig {
+            enabled: self.supervision,
+            grace_period,
+            ok_threshold: self.supervision_ok_threshold.unwrap_or(ok_threshold),
+            frequency: self.supervision_frequency.unwrap_or(defaults.frequency),
+            ..defaults
+        }
+    }
+
+    /// Creates the folder of all files, a temporary one unless the options name one. Returns its absolute path.
+    ///
+    /// # Errors
+    /// The folder cannot be created.
+    pub fn create_root(&self) -> Result<(PathBuf, Option<tempfile::TempDir>), ProcessClusterError> {
+        if let Some(root) = &self.root {
+            std::fs::create_dir_all(root).map_err(file_error(root))?;
+            return Ok((std::path::absolute(root).unwrap_or_else(|_| root.clone()), None));
+        }
+        let name = self.name.as_deref().map(folder_name).unwrap_or_default();
+        let folder = temporary_folder::create(&name).map_err(file_error(&std::env::temp_dir()))?;
+        Ok((folder.path().to_owned(), Some(folder)))
+    }
+
+    /// Options for a cluster of processes with all files below `root`.
+    ///
+    /// # Errors
+    /// The path of this program cannot be determined.
+    pub fn cluster_options(&self, root: &Path) -> Result<ClusterOptions, ProcessClusterError> {
+        let program = self.server_program().map_err(file_error("agencysh".as_ref()))?;
+        // without members nobody initializes the agency, but scripts expect the initial tree with every backend
+        let has_no_members = self.dbservers + self.coordinators == 0;
+        let has_data = has_files(&root.join("agent1").join("data"));
+        let initial = || Map::from_iter([("arango".to_owned(), initial_tree())]);
+        let contents = (has_no_members && !has_data).then(initial);
+        Ok(ClusterOptions {
+            launch: self.clone(),
+            program,
+            data: root.to_owned(),
+            port_base: None,
+            output: std::path::absolute(&self.output_directory).ok(),
+            topology: root.join("topology.json"),
+            contents,
+        })
+    }
+
+    /// Program of the servers, with arguments before the options.
+    ///
+    /// # Errors
+    /// The path of this program cannot be determined.
+    pub fn server_program(&self) -> std::io::Result<Vec<OsString>> {
+        if let Some(arangod) = &self.arangod {
+            return Ok(vec![arangod.into()]);
+        }
+        let program = match self.program.clone().or_else(program_from_environment) {
+            Some(program) => program,
+            None => std::env::current_exe()?,
+        };
+        Ok(vec![program.into(), "arangod".into()])
+    }
+}
+
+/// Replaces characters that are unusual in folder names, and appends `-`.
+fn folder_name(text: &str) -> String {
+    let replaced = text.chars().map(|one| if one.is_ascii_alphanumeric() { one } else { '_' });
+    replaced.take(64).chain(['-']).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn read(value: Value) -> Result<LaunchOptions, LaunchError> {
+        LaunchOptions::from_map(value.as_object().unwrap())
+    }
+
+    #[test]
+    fn m10_without_options_there_are_three_supervised_agents() {
+        let options = read(json!({})).unwrap();
+        assert_eq!((options.agents, options.dbservers, options.coordinators), (3, 0, 0));
+        assert!(options.supervision && !options.wait_for_sync && options.dump_agency_on_error);
+        assert_eq!(options.backend, BackendKind::Processes);
+    }
+
+    #[test]
+    fn m11_an_even_number_of_agents_is_rejected() {
+        for agents in [0, 2, 4, 100] {
+            let error = read(json!({ "agents": agents })).unwrap_err();
+            assert_eq!(error.kind(), "usage.agency_size", "{agents}");
+        }
+    }
+
+    #[test]
+    fn invalid_cluster_options_are_rejected() {
+        for (map, part) in [
+            (json!({ "dbserver": 3 }), "did you mean 'dbservers'?"),
+            (json!({ "backend": "moon" }), "invalid cluster options"),
+            (json!({ "backend": "attached" }), "invalid cluster options"),
+            (json!({ "supervision_grace_period": 0.0 }), "seconds above 0"),
+            (
+                json!({ "supervision_grace_period": 1.0, "supervision_ok_threshold": 2.0 }),
+                "must be less",
+            ),
+            (json!({ "ports": [2000, 2002] }), "room for 3"),
+            (json!({ "ports": [3000, 2000] }), "room for 3"),
+            (json!({ "arguments": { "agents": [] } }), "not 'agents'"),
+            (json!({ "backend": "embedded", "tls": true }), "do not support 'tls'"),
+        ] {
+            let error = read(map.clone()).unwrap_err().to_string();
+            assert!(error.contains(part), "{map}: {error}");
+        }
+    }
+
+    #[test]
+    fn short_grace_periods_have_shorter_thresholds() {
+        let options = read(json!({ "supervision_grace_period": 3 })).unwrap();
+        let config = options.supervision_config();
+        assert_eq!((config.ok_threshold, config.frequency), (1.5, 1.0));
+    }
+}

@@ -1,0 +1,220 @@
+//! The backend `processes`: servers that are started on first use, and stopped with their cluster.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde_json::{Map, Value};
+
+use super::{ProcessClusterError, UnexpectedExit, WatchedCluster};
+use crate::{
+    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, LaunchOptions, OnCrash,
+    Result, Server, ServerAccess,
+};
+use agencysh_client::http::TlsOptions;
+use agencysh_client::{ClientAuth, Deadline, JwtSecret, lock};
+use agencysh_emulator::temporary_folder;
+
+/// A cluster of processes.
+pub(crate) struct Processes {
+    options: LaunchOptions,
+    state: Mutex<LaunchState>,
+}
+
+#[derive(Default)]
+struct LaunchState {
+    /// Declared before the folder, so that the servers are stopped first.
+    running: Option<Arc<WatchedCluster>>,
+    /// Last status and crashes of a cluster that has been shut down.
+    ended: Option<(Vec<Server>, Vec<Crash>)>,
+    root: Option<PathBuf>,
+    temporary: Option<tempfile::TempDir>,
+}
+
+impl Processes {
+    pub(crate) fn new(options: LaunchOptions) -> Self {
+        Self { options, state: Mutex::default() }
+    }
+
+    /// The servers, which are started now unless they run.
+    fn start(&self, deadline: &Deadline) -> Result<Arc<WatchedCluster>> {
+        let mut state = lock(&self.state);
+        if let Some(running) = &state.running {
+            return Ok(Arc::clone(running));
+        }
+        if state.ended.is_some() {
+            return Err(ClusterError::ShutDown);
+        }
+        let root = match &state.root {
+            Some(root) => root.clone(),
+            None => {
+                let created = self.options.create_root()?;
+                state.temporary = created.1;
+                state.root.insert(created.0).clone()
+            }
+        };
+        let options = self.options.cluster_options(&root)?;
+        let on_exit = self.on_exit(deadline);
+        let started = WatchedCluster::start(options, &|| deadline.check().is_err(), on_exit);
+        if let Err(ProcessClusterError::Interrupted) = started {
+            // the next start would take the incomplete data for that of an initialized cluster
+            if state.temporary.take().is_some() {
+                state.root = None;
+            }
+            deadline.check()?;
+        }
+        let running = Arc::new(started?);
+        Ok(Arc::clone(state.running.insert(running)))
+    }
+
+    /// Ends the script after a crash if the options say so.
+    fn on_exit(&self, deadline: &Deadline) -> Box<dyn Fn(&UnexpectedExit) + Send + Sync> {
+        if self.options.on_crash == OnCrash::Report {
+            return Box::new(|_| {});
+        }
+        let deadline = deadline.clone();
+        Box::new(move |exit| {
+            if let Some(crash) = exit.status.clone().into_crash(exit.log.clone()) {
+                deadline.expire_script(crash.to_string());
+            }
+        })
+    }
+}
+
+impl Drop for Processes {
+    fn drop(&mut self) {
+        let has_crashed = !self.crashes().is_empty();
+        let mut state = lock(&self.state);
+        state.running = None;
+        if (has_crashed || !self.options.cleanup)
+            && let Some(folder) = state.temporary.take()
+        {
+            // logs and data are needed to find the cause
+            temporary_folder::keep(folder);
+        }
+    }
+}
+
+fn servers(running: &WatchedCluster) -> Vec<Server> {
+    let cluster = running.cluster();
+    let with_arguments = |status| {
+        let status = Server::from(status);
+        let arguments = cluster.arguments(&status.name).unwrap_or_default();
+        let arguments = arguments.iter().map(|one| one.to_string_lossy().into_owned()).collect();
+        Server { arguments, ..status }
+    };
+    cluster.status().into_iter().map(with_arguments).collect()
+}
+
+fn crashes(running: &WatchedCluster) -> Vec<Crash> {
+    running.exits().into_iter().filter_map(|exit| exit.status.into_crash(exit.log)).collect()
+}
+
+impl Backend for Processes {
+    fn kind(&self) -> BackendKind {
+        BackendKind::Processes
+    }
+
+    fn is_started(&self) -> bool {
+        lock(&self.state).running.is_some()
+    }
+
+    fn root(&self) -> Option<PathBuf> {
+        lock(&self.state).root.clone()
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        let real_servers = self.options.arangod.is_some();
+        let coordinator_api = self.options.coordinators > 0;
+        Capabilities {
+            real_servers,
+            coordinator_api,
+            supervision: self.options.supervision,
+            signals: true,
+            collections: real_servers && coordinator_api,
+            control: true,
+            faults: false,
+        }
+    }
+
+    fn options(&self) -> Map<String, Value> {
+        self.options.to_map()
+    }
+
+    fn jwt_secret(&self) -> Option<String> {
+        let text = std::fs::read_to_string(self.options.jwt_secret_file.as_ref()?).ok()?;
+        Some(text.trim().to_owned())
+    }
+
+    fn agent_urls(&self, deadline: &Deadline) -> Result<Vec<String>> {
+        Ok(self
+            .start(deadline)?
+            .cluster()
+            .topology()
+            .agents
+            .into_iter()
+            .map(|agent| agent.url)
+            .collect())
+    }
+
+    fn access(&self) -> Result<ServerAccess> {
+        let secret = self.options.jwt_secret_file.as_ref().map(|file| JwtSecret::from_file(file));
+        let ca_file =
+            lock(&self.state).running.as_ref().and_then(|one| one.cluster().topology().ca_file);
+        let tls = TlsOptions { insecure: false, ca_file };
+        Ok(ServerAccess {
+            auth: secret.transpose()?.map_or(ClientAuth::None, ClientAuth::secret),
+            tls,
+        })
+    }
+
+    fn servers(&self, deadline: &Deadline) -> Result<Vec<Server>> {
+        if let Some((servers, _)) = &lock(&self.state).ended {
+            return Ok(servers.clone());
+        }
+        Ok(servers(&*self.start(deadline)?))
+    }
+
+    fn act(&self, server: &str, action: &Action, deadline: &Deadline) -> Result<()> {
+        let running = self.start(deadline)?;
+        let mut cluster = running.cluster();
+        let Action::Restart(arguments) = action else { return cluster.act(server, action) };
+
+        let arguments: Vec<OsString> = arguments.iter().map(Into::into).collect();
+        Ok(cluster.restart(server, &arguments, &|| deadline.check().is_err())?)
+    }
+
+    fn add_dbserver(&self, deadline: &Deadline) -> Result<String> {
+        let running = self.start(deadline)?;
+        let added = running.cluster().add_dbserver(&|| deadline.check().is_err());
+        Ok(added?)
+    }
+
+    fn crashes(&self) -> Vec<Crash> {
+        let state = lock(&self.state);
+        match (&state.running, &state.ended) {
+            (Some(running), _) => crashes(running),
+            (None, Some((_, crashes))) => crashes.clone(),
+            (None, None) => Vec::new(),
+        }
+    }
+
+    fn is_shut_down(&self) -> bool {
+        lock(&self.state).ended.is_some()
+    }
+
+    fn shutdown(&self, timeout: Duration, deadline: &Deadline) -> Result<()> {
+        if self.is_shut_down() {
+            return Ok(());
+        }
+        let running = self.start(deadline)?;
+        let crashes = crashes(&running);
+        running.cluster().shutdown(timeout);
+        let servers = servers(&running);
+        let mut state = lock(&self.state);
+        state.ended = Some((servers, crashes));
+        state.running = None;
+        Ok(())
+    }
+}

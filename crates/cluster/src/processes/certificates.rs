@@ -1,0 +1,91 @@
+//! Certificates for clusters with TLS: a new authority, and one certificate for all servers of this machine.
+
+use std::path::{Path, PathBuf};
+
+use rcgen::{
+    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
+    KeyUsagePurpose,
+};
+use time::{Duration, OffsetDateTime};
+
+use super::{Result, file_error};
+use agencysh_emulator::atomic_file;
+
+/// Subject alternative names.
+const SERVER_NAMES: [&str; 3] = ["127.0.0.1", "localhost", "::1"];
+
+const CA_FILE: &str = "ca.pem";
+
+/// Paths of the certificate files.
+#[derive(Debug)]
+pub(super) struct Certificates {
+    /// Certificate of the authority, for clients.
+    pub(super) ca_file: PathBuf,
+    /// Certificate and private key of the servers.
+    pub(super) key_file: PathBuf,
+}
+
+impl Certificates {
+    /// Creates the files in `folder`. The authority's private key is not persisted, so that it can sign no other certificate.
+    pub(super) fn create(folder: &Path) -> Result<Self> {
+        let (authority, server) = generate()?;
+        let certificates =
+            Self { ca_file: folder.join(CA_FILE), key_file: folder.join("server.pem") };
+        for (path, text, mode) in
+            [(&certificates.ca_file, authority, 0o644), (&certificates.key_file, server, 0o600)]
+        {
+            atomic_file::write(path, text.as_bytes(), mode).map_err(file_error(path))?;
+        }
+        Ok(certificates)
+    }
+
+    /// Returns whether the servers of this folder use TLS.
+    pub(super) fn exist_in(folder: &Path) -> bool {
+        folder.join(CA_FILE).exists()
+    }
+}
+
+/// Returns the certificate of the authority, and certificate and key of the servers, as PEM.
+fn generate() -> Result<(String, String), rcgen::Error> {
+    let mut authority = valid_for_a_year(CertificateParams::default(), "agencysh test authority");
+    authority.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    authority.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+    let authority_key = KeyPair::generate()?;
+    let authority_pem = authority.self_signed(&authority_key)?.pem();
+    let issuer = Issuer::new(authority, authority_key);
+    let names = SERVER_NAMES.map(str::to_owned);
+    let mut server = valid_for_a_year(CertificateParams::new(names)?, "agencysh test cluster");
+    server.use_authority_key_identifier_extension = true;
+    server.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+    server.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+    let server_key = KeyPair::generate()?;
+    let server_pem = server.signed_by(&server_key, &issuer)?.pem();
+    Ok((authority_pem, server_pem + server_key.serialize_pem().as_str()))
+}
+
+/// Valid from yesterday on, because clocks differ.
+fn valid_for_a_year(mut params: CertificateParams, name: &str) -> CertificateParams {
+    let now = OffsetDateTime::now_utc();
+    params.not_before = now - Duration::days(1);
+    params.not_after = now + Duration::days(365);
+    params.distinguished_name.push(DnType::CommonName, name);
+    params
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    use super::*;
+
+    #[test]
+    fn the_private_key_is_for_the_owner_alone() {
+        let folder = tempfile::tempdir().unwrap();
+        let made = Certificates::create(folder.path()).unwrap();
+        let mode = std::fs::metadata(&made.key_file).unwrap().permissions().mode();
+        assert_eq!(mode & 0o777, 0o600);
+        let authority = std::fs::read_to_string(&made.ca_file).unwrap();
+        assert!(authority.contains("CERTIFICATE") && !authority.contains("KEY"), "{authority}");
+        assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 2);
+    }
+}

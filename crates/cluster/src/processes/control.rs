@@ -1,0 +1,272 @@
+//! A running cluster: the thread that monitors it, and requests of other programs to `cluster up`, one line of JSON in each
+//! direction over a Unix socket.
+
+use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::thread::JoinHandle;
+
+use serde::{Deserialize, Serialize};
+
+use super::options::ClusterOptions;
+use super::process_cluster::{POLL_INTERVAL, ProcessCluster};
+use super::server::UnexpectedExit;
+use super::{Exit, ProcessClusterError, Result, State, Topology, TopologyServer, file_error};
+use crate::{Action, Crash, Server};
+use agencysh_client::detached::spawn_detached;
+use agencysh_client::lock;
+use agencysh_emulator::temporary_folder;
+
+const MAX_REQUEST_BYTES: u64 = 1 << 16;
+
+/// A request to `cluster up`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[allow(missing_docs, reason = "the variants describe their fields")]
+pub enum ControlRequest {
+    /// Return the state of all servers.
+    Status,
+    /// Change the state of the server with this name. A restart does not wait until it is ready.
+    Act { server: String, action: Action },
+    /// Stop the cluster.
+    Down,
+}
+
+/// State of one server process.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServerStatus {
+    /// Entry in the topology file.
+    #[serde(flatten)]
+    pub server: TopologyServer,
+    /// State of the process.
+    pub state: State,
+    /// Exit code or signal, once the process has ended.
+    pub exit: Option<Exit>,
+    /// Set when the process did not stop in time and was killed.
+    #[serde(default)]
+    pub was_killed: bool,
+    /// Core files and sanitizer reports.
+    #[serde(default)]
+    pub crash_files: Vec<PathBuf>,
+}
+
+impl ServerStatus {
+    /// Status of a running server.
+    pub fn running(server: TopologyServer) -> Self {
+        let state = State::Running;
+        Self { server, state, exit: None, was_killed: false, crash_files: Vec::new() }
+    }
+
+    /// The crash, if the server has crashed; `log` has the last lines of its log.
+    pub(crate) fn into_crash(self, log: String) -> Option<Crash> {
+        (self.state == State::Crashed).then(|| Crash {
+            server: self.server.name,
+            pid: i64::from(self.server.pid),
+            exit: self.exit.unwrap_or_default(),
+            log,
+            files: self.crash_files,
+        })
+    }
+}
+
+impl From<ServerStatus> for Server {
+    fn from(status: ServerStatus) -> Self {
+        let ServerStatus { server, state, exit, was_killed, crash_files } = status;
+        Self {
+            name: server.name,
+            role: server.role,
+            id: Some(server.id).filter(|id| !id.is_empty()),
+            pid: Some(i64::from(server.pid)).filter(|pid| *pid != 0),
+            url: server.url,
+            endpoint: server.endpoint,
+            state,
+            exit,
+            data_dir: Some(server.data),
+            log_file: Some(server.log),
+            arguments: Vec::new(),
+            was_killed,
+            crash_files,
+        }
+    }
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum ControlResponse {
+    Done(Vec<ServerStatus>),
+    Refused(String),
+}
+
+/// A request that waits for its response.
+pub(super) struct PendingRequest {
+    pub(super) request: ControlRequest,
+    pub(super) response: Sender<Result<Vec<ServerStatus>, String>>,
+    /// Disconnects when the response has been written to the socket.
+    pub(super) written: Receiver<()>,
+}
+
+/// The socket for control requests, in a temporary folder. Its thread ends when it is dropped.
+#[derive(Debug)]
+pub(super) struct ControlSocket {
+    pub(super) path: PathBuf,
+    is_closed: Arc<AtomicBool>,
+    _folder: tempfile::TempDir,
+}
+
+impl ControlSocket {
+    /// Forwards the requests of all connections to `requests`.
+    pub(super) fn listen(requests: Sender<PendingRequest>) -> Result<Self> {
+        let folder = temporary_folder::create("").map_err(file_error(&std::env::temp_dir()))?;
+        let path = folder.path().join("control");
+        let listener = UnixListener::bind(&path).map_err(file_error(&path))?;
+        let is_closed = Arc::new(AtomicBool::new(false));
+        let closed = Arc::clone(&is_closed);
+        let accept = move || {
+            let streams = listener.incoming().take_while(|_| !closed.load(Ordering::SeqCst));
+            for stream in streams.flatten() {
+                let requests = requests.clone();
+                // one thread per connection, so that a slow client blocks no other
+                let _ = spawn_detached("cluster-request", move || serve(&stream, &requests));
+            }
+        };
+        spawn_detached("cluster-control", accept).map_err(ProcessClusterError::Thread)?;
+        Ok(Self { path, is_closed, _folder: folder })
+    }
+}
+
+impl Drop for ControlSocket {
+    fn drop(&mut self) {
+        self.is_closed.store(true, Ordering::SeqCst);
+        // wakes the thread
+        let _ = UnixStream::connect(&self.path);
+    }
+}
+
+fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
+    let mut line = String::new();
+    if BufReader::new(stream.take(MAX_REQUEST_BYTES)).read_line(&mut line).is_err() {
+        return;
+    }
+    let (_written, written) = mpsc::channel();
+    let result = match serde_json::from_str(&line) {
+        Err(error) => Err(format!("invalid request: {error}")),
+        Ok(request) => {
+            let (response, receiver) = mpsc::channel();
+            let sent = requests.send(PendingRequest { request, response, written });
+            let result = sent.ok().and_then(|()| receiver.recv().ok());
+            result.unwrap_or_else(|| Err("the cluster is shutting down".to_owned()))
+        }
+    };
+    let response = result.map_or_else(ControlResponse::Refused, ControlResponse::Done);
+    if let Ok(text) = serde_json::to_string(&response) {
+        // the client may have disconnected
+        let _ = writeln!(&mut { stream }, "{text}");
+    }
+}
+
+/// Sends a request to the `cluster up` of a topology file. Returns the state of all servers.
+///
+/// # Errors
+/// The topology file is missing or invalid, its `cluster up` is not running, or it rejects the request.
+pub fn send_request(topology: &Path, request: &ControlRequest) -> Result<Vec<ServerStatus>> {
+    let known = Topology::read(topology)?;
+    let not_running =
+        |source| ProcessClusterError::NotRunning { topology: topology.to_owned(), source };
+    let socket = known.control.ok_or_else(|| not_running(ErrorKind::NotFound.into()))?;
+    let stream = UnixStream::connect(socket).map_err(not_running)?;
+    let text = serde_json::to_string(request).map_err(|error| not_running(error.into()))?;
+    writeln!(&mut { &stream }, "{text}").map_err(not_running)?;
+    let mut line = String::new();
+    BufReader::new(&stream).read_line(&mut line).map_err(not_running)?;
+    match serde_json::from_str(&line) {
+        Ok(ControlResponse::Done(status)) => Ok(status),
+        Ok(ControlResponse::Refused(message)) => Err(ProcessClusterError::Refused { message }),
+        Err(error) => Err(not_running(error.into())),
+    }
+}
+
+/// Returns whether the cluster of a topology file is running.
+pub(super) fn is_running(topology: &Path) -> bool {
+    let control = Topology::read(topology).ok().and_then(|known| known.control);
+    control.is_some_and(|socket| UnixStream::connect(socket).is_ok())
+}
+
+/// A cluster with a thread that monitors the servers and handles control requests. Dropping it stops the servers.
+pub struct WatchedCluster {
+    shared: Arc<WatchedState>,
+    requests: Sender<PendingRequest>,
+    /// Ends when the cluster has been stopped by a request.
+    thread: Option<JoinHandle<()>>,
+}
+
+struct WatchedState {
+    cluster: Mutex<ProcessCluster>,
+    on_exit: Box<dyn Fn(&UnexpectedExit) + Send + Sync>,
+}
+
+impl WatchedState {
+    /// Records unexpected exits of servers first.
+    fn cluster(&self) -> MutexGuard<'_, ProcessCluster> {
+        let mut cluster = lock(&self.cluster);
+        cluster.check_processes().iter().for_each(&self.on_exit);
+        cluster
+    }
+}
+
+impl WatchedCluster {
+    /// Starts all servers. Returns when all agents know the leader, the initial content has been written and all members
+    /// are ready; the topology file is written last. Ends early when `interrupted` returns true. `on_exit` is called soon
+    /// after a server has ended unexpectedly.
+    ///
+    /// # Errors
+    /// [`ProcessClusterError`]; all servers have been stopped then.
+    pub fn start(
+        options: ClusterOptions,
+        interrupted: &dyn Fn() -> bool,
+        on_exit: Box<dyn Fn(&UnexpectedExit) + Send + Sync>,
+    ) -> Result<Self> {
+        let (requests, queue) = mpsc::channel();
+        let cluster = Mutex::new(ProcessCluster::start(options, requests.clone(), interrupted)?);
+        let shared = Arc::new(WatchedState { cluster, on_exit });
+        let state = Arc::clone(&shared);
+        let watch = move || loop {
+            let request = queue.recv_timeout(POLL_INTERVAL);
+            let mut cluster = state.cluster();
+            if request.is_ok_and(|request| cluster.handle_request(&request)) {
+                return;
+            }
+        };
+        let thread = std::thread::Builder::new().name("cluster-watch".to_owned()).spawn(watch);
+        Ok(Self { shared, requests, thread: Some(thread.map_err(ProcessClusterError::Thread)?) })
+    }
+
+    /// Locks the cluster, whose monitoring waits until the guard is dropped.
+    pub fn cluster(&self) -> MutexGuard<'_, ProcessCluster> {
+        self.shared.cluster()
+    }
+
+    /// Returns whether `cluster down` has stopped the cluster.
+    pub fn is_down(&self) -> bool {
+        self.thread.as_ref().is_none_or(JoinHandle::is_finished)
+    }
+
+    /// Unexpected exits of servers so far.
+    pub fn exits(&self) -> Vec<UnexpectedExit> {
+        self.cluster().exits.clone()
+    }
+}
+
+impl Drop for WatchedCluster {
+    fn drop(&mut self) {
+        let request = ControlRequest::Down;
+        let (response, written) = (mpsc::channel().0, mpsc::channel().1);
+        // fails if the cluster is down already
+        let _ = self.requests.send(PendingRequest { request, response, written });
+        if let Some(thread) = self.thread.take() {
+            let _ = thread.join();
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! Clusters of server processes: startup, monitoring, control and shutdown.
+//!
+//! * `backend`: these clusters as a [`Backend`](crate::Backend)
+//! * `options`: all settings of a cluster, and command lines of its servers
+//! * `parent_lock`: lets the servers notice the end of their parent process
+//! * `certificates`, `ports`: TLS certificates and ports
+//! * `server`: one process, with its core files and sanitizer reports
+//! * `process_cluster`: all processes of a cluster; `startup` starts them, `readiness` checks the members
+//! * `import`: initial content of the agency; `rename`: renames servers in it
+//! * `control`: a cluster with a monitoring thread, and requests of other programs to it; `topology`: the file that leads to it
+
+mod backend;
+mod certificates;
+mod control;
+pub(crate) mod import;
+mod options;
+pub mod parent_lock;
+mod ports;
+mod process_cluster;
+mod readiness;
+mod rename;
+mod server;
+mod startup;
+mod topology;
+
+use std::path::{Path, PathBuf};
+
+use crate::{Exit, LaunchOptions, Role, State};
+
+pub(crate) use backend::Processes;
+pub use control::{ControlRequest, ServerStatus, WatchedCluster, send_request};
+pub use options::{ClusterOptions, ServerSettings, server_arguments};
+pub use process_cluster::ProcessCluster;
+pub(crate) use process_cluster::parse_signal;
+pub use rename::{RenameError, ServerRename, rename_servers};
+pub use server::{UnexpectedExit, log_tail};
+pub use topology::{Topology, TopologyServer};
+
+fn with_or_without(tls: bool) -> &'static str {
+    if tls { "with" } else { "without" }
+}
+
+/// Result of this module's functions, by default with [`ProcessClusterError`].
+type Result<T, E = ProcessClusterError> = std::result::Result<T, E>;
+
+/// Converts an I/O error of a file or folder, for `map_err`.
+pub(crate) fn file_error(path: &Path) -> impl FnOnce(std::io::Error) -> ProcessClusterError {
+    let path = path.to_owned();
+    move |source| ProcessClusterError::File { path, source }
+}
+
+/// Errors of clusters of processes.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the messages name the fields")]
+pub enum ProcessClusterError {
+    /// A file or folder of the cluster cannot be read or written.
+    #[error("cannot use '{}'", .path.display())]
+    File { path: PathBuf, source: std::io::Error },
+    /// The topology file is invalid.
+    #[error("'{}' is not a topology file", .path.display())]
+    Topology { path: PathBuf, source: serde_json::Error },
+    /// The topology file does not exist.
+    #[error("no topology file '{}': `cluster up --topology FILE` writes it and removes it at its end", .path.display())]
+    NoTopology { path: PathBuf },
+    /// The folder of the topology file does not exist.
+    #[error("the folder of the topology file '{}' does not exist", .path.display())]
+    NoFolder { path: PathBuf },
+    /// The topology file belongs to a running cluster.
+    #[error("'{}' belongs to a running cluster: stop it with `cluster down`, or use another file", .path.display())]
+    TopologyInUse { path: PathBuf },
+    /// The data folder belongs to a running cluster.
+    #[error("'{}' is used by a running cluster: stop it, or use another folder", .data.display())]
+    InUse { data: PathBuf },
+    /// The persisted agents have other ports, or their number differs.
+    #[error(
+        "the {} agents in '{}' have persisted the ports {ports:?}: start all of them without --port-base, or use another folder",
+        .ports.len(),
+        .data.display()
+    )]
+    AgentsMismatch { data: PathBuf, ports: Vec<u16> },
+    /// The persisted agents use TLS and the new ones do not, or the reverse.
+    #[error(
+        "the agents in '{}' have persisted endpoints {} TLS: start them {} --tls, or use another folder",
+        .data.display(),
+        with_or_without(*.tls),
+        with_or_without(*.tls)
+    )]
+    TlsMismatch { data: PathBuf, tls: bool },
+    /// The start was interrupted.
+    #[error("interrupted while the cluster was starting")]
+    Interrupted,
+    /// The program of the servers cannot be started.
+    #[error("cannot start '{program}'")]
+    Start { program: String, source: std::io::Error },
+    /// The monitoring thread cannot be started.
+    #[error("cannot start a thread to monitor the cluster")]
+    Thread(#[source] std::io::Error),
+    /// There are no free ports.
+    #[error("cannot listen on a loopback port")]
+    Port(#[source] std::io::Error),
+    /// A server exited while the cluster was starting.
+    #[error("{name} ended while the cluster was starting ({exit}); the end of its log:\n{log}")]
+    EndedAtStart { name: String, exit: Exit, log: String },
+    /// The port of a server is in use.
+    #[error(
+        "{name} {problem}: stop the process that uses the port, such as a server left over from another cluster"
+    )]
+    PortTaken { name: String, problem: String },
+    /// The servers did not become ready in time.
+    #[error("the cluster is not ready within {seconds} s: {problem}")]
+    NotReady { seconds: u64, problem: String },
+    /// The initial content can only be written into an empty agency.
+    #[error("'{}' already contains an agency: use another folder to start with initial content", .data.display())]
+    NotEmpty { data: PathBuf },
+    /// The agency rejects a part of the initial content.
+    #[error("the agency rejects the initial content at {paths}")]
+    ImportRejected { paths: String },
+    /// There is no server with this name.
+    #[error("unknown server '{name}'")]
+    UnknownServer { name: String },
+    /// `cluster up` is not running any more.
+    #[error("no `cluster up` runs for '{}'; stop remaining servers by the process ids in that file", .topology.display())]
+    NotRunning { topology: PathBuf, source: std::io::Error },
+    /// `cluster up` rejected the request.
+    #[error("{message}")]
+    Refused { message: String },
+    /// Certificates cannot be created.
+    #[error("cannot create TLS certificates")]
+    Certificates(#[from] rcgen::Error),
+    /// The options for requests to the agents are invalid.
+    #[error("cannot create a client for the agents")]
+    Client(#[from] agencysh_client::ClientError),
+    /// The JWT secret file is invalid.
+    #[error("cannot use the JWT secret")]
+    JwtSecret(#[from] agencysh_client::auth::JwtSecretError),
+}
+
+impl ProcessClusterError {
+    /// Error kind, such as `cluster.port_taken`.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Self::File { .. } => "cluster.file",
+            Self::Topology { .. } => "cluster.topology",
+            Self::NoTopology { .. } => "cluster.no_topology",
+            Self::NoFolder { .. } => "cluster.no_folder",
+            Self::TopologyInUse { .. } => "cluster.topology_in_use",
+            Self::InUse { .. } => "cluster.in_use",
+            Self::AgentsMismatch { .. } => "cluster.other_agents",
+            Self::TlsMismatch { .. } => "cluster.other_tls",
+            Self::Interrupted => "cluster.interrupted",
+            Self::Start { .. } => "cluster.start",
+            Self::Thread(_) => "cluster.no_thread",
+            Self::Port(_) => "cluster.port",
+            Self::EndedAtStart { .. } => "cluster.ended_at_start",
+            Self::PortTaken { .. } => "cluster.port_taken",
+            Self::NotReady { .. } => "cluster.not_ready",
+            Self::NotEmpty { .. } => "cluster.not_empty",
+            Self::ImportRejected { .. } => "cluster.not_taken",
+            Self::UnknownServer { .. } => "cluster.unknown_server",
+            Self::NotRunning { .. } => "cluster.nobody_there",
+            Self::Refused { .. } => "cluster.refused",
+            Self::Certificates(_) => "cluster.certificates",
+            Self::Client(error) => error.kind(),
+            Self::JwtSecret(error) => error.kind(),
+        }
+    }
+
+    pub(crate) fn error_num(&self) -> i64 {
+        match self {
+            Self::UnknownServer { .. } | Self::Topology { .. } | Self::NoTopology { .. } => 10,
+            Self::File { .. } => 2,
+            Self::Refused { .. } | Self::NotRunning { .. } => 11,
+            _ => 4,
+        }
+    }
+}

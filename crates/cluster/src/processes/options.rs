@@ -1,0 +1,444 @@
+//! Options of a cluster of processes, and the command lines that follow from them: arangod's options, which the
+//! emulator accepts, too.
+
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::server::ServerCommand;
+use super::{LaunchOptions, Role, TopologyServer, parent_lock};
+use agencysh_client::process_identity::own_identity;
+use agencysh_emulator::MemberRole;
+use agencysh_emulator::agent::SupervisionConfig;
+use agencysh_emulator::system_replication_factor;
+use agencysh_emulator::web::to_url;
+
+/// Minimum and maximum of the election timeout in test clusters: short, but longer than stalls of a busy disk.
+const ELECTION_TIMEOUT: (Duration, Duration) =
+    (Duration::from_millis(500), Duration::from_millis(1000));
+
+/// Options of a cluster of processes.
+#[derive(Debug, Clone)]
+pub struct ClusterOptions {
+    /// Number of servers and their settings.
+    pub launch: LaunchOptions,
+    /// Program of the servers, with arguments before the options.
+    pub program: Vec<OsString>,
+    /// Folder of all data directories and logs.
+    pub data: PathBuf,
+    /// First of consecutive ports; without it free ports are used.
+    pub port_base: Option<u16>,
+    /// Destination of core files and sanitizer reports; without it they stay in the server's folder.
+    pub output: Option<PathBuf>,
+    /// Path of the topology file.
+    pub topology: PathBuf,
+    /// Initial content of the agency, which must be empty then.
+    pub contents: Option<serde_json::Map<String, serde_json::Value>>,
+}
+
+impl ClusterOptions {
+    /// Number of DB-servers and coordinators.
+    pub(super) fn member_count(&self) -> usize {
+        self.launch.dbservers + self.launch.coordinators
+    }
+
+    /// Role and number of each member; numbers begin with 1.
+    pub(super) fn members(&self) -> impl Iterator<Item = (Role, usize)> + use<> {
+        let dbservers = (1..=self.launch.dbservers).map(|number| (Role::DbServer, number));
+        dbservers.chain((1..=self.launch.coordinators).map(|number| (Role::Coordinator, number)))
+    }
+
+    /// Data directory of a server.
+    pub(super) fn data_directory(&self, role: Role, number: usize) -> PathBuf {
+        self.home_directory(role, number).join("data")
+    }
+
+    fn home_directory(&self, role: Role, number: usize) -> PathBuf {
+        self.data.join(server_name(role, number))
+    }
+
+    /// Memory limit of each server of a role: the roles get fixed shares.
+    fn memory_of(&self, role: Role) -> Option<u64> {
+        let count = match role {
+            Role::Agent => self.launch.agents,
+            Role::DbServer => self.launch.dbservers,
+            Role::Coordinator => self.launch.coordinators,
+        };
+        let percent = match role {
+            _ if self.member_count() == 0 => 100,
+            Role::Agent => 8,
+            Role::DbServer => 69,
+            Role::Coordinator => 23,
+        };
+        Some(self.launch.memory? / 100 * percent / count.max(1) as u64)
+    }
+
+    pub(super) fn endpoint(&self, port: u16) -> String {
+        let scheme = if self.launch.tls { "ssl" } else { "tcp" };
+        format!("{scheme}://127.0.0.1:{port}")
+    }
+
+    /// Entry of a server in the topology file, without id and pid.
+    pub(super) fn topology_server(
+        &self,
+        (role, number): (Role, usize),
+        endpoint: &str,
+    ) -> TopologyServer {
+        TopologyServer {
+            id: String::new(),
+            name: server_name(role, number),
+            role,
+            pid: 0,
+            url: to_url(endpoint),
+            endpoint: endpoint.to_owned(),
+            data: self.data_directory(role, number),
+            log: self.home_directory(role, number).join("log"),
+        }
+    }
+
+    /// Command that starts a server, given by role and number.
+    pub(super) fn server_command(
+        &self,
+        (role, number): (Role, usize),
+        endpoint: &str,
+        agents: &[String],
+        key_file: Option<PathBuf>,
+    ) -> ServerCommand {
+        let home = self.home_directory(role, number);
+        let server = self.topology_server((role, number), endpoint);
+        let mut defaults = server_arguments(&ServerSettings {
+            role,
+            endpoint: endpoint.to_owned(),
+            agents: agents.to_vec(),
+            home: home.clone(),
+            jwt_secret_file: self.launch.jwt_secret_file.clone(),
+            key_file,
+            supervision: self.launch.supervision.then(|| self.launch.supervision_config()),
+            wait_for_sync: self.launch.wait_for_sync,
+            election_timeout: ELECTION_TIMEOUT,
+        });
+        if role == Role::Coordinator {
+            // a coordinator cannot know whether more DB-servers are about to start
+            let factor = system_replication_factor(self.launch.dbservers).to_string();
+            defaults.extend(["--cluster.system-replication-factor".into(), factor.into()]);
+        }
+
+        let custom = self.launch.arguments.get(&role.to_string()).into_iter().flatten();
+        let custom: Vec<OsString> = custom.map(OsString::from).collect();
+        let mut program = self.program.iter().cloned();
+        ServerCommand {
+            server,
+            program: absolute_program(program.next().unwrap_or_default()),
+            arguments: program.chain(replace_options(&defaults, &custom)).collect(),
+            environment: environment(&self.data, &home, self.memory_of(role)),
+            hidden_variables: self.launch.hidden_variables.clone(),
+            home,
+            output: self.output.clone(),
+        }
+    }
+}
+
+/// Server name such as `agent1`; numbers begin with 1.
+pub(super) fn server_name(role: Role, number: usize) -> String {
+    format!("{role}{number}")
+}
+
+/// Path that is valid in any working directory; a name without a slash is left to the search in `PATH`.
+fn absolute_program(program: OsString) -> OsString {
+    match program.to_string_lossy().contains('/') {
+        true => std::path::absolute(&program).map_or(program, Into::into),
+        false => program,
+    }
+}
+
+/// Environment variables of a server.
+fn environment(root: &Path, home: &Path, memory: Option<u64>) -> Vec<(&'static str, OsString)> {
+    let mut environment: Vec<(&'static str, OsString)> = vec![
+        ("TMPDIR", home.join("tmp").into()),
+        ("ARANGODB_SERVER_DIR", home.into()),
+        ("ARANGOTEST_ROOT_DIR", root.into()),
+        (parent_lock::ENV_VARIABLE, parent_lock::lock_file(root).into()),
+        (parent_lock::PROCESS_VARIABLE, own_identity().unwrap_or_default().into()),
+    ];
+    for (name, file) in [
+        ("ASAN_OPTIONS", "alubsan.log"),
+        ("LSAN_OPTIONS", "alubsan.log"),
+        ("UBSAN_OPTIONS", "alubsan.log"),
+        ("TSAN_OPTIONS", "tsan.log"),
+    ] {
+        let default = format!("log_path={}:log_exe_name=true", home.join(file).display());
+        let given = std::env::var(name).ok().filter(|given| !given.is_empty());
+        environment.push((
+            name,
+            given.map_or(default.clone(), |given| format!("{given}:{default}")).into(),
+        ));
+    }
+    if let Some(bytes) = memory {
+        environment.push(("ARANGODB_OVERRIDE_DETECTED_TOTAL_MEMORY", bytes.to_string().into()));
+    }
+    environment
+}
+
+/// Settings of a server on its command line.
+#[derive(Debug, Clone)]
+pub struct ServerSettings {
+    /// Role of the server.
+    pub role: Role,
+    /// Endpoint on which the server listens and which it advertises.
+    pub endpoint: String,
+    /// Endpoints of all agents.
+    pub agents: Vec<String>,
+    /// Folder of all files: `data`, `log`, `tmp` and `apps`.
+    pub home: PathBuf,
+    /// JWT secret file; without it the server accepts all requests.
+    pub jwt_secret_file: Option<PathBuf>,
+    /// PEM file with certificate and private key, for TLS.
+    pub key_file: Option<PathBuf>,
+    /// Supervision of an agent; `None` disables it.
+    pub supervision: Option<SupervisionConfig>,
+    /// True if writes of an agent wait for the disk.
+    pub wait_for_sync: bool,
+    /// Minimum and maximum of an agent's election timeout.
+    pub election_timeout: (Duration, Duration),
+}
+
+/// Command-line arguments of a server.
+pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
+    let mut arguments = Vec::new();
+    let mut add = |name: &str, value: &dyn AsRef<OsStr>| {
+        arguments.extend([format!("--{name}").into(), value.as_ref().to_owned()]);
+    };
+    let seconds = |time: Duration| time.as_secs_f64().to_string();
+    if let Some(role) = settings.role.member_role() {
+        add("cluster.my-role", &role.api_name());
+        add("cluster.my-address", &settings.endpoint);
+        for endpoint in &settings.agents {
+            add("cluster.agency-endpoint", endpoint);
+        }
+        if role == MemberRole::Coordinator {
+            add("foxx.force-update-on-startup", &"true");
+            add("cluster.default-replication-factor", &"2");
+        }
+    } else {
+        add("agency.activate", &"true");
+        add("agency.size", &settings.agents.len().to_string());
+        for endpoint in &settings.agents {
+            add("agency.endpoint", endpoint);
+        }
+        add("agency.my-address", &settings.endpoint);
+        add("agency.wait-for-sync", &settings.wait_for_sync.to_string());
+        add("agency.supervision", &settings.supervision.is_some().to_string());
+        if let Some(config) = &settings.supervision {
+            add("agency.supervision-grace-period", &config.grace_period.to_string());
+            add("agency.supervision-ok-threshold", &config.ok_threshold.to_string());
+            add("agency.supervision-frequency", &config.frequency.to_string());
+        }
+        add("agency.election-timeout-min", &seconds(settings.election_timeout.0));
+        add("agency.election-timeout-max", &seconds(settings.election_timeout.1));
+    }
+    add("server.endpoint", &settings.endpoint);
+    if let Some(file) = &settings.key_file {
+        add("ssl.keyfile", file);
+    }
+    match &settings.jwt_secret_file {
+        Some(file) => add("server.jwt-secret-keyfile", file),
+        None => add("server.authentication", &"false"),
+    }
+    // ignore configuration files of this machine
+    add("configuration", &"none");
+    add("database.directory", &settings.home.join("data"));
+    add("temp.path", &settings.home.join("tmp"));
+    add("temp.intermediate-results-path", &settings.home.join("tmp/rocksdb"));
+    add("javascript.app-path", &settings.home.join("apps"));
+    add("javascript.copy-installation", &"false");
+    add("http.trusted-origin", &"all");
+    add("log.file", &settings.home.join("log"));
+    add("log.level", &"agency=info");
+    arguments
+}
+
+/// Name of an option without dashes and value; `None` if the argument is a value.
+fn option_name(argument: &OsString) -> Option<String> {
+    let text = argument.to_string_lossy();
+    let name = text.strip_prefix("--")?;
+    Some(name.split('=').next().unwrap_or_default().to_owned())
+}
+
+/// Replaces all options in `old` that occur in `new`, and appends `new`.
+pub(super) fn replace_options(old: &[OsString], new: &[OsString]) -> Vec<OsString> {
+    let new_names: Vec<String> = new.iter().filter_map(option_name).collect();
+    let mut arguments = Vec::new();
+    let mut is_replaced = false;
+    for argument in old {
+        match option_name(argument) {
+            Some(name) => is_replaced = new_names.contains(&name),
+            // a value of the replaced option
+            None if is_replaced => continue,
+            None => {}
+        }
+        if !is_replaced {
+            arguments.push(argument.clone());
+        }
+    }
+    arguments.extend(new.iter().cloned());
+    arguments
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn options(launch: LaunchOptions) -> ClusterOptions {
+        launch.cluster_options(Path::new("/root-of-it")).unwrap()
+    }
+
+    #[test]
+    fn m80_all_agents_get_the_same_endpoints() {
+        let options = options(LaunchOptions::default());
+        let agents: Vec<String> = [1, 2, 3].map(|port| options.endpoint(port)).into();
+        let lines: Vec<Vec<OsString>> = agents
+            .iter()
+            .zip(1..)
+            .map(|(own, number)| {
+                let server = (Role::Agent, number);
+                options.server_command(server, own, &agents, None).arguments
+            })
+            .collect();
+        let values = |words: &[OsString], option: &str| -> Vec<String> {
+            let pairs = words.windows(2).filter(|pair| pair[0] == *option);
+            pairs.map(|pair| pair[1].to_string_lossy().into_owned()).collect()
+        };
+        for (line, own) in lines.iter().zip(&agents) {
+            assert_eq!(values(line, "--agency.endpoint"), agents);
+            assert_eq!(values(line, "--agency.my-address"), std::slice::from_ref(own));
+            for (option, value) in [
+                ("--agency.activate", "true"),
+                ("--agency.size", "3"),
+                ("--agency.supervision", "true"),
+                ("--agency.wait-for-sync", "false"),
+                ("--agency.supervision-grace-period", "10"),
+                ("--agency.supervision-frequency", "1"),
+                ("--log.level", "agency=info"),
+            ] {
+                assert_eq!(values(line, option), [value], "{option}");
+            }
+        }
+    }
+
+    #[test]
+    fn given_options_replace_the_defaults() {
+        let more =
+            [("agent".to_owned(), vec!["--log.level".to_owned(), "agency=trace".to_owned()])];
+        let options = options(LaunchOptions { arguments: more.into(), ..LaunchOptions::default() });
+        let command = options.server_command((Role::Agent, 1), "tcp://127.0.0.1:1", &[], None);
+        let levels = command.arguments.iter().filter(|word| *word == "--log.level").count();
+        assert_eq!((levels, command.arguments.last().unwrap().to_str()), (1, Some("agency=trace")));
+    }
+
+    #[test]
+    fn memory_is_shared_out_by_role() {
+        let (agents, dbservers, coordinators) = (3, 2, 1);
+        let memory = Some(100_000);
+        let mut launch =
+            LaunchOptions { agents, dbservers, coordinators, memory, ..LaunchOptions::default() };
+        let shares = |launch: &LaunchOptions| {
+            let options = options(launch.clone());
+            [Role::Agent, Role::DbServer, Role::Coordinator].map(|role| options.memory_of(role))
+        };
+        assert_eq!(shares(&launch), [Some(2666), Some(34_500), Some(23_000)]);
+        (launch.dbservers, launch.coordinators) = (0, 0);
+        assert_eq!(shares(&launch)[0], Some(33_333));
+        launch.memory = None;
+        assert_eq!(shares(&launch)[0], None);
+    }
+}
+
+#[cfg(test)]
+mod command_line_tests {
+    use super::*;
+
+    fn settings(role: Role) -> ServerSettings {
+        ServerSettings {
+            role,
+            endpoint: "tcp://127.0.0.1:2".to_owned(),
+            agents: vec!["tcp://127.0.0.1:1".to_owned(), "tcp://127.0.0.1:2".to_owned()],
+            home: "/d/agent2".into(),
+            jwt_secret_file: Some("/d/secret".into()),
+            key_file: None,
+            supervision: Some(SupervisionConfig::default()),
+            wait_for_sync: true,
+            election_timeout: (Duration::from_millis(500), Duration::from_secs(2)),
+        }
+    }
+
+    fn line(settings: &ServerSettings) -> String {
+        server_arguments(settings).join(OsStr::new(" ")).to_string_lossy().into_owned()
+    }
+
+    #[test]
+    fn m80_an_agent_is_started_with_arangods_options() {
+        let mut settings = settings(Role::Agent);
+        assert_eq!(
+            line(&settings),
+            "--agency.activate true --agency.size 2 --agency.endpoint tcp://127.0.0.1:1 \
+             --agency.endpoint tcp://127.0.0.1:2 --agency.my-address tcp://127.0.0.1:2 \
+             --agency.wait-for-sync true --agency.supervision true \
+             --agency.supervision-grace-period 10 \
+             --agency.supervision-ok-threshold 5 --agency.supervision-frequency 1 \
+             --agency.election-timeout-min 0.5 --agency.election-timeout-max 2 \
+             --server.endpoint tcp://127.0.0.1:2 --server.jwt-secret-keyfile /d/secret \
+             --configuration none --database.directory /d/agent2/data --temp.path /d/agent2/tmp \
+             --temp.intermediate-results-path /d/agent2/tmp/rocksdb \
+             --javascript.app-path /d/agent2/apps --javascript.copy-installation false \
+             --http.trusted-origin all --log.file /d/agent2/log --log.level agency=info"
+        );
+        settings.jwt_secret_file = None;
+        assert!(line(&settings).contains("--server.authentication false"));
+        settings.endpoint = "ssl://127.0.0.1:2".to_owned();
+        settings.key_file = Some("/d/server.pem".into());
+        let secure = "--server.endpoint ssl://127.0.0.1:2 --ssl.keyfile /d/server.pem";
+        assert!(line(&settings).contains(secure), "{}", line(&settings));
+        settings.supervision = None;
+        assert!(line(&settings).contains("--agency.supervision false --agency.election"));
+    }
+
+    #[test]
+    fn a_member_is_started_with_arangods_options() {
+        let mut settings = settings(Role::DbServer);
+        assert_eq!(
+            line(&settings),
+            "--cluster.my-role PRIMARY --cluster.my-address tcp://127.0.0.1:2 \
+             --cluster.agency-endpoint tcp://127.0.0.1:1 \
+             --cluster.agency-endpoint tcp://127.0.0.1:2 \
+             --server.endpoint tcp://127.0.0.1:2 --server.jwt-secret-keyfile /d/secret \
+             --configuration none --database.directory /d/agent2/data --temp.path /d/agent2/tmp \
+             --temp.intermediate-results-path /d/agent2/tmp/rocksdb \
+             --javascript.app-path /d/agent2/apps --javascript.copy-installation false \
+             --http.trusted-origin all --log.file /d/agent2/log --log.level agency=info"
+        );
+        settings.role = Role::Coordinator;
+        let coordinator = line(&settings);
+        let own =
+            "--foxx.force-update-on-startup true --cluster.default-replication-factor 2 --server";
+        assert!(coordinator.contains(own), "{coordinator}");
+    }
+
+    fn words(line: &str) -> Vec<OsString> {
+        line.split_whitespace().map(OsString::from).collect()
+    }
+
+    #[test]
+    fn e10_new_options_replace_old_ones_of_their_names() {
+        let old = words("--a 1 --b=2 --log.level agency=info --log.level x=debug --c 3");
+        assert_eq!(
+            replace_options(&old, &words("--log.level agency=trace --b 5")),
+            words("--a 1 --c 3 --log.level agency=trace --b 5")
+        );
+        assert_eq!(replace_options(&old, &words("--a=7")).last().unwrap(), "--a=7");
+        assert_eq!(replace_options(&old, &[]), old);
+        assert_eq!(
+            replace_options(&words("--flag --a 1"), &words("--flag")),
+            words("--a 1 --flag")
+        );
+    }
+}

@@ -1,0 +1,66 @@
+//! Ends servers whose parent process has died: the parent holds a file lock, which the system releases with the process.
+//! Its forked children keep that lock, so servers also watch the process itself.
+
+use std::fs::{File, TryLockError};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use agencysh_client::process_identity::has_ended;
+use agencysh_emulator::directory_lock::LOCK_FILE;
+
+/// Time between two checks of the parent process.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Environment variable of the servers with the identity of the parent process.
+pub(super) const PROCESS_VARIABLE: &str = "AGENCYSH_OWNER_PROCESS";
+
+/// Environment variable of the servers with the path of the lock file.
+pub(super) const ENV_VARIABLE: &str = "AGENCYSH_OWNER_LOCK";
+
+/// Lock file of the cluster in this folder.
+pub(super) fn lock_file(root: &Path) -> PathBuf {
+    root.join(LOCK_FILE)
+}
+
+/// Lock file of the parent process, if this process was started by a cluster.
+pub fn from_environment() -> Option<PathBuf> {
+    std::env::var_os(ENV_VARIABLE).filter(|path| !path.is_empty()).map(PathBuf::from)
+}
+
+/// Returns when the parent process has ended. Unless a forked child holds the lock, the returned file holds a shared one, so that the folder is not reused
+/// before this process has ended.
+///
+/// # Errors
+/// The lock file cannot be opened or locked.
+pub fn lock_after_parent_exit(lock: &Path) -> io::Result<File> {
+    let file = File::open(lock)?;
+    let parent = std::env::var(PROCESS_VARIABLE).unwrap_or_default();
+    loop {
+        match file.try_lock_shared() {
+            Err(TryLockError::WouldBlock) if !has_ended(&parent) => {
+                std::thread::sleep(POLL_INTERVAL)
+            }
+            Ok(()) | Err(TryLockError::WouldBlock) => return Ok(file),
+            Err(TryLockError::Error(error)) => return Err(error),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use agencysh_emulator::directory_lock::DirectoryLock;
+
+    #[test]
+    fn a_waiting_process_continues_when_the_lock_is_released() {
+        let folder = tempfile::tempdir().unwrap();
+        let lock = DirectoryLock::acquire(folder.path(), LOCK_FILE).unwrap();
+        let file = lock_file(folder.path());
+        let waiting = std::thread::spawn(move || lock_after_parent_exit(&file).map(drop));
+        std::thread::sleep(Duration::from_millis(50));
+        assert!(!waiting.is_finished());
+        drop(lock);
+        waiting.join().unwrap().unwrap();
+    }
+}

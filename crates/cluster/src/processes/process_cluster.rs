@@ -1,0 +1,256 @@
+//! The processes of a cluster: monitoring, control requests, restarts, additional servers and shutdown.
+
+use std::ffi::OsString;
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::Signal;
+
+use super::certificates::Certificates;
+use super::control::{ControlRequest, ControlSocket, PendingRequest, ServerStatus};
+use super::options::{ClusterOptions, replace_options, server_name};
+use super::server::{Process, UnexpectedExit};
+use super::startup::START_TIMEOUT;
+use super::topology::Topology;
+use super::{ProcessClusterError, Result, ports};
+use crate::backend::no_faults;
+use crate::{Action, ClusterError, Role, State};
+use agencysh_emulator::directory_lock::DirectoryLock;
+
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Time between SIGTERM and SIGKILL.
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time limit for writing the response to `cluster down` before this process ends.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// A running cluster; its servers are stopped when it is dropped.
+#[derive(Debug)]
+pub struct ProcessCluster {
+    pub(super) options: ClusterOptions,
+    pub(super) certificates: Option<Certificates>,
+    pub(super) processes: Vec<Process>,
+    /// Unexpected exits so far.
+    pub(super) exits: Vec<UnexpectedExit>,
+    pub(super) control: ControlSocket,
+    pub(super) _lock: DirectoryLock,
+}
+
+impl ProcessCluster {
+    /// The servers and how to reach them.
+    pub fn topology(&self) -> Topology {
+        let servers = |role| {
+            let processes =
+                self.processes.iter().filter(|process| process.status.server.role == role);
+            processes.map(|process| process.status.server.clone()).collect()
+        };
+        Topology {
+            version: 1,
+            agents: servers(Role::Agent),
+            dbservers: servers(Role::DbServer),
+            coordinators: servers(Role::Coordinator),
+            jwt_secret_file: self.options.launch.jwt_secret_file.clone(),
+            ca_file: self.ca_file(),
+            control: Some(self.control.path.clone()),
+        }
+    }
+
+    pub(super) fn write_topology(&self) -> Result<()> {
+        self.topology().write(&self.options.topology)
+    }
+
+    /// Returns true if the request has stopped the cluster.
+    pub(super) fn handle_request(&mut self, pending: &PendingRequest) -> bool {
+        let PendingRequest { request, response, written } = pending;
+        // the client may have disconnected, so that sending fails
+        if *request == ControlRequest::Down {
+            self.shutdown(STOP_TIMEOUT);
+            let _ = response.send(Ok(self.status()));
+            // this process may end now, and must have written the response before
+            let _ = written.recv_timeout(RESPONSE_TIMEOUT);
+            return true;
+        }
+        self.processes.iter_mut().for_each(Process::detect_suspension);
+        let result = match request {
+            ControlRequest::Act { server, action } => self.act(server, action),
+            _ => Ok(()),
+        };
+        let result = result.map(|()| self.status()).map_err(|error| error.to_string());
+        let _ = response.send(result);
+        // if the topology file cannot be written, readers see the previous content
+        let _ = self.write_topology();
+        false
+    }
+
+    /// Stops all servers and removes the topology file. Servers that are still running after the timeout are killed.
+    pub fn shutdown(&mut self, timeout: Duration) {
+        self.stop_all(timeout);
+        // the file may have been removed already
+        let _ = std::fs::remove_file(&self.options.topology);
+    }
+
+    /// Stops all servers: the agents last, because the others unregister there.
+    pub(super) fn stop_all(&mut self, timeout: Duration) {
+        let begin = Instant::now();
+        for role in [Role::Coordinator, Role::DbServer, Role::Agent] {
+            let processes = self.processes.iter_mut().rev();
+            let processes = processes.filter(|process| process.status.server.role == role);
+            // each role has some time, even if the one before has used up the timeout
+            let remaining = timeout.saturating_sub(begin.elapsed()).max(STOP_TIMEOUT.min(timeout));
+            stop(processes.collect(), remaining);
+        }
+    }
+
+    /// Stops the processes from this index on and removes them.
+    pub(super) fn remove_processes_from(&mut self, first: usize) {
+        stop(self.processes[first..].iter_mut().collect(), STOP_TIMEOUT);
+        self.processes.truncate(first);
+    }
+
+    /// Returns the servers that have ended unexpectedly since the last call.
+    pub(super) fn check_processes(&mut self) -> &[UnexpectedExit] {
+        let known = self.exits.len();
+        self.exits.extend(self.processes.iter_mut().filter_map(Process::unexpected_exit));
+        &self.exits[known..]
+    }
+
+    /// State of all servers.
+    pub fn status(&self) -> Vec<ServerStatus> {
+        self.processes.iter().map(|process| process.status.clone()).collect()
+    }
+
+    /// Index of the process with this name.
+    pub(super) fn index_of(&self, server: &str) -> Result<usize> {
+        let index = self.processes.iter().position(|process| process.name() == server);
+        index.ok_or_else(|| ProcessClusterError::UnknownServer { name: server.to_owned() })
+    }
+
+    /// Changes the state of the server with this name. A restart does not wait until it is ready.
+    pub(super) fn act(&mut self, server: &str, action: &Action) -> crate::Result<()> {
+        let index = self.index_of(server)?;
+        let process = &mut self.processes[index];
+        process.detect_suspension();
+        action.check(server, process.status.state)?;
+
+        match action {
+            Action::Suspend => process.suspend(),
+            Action::Resume => {
+                process.signal(Signal::SIGCONT);
+                process.status.state = State::Running;
+            }
+            Action::Kill(number) => {
+                process.signal(parse_signal(*number)?);
+                // a suspended process handles most signals only after SIGCONT
+                process.signal(Signal::SIGCONT);
+                process.wait_stopped();
+            }
+            Action::PowerOff => return Err(no_faults()),
+            Action::Stop => stop(vec![process], STOP_TIMEOUT),
+            Action::Restart(arguments) if arguments.is_empty() => {
+                stop(vec![&mut *process], STOP_TIMEOUT);
+                process.restart()?;
+            }
+            Action::Restart(_) => {
+                return Err(ClusterError::Unsupported(
+                    "`cluster up` restarts servers only with the same arguments",
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Command-line arguments of a server.
+    ///
+    /// # Errors
+    /// There is no such server.
+    pub fn arguments(&self, server: &str) -> Result<Vec<OsString>> {
+        Ok(self.processes[self.index_of(server)?].command.arguments.clone())
+    }
+}
+
+impl Drop for ProcessCluster {
+    fn drop(&mut self) {
+        self.stop_all(STOP_TIMEOUT);
+    }
+}
+
+pub(crate) fn parse_signal(number: i32) -> crate::Result<Signal> {
+    Signal::try_from(number)
+        .map_err(|_| ClusterError::InvalidArgument(format!("invalid signal number {number}")))
+}
+
+/// Sends SIGTERM to all processes, and SIGKILL to those that are still running after the timeout.
+fn stop(mut processes: Vec<&mut Process>, timeout: Duration) {
+    processes.retain(|process| process.is_alive());
+    for process in &mut processes {
+        process.signal(Signal::SIGTERM);
+        // a suspended process handles SIGTERM only after SIGCONT
+        process.signal(Signal::SIGCONT);
+    }
+    let begin = Instant::now();
+    for process in &mut processes {
+        while !process.has_stopped() {
+            if begin.elapsed() > timeout {
+                process.status.was_killed = true;
+                process.signal(Signal::SIGKILL);
+                process.wait_stopped();
+                break;
+            }
+            std::thread::sleep(POLL_INTERVAL / 5);
+        }
+    }
+}
+
+impl ProcessCluster {
+    /// Starts a server again, after stopping it if it runs; `arguments` replace options with the same names. Returns
+    /// when the server responds and, if it is a member, has registered again.
+    ///
+    /// # Errors
+    /// There is no such server, or it does not start.
+    pub fn restart(
+        &mut self,
+        server: &str,
+        arguments: &[OsString],
+        interrupted: &dyn Fn() -> bool,
+    ) -> Result<()> {
+        let index = self.index_of(server)?;
+        let readiness = self.readiness()?;
+        let reboot_id = readiness.reboot_id(&self.processes[index]);
+        if self.processes[index].is_alive() {
+            stop(vec![&mut self.processes[index]], STOP_TIMEOUT);
+        }
+        let process = &mut self.processes[index];
+        process.command.arguments = replace_options(&process.command.arguments, arguments);
+        process.restart()?;
+        self.wait_ready(index..index + 1, START_TIMEOUT, interrupted, |processes| {
+            let process = &processes[0];
+            let problem = if !readiness.responds(process) {
+                "does not respond"
+            } else if reboot_id.is_some() && readiness.reboot_id(process) <= reboot_id {
+                "is not registered again"
+            } else {
+                return None;
+            };
+            Some(format!("{} {problem}", process.name()))
+        })?;
+        self.write_topology()
+    }
+
+    /// Starts an additional DB-server and returns its name.
+    ///
+    /// # Errors
+    /// It does not start, or is not ready in time.
+    pub fn add_dbserver(&mut self, interrupted: &dyn Fn() -> bool) -> Result<String> {
+        let role = Role::DbServer;
+        let mut names = (1..).map(|number| (number, server_name(role, number)));
+        let unused = names.find(|(_, name)| self.index_of(name).is_err());
+        let (number, name) = unused.unwrap_or_default();
+        let (servers, first) = ([(role, number)], self.processes.len());
+        let reserved = ports::reserve(&self.options, &servers, None)?;
+        self.start_servers(&servers, reserved, &self.agents())?;
+        let ready = self.wait_members(first, START_TIMEOUT, interrupted);
+        if let Err(error) = ready.and_then(|()| self.write_topology()) {
+            self.remove_processes_from(first);
+            return Err(error);
+        }
+        Ok(name)
+    }
+}

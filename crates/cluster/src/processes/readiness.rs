@@ -1,0 +1,84 @@
+//! Readiness checks: the members must be registered and healthy, and the system collections must exist.
+
+use std::time::Duration;
+
+use serde_json::Value;
+
+use super::Result;
+use super::server::Process;
+use crate::readiness::member_problem;
+use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response, TlsOptions};
+use agencysh_client::{AgencyClient, ClientAuth, Deadline};
+use agencysh_emulator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader};
+use agencysh_model::Tree;
+
+/// Timeout of one request.
+pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+const MAX_PROBE_BYTES: u64 = 1 << 20;
+
+/// Clients for the checks.
+pub(super) struct ReadinessProbe {
+    http: HttpClient,
+    auth: ClientAuth,
+    agency: AgencyClient,
+}
+
+impl ReadinessProbe {
+    pub(super) fn new(agency: AgencyClient, auth: ClientAuth, tls: TlsOptions) -> Result<Self> {
+        let options = HttpOptions { timeout: PROBE_TIMEOUT, tls, ..HttpOptions::default() };
+        let http = HttpClient::new(options).map_err(agencysh_client::ClientError::from)?;
+        Ok(Self { http, auth, agency })
+    }
+
+    /// Reason why a member is not ready, or `None`. Sets its server id.
+    pub(super) fn problem(&self, process: &mut Process) -> Option<String> {
+        if process.status.server.id.is_empty() {
+            process.status.server.id = match self.server_id(process) {
+                Ok(Some(id)) => id,
+                Ok(None) => return Some("has no server id yet".to_owned()),
+                Err(error) => return Some(error.to_string()),
+            };
+        }
+        member_problem(&self.agency, process.status.server.role, &process.status.server.id, true)
+    }
+
+    /// Reason why these servers are still expected to create the system collections, or `None`.
+    pub(super) fn bootstrap_problem(&self, processes: &[Process]) -> Option<String> {
+        let tree = match self.agency.read(&BOOTSTRAP_PATHS) {
+            Ok(tree) => Tree::from(tree),
+            Err(error) => return Some(error.to_string()),
+        };
+
+        // a dump may have planned them on a server that does not run, and so never reports them
+        let is_leader_missing = system_collections_leader(&tree).is_some_and(|leader| {
+            processes.iter().all(|process| process.status.server.id != *leader)
+        });
+        let is_pending = !is_bootstrapped(&tree) && !is_leader_missing;
+        is_pending.then(|| "the system collections do not exist yet".to_owned())
+    }
+
+    /// Returns whether the HTTP server responds.
+    pub(super) fn responds(&self, process: &Process) -> bool {
+        self.get(process, "/_api/version").is_ok_and(|response| response.status == 200)
+    }
+
+    /// Reboot id of a member in the agency.
+    pub(super) fn reboot_id(&self, process: &Process) -> Option<i64> {
+        process.status.server.role.member_role()?;
+        let path = format!("Current/ServersKnown/{}/rebootId", process.status.server.id);
+        self.agency.get(&path).ok().flatten().as_ref().and_then(Value::as_i64)
+    }
+
+    fn server_id(&self, process: &Process) -> Result<Option<String>, HttpError> {
+        let response = self.get(process, "/_admin/server/id")?;
+        let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+        Ok(body.get("id").and_then(Value::as_str).map(str::to_owned))
+    }
+
+    fn get(&self, process: &Process, path: &str) -> Result<Response, HttpError> {
+        let request = Request::new("GET", format!("{}{path}", process.status.server.url))
+            .auth(self.auth.header().ok().flatten())
+            .max_body_bytes(MAX_PROBE_BYTES);
+        self.http.send(request, &Deadline::default())
+    }
+}

@@ -1,0 +1,281 @@
+//! One server process.
+
+use std::ffi::OsString;
+use std::fs::{File, OpenOptions};
+use std::io::{self, Read, Seek, SeekFrom};
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+
+use super::{
+    Exit, ProcessClusterError, Result, Role, ServerStatus, State, TopologyServer, file_error,
+};
+use agencysh_emulator::port_reservation::PortReservation;
+
+#[cfg(target_os = "linux")]
+use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
+
+/// Length of the excerpt from the log of a crashed server.
+const LOG_TAIL_BYTES: u64 = 4096;
+
+/// Longest wait for a process to stop after SIGSTOP: a thread that waits for a disk stops only afterwards.
+const SUSPEND_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A server that has crashed, or that another process has stopped.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UnexpectedExit {
+    /// Its status; crashed or stopped.
+    pub status: ServerStatus,
+    /// Last lines of its log.
+    pub log: String,
+}
+
+/// Command that starts a server.
+#[derive(Debug)]
+pub(super) struct ServerCommand {
+    /// Entry in the topology file, without id and pid.
+    pub(super) server: TopologyServer,
+    pub(super) program: OsString,
+    pub(super) arguments: Vec<OsString>,
+    /// Folder of all files of the server, which is also its working directory.
+    pub(super) home: PathBuf,
+    /// Additional environment variables.
+    pub(super) environment: Vec<(&'static str, OsString)>,
+    /// Variables of this process that the server does not get.
+    pub(super) hidden_variables: Vec<OsString>,
+    /// Destination of core files and sanitizer reports.
+    pub(super) output: Option<PathBuf>,
+}
+
+impl ServerCommand {
+    fn spawn(&self) -> Result<Child> {
+        let log = &self.server.log;
+        let file = OpenOptions::new().create(true).append(true).open(log);
+        let file = file.map_err(file_error(log))?;
+        let mut command = Command::new(&self.program);
+        for name in &self.hidden_variables {
+            command.env_remove(name);
+        }
+        command
+            .args(&self.arguments)
+            .current_dir(&self.home)
+            .envs(self.environment.iter().map(|(name, value)| (name, value)))
+            .stdin(Stdio::null())
+            .stdout(file.try_clone().map_err(file_error(log))?)
+            .stderr(file)
+            // Ctrl-C must reach only the parent, which then stops the servers gracefully
+            .process_group(0)
+            .spawn()
+            .map_err(|source| {
+                let program = self.program.to_string_lossy().into_owned();
+                ProcessClusterError::Start { program, source }
+            })
+    }
+}
+
+/// A server process started by this process.
+#[derive(Debug)]
+pub(super) struct Process {
+    pub(super) status: ServerStatus,
+    pub(super) command: ServerCommand,
+    child: Child,
+    /// Keeps the port while the process starts, and for a restart.
+    _port: PortReservation,
+}
+
+impl Process {
+    pub(super) fn start(command: ServerCommand, port: PortReservation) -> Result<Self> {
+        let home = &command.home;
+        for folder in [command.server.data.clone(), home.join("tmp"), home.join("apps")] {
+            std::fs::create_dir_all(&folder).map_err(file_error(&folder))?;
+        }
+        let child = command.spawn()?;
+        let server = TopologyServer { pid: child.id(), ..command.server.clone() };
+        Ok(Self { status: ServerStatus::running(server), command, child, _port: port })
+    }
+
+    pub(super) fn name(&self) -> &str {
+        &self.status.server.name
+    }
+
+    pub(super) fn is_agent(&self) -> bool {
+        self.status.server.role == Role::Agent
+    }
+
+    /// Returns whether the process exists, suspended or not.
+    pub(super) fn is_alive(&self) -> bool {
+        self.status.state.is_alive()
+    }
+
+    /// Starts the server again with the same arguments; the old process must have ended.
+    pub(super) fn restart(&mut self) -> Result<()> {
+        self.child = self.command.spawn()?;
+        self.status.server.pid = self.child.id();
+        self.status.state = State::Running;
+        (self.status.exit, self.status.was_killed) = (None, false);
+        Ok(())
+    }
+
+    /// Sends a signal, unless the process has ended: its pid may have been reused.
+    pub(super) fn signal(&mut self, signal: Signal) {
+        if matches!(self.child.try_wait(), Ok(None)) {
+            let pid = i32::try_from(self.child.id()).unwrap_or_default();
+            // fails if the process ends at this moment
+            let _ = kill(Pid::from_raw(pid), signal);
+        }
+    }
+
+    /// Sends SIGSTOP, and waits until all threads have stopped. Until then the server can respond, and the system would
+    /// not resume it if this process died.
+    pub(super) fn suspend(&mut self) {
+        self.signal(Signal::SIGSTOP);
+        let end = Instant::now() + SUSPEND_TIMEOUT;
+        while cfg!(target_os = "linux")
+            && self.status.state == State::Running
+            && matches!(self.child.try_wait(), Ok(None))
+            && Instant::now() < end
+        {
+            std::thread::sleep(Duration::from_millis(1));
+            self.detect_suspension();
+        }
+        self.status.state = State::Suspended;
+    }
+
+    /// Updates the state if another process has suspended or resumed the server.
+    #[cfg(target_os = "linux")]
+    pub(super) fn detect_suspension(&mut self) {
+        let Ok(pid) = i32::try_from(self.child.id()) else { return };
+        // without WEXITED, so that the exit status is left for `try_wait`
+        let changes = WaitPidFlag::WSTOPPED | WaitPidFlag::WCONTINUED | WaitPidFlag::WNOHANG;
+        while self.is_alive() {
+            self.status.state = match waitid(Id::Pid(Pid::from_raw(pid)), changes) {
+                Ok(WaitStatus::Stopped(..)) => State::Suspended,
+                Ok(WaitStatus::Continued(_)) => State::Running,
+                _ => return,
+            };
+        }
+    }
+
+    /// Not available on other systems.
+    #[cfg(not(target_os = "linux"))]
+    pub(super) fn detect_suspension(&mut self) {}
+
+    /// Returns a value once, when the process has ended without a request of ours.
+    pub(super) fn unexpected_exit(&mut self) -> Option<UnexpectedExit> {
+        if !self.is_alive() {
+            return None;
+        }
+        let status = self.child.try_wait().ok()??;
+        // a server exits with status 0 only after a request or signal to stop
+        let state = if status.success() { State::Stopped } else { State::Crashed };
+        self.record_exit(status, state);
+        let log = log_tail(&self.status.server.log);
+        Some(UnexpectedExit { status: self.status.clone(), log })
+    }
+
+    /// Waits for the end of a process after a signal.
+    pub(super) fn wait_stopped(&mut self) {
+        match self.child.wait() {
+            Ok(status) => self.record_exit(status, State::Stopped),
+            Err(_) => self.status.state = State::Stopped,
+        }
+    }
+
+    /// Returns whether a process has ended after a signal.
+    pub(super) fn has_stopped(&mut self) -> bool {
+        let Ok(Some(status)) = self.child.try_wait() else { return false };
+        self.record_exit(status, State::Stopped);
+        true
+    }
+
+    fn record_exit(&mut self, status: ExitStatus, state: State) {
+        self.status.state = state;
+        self.status.exit = Some(Exit { code: status.code(), signal: status.signal() });
+        if let Some(output) = &self.command.output {
+            let TopologyServer { name, pid, .. } = &self.status.server;
+            let files = collect_crash_files(&self.command.home, name, *pid, output);
+            self.status.crash_files.extend(files);
+        }
+    }
+}
+
+/// Last lines of a log file; empty if it cannot be read.
+pub fn log_tail(log: &Path) -> String {
+    let read = || -> io::Result<String> {
+        let mut file = File::open(log)?;
+        let length = file.metadata()?.len();
+        file.seek(SeekFrom::Start(length.saturating_sub(LOG_TAIL_BYTES)))?;
+        let mut bytes = Vec::new();
+        file.read_to_end(&mut bytes)?;
+        Ok(String::from_utf8_lossy(&bytes).trim_end().to_owned())
+    };
+    read().unwrap_or_default()
+}
+
+/// Shorter reports are empty apart from a header.
+const MIN_REPORT_BYTES: u64 = 10;
+
+fn is_crash_file(name: &str, size: u64) -> bool {
+    let is_report = name.starts_with("alubsan.log") || name.starts_with("tsan.log");
+    let is_core = name == "core" || name.starts_with("core.") || name.starts_with("core-");
+    (is_report && size > MIN_REPORT_BYTES) || (is_core && size > 0)
+}
+
+/// Moves crash files from the folder of a server to `into`, which is created if needed. Returns their new paths.
+fn collect_crash_files(home: &Path, server: &str, pid: u32, into: &Path) -> Vec<PathBuf> {
+    let Ok(files) = std::fs::read_dir(home) else { return Vec::new() };
+    let mut moved_files = Vec::new();
+    for file in files.filter_map(Result::ok) {
+        let name = file.file_name().to_string_lossy().into_owned();
+        let size = file.metadata().ok().filter(std::fs::Metadata::is_file);
+        if !size.is_some_and(|metadata| is_crash_file(&name, metadata.len())) {
+            continue;
+        }
+        let destination = into.join(format!("{server}_{pid}_{name}"));
+        // a file that cannot be moved is reported where it is
+        let moved =
+            std::fs::create_dir_all(into).and_then(|()| move_file(&file.path(), &destination));
+        moved_files.push(moved.map_or(file.path(), |()| destination));
+    }
+    moved_files.sort();
+    moved_files
+}
+
+/// Moves a file, if necessary to another file system.
+fn move_file(from: &Path, to: &Path) -> std::io::Result<()> {
+    if std::fs::rename(from, to).is_ok() {
+        return Ok(());
+    }
+    std::fs::copy(from, to)?;
+    std::fs::remove_file(from)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reports_and_core_files_are_moved_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let (home, out) = (folder.path().join("home"), folder.path().join("out"));
+        std::fs::create_dir(&home).unwrap();
+        for (name, text) in [
+            ("alubsan.log.arangod.17", "a heap is no stack"),
+            ("tsan.log.arangod.17", "short"),
+            ("core.17", "x"),
+            ("log", "nothing of interest is here"),
+        ] {
+            std::fs::write(home.join(name), text).unwrap();
+        }
+        let moved_files = collect_crash_files(&home, "dbserver1", 17, &out);
+        let names = ["dbserver1_17_alubsan.log.arangod.17", "dbserver1_17_core.17"];
+        assert_eq!(moved_files, names.map(|name| out.join(name)));
+        assert!(moved_files.iter().all(|file| file.exists()));
+        assert_eq!(collect_crash_files(&home, "dbserver1", 17, &out), Vec::<PathBuf>::new());
+        assert!(home.join("log").exists());
+    }
+}

@@ -1,0 +1,313 @@
+//! Startup of a cluster: first the agents, then the initial content of the agency, then the members.
+
+use std::ops::Range;
+use std::path::PathBuf;
+use std::sync::mpsc::Sender;
+use std::time::{Duration, Instant};
+
+use super::certificates::Certificates;
+use super::control::{ControlSocket, PendingRequest};
+use super::options::ClusterOptions;
+use super::process_cluster::{POLL_INTERVAL, ProcessCluster};
+use super::readiness::{PROBE_TIMEOUT, ReadinessProbe};
+use super::server::{Process, UnexpectedExit};
+use super::topology::TopologyServer;
+use super::{ProcessClusterError, Result, control, file_error, import, ports, topology};
+use crate::Role;
+use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret};
+use agencysh_emulator::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
+use agencysh_emulator::port_reservation::PortReservation;
+
+/// Time limit for the agents, and again for the members, to become ready.
+pub(super) const START_TIMEOUT: Duration = Duration::from_secs(60);
+/// Time limit for members if the agency lists other members that are not running: the supervision waits almost a
+/// minute for them.
+const START_TIMEOUT_WITH_MISSING_MEMBERS: Duration = Duration::from_secs(120);
+/// Timeout of one write of the initial content.
+const IMPORT_TIMEOUT: Duration = Duration::from_secs(60);
+/// Number of attempts if another process listens on a port between its reservation and the start.
+const MAX_START_ATTEMPTS: usize = 3;
+
+impl ProcessCluster {
+    /// Starts all servers. Returns when all agents know the leader, the initial content has been written, all
+    /// members are ready and the system collections exist; the topology file is written last. Control requests are
+    /// sent to `requests`. Ends early when `interrupted` returns true.
+    ///
+    /// # Errors
+    /// [`ProcessClusterError`]; all servers have been stopped then.
+    pub(super) fn start(
+        options: ClusterOptions,
+        requests: Sender<PendingRequest>,
+        interrupted: &dyn Fn() -> bool,
+    ) -> Result<Self> {
+        let mut cluster = Self::prepare(options, requests)?;
+        cluster.start_all(interrupted)?;
+        Ok(cluster)
+    }
+
+    /// Checks files and folders, and creates lock, control socket and certificates.
+    fn prepare(mut options: ClusterOptions, requests: Sender<PendingRequest>) -> Result<Self> {
+        let folder = options.topology.parent().filter(|folder| !folder.as_os_str().is_empty());
+        if folder.is_some_and(|folder| !folder.is_dir()) {
+            return Err(ProcessClusterError::NoFolder { path: options.topology });
+        }
+        if control::is_running(&options.topology) {
+            return Err(ProcessClusterError::TopologyInUse { path: options.topology });
+        }
+        if let Some(file) = &mut options.launch.jwt_secret_file {
+            JwtSecret::from_file(file)?;
+            // the servers have other working directories
+            *file = std::path::absolute(&*file).map_err(file_error(file))?;
+        }
+        let data = &options.data;
+        let lock = DirectoryLock::acquire(data, LOCK_FILE).map_err(|error| match error {
+            LockError::InUse { directory } => ProcessClusterError::InUse { data: directory },
+            LockError::Io { path, source, .. } => ProcessClusterError::File { path, source },
+        })?;
+        // the agents have persisted each other's endpoints, which include the protocol
+        let tls = Certificates::exist_in(data);
+        if ports::are_saved(data) && tls != options.launch.tls {
+            return Err(ProcessClusterError::TlsMismatch { data: options.data, tls });
+        }
+        let control = ControlSocket::listen(requests)?;
+        let certificates = options.launch.tls.then(|| Certificates::create(data)).transpose()?;
+        let (processes, exits) = (Vec::new(), Vec::new());
+        Ok(Self { options, certificates, processes, exits, control, _lock: lock })
+    }
+
+    fn start_all(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+        let not_empty = || ProcessClusterError::NotEmpty { data: self.options.data.clone() };
+        let has_data =
+            |number| import::has_files(&self.options.data_directory(Role::Agent, number));
+        if self.options.contents.is_some() && (1..=self.options.launch.agents).any(has_data) {
+            return Err(not_empty());
+        }
+        let may_miss_members = self.options.contents.is_some() || has_data(1);
+        self.start_agents(interrupted)?;
+        if let Some(contents) = self.options.contents.take() {
+            let client = self.client(IMPORT_TIMEOUT)?;
+            if !import::is_agency_empty(&client)? {
+                return Err(ProcessClusterError::NotEmpty { data: self.options.data.clone() });
+            }
+            import::write_tree(&client, &contents)?;
+        }
+        if self.options.member_count() > 0 {
+            let timeout = match may_miss_members {
+                true => START_TIMEOUT_WITH_MISSING_MEMBERS,
+                false => START_TIMEOUT,
+            };
+            self.start_members(timeout, interrupted)?;
+        }
+        if self.options.launch.dbservers > 0 && self.options.launch.coordinators > 0 {
+            self.wait_bootstrapped(interrupted)?;
+        }
+        self.write_topology()
+    }
+
+    fn start_agents(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+        let fixed = ports::fixed_agent_ports(&self.options)?;
+        let numbers = 1..=self.options.launch.agents;
+        let servers: Vec<_> = numbers.map(|number| (Role::Agent, number)).collect();
+        self.retry_if_port_taken(fixed.is_some(), |cluster| {
+            let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
+            let ports: Vec<u16> = reserved.iter().map(PortReservation::port).collect();
+            let agents: Vec<String> =
+                ports.iter().map(|port| cluster.options.endpoint(*port)).collect();
+            cluster.start_servers(&servers, reserved, &agents)?;
+            cluster.wait_leader(interrupted)?;
+            ports::save(&cluster.options.data, &ports)
+        })
+    }
+
+    /// Members may get new ports each time, because they register their endpoints in the agency.
+    fn start_members(&mut self, timeout: Duration, interrupted: &dyn Fn() -> bool) -> Result<()> {
+        let servers: Vec<_> = self.options.members().collect();
+        let offset = self.options.launch.agents;
+        let fixed = self.options.port_base;
+        let fixed = fixed.map(|base| ports::consecutive_ports(base, offset, servers.len()));
+        self.retry_if_port_taken(fixed.is_some(), |cluster| {
+            let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
+            cluster.start_servers(&servers, reserved, &cluster.agents())?;
+            cluster.wait_members(0, timeout, interrupted)
+        })
+    }
+
+    /// Repeats `start` with other ports if a port was taken, unless the ports are fixed.
+    fn retry_if_port_taken(
+        &mut self,
+        has_fixed_ports: bool,
+        start: impl Fn(&mut Self) -> Result<()>,
+    ) -> Result<()> {
+        let first = self.processes.len();
+        for _ in 1..MAX_START_ATTEMPTS {
+            match start(self) {
+                Err(ProcessClusterError::PortTaken { .. }) if !has_fixed_ports => {
+                    self.remove_processes_from(first);
+                }
+                result => return result,
+            }
+        }
+        start(self)
+    }
+
+    /// Starts the processes of servers, given by role and number, each on its port.
+    pub(super) fn start_servers(
+        &mut self,
+        servers: &[(Role, usize)],
+        ports: Vec<PortReservation>,
+        agents: &[String],
+    ) -> Result<()> {
+        let mut servers = servers.iter().zip(ports);
+        servers.try_for_each(|(server, port)| self.start_server(*server, port, agents))
+    }
+
+    fn start_server(
+        &mut self,
+        server: (Role, usize),
+        port: PortReservation,
+        agents: &[String],
+    ) -> Result<()> {
+        let endpoint = self.options.endpoint(port.port());
+        let key_file = self.certificates.as_ref().map(|certificates| certificates.key_file.clone());
+        let mut command = self.options.server_command(server, &endpoint, agents, key_file);
+        let agents = agents.iter().zip(1..).map(|(endpoint, number)| {
+            self.options.topology_server((Role::Agent, number), endpoint)
+        });
+        let members = self.processes.iter().map(|process| &process.command).chain([&command]);
+        let members = members.filter(|command| command.server.role != Role::Agent);
+        let servers: Vec<TopologyServer> =
+            agents.chain(members.map(|command| command.server.clone())).collect();
+        let supervision = self.options.launch.supervision;
+        let info = topology::instance_info(&self.options.data, &servers, supervision);
+        command.environment.push((topology::INSTANCE_INFO_VARIABLE, info.into()));
+        self.processes.push(Process::start(command, port)?);
+        Ok(())
+    }
+
+    /// Waits until `find_problem` returns `None` for these processes. Fails if one of them ends, after the timeout, or if
+    /// the start is interrupted.
+    pub(super) fn wait_ready(
+        &mut self,
+        processes: Range<usize>,
+        timeout: Duration,
+        interrupted: &dyn Fn() -> bool,
+        mut find_problem: impl FnMut(&mut [Process]) -> Option<String>,
+    ) -> Result<()> {
+        let processes = &mut self.processes[processes];
+        let begin = Instant::now();
+        loop {
+            if let Some(exit) = processes.iter_mut().find_map(Process::unexpected_exit) {
+                return Err(start_error(exit));
+            }
+            if interrupted() {
+                return Err(ProcessClusterError::Interrupted);
+            }
+            match find_problem(processes) {
+                None => return Ok(()),
+                Some(problem) if begin.elapsed() > timeout => {
+                    let seconds = begin.elapsed().as_secs();
+                    return Err(ProcessClusterError::NotReady { seconds, problem });
+                }
+                Some(_) => std::thread::sleep(POLL_INTERVAL),
+            }
+        }
+    }
+
+    /// Waits until all agents report the same leader, and sets their server ids.
+    fn wait_leader(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+        let client = self.client(PROBE_TIMEOUT)?;
+        self.wait_ready(0..self.processes.len(), START_TIMEOUT, interrupted, |processes| {
+            let health = match client.health() {
+                Ok(health) if health.healthy && health.agents.len() == processes.len() => health,
+                Ok(health) => {
+                    let count = health.agents.len();
+                    return Some(format!("{count} agents respond, without a common leader"));
+                }
+                Err(error) => return Some(error.to_string()),
+            };
+            for Process { status, .. } in processes {
+                let mut agents = health.agents.iter().map(|one| &one.agent);
+                let agent = agents.find(|agent| agent.endpoint == status.server.endpoint);
+                status.server.id = agent.map(|agent| agent.id.clone()).unwrap_or_default();
+            }
+            None
+        })
+    }
+
+    /// Waits until the members from index `first` on are ready, and sets their server ids.
+    pub(super) fn wait_members(
+        &mut self,
+        first: usize,
+        timeout: Duration,
+        interrupted: &dyn Fn() -> bool,
+    ) -> Result<()> {
+        let readiness = self.readiness()?;
+        self.wait_ready(first..self.processes.len(), timeout, interrupted, |processes| {
+            processes.iter_mut().filter(|process| !process.is_agent()).find_map(|process| {
+                readiness.problem(process).map(|problem| format!("{} {problem}", process.name()))
+            })
+        })
+    }
+
+    fn wait_bootstrapped(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+        let readiness = self.readiness()?;
+        self.wait_ready(0..self.processes.len(), START_TIMEOUT, interrupted, |processes| {
+            readiness.bootstrap_problem(processes)
+        })
+    }
+
+    pub(super) fn readiness(&self) -> Result<ReadinessProbe> {
+        ReadinessProbe::new(self.client(PROBE_TIMEOUT)?, self.auth()?, self.tls())
+    }
+
+    /// Endpoints of the agents.
+    pub(super) fn agents(&self) -> Vec<String> {
+        let agents = self.processes.iter().filter(|process| process.is_agent());
+        agents.map(|agent| agent.status.server.endpoint.clone()).collect()
+    }
+
+    fn auth(&self) -> Result<ClientAuth> {
+        Ok(match &self.options.launch.jwt_secret_file {
+            Some(file) => ClientAuth::secret(JwtSecret::from_file(file)?),
+            None => ClientAuth::None,
+        })
+    }
+
+    fn tls(&self) -> TlsOptions {
+        TlsOptions { insecure: false, ca_file: self.ca_file() }
+    }
+
+    fn client(&self, timeout: Duration) -> Result<AgencyClient> {
+        let agents = self.agents();
+        let options = ClientOptions {
+            endpoints: agents.iter().filter_map(|text| Endpoint::parse(text).ok()).collect(),
+            auth: self.auth()?,
+            tls: self.tls(),
+            timeout,
+            connect_timeout: Duration::from_secs(1),
+            ..ClientOptions::default()
+        };
+        Ok(AgencyClient::new(options, Deadline::default())?)
+    }
+
+    /// Certificate of the authority that signed the server certificates.
+    pub(super) fn ca_file(&self) -> Option<PathBuf> {
+        self.certificates.as_ref().map(|certificates| certificates.ca_file.clone())
+    }
+}
+
+fn start_error(exit: UnexpectedExit) -> ProcessClusterError {
+    let UnexpectedExit { status, log } = exit;
+    let (name, exit) = (status.server.name, status.exit.unwrap_or_default());
+    match port_problem(&log) {
+        Some(problem) => ProcessClusterError::PortTaken { name, problem },
+        None => ProcessClusterError::EndedAtStart { name, exit, log },
+    }
+}
+
+/// Message about a port in use at the end of a server's log.
+fn port_problem(log: &str) -> Option<String> {
+    let last = log.lines().next_back()?;
+    last.find("cannot listen on").map(|start| last[start..].to_owned())
+}

@@ -1,0 +1,240 @@
+//! The model: servers, their states, and what can be done to them.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::str::FromStr;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{ClusterError, Result};
+
+/// Servers inside this process have process ids from here on, which no process of the system has.
+pub(crate) const FIRST_PSEUDO_PID: i64 = 1 << 31;
+
+/// Role of a server. Its name is also the prefix of the names of servers, as in `dbserver1`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Role {
+    /// Holds the agency.
+    Agent,
+    /// Stores the data.
+    DbServer,
+    /// Handles client requests.
+    Coordinator,
+}
+
+impl Role {
+    /// All roles, in the order in which servers start.
+    pub const ALL: [Self; 3] = [Self::Agent, Self::DbServer, Self::Coordinator];
+}
+
+impl fmt::Display for Role {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(formatter)
+    }
+}
+
+impl FromStr for Role {
+    type Err = ClusterError;
+
+    fn from_str(name: &str) -> Result<Self> {
+        Self::ALL.into_iter().find(|role| role.to_string() == name).ok_or_else(|| {
+            ClusterError::InvalidArgument(format!(
+                "a role must be agent, dbserver or coordinator, not '{name}'"
+            ))
+        })
+    }
+}
+
+/// State of a server, as its owner sees it; the supervision has its own idea of its health.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum State {
+    /// Running.
+    #[default]
+    Running,
+    /// Suspended, as by SIGSTOP.
+    Suspended,
+    /// Stopped or killed, or ended without an error.
+    Stopped,
+    /// Ended with an error, or by a signal of another process.
+    Crashed,
+}
+
+impl State {
+    /// Returns whether the server exists, suspended or not.
+    pub fn is_alive(self) -> bool {
+        matches!(self, Self::Running | Self::Suspended)
+    }
+}
+
+impl fmt::Display for State {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(formatter)
+    }
+}
+
+/// Exit code of a server, or the signal that ended it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Exit {
+    /// Exit code, unless a signal ended it.
+    #[serde(rename = "exit")]
+    pub code: Option<i32>,
+    /// Signal that ended it.
+    pub signal: Option<i32>,
+}
+
+impl fmt::Display for Exit {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.code, self.signal) {
+            (Some(code), _) => write!(formatter, "exit status {code}"),
+            (None, Some(number)) => match nix::sys::signal::Signal::try_from(number) {
+                Ok(signal) => write!(formatter, "signal {number} ({signal})"),
+                Err(_) => write!(formatter, "signal {number}"),
+            },
+            (None, None) => formatter.write_str("unknown exit status"),
+        }
+    }
+}
+
+/// Properties and state of one server at one moment. It is deserialized from arangosh's `getStructure()`.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Server {
+    /// Name in the cluster, such as `dbserver1`.
+    pub name: String,
+    /// Role.
+    #[serde(rename = "instanceRole")]
+    pub role: Role,
+    /// Server id, such as `PRMR-…`, once it is known.
+    pub id: Option<String>,
+    /// Process id; from 2147483648 on for servers inside this process.
+    pub pid: Option<i64>,
+    /// Base URL.
+    pub url: String,
+    /// Endpoint, such as `tcp://127.0.0.1:8529`.
+    pub endpoint: String,
+    /// Current state.
+    #[serde(skip)]
+    pub state: State,
+    /// Exit code or signal, once it has ended.
+    #[serde(rename = "exitStatus")]
+    pub exit: Option<Exit>,
+    /// Data directory.
+    pub data_dir: Option<PathBuf>,
+    /// Log file.
+    pub log_file: Option<PathBuf>,
+    /// Command-line arguments.
+    #[serde(default, rename = "args")]
+    pub arguments: Vec<String>,
+    /// Set when it did not stop in time and was killed.
+    #[serde(skip)]
+    pub was_killed: bool,
+    /// Core files and sanitizer reports.
+    #[serde(skip)]
+    pub crash_files: Vec<PathBuf>,
+}
+
+impl Server {
+    /// A running server of which only these facts are known; `url` is a base URL.
+    pub fn new(name: String, role: Role, url: String) -> Self {
+        Self {
+            name,
+            role,
+            id: None,
+            pid: None,
+            endpoint: url.replacen("http://", "tcp://", 1).replacen("https://", "ssl://", 1),
+            url,
+            state: State::Running,
+            exit: None,
+            data_dir: None,
+            log_file: None,
+            arguments: Vec::new(),
+            was_killed: false,
+            crash_files: Vec::new(),
+        }
+    }
+
+    /// The id of its process, unless it runs inside another one.
+    pub fn process_id(&self) -> Option<u32> {
+        self.pid.filter(|pid| *pid < FIRST_PSEUDO_PID).and_then(|pid| u32::try_from(pid).ok())
+    }
+}
+
+/// A change of the state of a server.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Action {
+    /// Suspend, as SIGSTOP does: the server sends nothing, and requests to it wait.
+    Suspend,
+    /// Continue after `Suspend`.
+    Resume,
+    /// End at once, with this signal. All that the server has written is kept.
+    Kill(i32),
+    /// End at once, and lose what has not been synced to the disk, as in a crash of the machine.
+    PowerOff,
+    /// Shut down gracefully.
+    Stop,
+    /// Start again, after a stop if necessary; these arguments replace options with the same names.
+    Restart(Vec<String>),
+}
+
+impl Action {
+    /// Kill with SIGKILL.
+    pub const KILL: Self = Self::Kill(9);
+
+    /// Fails unless this is possible for the server `name` in `state`.
+    pub(crate) fn check(&self, name: &str, state: State) -> Result<()> {
+        let (is_possible, action) = match self {
+            Self::Suspend => (state == State::Running, "suspended"),
+            Self::Resume => (state == State::Suspended, "resumed"),
+            Self::Kill(_) | Self::PowerOff => (state.is_alive(), "killed"),
+            Self::Stop => (state.is_alive(), "stopped"),
+            Self::Restart(_) => (true, "restarted"),
+        };
+        if is_possible {
+            Ok(())
+        } else {
+            Err(ClusterError::WrongState { name: name.to_owned(), action, state })
+        }
+    }
+}
+
+/// A fault of the network, which lasts until [`Fault::Heal`]. Servers are given by their names.
+#[derive(Debug, Clone, PartialEq)]
+#[allow(missing_docs, reason = "the variants describe their fields")]
+pub enum Fault {
+    /// Groups of servers cannot reach each other; those in no group form one. Replaces an earlier partition.
+    Partition(Vec<Vec<String>>),
+    /// The requests and responses of one server do not reach another; the opposite direction works.
+    Cut { from: String, to: String },
+    /// Every request and response of a server is delayed; zero ends that.
+    Delay { server: String, delay: Duration },
+    /// With this probability, a server executes a request and closes the connection without a response.
+    LoseResponses { server: String, probability: f64 },
+    /// Ends all faults.
+    Heal,
+}
+
+/// A crashed server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Crash {
+    /// Name of the server.
+    pub server: String,
+    /// Process id.
+    pub pid: i64,
+    /// Exit code or signal.
+    pub exit: Exit,
+    /// Last lines of its log.
+    pub log: String,
+    /// Core files and sanitizer reports.
+    pub files: Vec<PathBuf>,
+}
+
+impl fmt::Display for Crash {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { server, pid, exit, .. } = self;
+        write!(formatter, "{server} (process {pid}) crashed: {exit}")
+    }
+}

@@ -1,0 +1,195 @@
+//! Clusters of other processes in the snapshot of a script: requests and signals are possible, restarts are not.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+use crate::backend::no_faults;
+use crate::processes::parse_signal;
+use crate::{
+    Action, Backend, Capabilities, Cluster, ClusterError, Result, Role, Server, ServerAccess, State,
+};
+use agencysh_client::foreign_process::ForeignProcess;
+use agencysh_client::http::TlsOptions;
+use agencysh_client::{ClientAuth, Deadline, JwtSecret};
+
+/// Time limit for the end of a server after a signal.
+const STOP_TIMEOUT: Duration = Duration::from_secs(60);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The servers of a snapshot.
+struct SnapshotCluster {
+    snapshot: ClusterSnapshot,
+    access: ServerAccess,
+}
+
+/// Result of `snapshot()` in scripts.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct ClusterSnapshot {
+    instance_count: i64,
+    #[serde(default)]
+    options: Map<String, Value>,
+    #[serde(default)]
+    root_dir: Option<PathBuf>,
+    arangods: Vec<InstanceSnapshot>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct InstanceSnapshot {
+    #[serde(flatten)]
+    status: Server,
+    up_and_running: bool,
+    #[serde(default)]
+    suspended: bool,
+    #[serde(default)]
+    server_crashed_local: bool,
+    #[serde(default, rename = "JWT")]
+    jwt: Option<String>,
+}
+
+impl InstanceSnapshot {
+    /// Process id, unless the server runs inside another process.
+    fn process(&self) -> Option<Pid> {
+        i32::try_from(self.status.process_id()?).ok().map(Pid::from_raw)
+    }
+
+    fn state(&self) -> State {
+        match (self.up_and_running, self.process()) {
+            (false, _) if self.server_crashed_local => State::Crashed,
+            (false, _) => State::Stopped,
+            (true, Some(pid)) => match ForeignProcess::find(pid).and_then(|one| one.status()) {
+                None => State::Stopped,
+                Some("STOPPED") => State::Suspended,
+                Some(_) => State::Running,
+            },
+            (true, None) if self.suspended => State::Suspended,
+            (true, None) => State::Running,
+        }
+    }
+
+    fn status(&self) -> Server {
+        Server { state: self.state(), ..self.status.clone() }
+    }
+}
+
+impl Cluster {
+    /// Attaches to the servers in a result of `snapshot()` in scripts, without any request to them.
+    ///
+    /// # Errors
+    /// The snapshot is invalid.
+    pub fn from_snapshot(snapshot: &Map<String, Value>, deadline: Deadline) -> Result<Self> {
+        let snapshot: ClusterSnapshot =
+            serde_json::from_value(snapshot.clone().into()).map_err(ClusterError::Description)?;
+        let secret = snapshot.arangods.iter().find_map(|one| one.jwt.as_deref());
+        // redacted in snapshots without `with_secrets`
+        let secret = secret
+            .filter(|secret| *secret != "***")
+            .map(|secret| JwtSecret::new(secret.as_bytes()));
+        let auth = secret.transpose()?.map_or(ClientAuth::None, ClientAuth::secret);
+
+        // a snapshot does not contain the certificate of the authority
+        let access = ServerAccess { auth, tls: TlsOptions { insecure: true, ca_file: None } };
+        let number = snapshot.instance_count;
+        Ok(Self::numbered(Arc::new(SnapshotCluster { snapshot, access }), deadline, number))
+    }
+}
+
+impl SnapshotCluster {
+    fn process(&self, instance: &str) -> Result<Pid> {
+        let instances = &self.snapshot.arangods;
+        let running =
+            instances.iter().find(|one| one.status.name == instance && one.up_and_running);
+        running.and_then(InstanceSnapshot::process).ok_or_else(|| {
+            not_ours(&format!("{instance} is not a running process, so it cannot get a signal"))
+        })
+    }
+}
+
+fn not_ours(message: &str) -> ClusterError {
+    ClusterError::NotOurs(message.to_owned())
+}
+
+impl Backend for SnapshotCluster {
+    fn root(&self) -> Option<PathBuf> {
+        self.snapshot.root_dir.clone()
+    }
+
+    fn jwt_secret(&self) -> Option<String> {
+        self.snapshot.arangods.iter().find_map(|one| one.jwt.clone())
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        let option = |key: &str| self.snapshot.options.get(key);
+        let instances = &self.snapshot.arangods;
+        let has_processes = instances.iter().any(|one| one.process().is_some());
+        let coordinator_api = instances.iter().any(|one| one.status.role == Role::Coordinator);
+        let real_servers = option("arangod").is_some_and(|program| !program.is_null());
+        Capabilities {
+            real_servers,
+            coordinator_api,
+            collections: real_servers && coordinator_api,
+            supervision: option("supervision").and_then(Value::as_bool).unwrap_or(true),
+            signals: has_processes,
+            control: has_processes,
+            faults: false,
+        }
+    }
+
+    fn options(&self) -> Map<String, Value> {
+        self.snapshot.options.clone()
+    }
+
+    fn access(&self) -> Result<ServerAccess> {
+        Ok(self.access.clone())
+    }
+
+    fn servers(&self, _deadline: &Deadline) -> Result<Vec<Server>> {
+        Ok(self.snapshot.arangods.iter().map(InstanceSnapshot::status).collect())
+    }
+
+    fn act(&self, instance: &str, action: &Action, deadline: &Deadline) -> Result<()> {
+        let pid = self.process(instance)?;
+        let (signal, ends_process) = match action {
+            Action::Suspend => (Signal::SIGSTOP, false),
+            Action::Resume => (Signal::SIGCONT, false),
+            Action::Stop => (Signal::SIGTERM, true),
+            Action::Kill(number) => (parse_signal(*number)?, true),
+            Action::PowerOff => return Err(no_faults()),
+            Action::Restart(_) => {
+                return Err(not_ours("only the process that started a server can restart it"));
+            }
+        };
+        let process = ForeignProcess::find(pid);
+        kill(pid, signal)
+            .map_err(|error| not_ours(&format!("{instance} cannot get a signal: {error}")))?;
+        let begin = Instant::now();
+        while ends_process && process.is_some_and(|process| process.status().is_some()) {
+            deadline.check()?;
+            if begin.elapsed() < STOP_TIMEOUT {
+                std::thread::sleep(POLL_INTERVAL);
+                continue;
+            }
+            return Err(ClusterError::NotEnded {
+                name: instance.to_owned(),
+                seconds: STOP_TIMEOUT.as_secs(),
+            });
+        }
+        Ok(())
+    }
+
+    fn check_shutdown_allowed(&self) -> Result<()> {
+        Err(not_ours("only the process that started the cluster can shut it down"))
+    }
+
+    fn shutdown(&self, _timeout: Duration, _deadline: &Deadline) -> Result<()> {
+        self.check_shutdown_allowed()
+    }
+}

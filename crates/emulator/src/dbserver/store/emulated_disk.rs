@@ -1,0 +1,57 @@
+//! A DB-server's part of an [`EmulatedDisk`](crate::environment::EmulatedDisk).
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::{JournalRecord, Logs};
+use crate::lock;
+
+/// Time after which the operating system has written data that nobody has synced.
+const WRITE_BACK_DELAY: Duration = Duration::from_secs(5);
+
+/// The replicated logs of a server. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LogDisk(Arc<Mutex<Contents>>);
+
+#[derive(Debug, Default)]
+struct Contents {
+    synced: Logs,
+    /// Later records, with the time at which they were written.
+    cached: VecDeque<(Instant, JournalRecord)>,
+}
+
+impl Contents {
+    /// Syncs the records that are at least this old.
+    fn sync(&mut self, age: Duration) {
+        while let Some((_, record)) =
+            self.cached.pop_front_if(|(written, _)| written.elapsed() >= age)
+        {
+            record.apply(&mut self.synced);
+        }
+    }
+}
+
+impl LogDisk {
+    /// Syncs and returns all logs, as a journal does when it is opened.
+    pub(super) fn open(&self) -> Logs {
+        let mut disk = lock(&self.0);
+        disk.sync(Duration::ZERO);
+        disk.synced.clone()
+    }
+
+    pub(super) fn write(&self, records: &[JournalRecord], sync: bool) {
+        let (mut disk, now) = (lock(&self.0), Instant::now());
+        disk.cached.extend(records.iter().map(|record| (now, record.clone())));
+        disk.sync(if sync { Duration::ZERO } else { WRITE_BACK_DELAY });
+    }
+
+    /// Forgets what a crash of the machine would lose now.
+    pub(crate) fn lose_unsynced(&self) {
+        let mut disk = lock(&self.0);
+        disk.sync(WRITE_BACK_DELAY);
+        disk.cached.clear();
+    }
+}

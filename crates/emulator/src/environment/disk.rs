@@ -1,0 +1,17 @@
+//! The disk of a server in this process.
+
+use std::sync::{Arc, OnceLock};
+
+use crate::agent::raft::emulated_disk::AgentDisk;
+use crate::dbserver::LogDisk;
+use agencysh_model::ServerId;
+
+/// What a server in this process keeps over a restart, in memory and without a file format. It knows which writes have
+/// been synced, so that a crash of the machine can be imitated. Clones share it.
+#[derive(Clone, Debug, Default)]
+pub struct EmulatedDisk {
+    pub(crate) agent: AgentDisk,
+    /// Id of a DB-server or coordinator.
+    pub(crate) member_id: Arc<OnceLock<ServerId>>,
+    pub(crate) logs: LogDisk,
+}

@@ -1,0 +1,250 @@
+//! Everything that a server takes from its surroundings: tasks, clock, randomness, network and disk.
+//!
+//! Server code calls the functions of this module, and tokio's timers, and so runs unchanged in three places:
+//!
+//! | Place | Tasks | Clock, randomness | Network |
+//! |---|---|---|---|
+//! | a process of its own | tokio's | the system's | TCP |
+//! | [`Environment::embedded`] | those of a `Node`, on several threads | the system's | TCP on loopback, with faults |
+//! | [`Environment::simulated`] | those of a `Node`, on one thread | virtual, seeded | channels, with faults |
+//!
+//! Like tokio's runtime, the place is known to the running task; nothing is global. `clippy.toml` of this crate
+//! forbids the calls that would go around this module.
+//!
+//! * `node`: the tasks of one server, which can be suspended and killed together
+//! * `network`: faults, and the ports of a simulation
+//! * `disk`: what a server in this process keeps over a restart
+//! * `simulation`: the thread and the clock of a simulation
+
+#![allow(clippy::disallowed_methods, reason = "this module is the way to the system")]
+
+mod disk;
+mod network;
+mod node;
+mod simulation;
+
+use std::io;
+use std::sync::Arc;
+use std::sync::mpsc::{self, RecvTimeoutError, SendError};
+use std::time::{Duration, SystemTime};
+
+use rand::SeedableRng;
+use rand::rngs::StdRng;
+use tokio::runtime::{Handle, Runtime};
+use tokio::task::{AbortHandle, JoinHandle, JoinSet};
+
+use crate::port_reservation::{PortReservation, loopback};
+use crate::tasks::boxed;
+use crate::web::Listener;
+use agencysh_client::detached::spawn_detached;
+use agencysh_client::{Deadline, POLL_INTERVAL, Stop};
+use simulation::World;
+
+pub use disk::EmulatedDisk;
+pub use network::{Address, Network};
+pub(crate) use network::{Delivery, Ports, SimulatedError, deliver, transmit};
+pub(crate) use node::Node;
+pub use simulation::Simulation;
+#[cfg(test)]
+pub(crate) use simulation::simulate;
+
+/// Wall-clock time. Monotonic time is that of [`tokio::time::Instant`].
+pub(crate) fn system_now() -> SystemTime {
+    with_world(World::system_now).unwrap_or_else(SystemTime::now)
+}
+
+/// A new random generator.
+pub(crate) fn rng() -> StdRng {
+    let simulated = with_world(|world| StdRng::seed_from_u64(world.random()));
+    simulated.unwrap_or_else(|| StdRng::from_rng(&mut rand::rng()))
+}
+
+/// A random number.
+pub(crate) fn random() -> u64 {
+    with_world(World::random).unwrap_or_else(rand::random)
+}
+
+/// A random UUID.
+pub(crate) fn uuid() -> uuid::Uuid {
+    let random = u128::from(random()) << 64 | u128::from(random());
+    uuid::Builder::from_random_bytes(random.to_le_bytes()).into_uuid()
+}
+
+/// Returns whether this task belongs to a simulation.
+pub(crate) fn is_simulated() -> bool {
+    with_world(|_| ()).is_some()
+}
+
+/// Waits as long as a message or a synced write takes in a simulation; elsewhere they take their own time.
+pub(crate) async fn latency() {
+    if is_simulated() {
+        tokio::time::sleep(Duration::from_millis(1 + random() % 3)).await;
+    }
+}
+
+fn with_world<T>(read: impl FnOnce(&World) -> T) -> Option<T> {
+    Node::with_current(|node| node.environment().world.as_deref().map(read)).flatten()
+}
+
+/// Starts a task of the current server.
+pub(crate) fn spawn<T: Send + 'static>(
+    task: impl Future<Output = T> + Send + 'static,
+) -> JoinHandle<T> {
+    match Node::current() {
+        Some(node) => node.spawn(task),
+        None => tokio::spawn(boxed(task)),
+    }
+}
+
+/// As [`spawn`], as a member of a set.
+pub(crate) fn spawn_in<T: Send + 'static>(
+    set: &mut JoinSet<T>,
+    task: impl Future<Output = T> + Send + 'static,
+) -> AbortHandle {
+    match Node::current() {
+        Some(node) => node.spawn_in(set, task),
+        None => set.spawn(boxed(task)),
+    }
+}
+
+/// Starts work that blocks or computes for long. In a simulation it takes no time, so that it needs no thread.
+pub(crate) fn spawn_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> JoinHandle<T> {
+    if is_simulated() { spawn(async { work() }) } else { tokio::task::spawn_blocking(work) }
+}
+
+/// Starts hyper's tasks as those of the current server.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Executor;
+
+impl<F: Future<Output: Send> + Send + 'static> hyper::rt::Executor<F> for Executor {
+    fn execute(&self, task: F) {
+        spawn(task);
+    }
+}
+
+/// The surroundings of the servers of one cluster in this process. Clones share them.
+#[derive(Clone, derive_more::Debug)]
+#[debug("Environment(simulated: {})", self.world.is_some())]
+pub struct Environment {
+    runtime: Handle,
+    network: Network,
+    world: Option<Arc<World>>,
+}
+
+/// An [`Environment`] with the threads that run it. They end when it is dropped.
+#[derive(Debug)]
+pub struct Driver {
+    environment: Environment,
+    threads: Threads,
+}
+
+#[derive(Debug)]
+enum Threads {
+    /// `None` only while it is dropped.
+    Own(Option<Runtime>),
+    Simulation(Arc<Simulation>),
+}
+
+impl Environment {
+    /// Real time and loopback ports, on threads of its own.
+    ///
+    /// # Errors
+    /// The threads cannot be started.
+    pub fn embedded() -> io::Result<Driver> {
+        let runtime = crate::runtime("embedded-servers", crate::WORKER_THREADS)?;
+        let environment =
+            Self { runtime: runtime.handle().clone(), network: Network::default(), world: None };
+        Ok(Driver { environment, threads: Threads::Own(Some(runtime)) })
+    }
+
+    /// A part of a simulation, with faults of its own.
+    pub fn simulated(simulation: Arc<Simulation>) -> Driver {
+        Driver { environment: simulation.environment(), threads: Threads::Simulation(simulation) }
+    }
+
+    /// The faults of the network between the servers.
+    pub fn network(&self) -> &Network {
+        &self.network
+    }
+
+    /// Reserves an address for a server.
+    ///
+    /// # Errors
+    /// There is no free port.
+    pub fn reserve_address(&self) -> io::Result<Address> {
+        if let Some(world) = &self.world {
+            return world.ports.reserve();
+        }
+
+        let reservation = PortReservation::any()?;
+        let endpoint = format!("tcp://{}", loopback(reservation.port()));
+        Ok(Address { port: reservation.port(), endpoint, reservation: Some(Arc::new(reservation)) })
+    }
+
+    /// Must be called by a task of this environment.
+    pub(crate) fn listen(&self, address: &Address) -> io::Result<Listener> {
+        match (&self.world, &address.reservation) {
+            (Some(world), _) => Ok(Listener::Simulated(world.ports.listen(address.port))),
+            (None, Some(port)) => {
+                tokio::net::TcpListener::from_std(port.listen()?).map(Listener::Tcp)
+            }
+            (None, None) => Err(io::ErrorKind::AddrNotAvailable.into()),
+        }
+    }
+}
+
+impl Driver {
+    /// The environment.
+    pub fn environment(&self) -> &Environment {
+        &self.environment
+    }
+
+    /// Runs a task that belongs to no server, and blocks until it has ended; can be called within another runtime.
+    ///
+    /// # Errors
+    /// The run of `deadline` must end. The task goes on without a caller, so that it does not leave its work half done.
+    pub fn run<T: Send + 'static>(
+        &self,
+        task: impl Future<Output = T> + Send + 'static,
+        deadline: &Deadline,
+    ) -> Result<T, Stop> {
+        let node = Node::outside(self.environment.clone());
+        let (sender, result) = mpsc::channel();
+        let task = node.spawn(async move { drop(sender.send(task.await)) });
+
+        match &self.threads {
+            Threads::Simulation(simulation) => {
+                simulation.drive(async { drop(task.await) }, deadline)?
+            }
+            Threads::Own(_) => {}
+        }
+        receive(&result, deadline)
+    }
+}
+
+/// Waits for the result of another thread.
+fn receive<T>(result: &mpsc::Receiver<T>, deadline: &Deadline) -> Result<T, Stop> {
+    loop {
+        match result.recv_timeout(POLL_INTERVAL) {
+            Ok(result) => return Ok(result),
+            Err(RecvTimeoutError::Timeout) => deadline.check_run()?,
+            // the other thread has panicked, and has reported that
+            Err(RecvTimeoutError::Disconnected) => return Err(Stop::Interrupted),
+        }
+    }
+}
+
+impl Drop for Driver {
+    /// Does not block, so that it can be dropped within another runtime: another thread joins the runtime's threads.
+    /// `shutdown_background` would detach them while they end, which can crash: see [`spawn_detached`].
+    fn drop(&mut self) {
+        let Threads::Own(runtime) = &mut self.threads else { return };
+        let (sender, receiver) = mpsc::channel();
+        let _ = spawn_detached("embedded-shutdown", move || drop(receiver.recv()));
+        if let Err(SendError(Some(runtime))) = sender.send(runtime.take()) {
+            runtime.shutdown_background();
+        }
+    }
+}

@@ -1,0 +1,296 @@
+//! The network of servers in this process: its faults, and the ports of a simulation.
+//!
+//! Faults apply to whole requests and responses, in the same way over TCP and in a simulation: [`transmit`] is the
+//! sender's part, [`deliver`] the receiver's. A port identifies a server.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use axum::body::Bytes;
+use axum::http::{Request, Response, Uri, header};
+use tokio::sync::{mpsc, oneshot, watch};
+
+use super::{Node, latency, random};
+use crate::lock;
+use crate::port_reservation::PortReservation;
+
+/// Host of all simulated servers. No name server knows it, so that another program cannot reach a real server by mistake.
+const SIMULATED_HOST: &str = "simulated.invalid";
+
+const FIRST_SIMULATED_PORT: u16 = 8531;
+
+/// Requests that wait for a suspended server, as in the listen queue of a process. Further ones wait at their senders.
+const BACKLOG: usize = 1024;
+
+/// The address of a server, which it keeps over restarts.
+#[derive(Clone, Debug)]
+pub struct Address {
+    pub(super) port: u16,
+    pub(super) endpoint: String,
+    /// Absent in a simulation.
+    pub(super) reservation: Option<Arc<PortReservation>>,
+}
+
+impl Address {
+    /// The endpoint, such as `tcp://127.0.0.1:8531`.
+    pub fn endpoint(&self) -> &str {
+        &self.endpoint
+    }
+
+    pub(crate) fn port(&self) -> u16 {
+        self.port
+    }
+}
+
+#[derive(Debug, Default)]
+struct Faults {
+    /// The groups of a partition. Servers that are not listed form one more.
+    groups: BTreeMap<u16, usize>,
+    /// Sender and receiver of messages that are dropped.
+    cuts: BTreeSet<(u16, u16)>,
+    delays: BTreeMap<u16, Duration>,
+    /// Probability that a response of a server is lost.
+    losses: BTreeMap<u16, f64>,
+}
+
+impl Faults {
+    fn is_open(&self, from: u16, to: u16) -> bool {
+        self.groups.get(&from) == self.groups.get(&to) && !self.cuts.contains(&(from, to))
+    }
+}
+
+/// The faults of the network between the servers of a cluster; at first there are none. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub struct Network(watch::Sender<Faults>);
+
+impl Network {
+    /// Separates groups of servers from each other, and from all others; replaces an earlier partition.
+    pub fn partition(&self, groups: &[Vec<Address>]) {
+        let numbered = groups.iter().enumerate();
+        let groups = numbered
+            .flat_map(|(number, group)| group.iter().map(move |server| (server.port, number)));
+        self.0.send_modify(|faults| faults.groups = groups.collect());
+    }
+
+    /// Drops the requests and responses of one server to another; the opposite direction stays as it is.
+    pub fn cut(&self, from: &Address, to: &Address) {
+        self.0.send_modify(|faults| faults.cuts.extend([(from.port, to.port)]));
+    }
+
+    /// Delays every request and response that a server sends.
+    pub fn delay(&self, server: &Address, delay: Duration) {
+        self.0.send_modify(|faults| faults.delays.extend([(server.port, delay)]));
+    }
+
+    /// With this probability, the server executes a request and then closes the connection without a response.
+    pub fn lose_responses(&self, server: &Address, probability: f64) {
+        self.0.send_modify(|faults| faults.losses.extend([(server.port, probability)]));
+    }
+
+    /// Ends all faults.
+    pub fn heal(&self) {
+        self.0.send_replace(Faults::default());
+    }
+
+    /// The network and the port of the current server; `None` for a client, and in a process with one server.
+    fn current() -> Option<(Self, u16)> {
+        Node::with_current(|node| Some((node.environment().network.clone(), node.port()?)))
+            .flatten()
+    }
+
+    async fn wait_delay(&self, sender: u16) {
+        let delay = self.0.borrow().delays.get(&sender).copied();
+        if let Some(delay) = delay.filter(|delay| !delay.is_zero()) {
+            tokio::time::sleep(delay).await;
+        }
+    }
+
+    async fn wait_open(&self, from: u16, to: u16) {
+        // cannot fail: self holds the sender
+        let _ = self.0.subscribe().wait_for(|faults| faults.is_open(from, to)).await;
+    }
+}
+
+/// Runs `exchange`, a request of the current server to `receiver`. While the way there is cut, the request waits, as
+/// TCP would repeat it. If the way back is cut, the response is lost: the result is `None`, but only after that fault has
+/// ended, so that the caller sees a silent server until then.
+pub(crate) async fn transmit<T>(receiver: &Uri, exchange: impl Future<Output = T>) -> Option<T> {
+    let Some(((network, from), to)) = Network::current().zip(receiver.port_u16()) else {
+        return Some(exchange.await);
+    };
+
+    network.wait_delay(from).await;
+    network.wait_open(from, to).await;
+    let response = exchange.await;
+
+    if network.0.borrow().is_open(to, from) {
+        return Some(response);
+    }
+    network.wait_open(to, from).await;
+    None
+}
+
+/// Runs `respond`, which makes a response of the current server; `None` if that is lost.
+pub(crate) async fn deliver<T>(respond: impl Future<Output = T>) -> Option<T> {
+    let response = respond.await;
+    let Some((network, port)) = Network::current() else { return Some(response) };
+
+    network.wait_delay(port).await;
+    let loss = network.0.borrow().losses.get(&port).copied();
+    let is_lost = loss.is_some_and(|loss| ((random() >> 11) as f64) < loss * (1_u64 << 53) as f64);
+    (!is_lost).then_some(response)
+}
+
+/// A request to a simulated server, and the way back.
+pub(crate) type Delivery = (Request<Bytes>, oneshot::Sender<Response<Bytes>>);
+
+/// Reason why a request in a simulation has no response.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SimulatedError {
+    #[error("the server is not part of the simulation")]
+    Outside,
+    #[error("connection refused")]
+    Refused,
+    #[error("connection closed without a response")]
+    Closed,
+}
+
+/// The ports of a simulation that have been reserved, with their latest listeners.
+#[derive(Default)]
+pub(crate) struct Ports(Mutex<BTreeMap<u16, Option<mpsc::Sender<Delivery>>>>);
+
+impl Ports {
+    pub(super) fn reserve(&self) -> io::Result<Address> {
+        let mut ports = lock(&self.0);
+        let next =
+            ports.keys().next_back().map_or(Some(FIRST_SIMULATED_PORT), |last| last.checked_add(1));
+        let port = next.ok_or(io::ErrorKind::AddrNotAvailable)?;
+        ports.insert(port, None);
+        Ok(Address { port, endpoint: format!("tcp://{SIMULATED_HOST}:{port}"), reservation: None })
+    }
+
+    pub(super) fn listen(&self, port: u16) -> mpsc::Receiver<Delivery> {
+        let (sender, requests) = mpsc::channel(BACKLOG);
+        lock(&self.0).insert(port, Some(sender));
+        requests
+    }
+
+    /// Sends a request with an absolute URL within the simulation of the current task.
+    pub(crate) async fn request(
+        mut request: Request<Bytes>,
+    ) -> Result<Response<Bytes>, SimulatedError> {
+        let url = std::mem::take(request.uri_mut());
+        if url.host() != Some(SIMULATED_HOST) || url.scheme_str() != Some("http") {
+            return Err(SimulatedError::Outside);
+        }
+
+        // as the server would have read it from a connection
+        *request.uri_mut() = url.path_and_query().cloned().map(Uri::from).unwrap_or_default();
+        let length = request.body().len();
+        request.headers_mut().insert(header::CONTENT_LENGTH, length.into());
+
+        latency().await;
+        let listener =
+            super::with_world(|world| lock(&world.ports.0).get(&url.port_u16()?)?.clone());
+        let listener = listener.flatten().ok_or(SimulatedError::Refused)?;
+        let (sender, response) = oneshot::channel();
+        listener.send((request, sender)).await.map_err(|_| SimulatedError::Refused)?;
+
+        let response = response.await;
+        latency().await;
+        response.map_err(|_| SimulatedError::Closed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicBool, Ordering};
+
+    use tokio::task::JoinHandle;
+    use tokio::time::{Instant, sleep};
+
+    use super::*;
+    use crate::environment::{Environment, simulate};
+
+    const MINUTE: Duration = Duration::from_secs(60);
+
+    fn addresses<const N: usize>(environment: &Environment) -> [Address; N] {
+        [(); N].map(|()| environment.reserve_address().unwrap())
+    }
+
+    /// Starts a request that takes a second; the flag tells whether it has arrived.
+    fn request(
+        environment: &Environment,
+        from: &Address,
+        to: &Address,
+    ) -> (Arc<AtomicBool>, JoinHandle<Option<()>>) {
+        let has_arrived = Arc::new(AtomicBool::new(false));
+        let (flag, url) = (Arc::clone(&has_arrived), Uri::try_from(to.endpoint()).unwrap());
+        let exchange = async move {
+            flag.store(true, Ordering::Relaxed);
+            sleep(Duration::from_secs(1)).await;
+        };
+        let node = Node::new(environment.clone(), from.port);
+        (has_arrived, node.spawn(async move { transmit(&url, exchange).await }))
+    }
+
+    #[test]
+    fn requests_between_the_groups_of_a_partition_wait_for_its_end() {
+        simulate(async |environment| {
+            let [a, b, c, unlisted] = addresses(&environment);
+            environment.network().partition(&[vec![a.clone(), b.clone()], vec![c.clone()]]);
+            let pairs = [(&a, &b), (&a, &c), (&c, &b), (&unlisted, &a), (&c, &unlisted)];
+            let requests = pairs.map(|(from, to)| request(&environment, from, to));
+
+            sleep(MINUTE).await;
+            let arrived =
+                requests.each_ref().map(|(has_arrived, _)| has_arrived.load(Ordering::Relaxed));
+            assert_eq!(arrived, [true, false, false, false, false]);
+
+            environment.network().heal();
+            for (_, response) in requests {
+                assert_eq!(response.await.unwrap(), Some(()));
+            }
+        });
+    }
+
+    #[test]
+    fn a_cut_loses_the_responses_to_requests_in_the_other_direction() {
+        simulate(async |environment| {
+            let [a, b] = addresses(&environment);
+            environment.network().cut(&a, &b);
+            let (forward, backward) =
+                (request(&environment, &a, &b), request(&environment, &b, &a));
+
+            sleep(MINUTE).await;
+            assert!(!forward.0.load(Ordering::Relaxed));
+            assert!(backward.0.load(Ordering::Relaxed) && !backward.1.is_finished());
+
+            environment.network().heal();
+            assert_eq!((forward.1.await.unwrap(), backward.1.await.unwrap()), (Some(()), None));
+        });
+    }
+
+    #[test]
+    fn delays_and_losses_apply_to_what_a_server_sends() {
+        simulate(async |environment| {
+            let [a, b] = addresses(&environment);
+            let (node, start) = (Node::new(environment.clone(), a.port), Instant::now());
+            environment.network().delay(&a, MINUTE);
+            request(&environment, &a, &b).1.await.unwrap();
+            node.spawn(deliver(async {})).await.unwrap();
+            assert_eq!(start.elapsed(), 2 * MINUTE + Duration::from_secs(1));
+
+            for (probability, expected) in [(0.0, 0..=0), (0.25, 200..=300), (1.0, 1000..=1000)] {
+                environment.network().lose_responses(&a, probability);
+                let mut lost = 0;
+                for _ in 0..1000 {
+                    lost += usize::from(node.spawn(deliver(async {})).await.unwrap().is_none());
+                }
+                assert!(expected.contains(&lost), "{lost} at {probability}");
+            }
+        });
+    }
+}

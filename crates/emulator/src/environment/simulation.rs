@@ -1,0 +1,321 @@
+//! A simulation: one tokio runtime on one thread, whose paused clock jumps to the next timer when all tasks are idle.
+//!
+//! The runtime runs only while a caller waits for it, so that the speed of a script has no effect on the servers.
+
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex, mpsc};
+use std::task::{Wake, Waker};
+use std::time::{Duration, Instant, SystemTime};
+
+use axum::http;
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+use tokio::runtime::{Builder, Handle};
+use tokio::sync::oneshot;
+
+use super::network::{Ports, SimulatedError};
+use super::{Environment, Network, Node, receive};
+use crate::web::BoxFuture;
+use crate::web::peer_client::PeerClient;
+use crate::{STACK_BYTES, lock};
+use agencysh_client::detached::spawn_detached_with;
+use agencysh_client::http::{HttpError, HttpPhase};
+use agencysh_client::{AsyncTransport, Deadline, Stop};
+
+/// Unix time at which every simulation begins, 2025-01-01, so that timestamps can be repeated, too.
+const START_TIME: Duration = Duration::from_secs(1_735_689_600);
+
+/// What the tasks of a simulation share.
+pub(super) struct World {
+    start: tokio::time::Instant,
+    random: Mutex<StdRng>,
+    pub(super) next_task: AtomicU64,
+    pub(super) wakes: Arc<WakeOrder>,
+    pub(super) ports: Ports,
+}
+
+impl World {
+    pub(super) fn system_now(&self) -> SystemTime {
+        SystemTime::UNIX_EPOCH + START_TIME + self.start.elapsed()
+    }
+
+    pub(super) fn random(&self) -> u64 {
+        lock(&self.random).next_u64()
+    }
+}
+
+/// Passes on the wake-ups that one step of a task causes in the order of the tasks' numbers.
+///
+/// Tokio wakes the receivers of a `watch` channel in a random order, and its generator can be seeded only in builds with
+/// `--cfg tokio_unstable`, which a library cannot ask of its users. For the same reason each `select!` is `biased`.
+#[derive(Default)]
+pub(super) struct WakeOrder {
+    /// `Some` during a step.
+    woken: Mutex<Option<BTreeMap<u64, Waker>>>,
+}
+
+impl WakeOrder {
+    pub(super) fn waker(self: &Arc<Self>, task: u64, waker: &Waker) -> Waker {
+        Arc::new(OrderedWaker { order: Arc::clone(self), task, waker: waker.clone() }).into()
+    }
+
+    /// Holds wake-ups back until the result is dropped.
+    pub(super) fn collect(&self) -> CollectedWakes<'_> {
+        let mut woken = lock(&self.woken);
+        let is_outermost = woken.is_none();
+        woken.get_or_insert_default();
+        CollectedWakes(is_outermost.then_some(self))
+    }
+}
+
+pub(super) struct CollectedWakes<'a>(Option<&'a WakeOrder>);
+
+impl Drop for CollectedWakes<'_> {
+    fn drop(&mut self) {
+        let woken = self.0.and_then(|order| lock(&order.woken).take());
+        woken.unwrap_or_default().into_values().for_each(Waker::wake);
+    }
+}
+
+struct OrderedWaker {
+    order: Arc<WakeOrder>,
+    task: u64,
+    waker: Waker,
+}
+
+impl Wake for OrderedWaker {
+    fn wake(self: Arc<Self>) {
+        self.wake_by_ref();
+    }
+
+    fn wake_by_ref(self: &Arc<Self>) {
+        if let Some(woken) = &mut *lock(&self.order.woken) {
+            woken.entry(self.task).or_insert_with(|| self.waker.clone());
+            return;
+        }
+        self.waker.wake_by_ref();
+    }
+}
+
+/// A caller's request to run the simulation until `until` is ready.
+struct Turn {
+    until: BoxFuture<'static, ()>,
+    /// Closed when the caller gives up.
+    is_wanted: oneshot::Receiver<()>,
+    ended: mpsc::Sender<()>,
+}
+
+/// Virtual time, a network in memory and seeded randomness, for any number of clusters and one script. With the same
+/// seed, the same calls have the same effects.
+///
+/// It is the [environment](agencysh_client::Environment) of that script, too.
+#[derive(derive_more::Debug)]
+#[debug("Simulation(seed: {seed})")]
+pub struct Simulation {
+    seed: u64,
+    runtime: Handle,
+    world: Arc<World>,
+    /// Virtual time at the end of the last turn.
+    elapsed: Arc<Mutex<Duration>>,
+    /// The thread ends when this is dropped.
+    turns: mpsc::Sender<Turn>,
+}
+
+impl Simulation {
+    /// Starts a simulation without servers.
+    ///
+    /// # Errors
+    /// Its thread cannot be started.
+    pub fn start(seed: u64) -> io::Result<Arc<Self>> {
+        let (turns, queue) = mpsc::channel();
+        let (sender, started) = mpsc::channel();
+        let elapsed = Arc::<Mutex<Duration>>::default();
+
+        // a thread of its own, because callers may be within another runtime, or have a small stack
+        let published = Arc::clone(&elapsed);
+        let thread =
+            std::thread::Builder::new().name("simulation".to_owned()).stack_size(STACK_BYTES);
+        spawn_detached_with(thread, move || {
+            let runtime =
+                match Builder::new_current_thread().enable_time().start_paused(true).build() {
+                    Ok(runtime) => runtime,
+                    Err(error) => return drop(sender.send(Err(error))),
+                };
+            let start = runtime.block_on(async { tokio::time::Instant::now() });
+            let _ = sender.send(Ok((runtime.handle().clone(), start)));
+
+            for Turn { until, is_wanted, ended } in queue {
+                runtime.block_on(async {
+                    tokio::select! {
+                        biased;
+                        () = until => {}
+                        _ = is_wanted => {}
+                    }
+                    *lock(&published) = start.elapsed();
+                });
+                let _ = ended.send(());
+            }
+        })?;
+
+        let (runtime, start) = started.recv().map_err(io::Error::other)??;
+        let world = World {
+            start,
+            random: Mutex::new(StdRng::seed_from_u64(seed)),
+            next_task: AtomicU64::default(),
+            wakes: Arc::default(),
+            ports: Ports::default(),
+        };
+        Ok(Arc::new(Self { seed, runtime, world: Arc::new(world), elapsed, turns }))
+    }
+
+    /// The simulation in which the waits under a deadline take place, if there is one.
+    pub fn of(deadline: &Deadline) -> Option<Arc<Self>> {
+        let simulation: Arc<dyn Any + Send + Sync> =
+            Arc::clone(deadline.environment().simulation()?) as _;
+        simulation.downcast().ok()
+    }
+
+    /// Starts a client that runs beside the caller, whenever that lets time pass. It may use tokio's timers and channels, and
+    /// [`Self::transport`]; for the run to be repeatable, its `select!`s have to be `biased`.
+    pub fn spawn(&self, client: impl Future<Output = ()> + Send + 'static) {
+        Node::outside(self.environment()).spawn(client);
+    }
+
+    /// The network for the requests of [such a client](Self::spawn), also for an
+    /// [`AsyncAgencyClient`](agencysh_client::AsyncAgencyClient).
+    pub fn transport(&self) -> Arc<dyn AsyncTransport> {
+        Arc::new(PeerClient::simulated())
+    }
+
+    pub(super) fn environment(&self) -> Environment {
+        let (runtime, world) = (self.runtime.clone(), Some(Arc::clone(&self.world)));
+        Environment { runtime, network: Network::default(), world }
+    }
+
+    /// Lets all tasks run until `until` is ready, or the run of `deadline` must end.
+    pub(super) fn drive(
+        &self,
+        until: impl Future<Output = ()> + Send + 'static,
+        deadline: &Deadline,
+    ) -> Result<(), Stop> {
+        let (wanted, is_wanted) = oneshot::channel();
+        let (ended, has_ended) = mpsc::channel();
+        let _ = self.turns.send(Turn { until: Box::pin(until), is_wanted, ended });
+
+        let result = receive(&has_ended, deadline);
+        if result.is_err() {
+            drop(wanted);
+            let _ = has_ended.recv();
+        }
+        result
+    }
+}
+
+impl agencysh_client::environment::Simulation for Simulation {
+    fn seed(&self) -> u64 {
+        self.seed
+    }
+
+    fn now(&self) -> Instant {
+        self.world.start.into_std() + *lock(&self.elapsed)
+    }
+
+    fn system_now(&self) -> SystemTime {
+        SystemTime::UNIX_EPOCH + START_TIME + *lock(&self.elapsed)
+    }
+
+    fn random(&self) -> u64 {
+        self.world.random()
+    }
+
+    fn sleep(&self, duration: Duration, deadline: &Deadline) {
+        // the caller checks the deadline again
+        let _ = self.drive(async move { tokio::time::sleep(duration).await }, deadline);
+    }
+
+    fn send(
+        &self,
+        request: http::Request<Vec<u8>>,
+        timeout: Duration,
+        deadline: &Deadline,
+    ) -> Result<http::Response<Vec<u8>>, HttpError> {
+        let authority = request.uri().authority().map_or("", |authority| authority.as_str());
+        let scheme = if request.uri().scheme_str() == Some("https") { "ssl" } else { "tcp" };
+        let endpoint = format!("{scheme}://{authority}");
+
+        let (sender, result) = mpsc::channel();
+        let exchange = Node::outside(self.environment()).spawn(async move {
+            let response = tokio::time::timeout(timeout, Ports::request(request.map(Into::into)));
+            drop(sender.send(response.await));
+        });
+        self.drive(async { drop(exchange.await) }, deadline).map_err(HttpError::Stopped)?;
+
+        match receive(&result, deadline).map_err(HttpError::Stopped)? {
+            Ok(Ok(response)) => Ok(response.map(Into::into)),
+            Ok(Err(SimulatedError::Outside)) => Err(HttpError::OutsideSimulation { endpoint }),
+            Ok(Err(SimulatedError::Refused)) => Err(HttpError::Unreachable {
+                endpoint,
+                source: io::ErrorKind::ConnectionRefused.into(),
+            }),
+            Ok(Err(SimulatedError::Closed)) => Err(HttpError::Closed { endpoint }),
+            Err(_) => Err(HttpError::Timeout { endpoint, after: timeout, phase: HttpPhase::Read }),
+        }
+    }
+}
+
+/// Runs a test as a task of a new simulation.
+#[cfg(test)]
+pub(crate) fn simulate<F: Future<Output = ()> + Send + 'static>(
+    test: impl FnOnce(Environment) -> F,
+) {
+    let driver = Environment::simulated(Simulation::start(1).unwrap());
+    let test = test(driver.environment().clone());
+    let result = driver.run(async { super::spawn(test).await }, &Deadline::default());
+    if let Err(error) = result.unwrap() {
+        std::panic::resume_unwind(error.into_panic());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::sync::watch;
+
+    use super::*;
+    use crate::environment::spawn;
+
+    #[test]
+    fn the_receivers_of_a_watch_channel_run_in_the_order_of_their_start() {
+        simulate(async |_| {
+            let (sender, receiver) = watch::channel(());
+            let order = Arc::new(Mutex::new(Vec::new()));
+            for number in 0..50 {
+                let (mut receiver, order) = (receiver.clone(), Arc::clone(&order));
+                spawn(async move {
+                    receiver.changed().await.unwrap();
+                    lock(&order).push(number);
+                });
+            }
+
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            sender.send_replace(());
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            assert_eq!(*lock(&order), Vec::from_iter(0..50));
+        });
+    }
+
+    #[test]
+    fn time_passes_only_while_a_caller_waits() {
+        let environment = agencysh_client::Environment::simulated(Simulation::start(1).unwrap());
+        let deadline = Deadline::in_environment(environment.clone());
+        let start = environment.now();
+        assert_eq!(environment.system_now(), SystemTime::UNIX_EPOCH + START_TIME);
+
+        let week = Duration::from_secs(7 * 24 * 3600);
+        deadline.sleep(week).unwrap();
+        assert_eq!(environment.since(start), week);
+        assert_eq!(environment.system_now(), SystemTime::UNIX_EPOCH + START_TIME + week);
+    }
+}

@@ -1,0 +1,299 @@
+//! A server inside this process, embedded or simulated, with the controls that a process has.
+//!
+//! All functions are called by tasks of [`Driver::run`](crate::environment::Driver::run).
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde_json::Value as Json;
+use tokio::task::JoinSet;
+
+use crate::agent::{self, AgentConfig, AgentGuard, Storage, SupervisionHandle};
+use crate::environment::{self, Address, Environment, Node};
+use crate::member::{self, MemberConfig, MemberError, MemberHandle, ShutdownMode};
+use crate::web::Listener;
+use crate::{initial_tree, lock, supervision};
+
+/// Timeout until a member is registered in the agency.
+const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Reason why a server inside this process does not start.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the messages name the fields")]
+pub enum StartError {
+    /// Its port cannot be bound.
+    #[error("cannot listen on a loopback port")]
+    Port(#[source] std::io::Error),
+    /// An agent cannot be started.
+    #[error("cannot start an agent")]
+    Agent(#[from] agent::AgentError),
+    /// A DB-server or coordinator cannot be started.
+    #[error("cannot start a cluster member")]
+    Member(#[source] Arc<MemberError>),
+    /// A DB-server or coordinator did not register in time.
+    #[error("{id} did not register in the agency within {} s", REGISTRATION_TIMEOUT.as_secs())]
+    NotRegistered { id: String },
+    /// The server has panicked.
+    #[error("the server ended while it was starting")]
+    Ended,
+}
+
+/// Configuration of any server.
+#[derive(Clone, Debug)]
+pub enum ServerConfig {
+    /// That of an agent.
+    Agent(Box<AgentConfig>),
+    /// That of a DB-server or coordinator.
+    Member(Box<MemberConfig>),
+}
+
+impl ServerConfig {
+    /// Where the server keeps its data.
+    pub fn storage(&self) -> &Storage {
+        match self {
+            Self::Agent(config) => &config.storage,
+            Self::Member(config) => &config.storage,
+        }
+    }
+}
+
+enum Handle {
+    Agent(AgentGuard),
+    Member(MemberHandle),
+}
+
+impl Handle {
+    async fn start(listener: Listener, config: ServerConfig) -> Result<Self, StartError> {
+        let member = match config {
+            ServerConfig::Agent(config) => {
+                return Ok(Self::Agent(agent::start(listener, *config).await?));
+            }
+            ServerConfig::Member(config) => member::start(listener, *config).await,
+        };
+
+        let member = member.map_err(|error| StartError::Member(Arc::new(error)))?;
+        let serving = tokio::time::timeout(REGISTRATION_TIMEOUT, member.wait_serving()).await;
+        let serving =
+            serving.map_err(|_| StartError::NotRegistered { id: member.id().to_owned() })?;
+        serving.map(|()| Self::Member(member)).map_err(StartError::Member)
+    }
+
+    fn id(&self) -> &str {
+        match self {
+            Self::Agent(agent) => agent.id(),
+            Self::Member(member) => member.id(),
+        }
+    }
+}
+
+/// Kills a server whose start is abandoned.
+struct Starting(Option<Arc<Node>>);
+
+impl Drop for Starting {
+    fn drop(&mut self) {
+        if let Some(node) = &self.0 {
+            node.begin_kill();
+        }
+    }
+}
+
+/// One run of a server, from its start to its end. Clones refer to the same one.
+#[derive(Clone, derive_more::Debug)]
+#[debug("InProcessServer({id})")]
+pub struct InProcessServer {
+    id: Arc<str>,
+    node: Arc<Node>,
+    storage: Storage,
+    /// `None` once the server is ending.
+    handle: Arc<Mutex<Option<Handle>>>,
+}
+
+impl InProcessServer {
+    /// Starts a server; a member has registered in the agency when this returns. It also ends when a client requests
+    /// that. The supervision of an agent begins with [`Self::supervise`].
+    ///
+    /// # Errors
+    /// [`StartError`]; nothing of the server runs then, nor after this future is dropped.
+    pub async fn start(
+        environment: &Environment,
+        address: &Address,
+        config: ServerConfig,
+    ) -> Result<Self, StartError> {
+        let listener = environment.listen(address).map_err(StartError::Port)?;
+        let (node, storage) =
+            (Node::new(environment.clone(), address.port()), config.storage().clone());
+        let mut starting = Starting(Some(Arc::clone(&node)));
+        let started = node.spawn(Handle::start(listener, config)).await;
+        starting.0 = None;
+        let handle = match started.unwrap_or(Err(StartError::Ended)) {
+            Ok(handle) => handle,
+            Err(error) => {
+                node.kill().await;
+                return Err(error);
+            }
+        };
+
+        let requested: crate::web::BoxFuture<'_, _> = match &handle {
+            Handle::Agent(agent) => {
+                let requested = agent.shutdown_requested();
+                Box::pin(async { requested.await.then_some(ShutdownMode::KeepRegistered) })
+            }
+            Handle::Member(member) => Box::pin(member.shutdown_requested()),
+        };
+        let server = Self {
+            id: handle.id().into(),
+            node,
+            storage,
+            handle: Arc::new(Mutex::new(Some(handle))),
+        };
+
+        // not a task of the server, which could not wait for its own end
+        let watched = server.clone();
+        environment::spawn(async move {
+            tokio::select! {
+                biased;
+                () = watched.node.ended() => {}
+                Some(mode) = requested => watched.shut_down(mode).await,
+            }
+        });
+        Ok(server)
+    }
+
+    /// Starts several servers at the same time, and returns their results in the same order.
+    pub async fn start_all(
+        environment: Environment,
+        servers: Vec<(Address, ServerConfig)>,
+    ) -> Vec<Result<Self, StartError>> {
+        let mut results: Vec<_> = servers.iter().map(|_| Err(StartError::Ended)).collect();
+        let mut starting = JoinSet::new();
+        for (position, (address, config)) in servers.into_iter().enumerate() {
+            let environment = environment.clone();
+            environment::spawn_in(&mut starting, async move {
+                (position, Self::start(&environment, &address, config).await)
+            });
+        }
+
+        while let Some(started) = starting.join_next().await {
+            if let Ok((position, result)) = started {
+                results[position] = result;
+            }
+        }
+        results
+    }
+
+    /// The server's id, such as `PRMR-…`.
+    pub fn id(&self) -> &str {
+        &self.id
+    }
+
+    /// Returns whether the server has been stopped or killed, or has panicked.
+    pub fn has_ended(&self) -> bool {
+        self.node.has_ended()
+    }
+
+    /// The message of the panic that has ended the server.
+    pub fn panic(&self) -> Option<String> {
+        self.node.panic()
+    }
+
+    /// Returns whether the server is suspended.
+    pub fn is_suspended(&self) -> bool {
+        self.node.is_suspended()
+    }
+
+    /// Starts the supervision of an agent, which works while it is the leader.
+    pub fn supervise(&self) {
+        if let Some(agent) = self.agent() {
+            self.node.spawn(supervision::run(agent));
+        }
+    }
+
+    fn agent(&self) -> Option<SupervisionHandle> {
+        match &*lock(&self.handle) {
+            Some(Handle::Agent(agent)) => Some(agent.supervision_handle()),
+            _ => None,
+        }
+    }
+
+    /// Suspends the server, as SIGSTOP does a process: it sends nothing, and requests wait.
+    pub fn suspend(&self) {
+        self.node.suspend();
+    }
+
+    /// Ends a suspension.
+    pub fn resume(&self) {
+        self.node.resume();
+    }
+
+    /// Shuts the server down, also a suspended one, as SIGTERM does; a member unregisters from the agency.
+    pub async fn stop(&self) {
+        self.shut_down(ShutdownMode::KeepRegistered).await;
+    }
+
+    async fn shut_down(&self, mode: ShutdownMode) {
+        self.node.resume();
+        let Some(handle) = lock(&self.handle).take() else { return self.node.ended().await };
+        let stopping = self.node.spawn(async move {
+            match handle {
+                Handle::Agent(agent) => agent.shutdown().await,
+                Handle::Member(member) => member.shutdown(mode).await,
+            }
+        });
+
+        // it may be killed meanwhile
+        let _ = stopping.await;
+        self.node.kill().await;
+    }
+
+    /// Ends the server at once, as SIGKILL does a process.
+    pub async fn kill(&self) {
+        self.node.kill().await;
+        drop(lock(&self.handle).take());
+    }
+
+    /// As [`Self::kill`], and its emulated disk loses what has not been synced, as after a crash of the machine.
+    pub async fn power_off(&self) {
+        self.kill().await;
+        if let Storage::Emulated(disk) = &self.storage {
+            disk.logs.lose_unsynced();
+        }
+    }
+
+    /// Waits until these agents have a leader, and writes `tree` below `/arango` unless the agency has contents.
+    pub async fn initialize_agency(agents: &[Self], tree: Option<&Json>) {
+        loop {
+            let mut elections = JoinSet::new();
+            for agent in agents.iter().filter_map(Self::agent) {
+                environment::spawn_in(
+                    &mut elections,
+                    async move { agent.wait_for_leadership().await },
+                );
+            }
+
+            let Some(Ok(Some(leadership))) = elections.join_next().await else { return };
+            match tree {
+                Some(tree) if initial_tree::write(&leadership, tree).await.is_none() => {}
+                _ => return,
+            }
+        }
+    }
+}
+
+/// Starts an agency of one agent with the initial tree.
+#[cfg(test)]
+pub(crate) async fn test_agency(
+    environment: &Environment,
+) -> (InProcessServer, agencysh_client::AsyncAgencyClient) {
+    let (id, address) = (agent::new_agent_id(), environment.reserve_address().unwrap());
+    let endpoint = address.endpoint().to_owned();
+    let config = AgentConfig::new(&id, &endpoint, vec![(id.clone(), endpoint.clone())]);
+    let agent = InProcessServer::start(environment, &address, ServerConfig::Agent(config.into()))
+        .await
+        .unwrap();
+    InProcessServer::initialize_agency(std::slice::from_ref(&agent), Some(&crate::initial_tree()))
+        .await;
+
+    let config = MemberConfig::new(crate::MemberRole::DbServer, "", vec![endpoint]);
+    (agent, member::connect(&config).await.unwrap())
+}

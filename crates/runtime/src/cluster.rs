@@ -1,0 +1,135 @@
+//! The clusters of a run, and the values with which scripts refer to their servers.
+
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+
+use serde_json::{Map as JsonMap, Value};
+
+use crate::prelude::*;
+use agencysh_cluster::{Cluster, ClusterError, Crash, Server};
+
+/// One server of a cluster in a script. It has arangosh's name for that, and always shows the current state.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Instance {
+    cluster: Cluster,
+    name: Arc<str>,
+}
+
+impl Instance {
+    /// Refers to a server of `cluster`.
+    pub fn new(cluster: &Cluster, server: &Server) -> Self {
+        Self { cluster: cluster.clone(), name: server.name.as_str().into() }
+    }
+
+    /// Name in the cluster.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The cluster it belongs to.
+    pub fn cluster(&self) -> &Cluster {
+        &self.cluster
+    }
+
+    /// Current properties and state.
+    ///
+    /// # Errors
+    /// `cluster.unknown_server` if it is no longer part of the cluster.
+    pub fn server(&self) -> Result<Server> {
+        Ok(self.cluster.find(&self.name)?)
+    }
+}
+
+impl From<ClusterError> for NativeError {
+    fn from(error: ClusterError) -> Self {
+        let converted = Self::arango(error.kind(), error.error_num(), with_causes(&error));
+        match error {
+            ClusterError::Stopped(stop) => stop.into(),
+            ClusterError::Agency(error) => error.into(),
+            ClusterError::Dump(error) => error.into(),
+            ClusterError::InvalidArgument(message) => Self::bad_parameter(message),
+            ClusterError::Request { server, .. } => converted.with_context("instance", server),
+            _ => converted,
+        }
+    }
+}
+
+/// Creates clusters for scripts, within the permissions of their run.
+pub trait ClusterLauncher: Send + Sync {
+    /// Creates a cluster; its servers are started on first use, with the environment variables that the run may read.
+    ///
+    /// # Errors
+    /// The options are invalid.
+    fn launch(&self, run: &Run, options: &JsonMap<String, Value>) -> Result<Cluster>;
+
+    /// Attaches to an existing cluster.
+    ///
+    /// # Errors
+    /// The source does not describe a cluster, or one whose servers or files the run may not access.
+    fn adopt(&self, run: &Run, source: &ClusterSource) -> Result<Cluster>;
+}
+
+/// Description of an existing cluster.
+#[derive(Debug, Clone, PartialEq)]
+pub enum ClusterSource {
+    /// A topology file.
+    File(PathBuf),
+    /// Content of such a file, or a snapshot.
+    Map(JsonMap<String, Value>),
+}
+
+/// The cluster that a run was started with, and those that its scripts have launched.
+#[derive(Default)]
+pub struct Clusters {
+    current: Option<Cluster>,
+    launcher: Option<Arc<dyn ClusterLauncher>>,
+    launched: Mutex<Vec<Cluster>>,
+}
+
+impl Clusters {
+    /// The clusters of a run whose scripts can launch more.
+    pub fn new(current: Option<Cluster>, launcher: Arc<dyn ClusterLauncher>) -> Self {
+        Self { current, launcher: Some(launcher), launched: Mutex::default() }
+    }
+
+    /// The cluster that the run was started with.
+    ///
+    /// # Errors
+    /// `cluster.not_ours`
+    pub fn current(&self) -> Result<&Cluster> {
+        self.current.as_ref().ok_or_else(|| {
+            let message =
+                "this run has no cluster: start it with --simulated, --embedded, --processes or --topology";
+            NativeError::arango("cluster.not_ours", 11, message)
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn launch(&self, run: &Run, options: &JsonMap<String, Value>) -> Result<Cluster> {
+        let cluster = self.launcher()?.launch(run, options)?;
+        lock(&self.launched).push(cluster.clone());
+        Ok(cluster)
+    }
+
+    #[doc(hidden)]
+    pub fn adopt(&self, run: &Run, source: &ClusterSource) -> Result<Cluster> {
+        self.launcher()?.adopt(run, source)
+    }
+
+    /// All clusters that end with the run.
+    pub fn started_clusters(&self) -> Vec<Cluster> {
+        self.current.iter().cloned().chain(lock(&self.launched).iter().cloned()).collect()
+    }
+
+    /// Crashed servers of all clusters that end with the run.
+    pub fn crashes(&self) -> Vec<Crash> {
+        self.started_clusters().iter().flat_map(Cluster::crashes).collect()
+    }
+
+    fn launcher(&self) -> Result<&Arc<dyn ClusterLauncher>> {
+        self.launcher.as_ref().ok_or_else(|| {
+            let message = "this host cannot launch clusters";
+            NativeError::arango("cluster.unsupported", 9, message)
+        })
+    }
+}

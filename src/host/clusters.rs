@@ -1,0 +1,196 @@
+//! Creates the clusters of a run, within its permissions.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use serde_json::{Map as JsonMap, Value};
+
+use crate::cluster::{
+    Attachment, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Role, Server,
+    program_from_environment,
+};
+use crate::connection::ConnectionOptions;
+use crate::deadline::Deadline;
+use crate::host::target::SharedTargetSettings;
+use crate::http::{Endpoint, TlsOptions};
+use crate::natives::agency::AgencyTarget;
+use crate::natives::arango::ArangoTarget;
+use crate::natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
+use crate::natives::{FinalSymlink, NativeContext, NativeContextBuilder, NativeResult, Permission};
+
+impl SharedTargetSettings {
+    /// Creates a cluster; its servers are started on first use.
+    pub(super) fn create_cluster(
+        &self,
+        mut options: LaunchOptions,
+        emulator: EmulatorSettings,
+        deadline: &Deadline,
+    ) -> Result<Cluster, ClusterError> {
+        if options.program.is_none() && program_from_environment().is_none() {
+            options.program.clone_from(&self.server_program);
+        }
+        Ok(Cluster::prepare(options, emulator, deadline.clone())?
+            .with_operation_timeout(self.operation_timeout))
+    }
+}
+
+impl ClusterLauncher for SharedTargetSettings {
+    fn launch(&self, run: &NativeContext, given: &JsonMap<String, Value>) -> NativeResult<Cluster> {
+        let mut options = LaunchOptions::from_map(given).map_err(ClusterError::from)?;
+        let has_backend = given.get("backend").is_some_and(|backend| !backend.is_null());
+        if !has_backend && run.deadline.environment().simulation().is_some() {
+            options.backend = BackendKind::Simulated;
+        }
+
+        restrict_launch(run, &mut options)?;
+        Ok(self.create_cluster(options, EmulatorSettings::default(), &run.deadline)?)
+    }
+
+    fn adopt(&self, run: &NativeContext, source: &ClusterSource) -> NativeResult<Cluster> {
+        let mut attachment = match source {
+            ClusterSource::Map(map) if map.contains_key("arangods") => {
+                let cluster = Cluster::from_snapshot(map, run.deadline.clone())?;
+                check_servers(run, &cluster.servers()?)?;
+                return Ok(cluster.with_operation_timeout(self.operation_timeout));
+            }
+            ClusterSource::Map(map) => Attachment::from_description(map)?,
+            ClusterSource::File(path) => {
+                run.require_real_time("the servers of a topology file")?;
+                Attachment::from_topology(path)?
+            }
+        };
+
+        check_servers(run, &attachment.servers)?;
+        for file in
+            [&mut attachment.jwt_secret_file, &mut attachment.tls.ca_file].into_iter().flatten()
+        {
+            *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
+        }
+        for log in attachment.servers.iter().filter_map(|server| server.log_file.as_ref()) {
+            run.permitted_path(log, FinalSymlink::Follow)?;
+        }
+        Ok(attachment.attach(run.deadline.clone())?.with_operation_timeout(self.operation_timeout))
+    }
+}
+
+/// Applies the restrictions of a run to options that a script has chosen, by `cluster::launch` or in a test file.
+pub(super) fn restrict_launch(
+    run: &NativeContext,
+    options: &mut LaunchOptions,
+) -> NativeResult<()> {
+    // without `..`: whoever adds an option has to decide whether it needs a permission
+    let LaunchOptions {
+        backend,
+        arangod,
+        program,
+        arguments,
+        jwt_secret_file,
+        root,
+        output_directory,
+        hidden_variables,
+        seed: _,
+        agents: _,
+        dbservers: _,
+        coordinators: _,
+        supervision: _,
+        supervision_grace_period: _,
+        supervision_ok_threshold: _,
+        supervision_frequency: _,
+        wait_for_sync: _,
+        tls: _,
+        name: _,
+        ports: _,
+        dump_agency_on_error: _,
+        dump_agency_on_shutdown: _,
+        cleanup: _,
+        on_crash: _,
+        memory: _,
+    } = options;
+
+    // the servers read and write these paths, and follow any link in them
+    let has_paths = jwt_secret_file.is_some() || root.is_some();
+    let has_command = arangod.is_some() || program.is_some() || !arguments.is_empty();
+    if backend.is_in_process() && !has_command && !has_paths {
+        return Ok(());
+    }
+    run.require(Permission::Processes)?;
+
+    let has_output = *output_directory != LaunchOptions::default().output_directory;
+    let paths = [jwt_secret_file.as_ref(), root.as_ref(), has_output.then_some(&*output_directory)];
+    for path in paths.into_iter().flatten() {
+        run.permitted_path(path, FinalSymlink::Follow)?;
+    }
+
+    let names = std::env::vars_os().map(|(name, _)| name);
+    *hidden_variables =
+        names.filter(|name| !run.can_read_variable(&name.to_string_lossy())).collect();
+    Ok(())
+}
+
+/// Fails with number 11 if the run may not connect to one of the servers.
+fn check_servers(run: &NativeContext, servers: &[Server]) -> NativeResult<()> {
+    let hosts = run.hosts()?;
+    for Server { url, .. } in servers {
+        let endpoint = Endpoint::parse(url).map_err(ClusterError::from)?;
+        if hosts.as_ref().is_some_and(|hosts| !hosts.contains_endpoint(&endpoint)) {
+            return Err(Permission::Network.denied(Some(url)));
+        }
+    }
+    Ok(())
+}
+
+/// The clusters of a run: the target and those that scripts launch.
+pub(super) fn clusters_of_run(
+    current: Option<Cluster>,
+    settings: &SharedTargetSettings,
+) -> Clusters {
+    let current = current.map(|cluster| cluster.restrict_hosts(settings.hosts.clone()));
+    Clusters::new(current, Arc::new(settings.clone()))
+}
+
+/// The clusters of a run whose target is the cluster of a topology file.
+pub(super) fn attached_clusters(
+    topology: &Path,
+    settings: &SharedTargetSettings,
+    deadline: &Deadline,
+) -> Clusters {
+    // without the file the agents can still be used, but not the cluster
+    let attached = Attachment::from_topology(topology)
+        .and_then(|attachment| attachment.attach(deadline.clone()))
+        .ok();
+    clusters_of_run(
+        attached.map(|cluster| cluster.with_operation_timeout(settings.operation_timeout)),
+        settings,
+    )
+}
+
+/// Registers a cluster as the target; it has the deadline of the run.
+pub(super) fn register(
+    context: NativeContextBuilder,
+    settings: SharedTargetSettings,
+    cluster: Cluster,
+) -> NativeContextBuilder {
+    let shared = settings.connection_settings();
+    let clusters = clusters_of_run(Some(cluster.clone()), &settings);
+    let first = {
+        let cluster = cluster.clone();
+        move |_: &_| Ok(settings.with_database(first_server(&cluster)?))
+    };
+    let tls = TlsOptions { insecure: true, ca_file: None };
+    let connector = Arc::new(move |_: &_| Ok(cluster.agency()?));
+    context
+        .extension(Arc::new(AgencyTarget::lazy(connector)))
+        .extension(Arc::new(ArangoTarget::lazy(Arc::new(first), shared, tls)))
+        .extension(Arc::new(clusters))
+}
+
+/// The first coordinator, or the first agent if there is none.
+fn first_server(cluster: &Cluster) -> Result<ConnectionOptions, ClusterError> {
+    let servers = cluster.servers()?;
+    let first = servers.iter().find(|server| server.role == Role::Coordinator).or(servers.first());
+    let endpoint = Endpoint::parse(first.map_or("", |server| &server.url))?;
+    Ok(ConnectionOptions {
+        auth: cluster.backend().access()?.auth,
+        ..ConnectionOptions::new(endpoint)
+    })
+}
