@@ -8,7 +8,8 @@
         agency_cluster.kill(agency_cluster.leader())
         assert agency_cluster.agency.get("Plan/Version") == 1
 
-The report of a failed test contains the path of an agency dump. Functions ``test_…`` in files ``test_*.rhai`` and ``*_test.rhai`` are tests as well.
+The report of a failed test contains the path of an agency dump, and for simulated servers the command that repeats it with the same seed.
+Functions ``test_…`` in files ``test_*.rhai`` and ``*_test.rhai`` are tests as well.
 The options ``--agencysh-…`` are in ``pytest --help``.
 """
 
@@ -142,7 +143,7 @@ def agency_cluster(_agencysh_cluster: TestCluster, request: pytest.FixtureReques
 def agency_shell(_agencysh_agency: TestAgency) -> Iterator[Shell]:
     """An agencysh.Shell whose scripts use the agency of the fixture ``agency``, without its path prefix.
 
-    Embedded servers are started for this test alone, as scripts may do anything with them.
+    Embedded and simulated servers are started for this test alone, as scripts may do anything with them.
     """
     with _agencysh_agency.shell() as shell:
         yield shell

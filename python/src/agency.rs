@@ -6,6 +6,8 @@ use std::time::{Duration, Instant};
 use agencysh::AgencyClient;
 use agencysh::agency::path::{absolute_path, segments};
 use agencysh::client::{Agent, ClientError, json_excerpt};
+use agencysh::deadline::Deadline;
+use agencysh::environment::Environment;
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::types::PyString;
@@ -64,7 +66,7 @@ impl Agency {
         let lease = self.clients.lease().ok_or_else(|| errors::closed(py, "agency"))?;
         let (client, deadline) = (&lease.client, lease.client.deadline().clone());
         if self.deadline.is_some() {
-            deadline.set_run_timeout(remaining(self.deadline));
+            deadline.set_run_timeout(remaining(self.clients.environment(), self.deadline));
         }
         let handle = deadline.clone();
         let result = run_interruptible(py, move || handle.interrupt(), || work(client));
@@ -248,10 +250,12 @@ impl Agency {
     #[pyo3(signature = (path, timeout=None))]
     fn watch(&self, py: Python<'_>, path: &str, timeout: Option<f64>) -> PyResult<Changes> {
         let timeout = parse_timeout(timeout)?;
-        let timeout = timeout.min(remaining(self.deadline).unwrap_or(MAX_TIMEOUT));
+        let timeout = timeout
+            .min(remaining(self.clients.environment(), self.deadline).unwrap_or(MAX_TIMEOUT));
         errors::check_owner(py, self.clients.owner())?;
         let lease = self.clients.lease().ok_or_else(|| errors::closed(py, "agency"))?;
-        let client = lease.client.with_deadline(Default::default());
+        let environment = lease.client.deadline().environment().clone();
+        let client = lease.client.with_deadline(Deadline::in_environment(environment));
         Changes::start(Arc::clone(&self.clients), client, self.path(path), timeout)
     }
 
@@ -389,7 +393,7 @@ impl Agency {
     ///
     ///     agency.within(10).wait_until("Current/Version", 3, timeout=None)
     fn within(&self, seconds: f64) -> PyResult<Self> {
-        let deadline = deadline_within(self.deadline, seconds)?;
+        let deadline = deadline_within(self.clients.environment(), self.deadline, seconds)?;
         let (clients, prefix) = (Arc::clone(&self.clients), self.prefix.clone());
         Ok(Self { clients, prefix, deadline })
     }
@@ -421,21 +425,22 @@ fn parse_timeout(timeout: Option<f64>) -> PyResult<Duration> {
     })
 }
 
-/// The earlier of a deadline and the time `seconds` from now.
+/// The earlier of a deadline and the time `seconds` from now, on the clock of the servers.
 ///
 /// # Errors
 /// `seconds` is not above 0.
 pub(crate) fn deadline_within(
+    environment: &Environment,
     deadline: Option<Instant>,
     seconds: f64,
 ) -> PyResult<Option<Instant>> {
-    let own = Instant::now().checked_add(tests::seconds("seconds", seconds)?);
+    let own = environment.now().checked_add(tests::seconds("seconds", seconds)?);
     Ok(own.into_iter().chain(deadline).min())
 }
 
 /// Time until a deadline.
-pub(crate) fn remaining(deadline: Option<Instant>) -> Option<Duration> {
-    deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()))
+pub(crate) fn remaining(environment: &Environment, deadline: Option<Instant>) -> Option<Duration> {
+    deadline.map(|deadline| deadline.saturating_duration_since(environment.now()))
 }
 
 fn agent_json(agent: &Agent) -> Value {

@@ -44,8 +44,14 @@ pub(crate) struct Changes {
     watcher: Mutex<Option<Arc<Watcher>>>,
 }
 
-/// Message of the watcher thread: a value, or the error that ended it.
-type Update = Result<Option<Value>, ClientError>;
+/// Message of the watcher thread.
+enum Update {
+    /// The thread continues when this is received.
+    Paused,
+    Value(Option<Value>),
+    /// The error that ended the thread.
+    Failed(ClientError),
+}
 
 enum Next {
     Value(Option<Value>),
@@ -119,15 +125,20 @@ impl Changes {
 
 /// Sends each change until the receiver is dropped.
 fn watch(client: &AgencyClient, path: &str, timeout: Duration, sender: &SyncSender<Update>) {
+    // a wait lets simulated time pass, so that it may only take place while the program waits for the next change
+    let is_simulated = client.deadline().environment().simulation().is_some();
+    let may_continue = || !is_simulated || sender.send(Update::Paused).is_ok();
+    if !may_continue() {
+        return;
+    }
+
     let result = client.watch(path, timeout, |value| {
-        Ok(match sender.send(Ok(value.cloned())) {
-            Ok(()) => ControlFlow::Continue(()),
-            Err(_) => ControlFlow::Break(()),
-        })
+        let continues = sender.send(Update::Value(value.cloned())).is_ok() && may_continue();
+        Ok(if continues { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
     });
     if let Err(error) = result {
         // fails after `close`
-        let _ = sender.send(Err(error));
+        let _ = sender.send(Update::Failed(error));
     }
 }
 
@@ -152,8 +163,9 @@ impl Changes {
             match updates.as_ref().map(|updates| updates.recv_timeout(interval)) {
                 // another thread may have closed it
                 Some(Err(RecvTimeoutError::Timeout)) if self.watcher().is_some() => None,
-                Some(Ok(Ok(value))) => Some(Next::Value(value)),
-                Some(Ok(Err(error))) => Some(Next::Failed(error)),
+                Some(Ok(Update::Paused)) => None,
+                Some(Ok(Update::Value(value))) => Some(Next::Value(value)),
+                Some(Ok(Update::Failed(error))) => Some(Next::Failed(error)),
                 Some(Err(_)) | None => Some(Next::Ended),
             }
         })?;

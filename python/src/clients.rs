@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use agencysh::deadline::Deadline;
+use agencysh::environment::Environment;
 use agencysh::owner::OwnerProcess;
 use agencysh::{AgencyClient, Cluster};
 
@@ -40,6 +41,11 @@ impl ClientPool {
     pub(crate) fn new(base: AgencyClient, servers: Option<Cluster>) -> Self {
         let (owner, servers) = (OwnerProcess::default(), Mutex::new(servers));
         Self { owner, base, servers, state: Mutex::default(), closed: AtomicBool::new(false) }
+    }
+
+    /// Clock and network of the clients.
+    pub(crate) fn environment(&self) -> &Environment {
+        self.base.deadline().environment()
     }
 
     fn take_servers(&self) -> Option<Cluster> {

@@ -6,10 +6,8 @@ use std::time::Instant;
 
 use agencysh::Cluster as Servers;
 use agencysh::Target;
-use agencysh::deadline::Deadline;
+use agencysh::cluster::{ClusterError, Fault};
 use agencysh::host::{Host, HostError};
-use agencysh::natives::NativeError;
-use agencysh::natives::cluster::InstanceStatus;
 use agencysh::owner::OwnerProcess;
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
@@ -22,7 +20,7 @@ use crate::cluster_options::launch_options;
 use crate::shell::Shell;
 use crate::signals::{check_signals, drop_detached, run_detached, run_interruptible};
 use crate::values::from_json;
-use crate::{errors, program};
+use crate::{errors, program, tests};
 
 #[doc = include_str!("../docs/cluster.txt")]
 #[pyclass(frozen, subclass, weakref, module = "agencysh")]
@@ -86,12 +84,12 @@ impl Cluster {
     fn run<T: Send + 'static>(
         &self,
         py: Python<'_>,
-        work: impl FnOnce(&Servers) -> Result<T, HostError> + Send + 'static,
+        work: impl FnOnce(&Servers) -> Result<T, ClusterError> + Send + 'static,
     ) -> PyResult<T> {
         let servers = self.servers(py)?;
         let deadline = servers.deadline().independent();
         deadline.set_wait_hook(Arc::new(check_signals));
-        deadline.set_run_timeout(remaining(self.deadline));
+        deadline.set_run_timeout(remaining(deadline.environment(), self.deadline));
         let handle = deadline.clone();
         let result = run_interruptible(
             py,
@@ -102,7 +100,7 @@ impl Cluster {
             },
         )?;
         let result = result.map_err(|stop| errors::of_native(py, stop.into()))?;
-        result.map_err(|error| errors::of_host(py, &error))
+        result.map_err(|error| errors::of_host(py, &HostError::from(error)))
     }
 }
 
@@ -130,7 +128,7 @@ impl Cluster {
         }
         let cluster = py.detach(|| host.build()?.cluster());
         let servers = cluster.map_err(|error| errors::of_host(py, &error))?;
-        let cluster = Self::of(servers.with_deadline(Deadline::default()), Owner::This);
+        let cluster = Self::of(servers, Owner::This);
         cluster.run(py, |servers| servers.agency().map(drop))?;
         Ok(cluster)
     }
@@ -143,26 +141,26 @@ impl Cluster {
     #[staticmethod]
     fn adopt(py: Python<'_>, topology: PathBuf) -> PyResult<Self> {
         let adopted = py.detach(|| Servers::adopt(topology));
-        Ok(Self::of(adopted.map_err(|error| errors::of_host(py, &error))?, Owner::Other))
+        Ok(Self::of(adopted.map_err(|error| errors::of_host(py, &error.into()))?, Owner::Other))
     }
 
-    /// ``"embedded"``, ``"processes"`` or ``"adopted"``.
+    /// ``"simulated"``, ``"embedded"``, ``"processes"`` or ``"attached"``.
     #[getter]
-    fn backend(&self, py: Python<'_>) -> PyResult<&'static str> {
-        Ok(self.servers(py)?.backend())
+    fn backend(&self, py: Python<'_>) -> PyResult<String> {
+        Ok(self.servers(py)?.backend().kind().to_string())
     }
 
-    /// The former name of ``backend``.
+    /// The seed of a simulated cluster, or None.
     #[getter]
-    fn world(&self, py: Python<'_>) -> PyResult<&'static str> {
-        self.backend(py)
+    fn seed(&self, py: Python<'_>) -> PyResult<Option<u64>> {
+        Ok(self.servers(py)?.seed())
     }
 
     /// Folder with data and logs (a Path), or None.
     #[getter]
     fn root<'py>(&self, py: Python<'py>) -> PyResult<Option<Bound<'py, PyAny>>> {
         let servers = self.servers(py)?;
-        let root = py.detach(move || servers.root());
+        let root = py.detach(move || servers.backend().root());
         root.map(|root| path(py, root)).transpose()
     }
 
@@ -175,7 +173,7 @@ impl Cluster {
         if self.clients.get().is_none() {
             let client = self.run(py, Servers::agency)?;
             // the deadlines of all operations are copies of this one, which checks for signals
-            let deadline = Deadline::default();
+            let deadline = client.deadline().independent();
             deadline.set_wait_hook(Arc::new(check_signals));
             let client = client.with_deadline(deadline);
             // objects of `within` are not closed with their shell, which has to stop the servers
@@ -193,7 +191,7 @@ impl Cluster {
     ///
     ///     [one["name"] for one in cluster.instances() if one["state"] == "running"]
     fn instances<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        let instances = self.run(py, Servers::instances)?;
+        let instances = self.run(py, Servers::servers)?;
         from_json(py, &instances.iter().map(instance_json).collect())
     }
 
@@ -202,18 +200,12 @@ impl Cluster {
     ///     cluster.kill(cluster.leader())
     fn leader(&self, py: Python<'_>) -> PyResult<String> {
         self.run(py, |servers| {
-            let id = servers
-                .agency()?
-                .leader()
-                .map_err(|error| HostError::from(NativeError::from(error)))?
-                .id;
-            let instances = servers.instances()?;
-            let is_leader = |one: &InstanceStatus| one.id.as_deref() == Some(id.as_str());
-            Ok(instances.into_iter().find(is_leader).map_or(id, |leader| leader.name))
+            let id = servers.agency()?.leader()?.id;
+            Ok(servers.find(&id).map_or(id, |leader| leader.name))
         })
     }
 
-    /// Kills a server like a crash. ``name`` is a name, id, URL or endpoint.
+    /// Kills a server like a crash. ``name`` is a name, short name, id, URL or endpoint.
     ///
     /// Errors: an `AgencyshError` of the kind ``cluster.unknown_server``, ``cluster.wrong_state``, or ``cluster.unsupported``::
     ///
@@ -224,8 +216,8 @@ impl Cluster {
 
     /// Suspends a server like SIGSTOP: it sends nothing, and requests wait. Errors: see `kill`::
     ///
-    ///     cluster.pause("agent1")
-    fn pause(&self, py: Python<'_>, name: String) -> PyResult<()> {
+    ///     cluster.suspend("agent1")
+    fn suspend(&self, py: Python<'_>, name: String) -> PyResult<()> {
         self.run(py, move |servers| servers.suspend(&name))
     }
 
@@ -270,7 +262,48 @@ impl Cluster {
         self.run(py, move |servers| servers.partition(&names))
     }
 
-    /// Removes the network partition. Errors: ``cluster.unsupported`` as for `partition`::
+    /// Drops all that ``sender`` sends to ``receiver``, until `heal`; the opposite direction works. Errors: see `partition`::
+    ///
+    ///     cluster.cut("agent1", "agent2")
+    fn cut(&self, py: Python<'_>, sender: String, receiver: String) -> PyResult<()> {
+        self.run(py, move |servers| servers.inject(Fault::Cut { from: sender, to: receiver }))
+    }
+
+    /// Delays every request and response of a server by ``seconds``, until `heal`. Errors: see `partition`::
+    ///
+    ///     cluster.delay("agent1", 0.05)
+    fn delay(&self, py: Python<'_>, name: String, seconds: f64) -> PyResult<()> {
+        let delay = tests::seconds("seconds", seconds)?;
+        self.run(py, move |servers| servers.inject(Fault::Delay { server: name, delay }))
+    }
+
+    /// Lets a server execute requests and then, with this probability, close the connection without a response, until `heal`.
+    /// Errors: see `partition`::
+    ///
+    ///     cluster.lose_responses("agent1", 0.1)
+    #[pyo3(signature = (name, probability=1.0))]
+    fn lose_responses(&self, py: Python<'_>, name: String, probability: f64) -> PyResult<()> {
+        self.run(py, move |servers| {
+            servers.inject(Fault::LoseResponses { server: name, probability })
+        })
+    }
+
+    /// Kills a server like a crash of its machine: it loses what it has not synced. Errors: see `kill` and `partition`::
+    ///
+    ///     cluster.power_off("agent1")
+    fn power_off(&self, py: Python<'_>, name: String) -> PyResult<()> {
+        self.run(py, move |servers| servers.power_off(&name))
+    }
+
+    /// Waits for ``seconds`` on the clock of the cluster. A simulated one stands still during ``time.sleep``::
+    ///
+    ///     cluster.sleep(0.1)
+    fn sleep(&self, py: Python<'_>, seconds: f64) -> PyResult<()> {
+        let duration = tests::seconds("seconds", seconds)?;
+        self.run(py, move |servers| Ok(servers.deadline().sleep(duration)?))
+    }
+
+    /// Ends all faults of the network. Errors: ``cluster.unsupported`` as for `partition`::
     ///
     ///     cluster.heal()
     fn heal(&self, py: Python<'_>) -> PyResult<()> {
@@ -281,7 +314,7 @@ impl Cluster {
     ///
     ///     assert cluster.add_dbserver() == "dbserver2"
     fn add_dbserver(&self, py: Python<'_>) -> PyResult<String> {
-        self.run(py, Servers::add_dbserver)
+        self.run(py, |servers| Ok(servers.add_dbserver()?.name))
     }
 
     /// Dumps the state of all agents into a zip archive in ``folder`` and returns its path.
@@ -324,8 +357,9 @@ impl Cluster {
     ///
     ///     cluster.within(10).agency.wait_until("Current/Version", 3)
     fn within(&self, py: Python<'_>, seconds: f64) -> PyResult<Self> {
-        let deadline = deadline_within(self.deadline, seconds)?;
-        let mut same = Self::of(self.servers(py)?, Owner::Other);
+        let servers = self.servers(py)?;
+        let deadline = deadline_within(servers.deadline().environment(), self.deadline, seconds)?;
+        let mut same = Self::of(servers, Owner::Other);
         same.deadline = deadline;
         Ok(same)
     }

@@ -1,10 +1,9 @@
 //! Servers and crashes as JSON.
 
-use agencysh::host::Crash;
-use agencysh::natives::cluster::{InstanceExit, InstanceStatus};
+use agencysh::cluster::{Crash, Exit, Server};
 use serde_json::{Value, json};
 
-pub(crate) fn instance_json(instance: &InstanceStatus) -> Value {
+pub(crate) fn instance_json(instance: &Server) -> Value {
     json!({
         "name": instance.name,
         "role": instance.role,
@@ -12,8 +11,8 @@ pub(crate) fn instance_json(instance: &InstanceStatus) -> Value {
         "pid": instance.pid,
         "url": instance.url,
         "endpoint": instance.endpoint,
-        "state": instance.state.name(),
-        "exit": instance.exit.map(|InstanceExit { code, signal }| json!({"code": code, "signal": signal})),
+        "state": instance.state,
+        "exit": instance.exit.map(|Exit { code, signal }| json!({"code": code, "signal": signal})),
         "data_dir": instance.data_dir,
         "log_file": instance.log_file,
         "arguments": instance.arguments,
@@ -22,11 +21,11 @@ pub(crate) fn instance_json(instance: &InstanceStatus) -> Value {
 
 pub(crate) fn crash_json(crash: &Crash) -> Value {
     json!({
-        "instance": crash.instance,
+        "instance": crash.server,
         "pid": crash.pid,
         "code": crash.exit.code,
         "signal": crash.exit.signal,
-        "end": crash.end,
+        "end": crash.exit.to_string(),
         "log": crash.log,
         "files": crash.files,
     })

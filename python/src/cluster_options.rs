@@ -37,8 +37,6 @@ pub(crate) fn launch_options(
             }
         }
     };
-    // `world` is the former name of `backend`
-    let backend = options.remove("world").unwrap_or_else(|| backend.into());
     let known = json!({
         "agents": agents, "dbservers": dbservers, "coordinators": coordinators,
         "backend": backend, "arangod": arangod,

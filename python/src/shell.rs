@@ -433,7 +433,9 @@ impl Shell {
 /// Client for a Python function that a script calls. While a script runs, [`Host::agency`] cannot start the servers, but their cluster can.
 fn agency_during_run(host: &Host) -> Result<AgencyClient, HostError> {
     match host.agency() {
-        Err(HostError::Busy) => host.cluster().map_err(|_| HostError::Busy)?.agency(),
+        Err(HostError::Busy) => {
+            host.cluster().map_err(|_| HostError::Busy)?.agency().map_err(HostError::from)
+        }
         result => result,
     }
 }

@@ -32,6 +32,13 @@ def agency(shell: agencysh.Shell, request: pytest.FixtureRequest) -> agencysh.Ag
 
 
 @pytest.fixture
+def simulated() -> Iterator[agencysh.Cluster]:
+    """Three simulated agents."""
+    with agencysh.Cluster(backend="simulated", seed=1) as cluster:
+        yield cluster
+
+
+@pytest.fixture
 def with_enough_time() -> Callable[[float, Callable[[float], object]], None]:
     """Runs a check of a time limit that is meant to expire, but only after some work; doubles the limit up to 8 s if it fails."""
 

@@ -143,13 +143,9 @@ def test_watch_yields_each_change(agency: agencysh.Agency) -> None:
     assert list(changes) == []
 
 
-def test_watch_ends_after_its_timeout(agency: agencysh.Agency, with_enough_time: Any) -> None:
-    agency.set("x", 1)
-
-    def check(seconds: float) -> None:
-        assert [change.value for change in agency.watch("x", timeout=seconds)] == [1]
-
-    with_enough_time(1, check)
+def test_watch_ends_after_its_timeout(simulated: agencysh.Cluster) -> None:
+    simulated.agency.set("x", 1)
+    assert [change.value for change in simulated.agency.watch("x", timeout=60)] == [1]
 
 
 def test_closing_the_shell_ends_a_watch() -> None:
@@ -175,14 +171,13 @@ def test_wait_until_sees_changes_of_other_clients(agency: agencysh.Agency) -> No
     assert agency.wait_until("y", None, timeout=None) is None
 
 
-def test_wait_until_fails_after_its_timeout(agency: agencysh.Agency, with_enough_time: Any) -> None:
-    def check(seconds: float) -> None:
-        with pytest.raises(TimeoutError) as raised:
-            agency.wait_until("x", 1, timeout=seconds)
-        assert isinstance(raised.value, agencysh.DeadlineExceeded)
-        assert raised.value.kind == "agency.wait_timeout"
+def test_wait_until_fails_after_its_timeout(simulated: agencysh.Cluster) -> None:
+    agency = simulated.agency
+    with pytest.raises(TimeoutError) as raised:
+        agency.wait_until("x", 1, timeout=60)
+    assert isinstance(raised.value, agencysh.DeadlineExceeded)
+    assert raised.value.kind == "agency.wait_timeout"
 
-    with_enough_time(1, check)
     with pytest.raises(ValueError):
         agency.wait_until("x", 1, timeout=-1)
 

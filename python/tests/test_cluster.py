@@ -16,7 +16,7 @@ def states(cluster: agencysh.Cluster) -> dict[str, str]:
 
 def test_a_cluster_survives_its_leader() -> None:
     with agencysh.Cluster() as cluster:
-        assert cluster.backend == cluster.world == "embedded"
+        assert (cluster.backend, cluster.seed) == ("embedded", None)
         assert cluster.root is None
         cluster.agency.set("x", 1)
         leader = cluster.leader()
@@ -33,7 +33,7 @@ def test_a_cluster_survives_its_leader() -> None:
 def test_servers_are_suspended_and_resumed() -> None:
     with agencysh.Cluster(agents=1, dbservers=1, coordinators=1) as cluster:
         assert list(states(cluster)) == ["agent1", "dbserver1", "coordinator1"]
-        cluster.pause("dbserver1")
+        cluster.suspend("dbserver1")
         assert states(cluster)["dbserver1"] == "suspended"
         cluster.resume("dbserver1")
         assert states(cluster)["dbserver1"] == "running"
@@ -42,10 +42,11 @@ def test_servers_are_suspended_and_resumed() -> None:
 
 
 def test_a_partitioned_leader_is_replaced() -> None:
-    with agencysh.Cluster() as cluster:
+    with agencysh.Cluster(backend="simulated", seed=1) as cluster:
         cluster.agency.set("x", 1)
         leader = cluster.leader()
         cluster.partition([[leader]])
+        cluster.sleep(10)
         cluster.agency.set("x", 2)
         assert cluster.leader() != leader
         cluster.heal()
@@ -73,7 +74,7 @@ def test_invalid_operations_are_errors() -> None:
     [
         ({"agents": 2}, "usage.agency_size"),
         ({"agent": 3}, "usage.options"),
-        ({"world": "moon"}, "usage.options"),
+        ({"backend": "moon"}, "usage.options"),
         ({"tls": True}, "cluster.unsupported"),
     ],
     ids=repr,
@@ -96,7 +97,7 @@ def test_shells_share_a_cluster() -> None:
 
 
 def test_a_shell_keeps_its_cluster() -> None:
-    with agencysh.Shell(launch={"world": "embedded", "agents": 3}) as shell:
+    with agencysh.Shell(launch={"backend": "embedded", "agents": 3}) as shell:
         cluster = shell.cluster
         assert shell.cluster is cluster
         shell.agency.set("x", 1)
@@ -144,7 +145,7 @@ def test_processes_are_servers_of_this_installation(tmp_path: Path) -> None:
         pid = agent["pid"]
         os.kill(pid, 0)
         cluster.agency.set("x", 1)
-        cluster.pause("agent1")
+        cluster.suspend("agent1")
         assert states(cluster) == {"agent1": "suspended"}
         cluster.resume("agent1")
         cluster.kill("agent1")

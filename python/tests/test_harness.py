@@ -165,16 +165,14 @@ def test_messages_name_settings_instead_of_options() -> None:
             assert " --" not in str(raised.value)
 
 
-def test_timeouts_of_waits_have_the_last_and_the_expected_value(agency: agencysh.Agency, with_enough_time: Any) -> None:
+def test_timeouts_of_waits_have_the_last_and_the_expected_value(simulated: agencysh.Cluster) -> None:
+    agency = simulated.agency
     agency.set("state", "running")
 
-    def check(seconds: float) -> None:
-        with pytest.raises(agencysh.DeadlineExceeded, match='is "running", expected "done"'):
-            agency.wait_until("state", "done", timeout=seconds)
-        with pytest.raises(agencysh.DeadlineExceeded, match="is absent, expected 7"):
-            agency.wait_until("missing", 7, timeout=seconds)
-
-    with_enough_time(0.1, check)
+    with pytest.raises(agencysh.DeadlineExceeded, match='is "running", expected "done"'):
+        agency.wait_until("state", "done", timeout=10)
+    with pytest.raises(agencysh.DeadlineExceeded, match="is absent, expected 7"):
+        agency.wait_until("missing", 7, timeout=10)
 
 
 def test_a_shell_can_be_subclassed_with_other_arguments() -> None:
@@ -366,14 +364,10 @@ def test_the_interpreter_exits_while_a_daemon_thread_calls_functions(python: Any
         )
 
 
-def test_a_wait_that_reaches_a_deadline_has_the_last_and_the_expected_value(agency: agencysh.Agency, with_enough_time: Any) -> None:
-    agency.set("x", 1)
-
-    def check(seconds: float) -> None:
-        with pytest.raises(agencysh.DeadlineExceeded, match="x' is 1, expected 2"):
-            agency.within(seconds).wait_until("x", 2)
-
-    with_enough_time(2, check)
+def test_a_wait_that_reaches_a_deadline_has_the_last_and_the_expected_value(simulated: agencysh.Cluster) -> None:
+    simulated.agency.set("x", 1)
+    with pytest.raises(agencysh.DeadlineExceeded, match="x' is 1, expected 2"):
+        simulated.agency.within(20).wait_until("x", 2)
 
 
 def test_scripts_do_not_read_stdin_by_default() -> None:

@@ -52,6 +52,11 @@ WAITS = {
             shell.eval("fn wait() { own::soon(); time::sleep(60) }")
             measured(lambda: shell.call("wait"))
     """,
+    "simulation": """
+        with agencysh.Cluster(backend="simulated") as cluster:
+            measured(lambda: soon() or cluster.sleep(1_000_000))
+            cluster.agency.set("x", 1)
+    """,
     "watch": """
         with agencysh.Shell(embedded=1) as shell:
             with shell.agency.watch("x") as changes:
@@ -68,7 +73,7 @@ WAITS = {
         with agencysh.Cluster(agents=1) as cluster:
             agency = cluster.agency
             agency.set("x", 1)
-            cluster.pause("agent1")
+            cluster.suspend("agent1")
             measured(lambda: soon() or agency.get("x"))
             cluster.resume("agent1")
             assert agency.get("x") == 1

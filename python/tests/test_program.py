@@ -63,14 +63,14 @@ def test_the_program_runs_cluster_up(tmp_path: Path) -> None:
             # printed when the servers are ready
             assert process.stdout.readline()
             with agencysh.Cluster.adopt(topology) as cluster:
-                assert cluster.backend == "adopted"
+                assert cluster.backend == "attached"
                 cluster.agency.set("x", 1)
                 cluster.kill("agent1")
                 cluster.restart("agent1")
                 assert cluster.agency.get("x") == 1
             with agencysh.Shell(topology=topology) as shell:
                 assert shell.agency.get("x") == 1
-                assert shell.cluster.backend == "adopted"
+                assert shell.cluster.backend == "attached"
         finally:
             process.send_signal(signal.SIGINT)
         assert process.wait(timeout=60) in (0, 130)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from typing import Any
 
 import pytest
 
@@ -26,13 +25,9 @@ def test_within_limits_waits(agency: agencysh.Agency) -> None:
     assert agency.get("x") == 1 == agency.within(60).get("x")
 
 
-def test_within_limits_watches(agency: agencysh.Agency, with_enough_time: Any) -> None:
-    agency.set("x", 1)
-
-    def check(seconds: float) -> None:
-        assert [change.value for change in agency.within(seconds).watch("x")] == [1]
-
-    with_enough_time(0.3, check)
+def test_within_limits_watches(simulated: agencysh.Cluster) -> None:
+    simulated.agency.set("x", 1)
+    assert [change.value for change in simulated.agency.within(60).watch("x")] == [1]
 
 
 def test_within_does_not_shut_down_the_cluster() -> None:

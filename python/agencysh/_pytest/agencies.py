@@ -28,6 +28,7 @@ class TestAgency:
         self._session = session
         self._servers = servers
         self.agency = agency
+        self.seed = servers.seed
 
     def shell(self) -> Shell:
         """A shell whose scripts use the same agency."""
@@ -43,7 +44,7 @@ def provide_agency(item: pytest.Item, fixtures: list[str], cluster: Optional[Sta
     """Provides the agency of a test.
 
     That of its ``cluster``, if it has one; new servers, if the test requests them or runs scripts on embedded servers, as scripts may do anything
-    with these; otherwise a path prefix of its own in the shared agency.
+    with these; otherwise a path prefix of its own in the shared agency, or in a new simulated one.
     """
     session = of(item.config)
     with contextlib.ExitStack() as stack:
@@ -51,11 +52,16 @@ def provide_agency(item: pytest.Item, fixtures: list[str], cluster: Optional[Sta
             servers: Servers = cluster
             agency = limited(session, servers.agency)
         elif session.target.is_own and (
-            wants_fresh(item) or session.is_forked or ("agency_shell" in fixtures and session.target.kind == "embedded")
+            wants_fresh(item) or session.is_forked or ("agency_shell" in fixtures and session.target.kind in ("embedded", "simulated"))
         ):
             servers = StartedServers.start(session.target, dumps.folder_of(item.config, item.nodeid))
             stack.callback(servers.close)
             agency = limited(session, servers.agency)
+        elif session.target.kind == "simulated":
+            # a seed repeats a test only if no other test has used its servers
+            servers = StartedServers.start(session.target, dumps.folder_of(item.config, item.nodeid))
+            stack.callback(servers.close)
+            agency = limited(session, servers.agency.prefix(f"{TESTS}/{dumps.name_of(item.nodeid)}"))
         else:
             servers = session.shared()
             # unique, as several sessions may share running servers, and several workers may run the same test

@@ -45,15 +45,11 @@ def options_of(item: pytest.Item) -> dict[str, Any]:
     """Returns the options of a test's cluster: those of the command line, overridden by the markers."""
     marked: dict[str, Any] = {}
     for mark in reversed(list(item.iter_markers(MARKER))):
-        options = dict(mark.kwargs)
-        if "world" in options:
-            # the former name of `backend`
-            options["backend"] = options.pop("world")
-        marked.update(options)
+        marked.update(mark.kwargs)
     common = of(item.config).target.launch()
     if marked.get("backend", common["backend"]) != common["backend"]:
         common = {}
-    return {**common, **marked}
+    return of(item.config).target.seeded({**common, **marked})
 
 
 @contextlib.contextmanager
@@ -86,7 +82,7 @@ def start_cluster(request: pytest.FixtureRequest, options: dict[str, Any]) -> It
     if options.get("backend", common["backend"]) != common["backend"]:
         common = {}
     folder = dumps.folder_of(request.config, request.node.nodeid or "session")
-    started = StartedServers(Cluster(**processes({**common, **options}, folder)))
+    started = StartedServers(Cluster(**processes(of(request.config).target.seeded({**common, **options}), folder)))
     with contextlib.closing(started), dumps.registered(request.node, started, request.fixturename):
         try:
             yield started.cluster

@@ -6,6 +6,7 @@ import contextlib
 import hashlib
 import os
 import re
+import shlex
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Optional, TypeVar
@@ -83,11 +84,27 @@ def _sources_of(item: pytest.Item) -> list[Any]:
     return [source for fixture, source in sources if fixture is None or fixture in fixtures]
 
 
+def attach_seed(node: pytest.Item | pytest.File, report: pytest.TestReport, seed: int) -> None:
+    """Adds the command that repeats a test or a file to a report."""
+    from .session import of
+
+    # node ids are relative to the root directory, arguments to the working directory
+    path = os.path.relpath(node.path, node.config.invocation_params.dir)
+    tests = "::".join([path, *node.nodeid.split("::")[1:]])
+    backend = ["--agencysh-simulated"] if of(node.config).target.kind == "simulated" else []
+    command = shlex.join(["pytest", tests, *backend, "--agencysh-seed", str(seed)])
+    report.sections.append(("agencysh simulation", f"to repeat with the same seed: {command}"))
+
+
 def attach_to(item: pytest.Item, report: pytest.TestReport) -> None:
     """Takes a dump for a failed test and adds its path to the report."""
     sources = _sources_of(item)
     if not sources or dict(item.user_properties).get(PROPERTY) is not None:
         return
+
+    if sources[-1].seed is not None:
+        attach_seed(item, report, sources[-1].seed)
+
     try:
         archive = sources[-1].dump(folder_of(item.config, item.nodeid), item.nodeid)
     except Exception as error:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Callable, NamedTuple, Optional
 
@@ -32,6 +32,8 @@ _OPTIONS = [
     Option("endpoint", "URL", "endpoint of a running agent; repeatable", "AGENCYSH_ENDPOINT", True),
     Option("topology", "FILE", "topology file of a running cluster", "AGENCYSH_TOPOLOGY"),
     Option("embedded", "N", "number of agents in the test process, must be odd (default: 3)"),
+    Option("simulated", None, "run agents and the clusters of agency_cluster in simulated time"),
+    Option("seed", "N", "seed of simulated clusters (default: a random one)", "AGENCYSH_SEED"),
     Option("processes", None, "start agents and the clusters of agency_cluster as processes"),
     Option("arangod", "PROGRAM", "program to start with --agencysh-processes, such as a real arangod"),
     Option("jwt-secret-file", "FILE", "file with the JWT secret of the agents", "AGENCYSH_JWT_SECRET_FILE"),
@@ -46,7 +48,7 @@ _OPTIONS = [
 _BY_NAME = {option.name: option for option in _OPTIONS}
 
 # Mutually exclusive options that select the agency.
-_KINDS = ("endpoint", "topology", "embedded", "processes")
+_KINDS = ("endpoint", "topology", "embedded", "simulated", "processes")
 
 
 def add_to(parser: pytest.Parser) -> None:
@@ -71,7 +73,7 @@ def add_to(parser: pytest.Parser) -> None:
 class Target:
     """The agency of the tests."""
 
-    #: ``embedded``, ``processes``, ``endpoint`` or ``topology``
+    #: ``embedded``, ``simulated``, ``processes``, ``endpoint`` or ``topology``
     kind: str = "embedded"
     #: whether an option selects it
     is_explicit: bool = False
@@ -79,15 +81,23 @@ class Target:
     endpoints: tuple[str, ...] = ()
     topology: Optional[Path] = None
     arangod: Optional[Path] = None
+    seed: Optional[int] = None
     access: dict[str, Any] = field(default_factory=dict)
 
     @property
     def is_own(self) -> bool:
         """Whether its servers are started for the tests."""
-        return self.kind in ("embedded", "processes")
+        return self.kind in ("embedded", "simulated", "processes")
+
+    @property
+    def simulates_scripts(self) -> bool:
+        """Whether tests in scripts run on simulated servers, unless their file declares others."""
+        return self.kind == "simulated" or not self.is_explicit
 
     def launch(self) -> dict[str, Any]:
         """Returns the options of `agencysh.Cluster` for all started servers."""
+        if self.kind == "simulated":
+            return self.seeded({"backend": "simulated"})
         if self.kind != "processes":
             return {"backend": "embedded"}
         options: dict[str, Any] = {"backend": "processes"}
@@ -96,6 +106,12 @@ class Target:
         if "jwt_secret_file" in self.access:
             options["jwt_secret_file"] = self.access["jwt_secret_file"]
         return options
+
+    def seeded(self, launch: dict[str, Any]) -> dict[str, Any]:
+        """Adds the seed to the options of a simulated cluster without one."""
+        if launch.get("backend") != "simulated" or self.seed is None:
+            return launch
+        return {"seed": self.seed, **launch}
 
     def shell(self) -> dict[str, Any]:
         """Returns the settings of `agencysh.Shell` for running servers."""
@@ -169,6 +185,19 @@ class PluginOptions:
 
         Errors: `pytest.UsageError` for contradictory options and invalid values.
         """
+        return replace(self._target(), seed=self._seed())
+
+    def _seed(self) -> Optional[int]:
+        found = self._first("seed")
+        if found is None:
+            return None
+        source, option = found
+        text = str(source.value(option))
+        if not text.isdecimal():
+            raise pytest.UsageError(f"{source.name(option)}: expected a whole number, not '{text}'")
+        return int(text)
+
+    def _target(self) -> Target:
         source, kind = self._chosen()
         arangod = self._arangod(source, kind)
         access = self._access()
@@ -184,6 +213,8 @@ class PluginOptions:
             return Target("topology", True, topology=_file(source, option), access=access)
         if kind == "embedded":
             return Target("embedded", True, _agents(source.name(option), value), access=access)
+        if kind == "simulated":
+            return Target("simulated", True, access=access)
         return Target("processes", True, arangod=arangod, access=access)
 
     def target_variable(self) -> Optional[str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import random
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -39,6 +40,9 @@ class ScriptFile(pytest.File):
     """A Rhai script with tests."""
 
     _run: Optional[FileRun] = None
+
+    #: seed of the last run, unless the options select servers that are not simulated
+    seed: Optional[int] = None
 
     def collect(self) -> Iterator[pytest.Item]:
         """Returns the tests of the file without running it."""
@@ -76,8 +80,10 @@ class ScriptFile(pytest.File):
             if self._run is None:
                 from agencysh import Shell
 
-                folder = dumps.folder_of(self.config, self.nodeid)
-                self._run = FileRun(self.path, Shell(permissions="all", **session.target.script_shell()), session.deadline, folder)
+                if session.target.simulates_scripts:
+                    self.seed = _random_seed() if session.target.seed is None else session.target.seed
+                shell = Shell(permissions="all", seed=self.seed, **session.target.script_shell())
+                self._run = FileRun(self.path, shell, session.deadline, dumps.folder_of(self.config, self.nodeid))
             try:
                 result = self._run.result(test)
             except LookupError:
@@ -162,14 +168,22 @@ _ARCHIVES = pytest.StashKey["list[Path]"]()
 
 
 def complete(item: ScriptTest, report: pytest.TestReport) -> None:
-    """Adds dumps and the location of a skipped test to a report."""
+    """Adds seed, dumps and the location of a skipped test to a report."""
     if report.when != "call":
         return
     if report.skipped and isinstance(report.longrepr, tuple):
         report.longrepr = (str(item.path), item.line, report.longrepr[2])
     if report.failed:
+        if item.parent.seed is not None:
+            # the whole file, as its tests share the servers
+            dumps.attach_seed(item.parent, report, item.parent.seed)
         for archive in item.stash.get(_ARCHIVES, []):
             dumps.attach(item, report, archive.absolute())
+
+
+def _random_seed() -> int:
+    """Returns a seed that is short enough to be typed; other plugins may have seeded the module ``random``."""
+    return random.SystemRandom().randrange(1_000_000)
 
 
 def _tags_of(path: Path) -> list[str]:

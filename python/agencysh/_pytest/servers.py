@@ -15,6 +15,9 @@ if TYPE_CHECKING:
 class Servers:
     """Servers with an agency for tests."""
 
+    #: the seed, if they are simulated
+    seed: Optional[int] = None
+
     @property
     def agency(self) -> Agency:
         """The agency without a path prefix."""
@@ -42,6 +45,7 @@ class StartedServers(Servers):
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
+        self.seed = cluster.seed
         self._initial = self._state()
 
     @classmethod

@@ -81,7 +81,7 @@ def test_agency_and_shell_use_the_cluster_of_the_test(suite):
         ("agency_cluster(agnts=1)", "unknown option 'agnts': did you mean 'agents'?"),
         ("agency_cluster(agents=2)", "the number of agents must be odd"),
         ("agency_cluster(tls=True)", "servers inside this process do not support 'tls'"),
-        ("agency_cluster(world='moon')", "invalid cluster options"),
+        ("agency_cluster(backend='moon')", "invalid cluster options"),
         ("agency_cluster(agents='many')", "agents"),
         ("agency_cluster(3)", "takes options by name, such as agents=1, not 3"),
         ("agency(frsh=True)", "takes fresh=True or fresh=False, not frsh"),
@@ -152,11 +152,11 @@ def test_servers_can_be_killed_suspended_and_partitioned(suite):
             agency = agency_cluster.agency
             agency.set("x", 1)
 
-            paused = next(one["name"] for one in agency_cluster.instances() if one["name"] != agency_cluster.leader())
-            agency_cluster.pause(paused)
+            follower = next(one["name"] for one in agency_cluster.instances() if one["name"] != agency_cluster.leader())
+            agency_cluster.suspend(follower)
             agency.increment("x")
-            assert {one["name"]: one["state"] for one in agency_cluster.instances()}[paused] == "suspended"
-            agency_cluster.resume(paused)
+            assert {one["name"]: one["state"] for one in agency_cluster.instances()}[follower] == "suspended"
+            agency_cluster.resume(follower)
 
             isolated = agency_cluster.leader()
             agency_cluster.partition([[isolated]])

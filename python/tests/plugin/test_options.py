@@ -92,6 +92,8 @@ def test_secrets_authenticate_requests(suite, tmp_path_factory):
     ("options", "message"),
     [
         (["--agencysh-embedded=2"], "--agencysh-embedded: '2' is not an odd number"),
+        (["--agencysh-seed=x"], "--agencysh-seed: expected a whole number, not 'x'"),
+        (["--agencysh-embedded=1", "--agencysh-simulated"], "--agencysh-embedded cannot be used with --agencysh-simulated"),
         (["--agencysh-embedded=x"], "--agencysh-embedded: 'x' is not an odd number"),
         (
             ["--agencysh-embedded=1", "--agencysh-endpoint=http://h:1"],

@@ -274,7 +274,7 @@ def test_ctrl_c_interrupts_a_script(suite):
     import sys
     import time
 
-    suite.script('fn test_a() { fs::write("ran", "x"); time::sleep(60); }\nfn test_b() {}')
+    suite.script('fn test_a() { fs::write("ran", "x"); loop { time::sleep(0.01); } }\nfn test_b() {}')
     command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider"]
     process = subprocess.Popen(command, cwd=suite.path, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     try:

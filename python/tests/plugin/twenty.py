@@ -109,7 +109,7 @@ def test_a_new_cluster_has_all_servers(agency_cluster):
 
 def test_a_suspended_follower_catches_up(agency_cluster):
     follower = next(one["name"] for one in agency_cluster.instances() if one["name"] != agency_cluster.leader())
-    agency_cluster.pause(follower)
+    agency_cluster.suspend(follower)
     agency_cluster.agency.set("x", 1)
     agency_cluster.resume(follower)
     assert agency_cluster.agency.get("x") == 1
