@@ -17,14 +17,14 @@ fn pid(number: u32) -> Pid {
 fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
     let folder = Folder::new();
     let script = "
-        fn test_a() { sleep(60000); }
+        fn test_a() { loop {} }
         fn tear_down(name) { print(\"torn down\"); }
         fn tear_down_all() { print(\"all torn down\"); }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     let reports = ["--no-dump", "--legacy-reports", "r", "--report", "tap=t.tap"];
     let result = with_enough_time(
-        4.0,
+        1.0,
         |limit| test(&folder, &[&["--deadline", limit][..], &reports[..]].concat()),
         |result| result.stdout.contains("before the end of test_a"),
     );

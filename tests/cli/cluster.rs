@@ -168,12 +168,12 @@ fn writes_survive_the_kill_of_all_agents() {
 }
 
 #[test]
-fn a_leader_can_be_paused_and_resumed() {
+fn a_leader_can_be_suspended_and_resumed() {
     let cluster = RunningCluster::start(&[]);
     cluster.eval("agency::current().set(\"x\", 1); ()");
     let leader = cluster.eval("agency::current().leader()");
     let leader = leader.trim();
-    assert_eq!(cluster.control(&["pause", leader]).code, Some(0));
+    assert_eq!(cluster.control(&["suspend", leader]).code, Some(0));
     // during a long election, repeated attempts at the suspended agent could use up the timeout below
     let mut others = cluster.agents();
     others.retain(|agent| agent["id"] != leader);
@@ -188,9 +188,9 @@ fn a_leader_can_be_paused_and_resumed() {
     cluster.eval_with(&timeout, "agency::current().increment(\"x\"); ()");
     let has_changed = format!("print(agency::current().leader() != \"{leader}\")");
     assert_eq!(cluster.eval_with(&timeout, &has_changed), "true\n");
-    let rejected = cluster.control(&["pause", leader]);
+    let rejected = cluster.control(&["suspend", leader]);
     assert_eq!(rejected.code, Some(1));
-    assert!(rejected.stderr.contains("it is paused"), "{}", rejected.stderr);
+    assert!(rejected.stderr.contains("it is suspended"), "{}", rejected.stderr);
     assert_eq!(cluster.control(&["resume", leader]).code, Some(0));
     wait_until("all agents with a leader", || {
         cluster.eval("print(agency::current().health().healthy)") == "true\n"
@@ -251,7 +251,7 @@ fn an_agent_stopped_by_sigterm_has_not_crashed() {
     let cluster = RunningCluster::start(&[]);
     assert_eq!(request(&cluster, "DELETE", "/_admin/shutdown", ""), (200, "\"OK\"".to_owned()));
     wait_until("exit of the agent", || {
-        cluster.control(&["status"]).stdout.contains("agent1       ended")
+        cluster.control(&["status"]).stdout.contains("agent1       stopped")
     });
     let status = cluster.control(&["status"]);
     assert_eq!(status.code, Some(0));
@@ -589,18 +589,18 @@ fn a_cluster_exits_with_124_after_its_deadline() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn an_agent_suspended_by_another_process_is_reported_as_paused() {
+fn an_agent_suspended_by_another_process_is_reported_as_suspended() {
     let cluster = RunningCluster::start(&["--agents", "1"]);
     let state = || {
         let result = cluster.control(&["status"]).stdout;
         result.split_whitespace().nth(1).unwrap_or_default().to_owned()
     };
     kill(cluster.pid(0), Signal::SIGSTOP).unwrap();
-    wait_until("it is paused", || state() == "paused");
+    wait_until("it is suspended", || state() == "suspended");
     assert_eq!(cluster.control(&["resume", "agent1"]).code, Some(0));
     assert_eq!(state(), "running");
-    assert_eq!(cluster.control(&["pause", "agent1"]).code, Some(0));
-    assert_eq!(state(), "paused");
+    assert_eq!(cluster.control(&["suspend", "agent1"]).code, Some(0));
+    assert_eq!(state(), "suspended");
     kill(cluster.pid(0), Signal::SIGCONT).unwrap();
     wait_until("the running state", || state() == "running");
 }

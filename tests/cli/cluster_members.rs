@@ -86,7 +86,7 @@ fn members_use_tls_and_require_the_secret() {
 }
 
 #[test]
-fn s3_members_are_killed_paused_and_restarted_by_name_or_id() {
+fn s3_members_are_killed_suspended_and_restarted_by_name_or_id() {
     let cluster =
         RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--coordinators", "1"]);
     let (db, co) = (id(&cluster, "dbserver1"), id(&cluster, "coordinator1"));
@@ -104,8 +104,8 @@ fn s3_members_are_killed_paused_and_restarted_by_name_or_id() {
     wait_until("the next reboot id", || reboot_id(&co) == 2);
     assert_eq!(short(&co), "Coordinator0002");
     assert_eq!((id(&cluster, "dbserver1"), id(&cluster, "coordinator1")), (db.clone(), co));
-    assert_eq!(cluster.control(&["pause", &db]).code, Some(0));
-    assert!(cluster.control(&["status"]).stdout.contains("dbserver1    paused"));
+    assert_eq!(cluster.control(&["suspend", &db]).code, Some(0));
+    assert!(cluster.control(&["status"]).stdout.contains("dbserver1    suspended"));
     assert_eq!(cluster.control(&["resume", "dbserver1"]).code, Some(0));
     wait_until("a response of the server", || {
         get(&server(&cluster, "dbserver1"), "/_api/version").is_ok()
@@ -117,6 +117,52 @@ fn s3_members_are_killed_paused_and_restarted_by_name_or_id() {
 }
 
 #[test]
+fn all_commands_take_names_and_short_names() {
+    let cluster =
+        RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--coordinators", "1"]);
+    let run = |words: &str| {
+        let words: Vec<&str> = words.split(' ').collect();
+        agencysh(&[&["--topology", cluster.file()], &words[..]].concat())
+    };
+
+    for (command, state) in [
+        ("suspend", "suspended"),
+        ("resume", "running"),
+        ("pause", "suspended"),
+        ("kill", "stopped"),
+        ("restart", "running"),
+        ("stop", "stopped"),
+        ("restart", "running"),
+    ] {
+        let result = cluster.control(&[command, "DBServer0001"]);
+        assert_eq!(result.code, Some(0), "{command}: {result:?}");
+        let status = cluster.control(&["status"]).stdout;
+        assert!(status.contains(&format!("dbserver1    {state} ")), "{command}: {status}");
+    }
+
+    let shard = cluster.eval("model::read(agency::current()).shards()[0].name");
+    let shard = shard.trim();
+    for words in [
+        "can-restart SERVER".to_owned(),
+        "server maintenance SERVER on --dry-run".to_owned(),
+        "server resign SERVER --dry-run".to_owned(),
+        "server clean-out SERVER --dry-run".to_owned(),
+        "server remove SERVER --dry-run".to_owned(),
+        format!("shard move {shard} SERVER SERVER --dry-run"),
+        format!("shard resync {shard} SERVER --dry-run"),
+    ] {
+        // most of them are refused, as this is the only DB-server
+        let known = run(&words.replace("SERVER", "dbserver1"));
+        let text = format!("{}{}", known.stdout, known.stderr);
+        assert!(!text.contains("dbserver1") && !text.contains("unknown"), "{words}: {known:?}");
+
+        let unknown = run(&words.replace("SERVER", "dbserver9"));
+        assert_ne!(unknown.code, Some(0), "{words}: {unknown:?}");
+        assert!(unknown.stderr.contains("server 'dbserver9'"), "{words}: {unknown:?}");
+    }
+}
+
+#[test]
 fn a_crash_of_a_member_is_reported_and_a_clean_exit_is_not() {
     let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "2"]);
     kill(pid(&server(&cluster, "dbserver1")), Signal::SIGKILL).unwrap();
@@ -125,7 +171,7 @@ fn a_crash_of_a_member_is_reported_and_a_clean_exit_is_not() {
     let other = id(&cluster, "dbserver2");
     kill(pid(&server(&cluster, "dbserver2")), Signal::SIGTERM).unwrap();
     wait_until("exit of the server", || {
-        cluster.control(&["status"]).stdout.contains("dbserver2    ended")
+        cluster.control(&["status"]).stdout.contains("dbserver2    stopped")
     });
     assert_eq!(value(&cluster, &format!("Current/DBServers/{other}")), json!(null));
     assert_eq!(value(&cluster, &format!("Current/ServersRegistered/{other}")), json!(null));

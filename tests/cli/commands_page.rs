@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use agencysh::emulator::{ClusterSize, EmbeddedAgency, EmbeddedCluster};
+use agencysh::Cluster;
 
-use crate::support::{Folder, agencysh, output_of, program};
+use crate::support::{Folder, agencysh, embedded, output_of, program};
 use crate::wait::wait_until;
 
 /// A command line and its output in the page.
@@ -87,23 +87,22 @@ fn run_examples(page: &str, folder: &Path, endpoint: Option<&str>) {
 
 #[test]
 fn examples_in_the_documentation_have_the_shown_output() {
-    let agency = EmbeddedAgency::start(1).unwrap();
+    let agency = Cluster::embedded(1).unwrap();
     let folder = Folder::new();
     let page = include_str!("../../docs/commands.md");
-    run_examples(page, folder.path(), Some(&agency.endpoints()[0]));
-    agency.shutdown();
+    run_examples(page, folder.path(), Some(&agency.agent_urls().unwrap()[0]));
+    agency.shutdown().unwrap();
 }
 
 #[test]
 fn examples_about_dumps_and_trouble_have_the_shown_output() {
-    let size = ClusterSize { agents: 1, dbservers: 2, coordinators: 1 };
-    let cluster = EmbeddedCluster::start(size).unwrap();
-    let endpoint = &cluster.endpoints()[0];
+    let cluster = embedded(1, 2, 1);
+    let endpoint = &cluster.agent_urls().unwrap()[0];
     let folder = Folder::new();
     wait_until("a healthy cluster", || {
         agencysh(&["doctor", "--endpoint", endpoint]).code == Some(0)
     });
-    agencysh(&["set", "Supervision/Shards/s17", "9001", "--endpoint", endpoint]);
+    agencysh(&["set", "Supervision/Shards/s417", "9001", "--endpoint", endpoint]);
     let dump = folder.path().join("dump.zip").to_str().unwrap().to_owned();
     agencysh(&["dump", "--output", &dump, "--endpoint", endpoint]);
     run_examples(include_str!("../../docs/have_a_dump.md"), folder.path(), None);

@@ -2,13 +2,12 @@
 
 use std::path::Path;
 
-use agencysh::emulator::{ClusterSize, EmbeddedCluster};
 use serde_json::{Value, json};
 
 use crate::cluster::RunningCluster;
 use crate::files::file_names;
 use crate::server::reserve_ports;
-use crate::support::{Folder, ProgramOutput, agencysh, with_enough_time};
+use crate::support::{Folder, ProgramOutput, agencysh, embedded, with_enough_time};
 use crate::wait::wait_for;
 
 const SECRET: &str = "sesame-and-poppy";
@@ -30,11 +29,10 @@ fn manifest(archive: &str) -> Value {
 
 #[test]
 fn a_coordinator_returns_the_contents_of_the_agency() {
-    let size = ClusterSize { agents: 1, dbservers: 0, coordinators: 1 };
-    let servers = EmbeddedCluster::start(size).unwrap();
+    let servers = embedded(1, 0, 1);
     let folder = Folder::new();
     let output = folder.path().join("dump.zip").to_str().unwrap().to_owned();
-    let endpoint = servers.coordinators().remove(0);
+    let endpoint = servers.find("coordinator1").unwrap().url;
     let result = agencysh(&["dump", "--endpoint", &endpoint, "--output", &output]);
     assert_eq!((result.code, &*result.stderr), (Some(0), ""), "{}", result.stderr);
     let version = agencysh(&["dump", "get", &output, "Plan/Version"]);
@@ -103,7 +101,7 @@ fn a_dump_is_complete_and_contains_no_secrets() {
 fn m71_suspended_and_crashed_agents_are_skipped_with_the_reason() {
     let cluster = RunningCluster::start(&[]);
     let out = Folder::new();
-    cluster.control(&["pause", "agent2"]);
+    cluster.control(&["suspend", "agent2"]);
     cluster.control(&["kill", "agent3"]);
     let result = dump(&cluster, &out, &[]);
     cluster.control(&["resume", "agent2"]);

@@ -47,6 +47,8 @@ mod run;
 mod script_commands;
 #[path = "../support/server.rs"]
 mod server;
+#[cfg(feature = "emulator")]
+mod simulation;
 mod support;
 mod terminal;
 #[cfg(feature = "emulator")]

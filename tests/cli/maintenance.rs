@@ -3,17 +3,15 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
-use agencysh::client::ClientOptions;
-use agencysh::deadline::Deadline;
-use agencysh::emulator::{ClusterConfig, ClusterSize, EmbeddedCluster};
-use agencysh::{AgencyClient, http::Endpoint};
+use agencysh::AgencyClient;
+use agencysh::cluster::{BackendKind, LaunchOptions, Role};
 use serde_json::{Value, json};
 
 use crate::support::{Folder, ProgramOutput, output_of, program};
 use crate::wait::wait_until;
 
 struct Cluster {
-    servers: EmbeddedCluster,
+    servers: agencysh::Cluster,
     client: AgencyClient,
     /// The working directory, for undo files.
     folder: Folder,
@@ -22,15 +20,15 @@ struct Cluster {
 impl Cluster {
     /// Starts a cluster in which no server fails, and waits until it is healthy.
     fn start(dbservers: usize) -> Self {
-        let mut config = ClusterConfig::default();
-        config.supervision.ok_threshold = 600.0;
-        config.supervision.grace_period = 1200.0;
-        config.supervision.frequency = 0.1;
-        let size = ClusterSize { agents: 1, dbservers, coordinators: dbservers.min(1) };
-        let servers = EmbeddedCluster::start_configured(size, config).unwrap();
-        let endpoints = vec![Endpoint::parse(&servers.endpoints()[0]).unwrap()];
-        let options = ClientOptions { endpoints, ..ClientOptions::default() };
-        let client = AgencyClient::new(options, Deadline::default()).unwrap();
+        let options = LaunchOptions {
+            supervision: true,
+            supervision_ok_threshold: Some(600.0),
+            supervision_grace_period: Some(1200.0),
+            supervision_frequency: Some(0.1),
+            ..LaunchOptions::new(BackendKind::Embedded, 1, dbservers, dbservers.min(1))
+        };
+        let servers = agencysh::Cluster::launch(options).unwrap();
+        let client = servers.agency().unwrap();
 
         let cluster = Self { servers, client, folder: Folder::new() };
         cluster.wait_until_healthy();
@@ -55,13 +53,22 @@ impl Cluster {
         cluster
     }
 
+    fn url(&self, server: &str) -> String {
+        self.servers.find(server).unwrap().url
+    }
+
+    fn dbserver_ids(&self) -> Vec<String> {
+        let servers = self.servers.servers_with(Role::DbServer).unwrap();
+        servers.into_iter().filter_map(|server| server.id).collect()
+    }
+
     fn wait_until_healthy(&self) {
         wait_until("a healthy cluster", || self.run("doctor").code == Some(0));
     }
 
     fn run(&self, words: &str) -> ProgramOutput {
         let mut command = program();
-        command.args(["--endpoint", &self.servers.endpoints()[0]]).args(words.split(' '));
+        command.args(["--endpoint", &self.url("agent1")]).args(words.split(' '));
         output_of(command.current_dir(self.folder.path()))
     }
 
@@ -76,7 +83,7 @@ impl Cluster {
     /// Runs a command, does something while it asks, and answers yes; returns its exit code.
     fn agree_after(&self, words: &str, meanwhile: impl FnOnce()) -> Option<i32> {
         let mut command = std::process::Command::new(program().get_program());
-        command.args(["--endpoint", &self.servers.endpoints()[0]]).args(words.split(' '));
+        command.args(["--endpoint", &self.url("agent1")]).args(words.split(' '));
         command
             .current_dir(self.folder.path())
             .stdin(Stdio::piped())
@@ -96,12 +103,8 @@ impl Cluster {
             "#{{ name: \"{name}\", numberOfShards: {shards}, replicationFactor: {factor} }}"
         );
         let create = format!("arango::check(arango::post(\"/_api/collection\", {body}))");
-        let created = output_of(program().args([
-            "--endpoint",
-            &self.servers.coordinators()[0],
-            "eval",
-            &create,
-        ]));
+        let created =
+            output_of(program().args(["--endpoint", &self.url("coordinator1"), "eval", &create]));
         assert_eq!(created.code, Some(0), "{created:?}");
     }
 
@@ -239,9 +242,9 @@ fn an_interrupted_move_is_resumed_or_aborted() {
     let shard = cluster.done("eval model::read(agency::current()).shards()[0] --json");
     let shard: Value = serde_json::from_str(&shard).unwrap();
     let [name, from] = ["name", "leader"].map(|key| shard[key].as_str().unwrap());
-    let servers = cluster.servers.servers().into_iter().filter(|server| server.role == "dbserver");
-    let to = servers
-        .map(|server| server.id)
+    let to = cluster
+        .dbserver_ids()
+        .into_iter()
         .find(|id| !shard["planned"].as_array().unwrap().contains(&json!(id)))
         .unwrap();
     let words = format!("shard move {name} {from} {to} --yes");
@@ -288,13 +291,7 @@ fn maintenance_is_reported_as_done_when_the_supervision_has_acted() {
 #[test]
 fn can_restart_asks_the_servers_instead_of_their_health_records() {
     let cluster = Cluster::start(2);
-    let ids: Vec<_> = cluster
-        .servers
-        .servers()
-        .into_iter()
-        .filter(|one| one.role == "dbserver")
-        .map(|one| one.id)
-        .collect();
+    let ids = cluster.dbserver_ids();
     cluster.servers.suspend(&ids[0]).unwrap();
     assert_eq!(cluster.get(&format!("Supervision/Health/{}/Status", ids[0])), "GOOD");
 

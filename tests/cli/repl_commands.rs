@@ -34,8 +34,8 @@ fn unknown_commands_have_a_suggestion() {
 
 #[test]
 fn commands_of_the_program_run_in_the_session() {
-    let agency = agencysh::emulator::EmbeddedAgency::start(1).unwrap();
-    let endpoint = &agency.endpoints()[0];
+    let agency = agencysh::Cluster::embedded(1).unwrap();
+    let endpoint = &agency.agent_urls().unwrap()[0];
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.run("let kept = 41");
     // the command does not wait long for a response
@@ -48,7 +48,7 @@ fn commands_of_the_program_run_in_the_session() {
     assert!(repl.run(":status").contains("leader       AGNT-"));
     assert!(repl.run(":target ftp://x").contains("ftp"));
     leave(repl);
-    agency.shutdown();
+    agency.shutdown().unwrap();
 }
 
 #[test]

@@ -91,8 +91,8 @@ fn s10_tab_starts_no_agency_and_sends_no_request_without_a_path() {
 #[cfg(feature = "emulator")]
 #[test]
 fn tab_connects_to_existing_targets() {
-    let agency = agencysh::emulator::EmbeddedAgency::start(1).unwrap();
-    let url = agency.endpoints().remove(0);
+    let agency = agencysh::Cluster::embedded(1).unwrap();
+    let url = agency.agent_urls().unwrap().remove(0);
     let mut repl = Repl::start_with(&["--endpoint", &url]);
     // the REPL has no connection yet
     repl.run("agency::connect(#{ endpoints: env::options().endpoint }).set(\"Plan/Sub/Leaf\", 40 + 2); ()");

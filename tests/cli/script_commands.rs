@@ -1,22 +1,24 @@
 //! Commands of the standard library: output in each format, exit codes, usage errors.
 
-use agencysh::emulator::{ClusterSize, EmbeddedCluster};
+use agencysh::Cluster;
+use agencysh::cluster::Role;
 use serde_json::{Value, json};
 
 use crate::files::recorded;
-use crate::support::{Folder, ProgramOutput, agencysh, output_of, program, with_enough_time};
+use crate::support::{Folder, ProgramOutput, agencysh, embedded, output_of, program};
 use crate::wait::{wait_for, wait_until};
 
 /// Servers in this process; the commands run as child processes.
-struct Servers(EmbeddedCluster);
+struct Servers(Cluster);
 
 impl Servers {
     fn start(agents: usize, dbservers: usize, coordinators: usize) -> Self {
-        Self(EmbeddedCluster::start(ClusterSize { agents, dbservers, coordinators }).unwrap())
+        Self(embedded(agents, dbservers, coordinators))
     }
 
     fn endpoints(&self) -> Vec<String> {
-        self.0.endpoints().into_iter().flat_map(|url| ["--endpoint".to_owned(), url]).collect()
+        let urls = self.0.agent_urls().unwrap();
+        urls.into_iter().flat_map(|url| ["--endpoint".to_owned(), url]).collect()
     }
 
     /// Runs a command against these servers.
@@ -27,14 +29,6 @@ impl Servers {
     fn json(&self, args: &[&str]) -> Value {
         let result = self.run(&[args, &["--format", "json"]].concat());
         serde_json::from_str(&result.stdout).unwrap_or_else(|_| panic!("{result:?}"))
-    }
-
-    fn wait_for_health(&self, servers: usize) {
-        wait_until("a health record of each server", || {
-            let health = self.json(&["health"]);
-            let good = |row: &&Value| row["role"] != "agent" && row["status"] == "GOOD";
-            health.as_array().unwrap().iter().filter(good).count() == servers
-        });
     }
 }
 
@@ -274,7 +268,7 @@ fn a_version_that_was_changed_alone_is_restored() {
 fn a_target_from_the_environment_is_named_and_not_used_by_tests() {
     let servers = Servers::start(1, 0, 0);
     let folder = Folder::new();
-    let endpoint = &servers.0.endpoints()[0];
+    let endpoint = &servers.0.agent_urls().unwrap()[0];
     let run = |args: &[&str]| {
         output_of(
             program().current_dir(folder.path()).env("AGENCYSH_ENDPOINT", endpoint).args(args),
@@ -392,12 +386,8 @@ fn watch_prints_each_change() {
     let script = "cat; echo \"$AGENCYSH_PATH\"; exit 7";
     let result = run_with_program(&servers, &["watch", "Test/w"], &["sh", "-c", script]);
     assert_output(&result, 7, "{\"a\":[1]}\nTest/w\n", "");
-    let limited = with_enough_time(
-        0.1,
-        |limit| servers.run(&["watch", "Test/w", "--seconds", limit]),
-        |result| result.code == Some(0),
-    );
-    assert_output(&limited, 0, "{\"a\":[1]}\n", "");
+    let limited = agencysh(&["watch", "Plan/Version", "--seconds", "600", "--simulated=1"]);
+    assert_output(&limited, 0, "1\n", "");
     assert_output(
         &servers.run(&["watch", "Test/w", "--count", "0"]),
         2,
@@ -413,27 +403,28 @@ fn run_with_program(servers: &Servers, args: &[&str], server_program: &[&str]) -
 #[test]
 fn status_shows_leader_and_unreachable_agents() {
     let servers = Servers::start(3, 1, 1);
-    servers.wait_for_health(2);
+    let agency = servers.0.agency().unwrap();
     // the leader may change at any time, and a late heartbeat makes a server BAD for a moment
     let good = json!({"dbservers": {"GOOD": 1}, "coordinators": {"GOOD": 1}});
     let status = wait_for("a healthy status with the leader", || {
         let status = servers.json(&["status"]);
-        let leader = servers.0.agency().leader_id()?;
+        let leader = agency.leader().ok()?.id;
         let is_healthy = status["healthy"] == true && status["servers"] == good;
         (is_healthy && status["leader"] == leader.as_str()).then_some(status)
     });
     assert_eq!(status["agents"].as_array().unwrap().len(), 3);
     let (leader, text) = wait_for("the same as text", || {
         let text = servers.run(&["status"]);
-        let leader = servers.0.agency().leader_id()?;
+        let leader = agency.leader().ok()?.id;
         let has_leader = text.stdout.contains(&format!("leader       {leader}, term "));
         (text.code == Some(0) && has_leader).then_some((leader, text))
     });
     assert!(text.stdout.contains("1 coordinators GOOD, 1 dbservers GOOD"), "{text:?}");
 
-    let ids = servers.0.agency().agent_ids();
+    let agents = servers.0.servers_with(Role::Agent).unwrap();
+    let ids: Vec<String> = agents.into_iter().filter_map(|agent| agent.id).collect();
     let follower = ids.iter().find(|id| **id != leader).unwrap();
-    servers.0.agency().stop_agent(follower).unwrap();
+    servers.0.stop(follower).unwrap();
     let text = servers.run(&["status"]);
     assert_eq!(text.code, Some(5), "{text:?}");
     let line = text.stdout.lines().find(|line| line.starts_with(follower)).unwrap();
@@ -445,7 +436,7 @@ fn status_shows_leader_and_unreachable_agents() {
     assert!(found.stdout.contains(&format!("at /.agency/pool/{follower}")), "{found:?}");
 
     let last = ids.iter().find(|id| **id != leader && *id != follower).unwrap();
-    servers.0.agency().stop_agent(last).unwrap();
+    servers.0.stop(last).unwrap();
     wait_until("an agency without a leader", || servers.json(&["status"])["leader"] == Value::Null);
     let text = servers.run(&["status"]);
     assert_eq!(text.code, Some(5), "{text:?}");
@@ -460,7 +451,6 @@ fn status_shows_leader_and_unreachable_agents() {
 #[test]
 fn servers_and_jobs_are_listed() {
     let servers = Servers::start(1, 2, 1);
-    servers.wait_for_health(3);
     assert_eq!(servers.run(&["health"]).code, Some(0));
     let rows = servers.json(&["servers", "--role", "dbserver"]);
     let [first, second] = rows.as_array().unwrap().as_slice() else { panic!("{rows}") };
@@ -502,10 +492,9 @@ fn servers_and_jobs_are_listed() {
 #[test]
 fn suggested_fixes_of_doctor_can_be_applied() {
     let servers = Servers::start(1, 1, 1);
-    servers.wait_for_health(2);
     let healthy = servers.run(&["doctor"]);
     assert_output(&healthy, 0, "no problems found\n", "");
-    servers.run(&["set", "Supervision/Shards/s17", "no-such-job"]);
+    servers.run(&["set", "Supervision/Shards/s417", "no-such-job"]);
     servers.run(&["set", "Plan/Lock", "LOCKED"]);
     let found = servers.json(&["doctor"]);
     let ids: Vec<&str> =
@@ -522,14 +511,14 @@ fn suggested_fixes_of_doctor_can_be_applied() {
     }
     assert_eq!(servers.run(&["doctor"]).code, Some(0));
 
-    servers.run(&["set", "Supervision/Shards/s17", "no-such-job"]);
+    servers.run(&["set", "Supervision/Shards/s417", "no-such-job"]);
     let asked = servers.run(&["doctor", "--fix", "lock-stale"]);
-    let changes = "would remove the lock of job no-such-job on s17\n\
-        would remove Supervision/Shards/s17: \"no-such-job\"\n";
+    let changes = "would remove the lock of job no-such-job on s417\n\
+        would remove Supervision/Shards/s417: \"no-such-job\"\n";
     assert_output(&asked, 5, changes, "nothing is changed");
     let undo = folder.path().join("undo.json");
     let fix = ["doctor", "--fix", "lock-stale", "--yes", "--undo", undo.to_str().unwrap()];
-    let resolved = format!("{changes}removed the lock of job no-such-job on s17\n");
+    let resolved = format!("{changes}removed the lock of job no-such-job on s417\n");
     assert_output(&servers.run(&fix), 0, &resolved, "to undo: agencysh txn");
     assert_output(&servers.run(&["doctor", "--fix", "lock-stale"]), 0, "no problems found\n", "");
     assert_eq!(servers.run(&["txn", undo.to_str().unwrap()]).code, Some(0));

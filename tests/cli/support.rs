@@ -73,6 +73,15 @@ impl Folder {
     }
 }
 
+/// Starts servers in this process, on ports that the program can reach.
+#[cfg(feature = "emulator")]
+pub(crate) fn embedded(agents: usize, dbservers: usize, coordinators: usize) -> agencysh::Cluster {
+    use agencysh::cluster::{BackendKind, LaunchOptions};
+
+    let options = LaunchOptions::new(BackendKind::Embedded, agents, dbservers, coordinators);
+    agencysh::Cluster::launch(options).unwrap()
+}
+
 /// Clusters of script tests that only need an agency.
 pub(crate) const AGENT: &str = "fn cluster() { #{ agents: 1 } }\n";
 

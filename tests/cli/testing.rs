@@ -148,8 +148,9 @@ fn a_hanging_test_is_aborted_and_the_others_run_in_a_new_host() {
         fn tear_down(name) { print(\"torn down \" + name); }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
+    // a script that hangs without a wait has as much real time
     let result = with_enough_time(
-        2.0,
+        1.0,
         |limit| test(&folder, &["--test-timeout", limit, "--no-dump"]),
         |result| result.stdout.matches("error[test.timeout]").count() <= 2,
     );
@@ -163,7 +164,7 @@ fn a_hanging_test_is_aborted_and_the_others_run_in_a_new_host() {
 #[test]
 fn the_deadline_stops_all_tests() {
     let folder = Folder::new();
-    let script = "fn test_a() { sleep(60000); }\nfn test_b() {}\n";
+    let script = "fn test_a() { loop {} }\nfn test_b() {}\n";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     folder.file("b_test.rhai", format!("{AGENT}{script}"));
     let run = |limit: &str| {
@@ -173,7 +174,7 @@ fn the_deadline_stops_all_tests() {
         result
     };
     let result =
-        with_enough_time(3.0, run, |result| result.stdout.contains("before the end of test_a"));
+        with_enough_time(1.0, run, |result| result.stdout.contains("before the end of test_a"));
     assert_eq!(result.code, Some(124), "{}", result.stdout);
     assert!(result.stdout.contains("1 failed, 3 skipped"), "{}", result.stdout);
     assert!(result.stdout.contains("stopped by the deadline"), "{}", result.stdout);
@@ -273,12 +274,12 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
     let script = "
         fn test_a() {}
         fn test_b() { throw \"no\"; }
-        fn test_c() { loop {} }
+        fn test_c() { sleep(1000); }
     ";
     folder.file("a_test.rhai", script);
     let result = test(
         &folder,
-        &["--test-timeout", "3", "--legacy-reports", "legacy", "--report", "junit=j.xml"],
+        &["--test-timeout", "60", "--legacy-reports", "legacy", "--report", "junit=j.xml"],
     );
     assert_eq!(result.code, Some(1));
     let mut names: Vec<String> = std::fs::read_dir(folder.path().join("out"))
@@ -405,7 +406,7 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
         test(&folder, &["--strict", "--skip-check", "agency", "--skip-check", "databases"]);
     assert_eq!(result.code, Some(0), "{}", result.stdout);
     folder.file("b_test.rhai", "fn test_x() { process::start(\"sleep\", [\"1000\"]); }");
-    let result = test(&folder, &["b_test.rhai"]);
+    let result = test(&folder, &["b_test.rhai", "--backend", "embedded"]);
     assert_eq!(result.code, Some(1));
     assert!(result.stdout.contains("left behind: the child sleep 1000"), "{}", result.stdout);
 }
@@ -415,7 +416,8 @@ fn ctrl_c_stops_all_tests_and_prints_a_summary() {
     use std::io::Read;
     use std::process::{Command, Stdio};
     let folder = Folder::new();
-    let script = "fn test_a() {}\nfn test_b() { fs::write(\"begun\", \"\"); sleep(1000); }\nfn test_c() {}\n";
+    let script =
+        "fn test_a() {}\nfn test_b() { fs::write(\"begun\", \"\"); loop {} }\nfn test_c() {}\n";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     let mut child = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .current_dir(folder.path())
@@ -463,8 +465,8 @@ fn a_crashed_server_is_reported_with_the_end_of_its_log() {
 #[test]
 fn existing_servers_are_shared_and_must_be_sufficient() {
     let folder = Folder::new();
-    let agency = agencysh::emulator::EmbeddedAgency::start(1).unwrap();
-    let endpoint = agency.endpoints().remove(0);
+    let agency = agencysh::Cluster::embedded(1).unwrap();
+    let endpoint = agency.agent_urls().unwrap().remove(0);
     folder.file(
         "a_test.rhai",
         format!("{AGENT}fn test_a() {{ agency::current().set(\"seen\", 1); }}"),

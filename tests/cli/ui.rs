@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 
-use agencysh::emulator::EmbeddedAgency;
+use agencysh::Cluster;
 use serde_json::json;
 
 use crate::browser::Browser;
@@ -118,8 +118,8 @@ fn each_view_shows_a_dump_at_any_time_and_names_are_text() {
 
 #[test]
 fn the_page_updates_with_a_running_agency_and_its_slider_goes_back() {
-    let agency = EmbeddedAgency::start(1).unwrap();
-    let endpoint = agency.endpoints().remove(0);
+    let agency = Cluster::embedded(1).unwrap();
+    let endpoint = agency.agent_urls().unwrap().remove(0);
     let Some(mut browser) = Browser::start() else { return };
     let page = RunningPage::start(&["--endpoint", &endpoint]);
     browser.open(&format!("http://{}/#tree?path=/arango/Target/Note", page.address));
@@ -138,8 +138,8 @@ fn the_page_updates_with_a_running_agency_and_its_slider_goes_back() {
 
 #[test]
 fn updates_keep_focus_input_selection_scrolling_and_open_nodes() {
-    let agency = EmbeddedAgency::start(1).unwrap();
-    let endpoint = agency.endpoints().remove(0);
+    let agency = Cluster::embedded(1).unwrap();
+    let endpoint = agency.agent_urls().unwrap().remove(0);
     let set = |path: &str, value: &str| {
         let result = agencysh(&["set", path, value, "--endpoint", &endpoint]);
         assert_eq!(result.code, Some(0), "{}", result.stderr);
@@ -267,8 +267,8 @@ fn other_machines_need_the_token_in_the_address() {
 
 #[test]
 fn changes_of_a_running_agency_are_sent_to_the_page() {
-    let agency = EmbeddedAgency::start(1).unwrap();
-    let endpoint = agency.endpoints().remove(0);
+    let agency = Cluster::embedded(1).unwrap();
+    let endpoint = agency.agent_urls().unwrap().remove(0);
     let page = RunningPage::start(&["--endpoint", &endpoint]);
     let model = page.get("/model", "localhost");
     let (_, index) = model.split_once("\"index\":").unwrap();

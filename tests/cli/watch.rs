@@ -6,7 +6,7 @@ use std::process::{Child, Command};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::support::{AGENT, Folder, agencysh};
+use super::support::{Folder, agencysh};
 use super::wait::wait_for;
 
 /// The program with `--watch`, in a folder with its output in the files `stdout` and `stderr`.
@@ -82,7 +82,9 @@ fn test_files_run_again_when_they_are_affected() {
     folder.file("helper.rhai", "fn value() { 1 }");
     let test = "import \"helper\" as helper;\n\
                 fn test_a() { fs::append(\"agents\", agency::current().agents()[0].id + \"\\n\"); }";
-    folder.file("a_test.rhai", format!("{AGENT}{test}"));
+    // a simulated cluster is never used again
+    let cluster = "fn cluster() { #{ agents: 1, backend: \"embedded\" } }\n";
+    folder.file("a_test.rhai", format!("{cluster}{test}"));
     folder.file("b_test.rhai", "fn test_b() {}");
     let mut watch = Watch::start(&folder, &["test", "--watch"]);
     watch.wait_for_run(1);

@@ -73,9 +73,12 @@ fn dropped_hosts_leak_nothing() {
     };
     assert_no_leak(20, 100, 16, fails);
     #[cfg(feature = "emulator")]
-    assert_no_leak(10, 20, 256, || {
-        let host = Host::builder().target(Target::embedded(1)).build().unwrap();
-        let value = host.eval("agency::current().set(\"/a\", 7); agency::current().get(\"/a\")");
-        assert_eq!(value.unwrap().value.as_int(), Ok(7));
-    });
+    for target in [Target::embedded(1), Target::simulated(1, 0, 0)] {
+        assert_no_leak(10, 20, 256, || {
+            let host = Host::builder().target(target.clone()).build().unwrap();
+            let value =
+                host.eval("agency::current().set(\"/a\", 7); agency::current().get(\"/a\")");
+            assert_eq!(value.unwrap().value.as_int(), Ok(7));
+        });
+    }
 }

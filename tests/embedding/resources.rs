@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-const CALLS: [&str; 11] = [
+const CALLS: [&str; 13] = [
     "std::fs",
     "File::open",
     "process::Command",
@@ -13,6 +13,8 @@ const CALLS: [&str; 11] = [
     "::from_folder(",
     "Topology::read(",
     "read_script(",
+    "read_script_bytes(",
+    "Attachment::from_topology(",
     "dump_agency(",
     "create_cluster(",
     "WatchedCluster::start(",
@@ -20,14 +22,16 @@ const CALLS: [&str; 11] = [
 
 /// File, number of such calls, and why a script cannot use them to get around its restrictions.
 const REVIEWED: &[(&str, usize, &str)] = &[
-    ("cluster.rs", 1, "options of the embedding program"),
-    ("clusters/attached.rs", 2, "`adopt` checks the topology and the files that it names"),
-    ("clusters/mod.rs", 2, "`restrict_launch`"),
-    ("clusters/processes.rs", 3, "options of the host, or after `restrict_launch`"),
+    (
+        "clusters.rs",
+        4,
+        "options of the host, or after `restrict_launch`; `adopt` checks the topology and its files",
+    ),
+    ("javascript.rs", 1, "`SourceFiles::check` comes first"),
     ("run.rs", 1, "the host names the script"),
     ("settings/mod.rs", 2, "settings of the host"),
-    ("target.rs", 1, "options of the host, or after `restrict_launch`"),
-    ("testing/discovery.rs", 2, "the user names the tests"),
+    ("target.rs", 2, "options of the host, or after `restrict_launch`"),
+    ("testing/discovery.rs", 3, "the user names the tests"),
     ("testing/failure_dump.rs", 1, "`permitted_host_path`"),
 ];
 

@@ -1,10 +1,9 @@
 //! Inputs and outputs of runs: arguments, seeds, clocks, sinks, deadlines.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use agencysh::Host;
-use agencysh::clock::Clock;
 use agencysh::host::Stop;
+use agencysh::{Host, Target};
 use serde_json::json;
 
 use crate::{CapturedLines, eval_json};
@@ -47,22 +46,20 @@ fn hosts_with_the_same_seed_have_the_same_random_numbers() {
 }
 
 #[test]
-fn a_sleep_on_a_manual_clock_takes_no_time() {
-    let clock = Clock::manual();
-    let host = Host::builder()
-        .clock(clock.clone())
-        .deadline(Duration::from_secs(10 * 3600))
-        .build()
-        .unwrap();
-    let (before, began) = (clock.now(), Instant::now());
+fn a_sleep_of_a_simulated_host_takes_no_real_time() {
+    let builder = Host::builder().target(Target::simulated(1, 0, 0));
+    let host = builder.deadline(Duration::from_secs(10 * 3600)).build().unwrap();
+    let environment = host.cluster().unwrap().deadline().environment().clone();
+    let before = environment.now();
+
     let waited = "let began = time::now(); sleep(3 * 3600); time::now() - began";
-    let seconds = host.eval(waited).unwrap().value.as_float().unwrap();
-    assert!((seconds - 10_800.0).abs() < 1.0, "{seconds}");
-    assert_eq!(clock.now() - before, Duration::from_secs(10_800));
+    assert_eq!(eval_json(&host, waited), 10_800.0);
+    assert_eq!(environment.since(before), Duration::from_secs(3 * 3600));
+
     // the deadline uses the same clock
     let error = host.eval("sleep(11 * 3600)").unwrap_err();
     assert_eq!(error.stop(), Some(&Stop::Deadline));
-    assert!(began.elapsed() < Duration::from_secs(3600));
+    assert_eq!(environment.since(before), Duration::from_secs(13 * 3600));
 }
 
 #[test]

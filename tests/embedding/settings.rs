@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use agencysh::cluster::{BackendKind, LaunchOptions};
 use agencysh::host::{HostError, HostSettings};
 use agencysh::{Cluster, Host};
 use serde_json::{Value, json};
@@ -52,16 +53,8 @@ fn all_kinds_of_targets_are_supported() {
 
 #[test]
 fn a_coordinator_is_the_server_of_the_arango_namespace() {
-    let cluster = Cluster::launch(agencysh::cluster::LaunchOptions {
-        agents: 1,
-        coordinators: 1,
-        dbservers: 1,
-        backend: agencysh::cluster::Backend::Embedded,
-        ..Default::default()
-    })
-    .unwrap();
-    let coordinator = cluster.instances().unwrap();
-    let coordinator = coordinator.iter().find(|one| one.role == "coordinator").unwrap();
+    let cluster = Cluster::launch(LaunchOptions::new(BackendKind::Embedded, 1, 1, 1)).unwrap();
+    let coordinator = cluster.find("coordinator1").unwrap();
     let agents = cluster.agency().unwrap().endpoints();
     let host = host(json!({"endpoints": agents, "coordinator": coordinator.endpoint}));
     assert_eq!(eval_json(&host, "arango::endpoint()"), format!("http+{}", coordinator.endpoint));

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use agencysh::cluster::State;
 use agencysh::host::Permission;
 use agencysh::{Cluster, Host, Permissions, Target};
 use serde_json::json;
@@ -53,7 +54,7 @@ fn a_deadline_of_one_host_does_not_affect_the_others() {
 fn a_shared_cluster_ends_with_its_last_user() {
     let cluster = Cluster::embedded(1).unwrap();
     let host = host(&cluster);
-    let url = cluster.instances().unwrap()[0].url.clone();
+    let url = cluster.servers().unwrap()[0].url.clone();
     let connection = std::net::TcpStream::connect(url.trim_start_matches("http://")).unwrap();
     drop(cluster);
     assert_eq!(eval_json(&host, "agency::current().agents().len()"), 1);
@@ -63,7 +64,7 @@ fn a_shared_cluster_ends_with_its_last_user() {
 
 #[test]
 fn scripts_and_the_program_control_the_same_servers() {
-    let cluster = Cluster::embedded(3).unwrap();
+    let cluster = Cluster::simulated(3, 0, 0, 1).unwrap();
     let host = Host::builder()
         .target(Target::Shared(cluster.clone()))
         .permissions(Permissions::none().allow(Permission::Processes))
@@ -76,8 +77,8 @@ fn scripts_and_the_program_control_the_same_servers() {
     let stopped = states.as_array().unwrap().iter().filter(|state| *state == "stopped").count();
     assert_eq!(stopped, 1, "{states}");
     host.eval(&format!("cluster::current().find(\"{leader}\").restart()")).unwrap();
-    let facts = host.cluster().unwrap().instances().unwrap();
-    assert!(facts.iter().all(|one| one.state.name() == "running"), "{facts:?}");
+    let facts = host.cluster().unwrap().servers().unwrap();
+    assert!(facts.iter().all(|one| one.state == State::Running), "{facts:?}");
 }
 
 #[test]

@@ -121,7 +121,8 @@ impl Observer for Begun {
 fn an_interrupt_from_another_thread_ends_all_tests() {
     let script = "fn test_a() { sleep(600) }\nfn test_b() {}";
     let folder = folder(&[("a_test.rhai", script), ("b_test.rhai", script)]);
-    let host = Host::builder().build().unwrap();
+    // in real time, because a simulated test would reach its timeout at once
+    let host = Host::builder().target(Target::embedded(1)).build().unwrap();
     let handle = host.interrupt_handle();
     let (sender, begun) = mpsc::sync_channel(8);
     let paths = [folder.path().to_owned()];

@@ -3,14 +3,14 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use agencysh::cluster::Backend;
+use agencysh::cluster::BackendKind;
 use agencysh::host::testing::{
     Failure, LaunchOverrides, Selection, TestRunner, TestSettings, TestTarget, Verdict, find_files,
 };
 use agencysh::host::{Host, Permissions};
 
 /// Runs the test files in these folders; fails with the failures of all tests.
-fn run(folders: &[&str], backend: Option<Backend>) {
+fn run(folders: &[&str], backend: Option<BackendKind>) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let had_output = root.join("out").exists();
     let folders: Vec<PathBuf> = folders.iter().map(|folder| root.join(folder)).collect();
@@ -22,7 +22,7 @@ fn run(folders: &[&str], backend: Option<Backend>) {
     let mut options = serde_json::Map::new();
     // scripts that start scripts need the program, as this test has other arguments
     options.insert("program".to_owned(), env!("CARGO_BIN_EXE_agencysh").into());
-    let builder = Host::builder().permissions(Permissions::all()).options(options);
+    let builder = Host::builder().permissions(Permissions::all()).options(options).seed(1);
     let runner = TestRunner::new(builder, TestTarget::Launched(launched), settings);
     let outcome = runner.run(&files, &Selection::default(), &());
     let mut failures = String::new();
@@ -65,5 +65,5 @@ fn scenarios() {
 
 #[test]
 fn m84_scenarios_on_processes() {
-    run(&["scripts/scenarios"], Some(Backend::Processes));
+    run(&["scripts/scenarios"], Some(BackendKind::Processes));
 }

@@ -6,8 +6,12 @@ use agencysh::host::{Host, Permissions, Target};
 
 /// Runs a script with `assert`, a folder and the program in scope. Returns the host, which owns the launched servers.
 fn run_in(folder: &Path, script: &str) -> Host {
+    run_on(Target::None, folder, script)
+}
+
+fn run_on(target: Target, folder: &Path, script: &str) -> Host {
     let host =
-        Host::builder().permissions(Permissions::all()).target(Target::None).build().unwrap();
+        Host::builder().permissions(Permissions::all()).target(target).seed(1).build().unwrap();
     let script = format!(
         "import \"assert\" as assert;\nimport \"instance_manager\" as im;\nimport \"wait\" as wait;\n\
          let folder = {:?};\nlet program = {:?};\n{script}",
@@ -23,6 +27,12 @@ fn run_in(folder: &Path, script: &str) -> Host {
 fn run(script: &str) {
     let folder = tempfile::tempdir().unwrap();
     run_in(folder.path(), script);
+}
+
+/// Runs a script in virtual time; the clusters that it launches are simulated.
+fn simulate(script: &str) {
+    let folder = tempfile::tempdir().unwrap();
+    run_on(Target::simulated(1, 0, 0), folder.path(), script);
 }
 
 #[test]
@@ -44,23 +54,26 @@ fn m11_an_even_number_of_agents_is_rejected_before_anything_is_created() {
 
 #[test]
 fn m10_m14_the_default_is_three_agents_and_options_are_not_modified() {
-    run(r#"
-        let options = #{ backend: "embedded" };
+    simulate(
+        r#"
+        let options = #{};
         let c = cluster::launch(options);
-        assert::equal(options, #{ backend: "embedded" });
+        assert::equal(options, #{});
         assert::equal(c.instances().map(|one| one.role), ["agent", "agent", "agent"]);
         let taken = c.snapshot();
         assert::equal(taken.agencyConfig.supervision, true);
         assert::equal(taken.agencyConfig.waitForSync, false);
         assert::equal(taken.options.dump_agency_on_error, true);
         assert::is_true(c.agency().exists("Plan/Version"));
-    "#);
+    "#,
+    );
 }
 
 #[test]
 fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
-    run(r#"
-        let c = cluster::launch(#{ backend: "embedded", agents: 3, dbservers: 1, coordinators: 1 });
+    simulate(
+        r#"
+        let c = cluster::launch(#{ agents: 3, dbservers: 1, coordinators: 1 });
         let first = c.snapshot();
         let files = fs::list(folder);
         let again = cluster::adopt(first);
@@ -70,14 +83,14 @@ fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
         assert::equal(twice.instances("agent").len(), 3);
         assert::equal(twice.number, c.number);
         assert::equal(fs::list(folder), files);
-        // an election may happen between the two calls
-        wait::wait_for(|| twice.agency().leader() == c.agency().leader());
+        assert::equal(twice.agency().leader(), c.agency().leader());
         assert::throws(|| twice.find("dbserver1").suspend(), "cluster.not_ours");
         assert::throws(|| twice.shutdown(), "cluster.not_ours");
         // suspended servers are still suspended
         c.find("dbserver1").suspend();
         assert::equal(cluster::adopt(c.snapshot()).find("dbserver1").state, "suspended");
-    "#);
+    "#,
+    );
 }
 
 #[test]
@@ -175,7 +188,7 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
     );
     let crashes = host.crashes();
     assert_eq!(crashes.len(), 1);
-    assert_eq!((&*crashes[0].instance, crashes[0].exit.signal), ("agent1", Some(9)));
+    assert_eq!((&*crashes[0].server, crashes[0].exit.signal), ("agent1", Some(9)));
 }
 
 #[test]
@@ -238,7 +251,7 @@ fn a_cluster_launched_by_another_process_is_attached_by_its_topology() {
     run(r#"
         let ours = cluster::launch(#{ agents: 1, dbservers: 1, program: program, root: folder + "/root" });
         let c = cluster::adopt(folder + "/root/topology.json");
-        assert::equal(c.backend, "adopted");
+        assert::equal(c.backend, "attached");
         assert::is_true(c.capabilities().control);
         c.find("dbserver1").suspend();
         assert::equal(ours.find("dbserver1").state, "suspended");
@@ -298,8 +311,9 @@ fn e15_a_server_keeps_its_port_while_it_is_down() {
 
 #[test]
 fn settings_are_applied_to_all_agents_and_can_be_restored() {
-    run(r#"
-        let c = cluster::launch(#{ backend: "embedded", agents: 3 });
+    simulate(
+        r#"
+        let c = cluster::launch(#{ agents: 3 });
         let before = c.configure_agents(#{ delayAddFollower: 4, gracePeriod: 7.5 });
         assert::equal(before.keys(), ["agent1", "agent2", "agent3"]);
         assert::equal(before.agent2, #{ delayAddFollower: 0, gracePeriod: 10.0 });
@@ -314,23 +328,26 @@ fn settings_are_applied_to_all_agents_and_can_be_restored() {
         assert::equal(levels.keys(), ["agent1", "agent3"]);
         assert::equal(c.set_log_level((), "agency", levels.agent1).agent1, "trace");
         assert::throws(|| c.set_log_level("agents", "agency", "info"), "argument.invalid");
-    "#);
+    "#,
+    );
 }
 
 #[test]
-fn embedded_servers_are_partitioned_by_name_id_or_instance() {
-    run(r#"
-        let c = cluster::launch(#{ backend: "embedded", agents: 3, dbservers: 1, supervision_grace_period: 2, supervision_ok_threshold: 1, supervision_frequency: 0.2 });
-        assert::is_true(c.capabilities().partition);
+fn servers_are_partitioned_by_name_id_or_instance() {
+    simulate(
+        r#"
+        let c = cluster::launch(#{ agents: 3, dbservers: 1 });
+        assert::is_true(c.capabilities().faults);
         let server = c.find("dbserver1");
         let status = || c.agency().get(`Supervision/Health/${server.id}/Status`);
-        let healthy = || status.call() == "GOOD";
-        wait::wait_for(healthy);
+        assert::equal(status.call(), "GOOD");
         for called in [server, server.short_name] {
             c.partition([[called]]);
-            wait::wait_for(|| status.call() != "GOOD");
+            sleep(15);
+            assert::equal(status.call(), "FAILED");
             c.heal();
-            wait::wait_for(healthy);
+            sleep(10);
+            assert::equal(status.call(), "GOOD");
         }
         let leader = c.find(c.agency().leader());
         c.partition([[leader]]);
@@ -346,7 +363,8 @@ fn embedded_servers_are_partitioned_by_name_id_or_instance() {
         assert::is_true(c.shutdown(#{ dump: false }).clean);
         assert::throws(|| c.partition([]), "cluster.wrong_state");
         assert::throws(|| c.heal(), "cluster.wrong_state");
-    "#);
+    "#,
+    );
 }
 
 #[test]
@@ -355,11 +373,11 @@ fn partitions_between_processes_are_unsupported() {
         let c = cluster::launch(#{ agents: 1, program: program, root: folder + "/root" });
         let adopted = cluster::adopt(#{ agents: ["tcp://127.0.0.1:1"] });
         for one in [c, adopted] {
-            assert::is_false(one.capabilities().partition);
+            assert::is_false(one.capabilities().faults);
             for change in [|| one.partition([["agent1"]]), || one.heal()] {
                 let error = assert::throws(change, "cluster.unsupported");
                 assert::equal(error.error_num, 9);
-                assert::is_true(error.message.contains("embedded") && error.message.contains("suspend"));
+                assert::is_true(error.message.contains("simulated or embedded"));
             }
         }
     "#);

@@ -59,17 +59,28 @@ async fn status(Path(code): Path<u16>) -> impl IntoResponse {
     (StatusCode::from_u16(code).unwrap_or(StatusCode::BAD_REQUEST), format!("status {code}"))
 }
 
-/// Runs an example in its own host; functions of the agency and of clusters get an embedded one.
+/// Returns whether an example uses the ports or processes of the system, which a simulated run cannot.
+fn needs_real_time(doc: &NativeDoc) -> bool {
+    let signs =
+        ["fixture_url", "process::", "net::", "http::", "127.0.0.1", "backend: \"embedded\""];
+    signs.iter().any(|sign| doc.example.contains(sign))
+}
+
+/// Runs an example in its own host, whose cluster starts only if the example uses it.
 fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
     let directory = tempfile::tempdir().unwrap();
-    let target = match &*doc.namespace {
-        "cluster" | "instance" => Target::Embedded { agents: 3, dbservers: 1, coordinators: 1 },
-        "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => {
-            Target::Embedded { agents: 1, dbservers: 3, coordinators: 1 }
-        }
-        _ => Target::embedded(1),
+    let (agents, dbservers, coordinators) = match &*doc.namespace {
+        "cluster" | "instance" => (3, 1, 1),
+        "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => (1, 3, 1),
+        _ => (1, 0, 0),
     };
-    let host = Host::builder().permissions(Permissions::all()).target(target).build().unwrap();
+    let target = match needs_real_time(doc) {
+        true => Target::Embedded { agents, dbservers, coordinators },
+        false => Target::simulated(agents, dbservers, coordinators),
+    };
+
+    let host =
+        Host::builder().permissions(Permissions::all()).target(target).seed(1).build().unwrap();
     let script = format!(
         "let fixture_dir = {:?}; let fixture_url = {url:?};\n{}\n",
         directory.path().to_string_lossy(),
@@ -141,12 +152,12 @@ fn every_option_map_in_a_signature_is_declared() {
 fn the_options_of_launch_are_those_that_the_launcher_reads() {
     let launch = find(reference(), "cluster::launch")[0];
     let mut declared = launch.options.unwrap().keys();
-    // serde does not list this alias of `backend`
-    declared.retain(|key| *key != "world");
     declared.sort_unstable();
 
     let defaults = serde_json::to_value(LaunchOptions::default()).unwrap();
     let mut read: Vec<&String> = defaults.as_object().unwrap().keys().collect();
+    // a launched cluster has the seed of its run
+    read.retain(|key| *key != "seed");
     read.sort_unstable();
 
     assert_eq!(declared, read);
@@ -180,8 +191,8 @@ fn every_example_runs() {
     docs.retain(|doc| !doc.example.is_empty());
     let modules = stdlib::module_names();
     docs.extend(modules.iter().filter(|name| is_arangosh_module(name)).map(|name| head_of(name)));
-    // the standard library first: some of its examples wait for seconds
-    docs.reverse();
+    // those that wait in real time first
+    docs.sort_by_key(|doc| !needs_real_time(doc));
     let failures = Mutex::new(Vec::new());
     let next = AtomicUsize::new(0);
     std::thread::scope(|scope| {

@@ -13,12 +13,14 @@ mod http;
 mod js_values;
 mod language;
 mod manager_http;
+mod mock_network;
 mod modules;
 mod natives;
 #[cfg(feature = "emulator")]
 mod porting_page;
 mod require;
 mod restrictions;
+mod simulation;
 mod stdlib_agents;
 #[cfg(feature = "emulator")]
 mod stdlib_logs;

@@ -1,15 +1,19 @@
 //! Statements M20 to M39: how clients find the leader and handle responses.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
+use crate::mock_network::{CLOSED_PORT, MockNetwork};
 use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect};
-use crate::wait::{assert_eq_with_doubled_timeout, with_doubled_timeout};
+use crate::wait::assert_eq_with_doubled_timeout;
 use agencysh::auth::{JwtSecret, verify};
 use agencysh::client::{AgencyRequest, ClientAuth};
 use serde_json::{Value, json as value};
+
+/// Timeout of an operation in virtual time.
+const TIMEOUT: Duration = Duration::from_secs(12);
 
 fn body(request: &ReceivedRequest) -> Value {
     serde_json::from_str(&request.body).unwrap()
@@ -52,36 +56,27 @@ fn m21_a_port_with_a_known_port_as_prefix_is_another_server() {
 
 #[test]
 fn m22_a_redirect_loop_has_delays_between_its_rounds() {
-    let urls = Arc::new(Mutex::new(Vec::<String>::new()));
-    let times = Arc::new(Mutex::new(Vec::new()));
-    let servers: Vec<MockServer> = (0..2)
-        .map(|at| {
-            let (urls, times) = (Arc::clone(&urls), Arc::clone(&times));
-            MockServer::start(move |request| {
-                times.lock().unwrap().push(Instant::now());
-                redirect(307, &format!("{}{}", urls.lock().unwrap()[1 - at], request.target))
-            })
+    let network = MockNetwork::new();
+    let urls = Arc::new(OnceLock::<[String; 2]>::new());
+    let servers = [1, 0].map(|other: usize| {
+        let urls = Arc::clone(&urls);
+        network.serve(move |request| {
+            redirect(307, &format!("{}{}", urls.get().unwrap()[other], request.target))
         })
-        .collect();
-    urls.lock().unwrap().extend(servers.iter().map(|server| server.url.clone()));
-    let both = [servers[0].url.as_str(), servers[1].url.as_str()];
-    let attempt = |timeout: Duration| {
-        times.lock().unwrap().clear();
-        let client = client_with(&both, |options| {
-            options.timeout = timeout;
-            options.learn_leaders = false;
-        });
-        let begin = Instant::now();
-        let error = client.get("x").unwrap_err();
-        assert!(begin.elapsed() < timeout + Duration::from_secs(10), "{:?}", begin.elapsed());
-        (error.kind() == "agency.redirect_loop", error, timeout)
-    };
-    let (is_loop, error, timeout) = with_doubled_timeout(800, attempt, |outcome| outcome.0);
-    assert!(is_loop, "{error}");
+    });
+    urls.set(servers.clone().map(|server| server.url)).unwrap();
+
+    let error = network.client(&[&servers[0].url, &servers[1].url], TIMEOUT).get("x").unwrap_err();
+    assert_eq!((error.kind(), network.elapsed()), ("agency.redirect_loop", TIMEOUT));
+
     // a round has five requests, that is four redirects; delays grow from at least 5 ms to at least 125 ms
-    let rounds = 8 + usize::try_from(timeout.as_millis() / 125).unwrap();
-    let requests = times.lock().unwrap().len();
-    assert!((5..=5 * rounds).contains(&requests), "{requests} requests");
+    let mut times = [servers[0].request_times(), servers[1].request_times()].concat();
+    times.sort_unstable();
+    let rounds: Vec<_> = times.chunk_by(|a, b| a == b).collect();
+    assert!(rounds.iter().all(|round| round.len() == 5), "{rounds:?}");
+    let delays: Vec<_> = rounds.windows(2).map(|pair| pair[1][0] - pair[0][0]).collect();
+    assert!(delays[0] >= Duration::from_millis(5), "{delays:?}");
+    assert!(delays[8..].iter().all(|delay| *delay >= Duration::from_millis(125)), "{delays:?}");
 }
 
 #[test]
@@ -95,24 +90,24 @@ fn m23_an_unknown_leader_is_reported_by_url_and_a_missing_one_as_a_bad_response(
     assert!(text.contains(&unknown_leader.url) && text.contains(&follower.url), "{text}");
     assert!(unknown_leader.requests().is_empty());
 
-    let silent = MockServer::start(|_| crate::server::respond(307, &[], ""));
-    let attempt = |timeout: Duration| {
-        let client = client_with(&[&silent.url], |options| options.timeout = timeout);
-        client.get("x").unwrap_err().kind().to_owned()
-    };
-    assert_eq_with_doubled_timeout(300, attempt, "agency.bad_response".to_owned());
+    let network = MockNetwork::new();
+    let silent = network.serve(|_| crate::server::respond(307, &[], ""));
+    let error = network.client(&[&silent.url], TIMEOUT).get("x").unwrap_err();
+    assert_eq!(error.kind(), "agency.bad_response");
 }
 
 #[test]
 fn m24_reads_and_writes_succeed_while_the_first_agent_is_stopped_or_suspended() {
-    let suspended = MockServer::start(|_| MockResponse::Hang);
-    let leader = MockServer::start(leader_response);
-    for first in [closed_port(), suspended.url.clone()] {
-        let follower = follower_of(&leader);
-        let client = client_with(&[&first, &follower.url, &leader.url], |options| {
-            options.timeout = Duration::from_secs(12);
-        });
+    let network = MockNetwork::new();
+    let suspended = network.serve(|_| MockResponse::Hang);
+    let leader = network.serve(leader_response);
+    let url = leader.url.clone();
+    let follower = network.serve(move |request| redirect(307, &format!("{url}{}", request.target)));
+
+    for first in [CLOSED_PORT, &suspended.url] {
+        let client = network.client(&[first, &follower.url, &leader.url], TIMEOUT);
         assert_eq!(client.get("x").unwrap(), Some(value!(1)));
+
         let detours = || suspended.requests().len() + follower.requests().len();
         let before = detours();
         assert_eq!(client.set("x", value!(1)).unwrap(), 7);
@@ -122,26 +117,21 @@ fn m24_reads_and_writes_succeed_while_the_first_agent_is_stopped_or_suspended() 
 
 #[test]
 fn m25_an_election_is_awaited_up_to_the_timeout() {
-    let begin = Instant::now();
-    let electing =
-        MockServer::start(move |request| match begin.elapsed() < Duration::from_secs(1) {
-            true => json(503, NO_LEADER),
-            false => leader_response(request),
-        });
-    let client_of_one = client(&[&electing.url]);
-    assert_eq!(client_of_one.set("x", value!(1)).unwrap(), 7);
-    assert!(begin.elapsed() >= Duration::from_secs(1));
+    const ELECTION: Duration = Duration::from_secs(5);
+    let network = MockNetwork::new();
+    let clock = network.clone();
+    let electing = network.serve(move |request| match clock.elapsed() < ELECTION {
+        true => json(503, NO_LEADER),
+        false => leader_response(request),
+    });
+    assert_eq!(network.client(&[&electing.url], TIMEOUT).set("x", value!(1)).unwrap(), 7);
+    let late = electing.request_times().into_iter().filter(|time| *time >= ELECTION);
+    assert_eq!(late.collect::<Vec<_>>(), [network.elapsed()]);
 
-    let leaderless = MockServer::start(|_| json(503, NO_LEADER));
-    let attempt = |timeout: Duration| {
-        let client = client_with(&[&leaderless.url], |options| options.timeout = timeout);
-        let begin = Instant::now();
-        let error = client.get("x").unwrap_err();
-        assert!(begin.elapsed() >= timeout);
-        assert!(begin.elapsed() < timeout + Duration::from_secs(10), "{:?}", begin.elapsed());
-        error.kind().to_owned()
-    };
-    assert_eq_with_doubled_timeout(400, attempt, "agency.no_leader".to_owned());
+    let network = MockNetwork::new();
+    let leaderless = network.serve(|_| json(503, NO_LEADER));
+    let error = network.client(&[&leaderless.url], TIMEOUT).get("x").unwrap_err();
+    assert_eq!((error.kind(), network.elapsed()), ("agency.no_leader", TIMEOUT));
 }
 
 #[test]
@@ -328,24 +318,20 @@ fn m38_a_write_with_a_lost_response_is_applied_once() {
 
 #[test]
 fn d48_additions_with_permanent_conflicts_fail() {
-    let server = MockServer::start(|request| match request.target.ends_with("/read") {
+    let network = MockNetwork::new();
+    let server = network.serve(|request| match request.target.ends_with("/read") {
         true => json(200, r#"[{"arango":{"x":9}}]"#),
         false => json(412, r#"{"results":[0]}"#),
     });
-    let all_writes =
-        || server.requests().iter().filter(|request| request.target.ends_with("/write")).count();
-    let attempt = |timeout: Duration| {
-        let before = all_writes();
-        let error = client(&[&server.url]).with_timeout(timeout).cas_add("x", 1).unwrap_err();
-        (error, all_writes() - before, timeout)
-    };
-    let (error, writes, timeout) = with_doubled_timeout(300, attempt, |outcome| {
-        outcome.0.kind() == "agency.cas_exhausted" && outcome.1 >= 2
-    });
-    assert_eq!(error.kind(), "agency.cas_exhausted");
+
+    let error = network.client(&[&server.url], TIMEOUT).cas_add("x", 1).unwrap_err();
+    assert_eq!((error.kind(), network.elapsed()), ("agency.cas_exhausted", TIMEOUT));
     assert!(error.to_string().contains("'/arango/x'"), "{error}");
+
     // delays grow to at least 125 ms
-    let most = 38 + usize::try_from(timeout.as_millis() / 125).unwrap();
+    let writes =
+        server.requests().iter().filter(|request| request.target.ends_with("/write")).count();
+    let most = 38 + usize::try_from(TIMEOUT.as_millis() / 125).unwrap();
     assert!((2..most).contains(&writes), "{writes} writes");
 }
 

@@ -34,8 +34,9 @@ fn with_its_tests(text: &str) -> String {
 
 #[test]
 fn every_example_runs() {
-    let target = Target::Embedded { agents: 1, dbservers: 3, coordinators: 1 };
-    let host = Host::builder().permissions(Permissions::all()).target(target).build().unwrap();
+    let target = Target::simulated(1, 3, 1);
+    let host =
+        Host::builder().permissions(Permissions::all()).target(target).seed(1).build().unwrap();
     let database = r#"arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } }); ()"#;
     assert!(host.eval(database).is_ok());
     let examples = examples();

@@ -2,11 +2,11 @@
 
 use crate::server::{MockServer, json, redirect};
 use crate::wait::assert_eq_with_doubled_timeout;
+#[cfg(feature = "emulator")]
+use agencysh::Cluster;
 use agencysh::client::ClientAuth;
 #[cfg(feature = "emulator")]
-use agencysh::cluster::{Backend, LaunchOptions};
-#[cfg(feature = "emulator")]
-use agencysh::host::Cluster;
+use agencysh::cluster::{BackendKind, LaunchOptions};
 use agencysh::host::{
     Host, HostBuilder, HostError, Limits, Permission, Permissions, ScriptError, Target,
 };
@@ -504,7 +504,7 @@ fn call_of(doc: &NativeDoc) -> String {
         let (name, kind) = parameter.split_once(": ")?;
         Some(match (name.trim_end_matches('?'), kind.split(" | ").next().unwrap()) {
             ("pid", _) => "2147483647",
-            ("server" | "called", _) => "\"dbserver1\"",
+            ("server" | "called", _) | (_, "Instance") => "\"dbserver1\"",
             ("agent", _) => "\"agent1\"",
             ("method", _) => "\"PUT\"",
             ("reason", _) => "\"forced\"",
@@ -518,6 +518,7 @@ fn call_of(doc: &NativeDoc) -> String {
             ("options", _) if doc.namespace == "dump" => "#{ output: f }",
             (_, "string") => "s",
             (_, "integer" | "number") => "1",
+            (_, "float") => "0.5",
             (_, "boolean") => "true",
             (_, "array") => "[]",
             (_, "map") => "#{}",
@@ -597,14 +598,14 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
 #[test]
 fn all_functions_match_the_table_of_permissions() {
     let options = LaunchOptions {
-        backend: Backend::Embedded,
+        backend: BackendKind::Embedded,
         agents: 1,
         dbservers: 1,
         coordinators: 1,
         ..LaunchOptions::default()
     };
     let cluster = Cluster::launch(options).unwrap();
-    let before = cluster.instances().unwrap();
+    let before = cluster.servers().unwrap();
     let mismatches: Vec<String> = std::thread::scope(|scope| {
         let threads = PERMISSIONS.map(|(permission, _)| {
             let cluster = &cluster;
@@ -614,7 +615,7 @@ fn all_functions_match_the_table_of_permissions() {
     });
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
     assert_eq!(
-        cluster.instances().unwrap(),
+        cluster.servers().unwrap(),
         before,
         "a function without the permission controls servers"
     );

@@ -1,11 +1,10 @@
-//! Agency modules against mock agents.
+//! Agency modules against mock agents in virtual time.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect};
-use agencysh::clock::Clock;
-use agencysh::host::{Host, Permissions};
+use crate::mock_network::{CLOSED_PORT, MockNetwork, VirtualServer};
+use crate::server::{MockResponse, ReceivedRequest, json, redirect};
 use agencysh::natives::log::LogLevel;
 use agencysh::natives::log::LogRecord;
 use serde_json::{Value, json as value};
@@ -13,13 +12,12 @@ use serde_json::{Value, json as value};
 const IMPORTS: &str = "import \"agency_agents\" as agents; import \"agency_manager\" as am; import \"assert\" as assert; import \"coordinator\" as coordinator; \
                        import \"health\" as health; import \"log_edits\" as log_edits; ";
 
-/// Runs a script on a manual clock. Returns its value and the log records.
-fn run(code: &str) -> (Value, Vec<LogRecord>) {
+/// Runs a script. Returns its value and the log records.
+fn run(network: &MockNetwork, code: &str) -> (Value, Vec<LogRecord>) {
     let records = Arc::new(Mutex::new(Vec::new()));
     let sink = Arc::clone(&records);
-    let host = Host::builder()
-        .clock(Clock::manual())
-        .permissions(Permissions::all())
+    let host = network
+        .host()
         .log_sink(move |record| sink.lock().unwrap().push(record.clone()))
         .build()
         .unwrap();
@@ -31,16 +29,19 @@ fn run(code: &str) -> (Value, Vec<LogRecord>) {
 
 #[test]
 fn d35_each_redirect_is_logged_at_debug_level() {
-    let lead = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
+    let network = MockNetwork::new();
+    let lead = network.serve(|_| json(200, r#"[{"arango":{"x":1}}]"#));
     let to = lead.url.clone();
-    let follower =
-        MockServer::start(move |request| redirect(307, &format!("{to}{}", request.target)));
+    let follower = network.serve(move |request| redirect(307, &format!("{to}{}", request.target)));
     let connect = format!("am::connect([\"{}\", \"{}\"])", follower.url, lead.url);
-    let (_, silent) = run(&format!("am::get_at({connect}, \"x\")"));
+    let (_, silent) = run(&network, &format!("am::get_at({connect}, \"x\")"));
     assert!(silent.is_empty(), "{silent:?}");
-    let (found, records) = run(&format!(
-        "log::set_level(\"agency=debug\"); let m = {connect}; [am::get_at(m, \"x\"), am::get_at(m, \"x\")]"
-    ));
+    let (found, records) = run(
+        &network,
+        &format!(
+            "log::set_level(\"agency=debug\"); let m = {connect}; [am::get_at(m, \"x\"), am::get_at(m, \"x\")]"
+        ),
+    );
     assert_eq!(found, value!([1, 1]));
     assert_eq!(records.len(), 1, "the leader is remembered: {records:?}");
     assert_eq!((records[0].level, records[0].topic.as_str()), (LogLevel::Debug, "agency"));
@@ -51,7 +52,8 @@ fn d35_each_redirect_is_logged_at_debug_level() {
 
 #[test]
 fn d41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
-    let agent = MockServer::start(|_| json(200, r#"{"results":[0]}"#));
+    let network = MockNetwork::new();
+    let agent = network.serve(|_| json(200, r#"{"results":[0]}"#));
     for action in [
         "am::set_at(m, \"x\", 1)",
         "am::remove_at(m, \"x\")",
@@ -61,10 +63,13 @@ fn d41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
         "am::update(m, #{ x: 1 })",
         "am::try_update(m, #{ x: 1 })",
     ] {
-        let (error, _) = run(&format!(
-            "let m = am::connect(\"{}\"); assert::throws(|| {action}, \"agency.not_applied\").context",
-            agent.url
-        ));
+        let (error, _) = run(
+            &network,
+            &format!(
+                "let m = am::connect(\"{}\"); assert::throws(|| {action}, \"agency.not_applied\").context",
+                agent.url
+            ),
+        );
         assert!(error["key"].as_str().unwrap().contains('x'), "{action}: {error}");
         assert!(error["op"].is_string(), "{action}: {error}");
     }
@@ -72,25 +77,30 @@ fn d41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
 
 #[test]
 fn d36_an_unreachable_coordinator_is_skipped() {
-    let coordinator = MockServer::start(|_| json(200, r#"{"result":5}"#));
-    let (dead, url) = (closed_port(), &coordinator.url);
-    let (found, _) = run(&format!(
-        "let c = cluster::adopt(#{{ agents: [\"{url}\"], coordinators: [\"{dead}\", \"{url}\"] }}); \
+    let network = MockNetwork::new();
+    let coordinator = network.serve(|_| json(200, r#"{"result":5}"#));
+    let (dead, url) = (CLOSED_PORT, &coordinator.url);
+    let (found, _) = run(
+        &network,
+        &format!(
+            "let c = cluster::adopt(#{{ agents: [\"{url}\"], coordinators: [\"{dead}\", \"{url}\"] }}); \
          let m = #{{ agency: am::connect(\"{url}\").agency, cluster: c }}; \
          coordinator::result_of(m, \"GET\", \"/_api/some\").result"
-    ));
+        ),
+    );
     assert_eq!(found, 5);
 }
 
 /// Starts three mock agents with the first as leader; `change` handles changes of the configuration.
 fn agency(
+    network: &MockNetwork,
     change: impl Fn(usize, &ReceivedRequest) -> MockResponse + Clone + Send + Sync + 'static,
-) -> (Vec<MockServer>, String) {
+) -> (Vec<VirtualServer>, String) {
     let pool = Arc::new(OnceLock::<Value>::new());
-    let servers: Vec<MockServer> = (0..3)
+    let servers: Vec<VirtualServer> = (0..3)
         .map(|at| {
             let (pool, change) = (Arc::clone(&pool), change.clone());
-            MockServer::start(move |request| {
+            network.serve(move |request| {
                 if request.method == "PUT" {
                     return change(at, request);
                 }
@@ -114,13 +124,17 @@ fn agency(
 
 #[test]
 fn d85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
-    let (servers, manager) = agency(|at, _| json(if at == 2 { 200 } else { 403 }, "{}"));
-    let (error, _) = run(&format!(
-        "let e = assert::throws(|| agents::delay_failover({manager}, 5), \"agency.bad_request\"); \
+    let network = MockNetwork::new();
+    let (servers, manager) = agency(&network, |at, _| json(if at == 2 { 200 } else { 403 }, "{}"));
+    let (error, _) = run(
+        &network,
+        &format!(
+            "let e = assert::throws(|| agents::delay_failover({manager}, 5), \"agency.bad_request\"); \
          #{{ message: e.message, failures: e.context.failures, previous: e.context.previous }}"
-    ));
+        ),
+    );
     let called =
-        |server: &MockServer| server.requests().iter().any(|request| request.method == "PUT");
+        |server: &VirtualServer| server.requests().iter().any(|request| request.method == "PUT");
     assert!(servers.iter().all(called));
     let failures = error["failures"].as_object().unwrap();
     assert_eq!(failures.len(), 2);
@@ -133,10 +147,14 @@ fn d85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
 }
 
 /// Starts a mock agent that rejects the first `conflicts` writes with status 412.
-fn contended(tree: &'static str, conflicts: usize) -> (MockServer, Arc<AtomicUsize>) {
+fn contended(
+    network: &MockNetwork,
+    tree: &'static str,
+    conflicts: usize,
+) -> (VirtualServer, Arc<AtomicUsize>) {
     let writes = Arc::new(AtomicUsize::new(0));
     let sink = Arc::clone(&writes);
-    let server = MockServer::start(move |request| match request.target.as_str() {
+    let server = network.serve(move |request| match request.target.as_str() {
         "/_api/agency/write" if sink.fetch_add(1, Ordering::SeqCst) < conflicts => {
             json(412, r#"{"results":[0]}"#)
         }
@@ -148,6 +166,7 @@ fn contended(tree: &'static str, conflicts: usize) -> (MockServer, Arc<AtomicUsi
 
 #[test]
 fn d61_edits_back_off_on_conflicts_and_end() {
+    let network = MockNetwork::new();
     let plan = r#"[{"arango":{
         "Plan":{"ReplicatedLogs":{"shop":{"7":{"id":7,"currentTerm":{"term":1}}}}},
         "Current":{"ServersKnown":{"PRMR-a":{"rebootId":1}}}}}]"#;
@@ -156,17 +175,23 @@ fn d61_edits_back_off_on_conflicts_and_end() {
         "log_edits::trigger_election(m, \"shop\", 7)",
         "health::bump_reboot_id(m, \"PRMR-a\")",
     ] {
-        let (server, writes) = contended(plan, 200);
-        let (error, _) = run(&format!(
-            "let m = am::connect(\"{}\"); let begin = time::monotonic(); \
+        let (server, writes) = contended(&network, plan, 200);
+        let (error, _) = run(
+            &network,
+            &format!(
+                "let m = am::connect(\"{}\"); let begin = time::monotonic(); \
              let e = assert::throws(|| {action}, \"agency.cas_exhausted\"); \
              #{{ tries: e.context.tries, after: time::monotonic() - begin }}",
-            server.url
-        ));
+                server.url
+            ),
+        );
         let writes = writes.load(Ordering::SeqCst);
         assert_eq!(error["tries"], writes, "{action}");
         // from 10 ms, doubled up to 2 s, with 20 % jitter: 30 s allow about 22 writes
         assert!((15..=35).contains(&writes), "{action}: {writes}");
-        assert!(error["after"].as_f64().unwrap() < 33.0, "{error}");
+        assert!(
+            (30.0..32.4).contains(&error["after"].as_f64().unwrap()),
+            "at most one delay more: {error}"
+        );
     }
 }

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
 
+use crate::mock_network::MockNetwork;
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json, respond};
-use crate::wait::with_doubled_timeout;
-use agencysh::emulator::EmbeddedAgency;
+use agencysh::Cluster;
 use agencysh::host::{Host, Permissions};
 
 fn host() -> Host {
@@ -31,8 +30,8 @@ fn of_endpoints(endpoints: &[String]) -> String {
 fn m48_parallel_edits_of_a_plan_have_distinct_generations_and_lose_nothing() {
     const HOSTS: i64 = 6;
     const EDITS: i64 = 8;
-    let agency = EmbeddedAgency::start(1).unwrap();
-    let manager = of_endpoints(&agency.endpoints());
+    let agency = Cluster::embedded(1).unwrap();
+    let manager = of_endpoints(&agency.agent_urls().unwrap());
     let plan = "m.set(\"Plan/ReplicatedLogs/shop/7\", #{ id: 7 }); ()";
     drop(run(&host(), &manager, plan).unwrap());
     let generations: Vec<i64> = std::thread::scope(|scope| {
@@ -75,14 +74,15 @@ fn m50_a_log_is_read_with_one_request() {
 
 const REMOVAL: &str = "/_admin/cluster/removeServer";
 
-/// Runs a script against a mock coordinator with these responses to removals. Returns the removal requests and the
-/// result.
+/// Runs a script in virtual time against a mock coordinator with these responses to removals. Returns the removal
+/// requests and the result.
 fn removal(
     handler: impl Fn(usize) -> MockResponse + Send + Sync + 'static,
     code: &str,
 ) -> (Vec<ReceivedRequest>, Result<rhai::Dynamic, String>) {
     let request_count = AtomicUsize::new(0);
-    let coordinator = MockServer::start(move |request| match request.target.as_str() {
+    let network = MockNetwork::new();
+    let coordinator = network.serve(move |request| match request.target.as_str() {
         REMOVAL => handler(request_count.fetch_add(1, Ordering::Relaxed)),
         _ => json(200, "{}"),
     });
@@ -91,7 +91,7 @@ fn removal(
     let manager = format!(
         "#{{ agency: agency::connect(#{{ endpoints: [\"{url}\"] }}), cluster: {cluster} }}"
     );
-    let result = run(&host(), &manager, code);
+    let result = run(&network.host().build().unwrap(), &manager, code);
     let removals = coordinator.requests().into_iter().filter(|one| one.target == REMOVAL);
     (removals.collect(), result)
 }
@@ -124,20 +124,15 @@ fn m64_a_removal_is_retried_with_412_and_503() {
 
 #[test]
 fn m64_a_rejected_removal_ends_at_its_timeout() {
-    let attempt = |timeout: Duration| {
-        let code = format!(
-            "let e = assert::throws(|| recovery::remove_server(m, \"PRMR-a\", #{{ timeout: {} }}), \"agency.precondition_failed\"); \
-             [e.code, e.context.tries]",
-            timeout.as_secs_f64()
-        );
-        removal(|_| json(412, "{}"), &code)
-    };
-    let (requests, result) =
-        with_doubled_timeout(1500, attempt, |outcome| outcome.0.len() >= 3 && outcome.1.is_ok());
-    let reported = result.unwrap().into_array().unwrap();
-    assert_eq!(reported[0].as_int(), Ok(412));
+    let code = r#"
+        let e = assert::throws(|| recovery::remove_server(m, "PRMR-a", #{ timeout: 20 }), "agency.precondition_failed");
+        assert::equal([e.code, time::now()], [412, 20.0]);
+        e.context.tries
+    "#;
+    let (requests, tries) = removal(|_| json(412, "{}"), code);
+
     assert!(requests.len() >= 3, "{}", requests.len());
-    assert_eq!(reported[1].as_int(), Ok(i64::try_from(requests.len()).unwrap()));
+    assert_eq!(tries.unwrap().as_int(), Ok(i64::try_from(requests.len()).unwrap()));
 }
 
 #[test]
@@ -158,15 +153,11 @@ fn m64_a_forbidden_removal_is_not_retried() {
 
 #[test]
 fn d91_a_removal_without_a_response_is_pending() {
-    let attempt = |timeout: Duration| {
-        let code = format!(
-            "assert::throws(|| recovery::remove_server(m, \"PRMR-a\", #{{ timeout: {} }}), \"recovery.removal_pending\"); ()",
-            timeout.as_secs_f64()
-        );
-        removal(|_| MockResponse::Hang, &code)
-    };
-    let (requests, result) =
-        with_doubled_timeout(500, attempt, |outcome| !outcome.0.is_empty() && outcome.1.is_ok());
-    assert!(result.is_ok(), "{result:?}");
-    assert!(!requests.is_empty());
+    let code = r#"
+        assert::throws(|| recovery::remove_server(m, "PRMR-a", #{ timeout: 20 }), "recovery.removal_pending");
+        time::now()
+    "#;
+    let (requests, end) = removal(|_| MockResponse::Hang, code);
+
+    assert_eq!((requests.len(), end.unwrap().as_float()), (1, Ok(20.0)));
 }

@@ -1,23 +1,20 @@
-//! Waits of scripts: statements M1 to M9 on a manual clock, and M74 against unresponsive agents.
+//! Waits of scripts: statements M1 to M9, and M74 against unresponsive agents, all in virtual time.
 
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use crate::server::{MockResponse, MockServer, json};
-use crate::wait::with_doubled_timeout;
-use agencysh::clock::Clock;
-use agencysh::host::{Host, HostError, Permissions, Target};
+use crate::mock_network::{MockNetwork, VirtualServer};
+use crate::server::{MockResponse, json};
+use agencysh::host::{Host, HostError};
 
 const IMPORTS: &str = "import \"wait\" as wait; import \"agency_agents\" as agents; import \"agency_manager\" as am; import \"health\" as health; ";
 
 /// Returns a host whose sleeps take no time, and its log lines.
-fn host(clock: &Clock, target: Target) -> (Host, Arc<Mutex<Vec<String>>>) {
+fn host() -> (Host, Arc<Mutex<Vec<String>>>) {
     let lines = Arc::new(Mutex::new(Vec::new()));
     let sink = Arc::clone(&lines);
-    let host = Host::builder()
-        .clock(clock.clone())
-        .target(target)
-        .permissions(Permissions::all())
+    let host = MockNetwork::new()
+        .host()
         .log_sink(move |record| sink.lock().unwrap().push(record.message.clone()))
         .build()
         .unwrap();
@@ -25,7 +22,7 @@ fn host(clock: &Clock, target: Target) -> (Host, Arc<Mutex<Vec<String>>>) {
 }
 
 fn run(code: &str) -> serde_json::Value {
-    let (host, _) = host(&Clock::manual(), Target::None);
+    let (host, _) = host();
     host.eval(&format!("{IMPORTS}{code}"))
         .unwrap_or_else(|error| panic!("{error}"))
         .to_json()
@@ -68,7 +65,7 @@ fn d15_the_timeout_also_limits_a_wait_and_the_last_attempt_is_at_its_end() {
 
 #[test]
 fn m5_attempts_10_20_and_30_are_logged() {
-    let (host, lines) = host(&Clock::manual(), Target::None);
+    let (host, lines) = host();
     let code =
         "try { wait::wait_for(|| \"no luck\", #{ max_tries: 35, label: \"luck\" }); } catch (e) {}";
     host.eval(&format!("{IMPORTS}{code}")).unwrap();
@@ -95,16 +92,13 @@ fn m8_the_earliest_deadline_ends_a_wait() {
 
 #[test]
 fn m8_the_deadline_of_the_run_ends_a_wait() {
-    let host = Host::builder()
-        .clock(Clock::manual())
-        .permissions(Permissions::all())
-        .deadline(Duration::from_secs(5))
-        .build()
-        .unwrap();
+    let network = MockNetwork::new();
+    let host = network.host().deadline(Duration::from_secs(50)).build().unwrap();
     let code = format!("{IMPORTS} try {{ wait::wait_for(|| false); }} catch (e) {{ }} 42");
     let error = host.eval(&code).unwrap_err();
     assert!(matches!(error, HostError::Script(_)), "{error}");
     assert!(error.to_string().contains("deadline"), "{error}");
+    assert_eq!(network.elapsed(), Duration::from_secs(50));
 }
 
 #[test]
@@ -143,14 +137,13 @@ fn d24_retry_delays_increase_and_end_at_the_timeout() {
     assert!((times[times.len() - 1] - 30.0).abs() < 1e-6, "the last attempt is at the end");
 }
 
-/// Starts agents that accept connections and never respond.
-fn unresponsive_agents(size: usize) -> Vec<MockServer> {
-    (0..size).map(|_| MockServer::start(|_| MockResponse::Hang)).collect()
-}
-
-fn wait_ready(servers: &[MockServer], options: &str) -> serde_json::Value {
+fn wait_ready(
+    network: &MockNetwork,
+    servers: &[VirtualServer],
+    options: &str,
+) -> serde_json::Value {
     let urls: Vec<&str> = servers.iter().map(|server| server.url.as_str()).collect();
-    let host = Host::builder().permissions(Permissions::all()).build().unwrap();
+    let host = network.host().build().unwrap();
     let code = format!(
         "{IMPORTS} let m = am::connect({}); \
          try {{ agents::wait_ready(m, {options}); return #{{ kind: () }}; }} catch (e) {{ return #{{ kind: e.kind, context: e.context }}; }}",
@@ -162,29 +155,29 @@ fn wait_ready(servers: &[MockServer], options: &str) -> serde_json::Value {
 #[test]
 fn m74_unresponsive_agents_are_not_ready_after_the_timeout() {
     for size in [1, 3, 5] {
-        let agents = unresponsive_agents(size);
-        let attempt = |timeout: Duration| {
-            let begin = Instant::now();
-            let outcome =
-                wait_ready(&agents, &format!("#{{ timeout: {} }}", timeout.as_secs_f64()));
-            assert!(begin.elapsed() < timeout + Duration::from_secs(8), "{:?}", begin.elapsed());
-            outcome
-        };
-        let all_timed_out = |outcome: &serde_json::Value| {
-            let agents = outcome["context"]["agents"].as_array().unwrap();
-            agents.iter().all(|agent| agent["error"].as_str().unwrap().contains("timeout"))
-        };
-        let outcome = with_doubled_timeout(1500, attempt, all_timed_out);
+        let network = MockNetwork::new();
+        let agents: Vec<_> = (0..size).map(|_| network.serve(|_| MockResponse::Hang)).collect();
+
+        let outcome = wait_ready(&network, &agents, "#{ timeout: 30 }");
         assert_eq!(outcome["kind"], "agency.not_ready");
-        assert_eq!(outcome["context"]["agents"].as_array().unwrap().len(), size);
-        assert!(all_timed_out(&outcome), "{outcome}");
+        // an attempt that begins just before the timeout gives each agent 50 ms
+        let latest = 30.0 + 0.05 * size as f64;
+        let elapsed = network.elapsed().as_secs_f64();
+        assert!((30.0 - 1e-6..latest + 1e-6).contains(&elapsed), "{size} agents: {elapsed} s");
+
+        let reported = outcome["context"]["agents"].as_array().unwrap();
+        assert_eq!(reported.len(), size);
+        for agent in reported {
+            assert!(agent["error"].as_str().unwrap().contains("timeout"), "{outcome}");
+        }
     }
 }
 
 #[test]
 fn m74_agents_with_different_leaders_or_invalid_responses_are_not_ready() {
+    let network = MockNetwork::new();
     let agent = |id: &'static str, leader: &'static str, acked: bool| {
-        MockServer::start(move |_| {
+        network.serve(move |_| {
             let acks = if acked { r#""lastAcked":{},"# } else { "" };
             json(
                 200,
@@ -195,7 +188,7 @@ fn m74_agents_with_different_leaders_or_invalid_responses_are_not_ready() {
         })
     };
     let ready = [agent("A", "A", true), agent("B", "A", false), agent("C", "A", false)];
-    assert_eq!(wait_ready(&ready, "#{ timeout: 60 }")["kind"], serde_json::Value::Null);
+    assert_eq!(wait_ready(&network, &ready, "#{ timeout: 60 }")["kind"], serde_json::Value::Null);
     let cases = [
         vec![agent("A", "A", true), agent("B", "B", false), agent("C", "A", false)],
         vec![agent("A", "", false), agent("B", "", false), agent("C", "", false)],
@@ -204,13 +197,13 @@ fn m74_agents_with_different_leaders_or_invalid_responses_are_not_ready() {
         vec![
             agent("A", "A", true),
             agent("B", "A", false),
-            MockServer::start(|_| json(200, "invalid")),
+            network.serve(|_| json(200, "invalid")),
         ],
-        vec![agent("A", "A", true), agent("B", "A", false), MockServer::start(|_| json(503, "{}"))],
+        vec![agent("A", "A", true), agent("B", "A", false), network.serve(|_| json(503, "{}"))],
     ];
     for (index, case) in cases.iter().enumerate() {
         assert_eq!(
-            wait_ready(case, "#{ timeout: 0.7 }")["kind"],
+            wait_ready(&network, case, "#{ timeout: 10 }")["kind"],
             "agency.not_ready",
             "case {index}"
         );

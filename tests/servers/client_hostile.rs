@@ -4,20 +4,18 @@ mod plaintext;
 mod responses;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::agents::{NO_LEADER, client_with};
+use crate::mocks::{LATENCY, MockAgent, Mocks, default_timeout};
 use crate::server::{
     FullBacklog, MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond,
 };
-use crate::wait::{TIMEOUT, with_doubled_timeout};
+use crate::wait::TIMEOUT;
 use agencysh::client::{AgencyClient, ClientError, ClientOptions, Outcome, Transaction};
 use agencysh::deadline::{Deadline, Stop};
 use agencysh::http::Endpoint;
 use serde_json::{Value, json as value};
-
-const TOLERANCE: Duration = Duration::from_millis(50);
 
 fn client_within(urls: &[&str], millis: u64) -> AgencyClient {
     client_with(urls, |options| options.timeout = Duration::from_millis(millis))
@@ -28,12 +26,11 @@ fn client(server: &MockServer) -> AgencyClient {
 }
 
 /// Returns the responses in order, then repeats the last one.
-fn in_order(responses: Vec<fn() -> MockResponse>) -> MockServer {
+fn in_order(
+    responses: Vec<fn() -> MockResponse>,
+) -> impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync {
     let requests = AtomicUsize::new(0);
-    MockServer::start(move |_| {
-        let index = requests.fetch_add(1, Ordering::SeqCst).min(responses.len() - 1);
-        responses[index]()
-    })
+    move |_| responses[requests.fetch_add(1, Ordering::SeqCst).min(responses.len() - 1)]()
 }
 
 fn targets(server: &MockServer) -> Vec<String> {
@@ -45,20 +42,13 @@ fn body(request: &ReceivedRequest) -> Value {
     serde_json::from_str(&request.body).unwrap()
 }
 
-/// Checks that `operation` returns after `limit`, not before; on a busy machine one of 20 attempts is enough.
-fn returns_after<T>(limit: Duration, operation: impl Fn() -> T) -> T {
-    let mut spent = Vec::new();
-    for _ in 0..20 {
-        let begin = Instant::now();
-        let result = operation();
-        spent.push(begin.elapsed());
-        let last = begin.elapsed();
-        assert!(last + TOLERANCE > limit, "{spent:?} for {limit:?}");
-        if last < limit + TOLERANCE {
-            return result;
-        }
-    }
-    panic!("{spent:?} for {limit:?}");
+/// Checks that an operation on sockets ends by its limit of real time, and not after the minute for which agents stall.
+#[track_caller]
+fn returns_after<T>(limit: Duration, operation: impl FnOnce() -> T) -> T {
+    let begin = Instant::now();
+    let result = operation();
+    assert!((limit..TIMEOUT / 2).contains(&begin.elapsed()), "{:?} for {limit:?}", begin.elapsed());
+    result
 }
 
 fn broken() -> MockResponse {
@@ -73,23 +63,30 @@ fn not_applied() -> MockResponse {
 
 #[test]
 fn operations_end_at_their_timeout_whatever_the_agent_does() {
-    let stalls: [fn() -> MockResponse; 6] = [
-        || MockResponse::Hang,
-        || MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nContent-Length: 100000\r\n\r\n[".to_vec()),
-        || MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nX-Header:".to_vec()),
-        || MockResponse::Trickle(b"HTTP/1.1 200 OK\r\n\r\n[".to_vec()),
-        || json(503, NO_LEADER),
-        broken,
-    ];
-    let limit = Duration::from_millis(400);
+    let stalls: [fn() -> MockResponse; 3] =
+        [|| MockResponse::Hang, || json(503, NO_LEADER), broken];
     for stall in stalls {
-        let server = MockServer::start(move |_| stall());
-        let client = client_within(&[&server.url], 400);
+        let (mocks, limit) = (Mocks::new(), default_timeout());
+        let client = mocks.client(&[&mocks.agent(move |_| stall()).url]);
+
+        mocks.takes(limit, || client.get("x").unwrap_err());
+        mocks.takes(limit, || client.set("x", value!(1)).unwrap_err());
+        mocks.takes(limit, || client.leader().unwrap_err());
+        let never = |_: Option<&Value>| Ok::<_, ClientError>(false);
+        mocks.takes(limit / 2, || client.wait_until("x", limit / 2, never).unwrap_err());
+    }
+}
+
+#[test]
+fn operations_end_at_their_timeout_while_a_response_trickles_in() {
+    for start in ["Content-Length: 100000\r\n\r\n[", "X-Header:", "\r\n["] {
+        let server = MockServer::start(move |_| {
+            MockResponse::Trickle(format!("HTTP/1.1 200 OK\r\n{start}").into_bytes())
+        });
+        let (client, limit) = (client_within(&[&server.url], 100), Duration::from_millis(100));
+
         returns_after(limit, || client.get("x").unwrap_err());
         returns_after(limit, || client.set("x", value!(1)).unwrap_err());
-        returns_after(limit, || client.leader().unwrap_err());
-        let never = |_: Option<&Value>| Ok::<_, ClientError>(false);
-        returns_after(limit / 2, || client.wait_until("x", limit / 2, never).unwrap_err());
     }
 }
 
@@ -105,7 +102,7 @@ fn a_deadline_ends_a_read_with_a_slow_response() {
     let limit = Duration::from_millis(300);
     let error = returns_after(limit, || {
         let deadline = Deadline::after(Some(limit));
-        AgencyClient::new(options.clone(), deadline).unwrap().get("x").unwrap_err()
+        AgencyClient::new(options, deadline).unwrap().get("x").unwrap_err()
     });
     assert!(matches!(error, ClientError::Stopped(Stop::Deadline)), "{error:?}");
 }
@@ -133,27 +130,21 @@ fn an_agent_with_a_full_backlog_does_not_delay_the_others() {
 
 #[test]
 fn the_number_of_followed_redirects_is_limited() {
-    let port = Arc::new(Mutex::new(String::new()));
-    let (to, count) = (Arc::clone(&port), AtomicUsize::new(2));
-    let server = MockServer::start_on("0.0.0.0", move |request| {
-        let next = count.fetch_add(1, Ordering::SeqCst) % 250;
-        redirect(307, &format!("http://127.0.0.{next}:{}{}", to.lock().unwrap(), request.target))
+    let (mocks, count) = (Mocks::new(), AtomicUsize::new(0));
+    let own = mocks.next_url();
+    let server = mocks.agent(move |request| {
+        let host = format!("//host{}.", count.fetch_add(1, Ordering::SeqCst));
+        redirect(307, &format!("{}{}", own.replace("//", &host), request.target))
     });
-    let own = server.url.rsplit(':').next().unwrap().to_owned();
-    port.lock().unwrap().clone_from(&own);
-    let url = format!("http://127.0.0.1:{own}");
-    let attempt = |timeout: Duration| {
-        let client = client_with(&[&url], |options| options.timeout = timeout);
-        let kind = client.get("x").unwrap_err().kind();
-        (client, kind)
-    };
-    // the timeout may also pass during a request
-    let is_expected = |kind: &str| matches!(kind, "agency.redirect_loop" | "agency.timeout");
-    let begin = Instant::now();
-    let (client, kind) = with_doubled_timeout(500, attempt, |(_, kind)| is_expected(kind));
-    assert!(is_expected(kind), "{kind}");
-    let rate = server.requests().len() as f64 / begin.elapsed().as_secs_f64();
-    assert!(rate < 300.0, "{rate} requests per second");
+
+    let client = mocks.client(&[&server.url]);
+    let error = mocks.takes(default_timeout(), || client.get("x").unwrap_err());
+    assert_eq!(error.kind(), "agency.redirect_loop");
+    assert_eq!(
+        server.request_times()[..9],
+        [0, 1, 2, 3, 14, 15, 16, 17, 38],
+        "new endpoints do not raise the limit"
+    );
     assert!(client.endpoints().len() < 20, "{:?}", client.endpoints());
 }
 
@@ -273,9 +264,10 @@ fn an_inquiry_follows_redirects_and_waits_for_a_leader() {
 
 #[test]
 fn a_write_that_reached_no_leader_is_not_inquired() {
-    let server = in_order(vec![|| json(503, NO_LEADER), || json(503, NO_LEADER), || {
-        json(200, r#"{"results":[7]}"#)
-    }]);
+    let server =
+        MockServer::start(in_order(vec![|| json(503, NO_LEADER), || json(503, NO_LEADER), || {
+            json(200, r#"{"results":[7]}"#)
+        }]));
     let client = client_within(&[&closed_port(), &server.url], 60_000);
     assert_eq!(client.set("x", value!(1)).unwrap(), 7);
     assert_eq!(targets(&server), ["write", "write", "write"]);
@@ -283,7 +275,8 @@ fn a_write_that_reached_no_leader_is_not_inquired() {
 
 #[test]
 fn a_partially_applied_write_has_an_unknown_outcome_after_the_timeout() {
-    let server = MockServer::start(|request| match request.target.ends_with("/inquire") {
+    let mocks = Mocks::new();
+    let server = mocks.agent(|request| match request.target.ends_with("/inquire") {
         true if body(request).as_array().unwrap().len() == 2 => {
             json(404, r#"{"results":[3,0],"inquired":true}"#)
         }
@@ -291,11 +284,7 @@ fn a_partially_applied_write_has_an_unknown_outcome_after_the_timeout() {
         false => broken(),
     });
     let two = [Transaction::single("/a", value!(1)), Transaction::single("/b", value!(2))];
-    let error = with_doubled_timeout(
-        300,
-        |timeout| client(&server).with_timeout(timeout).write(&two).unwrap_err(),
-        |error| matches!(error, ClientError::UnknownOutcome { .. }),
-    );
+    let error = mocks.client(&[&server.url]).write(&two).unwrap_err();
     let ClientError::UnknownOutcome { client_ids, .. } = &error else { panic!("{error:?}") };
     assert_eq!(client_ids.len(), 2);
 }
@@ -371,12 +360,10 @@ fn an_error_object_is_not_a_result() {
 
 #[test]
 fn a_503_of_a_proxy_is_reported_with_its_body() {
-    let server = MockServer::start(|_| respond(503, &[], "<html>Bad gateway, try later</html>"));
-    let error = with_doubled_timeout(
-        200,
-        |timeout| client(&server).with_timeout(timeout).get("x").unwrap_err(),
-        |error| error.to_string().contains("Bad gateway"),
-    );
+    let mocks = Mocks::new();
+    let server = mocks.agent(|_| respond(503, &[], "<html>Bad gateway, try later</html>"));
+    let error =
+        mocks.takes(default_timeout(), || mocks.client(&[&server.url]).get("x").unwrap_err());
     assert!(error.to_string().contains("Bad gateway"), "{error}");
 }
 
@@ -389,7 +376,8 @@ fn read_only_transacts_and_transients_are_retried_without_inquiry() {
         |one| one.transient(&[value!([{"/a": 1}])]).unwrap().len(),
     ];
     for again in again {
-        let server = in_order(vec![broken, || json(500, ""), || json(200, "[true]")]);
+        let server =
+            MockServer::start(in_order(vec![broken, || json(500, ""), || json(200, "[true]")]));
         assert_eq!(again(&client(&server)), 1);
         assert_eq!(server.requests().len(), 3);
         assert!(!targets(&server).contains(&"inquire".to_owned()));
@@ -468,9 +456,9 @@ fn m39_unique_ids_start_at_1_and_need_an_integer() {
 // poll and watch
 
 /// A leader that returns the number of reads so far for `/arango/x`, and these responses to polls in order.
-fn watched(polls: Vec<&'static str>) -> MockServer {
+fn watched(mocks: &Mocks, polls: Vec<&'static str>) -> MockAgent {
     let (reads, request_count) = (AtomicUsize::new(0), AtomicUsize::new(0));
-    MockServer::start(move |request| match request.target.split('?').next().unwrap() {
+    mocks.agent(move |request| match request.target.split('?').next().unwrap() {
         "/_api/agency/config" => json(200, r#"{"leaderId":"AGNT-1","commitIndex":10}"#),
         "/_api/agency/read" => {
             let reads = reads.fetch_add(1, Ordering::SeqCst);
@@ -490,9 +478,10 @@ fn watched(polls: Vec<&'static str>) -> MockServer {
 
 /// Waits until `/arango/x` is 1. Returns whether it succeeded, and the polled indexes.
 fn waits_for(timeout: Duration, polls: Vec<&'static str>) -> (bool, Vec<u64>) {
-    let server = watched(polls);
+    let mocks = Mocks::new();
+    let server = watched(&mocks, polls);
     let is_one = |value: Option<&Value>| Ok::<_, ClientError>(value == Some(&value!(1)));
-    let succeeded = client(&server).wait_until("x", timeout, is_one);
+    let succeeded = mocks.client(&[&server.url]).wait_until("x", timeout, is_one);
     let indices = server.requests().into_iter().filter_map(|request| {
         let (_, rest) = request.target.split_once("poll?index=")?;
         rest.split('&').next()?.parse::<u64>().ok()
@@ -550,11 +539,7 @@ fn l4_an_empty_poll_response_skips_no_entries() {
         r#"{"commitIndex":11,"firstIndex":11,"log":[{"index":11,"query":{"/y":1}}]}"#,
         r#"{"commitIndex":11,"log":[]}"#,
     ];
-    let (succeeded, indices) = with_doubled_timeout(
-        600,
-        |timeout| waits_for(timeout, polls.clone()),
-        |(_, indices)| indices.len() >= 3,
-    );
+    let (succeeded, indices) = waits_for(Duration::from_secs(2), polls);
     assert!(!succeeded);
     assert_eq!(indices, [11, 12, 12]);
 }
@@ -564,33 +549,37 @@ fn polls_are_delayed_when_the_agent_does_not_block() {
     let polls = vec![r#"{"commitIndex":10,"log":[]}"#; 10_000];
     let (succeeded, indices) = waits_for(Duration::from_millis(600), polls);
     assert!(!succeeded);
-    assert!(indices.len() < 30, "{} polls", indices.len());
+    assert_eq!(indices.len(), 7, "with delays of 10, 20, 40, 80, 160 and 250 ms");
 }
 
 #[test]
 fn a_retried_poll_uses_the_remaining_timeout() {
-    let server = in_order(vec![
-        || {
-            std::thread::sleep(Duration::from_millis(300));
-            json(503, NO_LEADER)
-        },
-        || json(200, r#"{"result":{"commitIndex":9,"log":[]}}"#),
-    ]);
-    client(&server).poll(10, Duration::from_secs(30)).unwrap();
+    let mocks = Mocks::new();
+    let clock = mocks.clock.clone();
+    let server = mocks.agent(move |_| {
+        if clock.elapsed() > LATENCY {
+            return json(200, r#"{"result":{"commitIndex":9,"log":[]}}"#);
+        }
+        clock.advance(Duration::from_secs(12));
+        json(503, NO_LEADER)
+    });
+
+    mocks.client(&[&server.url]).poll(10, Duration::from_secs(30)).unwrap();
     let requests = server.requests();
-    let left =
-        |at: usize| requests[at].target.rsplit_once("timeout=").unwrap().1.parse::<f64>().unwrap();
-    assert!(left(0) > 20.0 && left(1) < left(0) - 0.25, "{} {}", left(0), left(1));
+    let timeouts: Vec<_> =
+        requests.iter().map(|request| request.target.rsplit_once("timeout=").unwrap().1).collect();
+    assert_eq!(timeouts, ["30", "17.989"]);
 }
 
 #[test]
 fn a_wait_without_timeout_checks_once() {
-    let server = watched(Vec::new());
+    let mocks = Mocks::new();
+    let server = watched(&mocks, Vec::new());
     let is = |expected: usize| {
         move |value: Option<&Value>| Ok::<_, ClientError>(value == Some(&value!(expected)))
     };
-    assert!(client(&server).wait_until("x", Duration::ZERO, is(0)).is_ok());
-    let error = client(&server).wait_until("x", Duration::ZERO, is(7)).unwrap_err();
+    assert!(mocks.client(&[&server.url]).wait_until("x", Duration::ZERO, is(0)).is_ok());
+    let error = mocks.client(&[&server.url]).wait_until("x", Duration::ZERO, is(7)).unwrap_err();
     assert_eq!(error.kind(), "agency.wait_timeout");
 }
 
@@ -611,10 +600,10 @@ fn an_agent_with_an_invalid_endpoint_is_unreachable() {
 #[test]
 fn a_timeout_without_a_leader_is_reported_as_no_leader() {
     // the timeout interrupts the last attempt, so the agent cannot confirm that there is no leader
-    let attempt = |timeout: Duration| {
-        let server = in_order(vec![|| json(503, NO_LEADER), || MockResponse::Hang]);
-        client(&server).with_timeout(timeout).get("x").unwrap_err()
-    };
-    let error = with_doubled_timeout(400, attempt, |error| error.kind() == "agency.no_leader");
+    let mocks = Mocks::new();
+    let server = mocks.agent(in_order(vec![|| json(503, NO_LEADER), || MockResponse::Hang]));
+
+    let client = mocks.client(&[&server.url]).with_timeout(Duration::from_secs(1));
+    let error = mocks.takes(Duration::from_secs(1), || client.get("x").unwrap_err());
     assert_eq!(error.kind(), "agency.no_leader", "{error}");
 }

@@ -1,12 +1,13 @@
 //! Operations of `AgencyClient` on a minimal leader.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::ControlFlow;
-use std::sync::{Arc, Condvar, Mutex};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
+use crate::mocks::{Clock, LATENCY, Mocks, default_timeout};
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json as respond_json};
-use crate::wait::{TIMEOUT, with_doubled_timeout};
+use crate::wait::TIMEOUT;
 use agencysh::client::{AgencyClient, ClientError, ClientOptions};
 use agencysh::deadline::Deadline;
 use agencysh::http::Endpoint;
@@ -20,6 +21,8 @@ use serde_json::{Value, json};
 struct Leader {
     values: BTreeMap<String, Value>,
     log: Vec<Value>,
+    /// Paths and values that another client sets, each a second after a poll has begun to wait.
+    later: VecDeque<(&'static str, Value)>,
 }
 
 impl Leader {
@@ -62,14 +65,16 @@ impl Leader {
     }
 }
 
-#[derive(Clone, Default)]
-struct Agency(Arc<(Mutex<Leader>, Condvar)>);
+#[derive(Default)]
+struct Agency {
+    leader: Mutex<Leader>,
+    clock: Clock,
+}
 
 impl Agency {
     fn respond(&self, request: &ReceivedRequest) -> MockResponse {
         let body: Value = serde_json::from_str(&request.body).unwrap_or_default();
-        let (leader, changed) = &*self.0;
-        let mut leader = leader.lock().unwrap();
+        let mut leader = self.leader.lock().unwrap();
         let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
         match path {
             "/_api/agency/read" => {
@@ -77,7 +82,6 @@ impl Agency {
             }
             "/_api/agency/write" => {
                 let index = leader.write(&body[0]);
-                changed.notify_all();
                 respond_json(
                     if index > 0 { 200 } else { 412 },
                     &json!({ "results": [index] }).to_string(),
@@ -91,9 +95,14 @@ impl Agency {
                 let mut parameters = query.split('&').map(|part| part.split_once('=').unwrap().1);
                 let from: usize = parameters.next().unwrap().parse().unwrap();
                 let wait = Duration::from_secs_f64(parameters.next().unwrap().parse().unwrap());
-                let (leader, _) = changed
-                    .wait_timeout_while(leader, wait, |leader| leader.log.len() < from)
-                    .unwrap();
+                if leader.log.len() < from {
+                    let write = leader.later.pop_front();
+                    self.clock.advance(if write.is_some() { Duration::from_secs(1) } else { wait });
+                    if let Some((path, value)) = write {
+                        leader.write(&json!([{ path: { "op": "set", "new": value } }, {}]));
+                    }
+                }
+
                 let commit = leader.log.len();
                 let log: Vec<Value> = (from..=commit)
                     .map(|at| json!({"index": at, "query": leader.log[at - 1]}))
@@ -112,6 +121,18 @@ impl Agency {
     }
 }
 
+/// A client in virtual time; see [`Leader::later`].
+fn start_mocked(later: &[(&'static str, Value)]) -> (Arc<Mocks>, AgencyClient) {
+    let mocks = Mocks::new();
+    let leader = Leader { later: later.iter().cloned().collect(), ..Leader::default() };
+    let agency = Agency { leader: Mutex::new(leader), clock: mocks.clock.clone() };
+
+    let server = mocks.agent(move |request| agency.respond(request));
+    let client = mocks.client_with(&[&server.url], ClientOptions::default());
+    (mocks, client)
+}
+
+/// A client on sockets, for operations that do not wait.
 fn start() -> AgencyClient {
     let agency = Agency::default();
     let server = MockServer::start(move |request| agency.respond(request));
@@ -168,18 +189,14 @@ fn concurrent_updates_lose_nothing() {
 
 #[test]
 fn an_update_with_permanent_conflicts_fails() {
-    let other = start();
-    let attempt = |timeout: Duration| {
-        let conflict = |_: Option<&Value>| {
-            other.increment("x", 1)?;
-            Ok::<_, ClientError>(Some(json!("mine")))
-        };
-        other.clone().with_timeout(timeout).update("x", conflict).unwrap_err()
+    let (mocks, client) = start_mocked(&[]);
+    let conflict = |_: Option<&Value>| {
+        client.increment("x", 1)?;
+        Ok::<_, ClientError>(Some(json!("mine")))
     };
-    let has_retried =
-        |error: &ClientError| matches!(error, ClientError::CasExhausted { tries: 2.., .. });
-    let error = with_doubled_timeout(300, attempt, has_retried);
-    assert!(has_retried(&error), "{error:?}");
+
+    let error = mocks.takes(default_timeout(), || client.update("x", conflict).unwrap_err());
+    assert!(matches!(error, ClientError::CasExhausted { tries: 2.., .. }), "{error:?}");
 }
 
 #[test]
@@ -202,42 +219,34 @@ fn s2_unique_ids_are_never_returned_twice() {
 
 #[test]
 fn wait_until_returns_when_the_change_is_committed() {
-    let client = start();
-    let writer = client.clone();
-    let (first_check, is_waiting) = std::sync::mpsc::channel();
-    let setter = std::thread::spawn(move || {
-        is_waiting.recv().unwrap();
-        writer.set("other", json!(1)).unwrap();
-        writer.set("x", json!(1)).unwrap();
-        writer.set("x", json!(2)).unwrap();
-    });
-    let is_two = |value: Option<&Value>| {
-        // only the first check is awaited
-        let _ = first_check.send(());
-        Ok::<_, ClientError>(value == Some(&json!(2)))
-    };
-    let begin = Instant::now();
-    assert_eq!(client.wait_until("x", TIMEOUT, is_two).unwrap(), Some(json!(2)));
-    assert!(begin.elapsed() < TIMEOUT / 2);
-    setter.join().unwrap();
+    let (mocks, client) = start_mocked(&[
+        ("/arango/other", json!(1)),
+        ("/arango/x", json!(1)),
+        ("/arango/x", json!(2)),
+    ]);
+    let is_two = |value: Option<&Value>| Ok::<_, ClientError>(value == Some(&json!(2)));
+
+    // one request for the commit index, three polls, and a read at first and after each change of the value
+    let value = mocks
+        .takes(Duration::from_secs(3) + 7 * LATENCY, || client.wait_until("x", TIMEOUT, is_two));
+    assert_eq!(value.unwrap(), Some(json!(2)));
 }
 
 #[test]
 fn wait_until_fails_after_its_timeout() {
-    let client = start();
+    let (mocks, client) = start_mocked(&[]);
     let never = |_: Option<&Value>| Ok::<_, ClientError>(false);
-    // the first read has to fit into the timeout
-    let error = with_doubled_timeout(
-        200,
-        |timeout| client.wait_until("x", timeout, never).unwrap_err(),
-        |error| error.kind() == "agency.wait_timeout",
-    );
+
+    // it takes several polls; the last one is on its way for a moment, and then waits for the remaining time
+    let timeout = Duration::from_secs(200);
+    let error =
+        mocks.takes(timeout + LATENCY, || client.wait_until("x", timeout, never).unwrap_err());
     assert_eq!(error.kind(), "agency.wait_timeout");
 }
 
 #[test]
 fn watch_returns_the_current_value_and_each_change() {
-    let client = start();
+    let (_, client) = start_mocked(&[]);
     client.set("x", json!(0)).unwrap();
     let writer = client.clone();
     let mut values = Vec::new();

@@ -1,17 +1,14 @@
 //! The agency client with redirects, elections, timeouts and lost responses.
 
-use std::io::{Read, Write};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use crate::agents::{
-    NO_LEADER, client, client_with, follower_of, leader_response, read_error_at_timeout,
-};
+use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
+use crate::mocks::{CLOSED_PORT, LATENCY, Mocks, default_timeout};
 use crate::server::{
     MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond,
 };
-use crate::wait::with_doubled_timeout;
 use agencysh::auth::{JwtSecret, verify};
 use agencysh::client::{ClientAuth, ClientError, Outcome, Transaction};
 use agencysh::deadline::Stop;
@@ -40,30 +37,32 @@ fn a_redirect_is_followed_and_the_leader_is_remembered() {
 
 #[test]
 fn a_redirected_poll_keeps_its_parameters() {
-    let leader = MockServer::start(|_| {
+    let mocks = Mocks::new();
+    let leader = mocks.agent(|_| {
         json(
             200,
             r#"{"error":false,"code":200,"result":{"commitIndex":9,"firstIndex":9,"log":[{"index":9,"query":{"/a":1}}]}}"#,
         )
     });
     let to = leader.url.clone();
-    let follower = MockServer::start(move |_| redirect(307, &format!("{to}/_api/agency/poll")));
-    let poll = client(&[&follower.url]).poll(9, Duration::from_secs(30)).unwrap();
+    let follower = mocks.agent(move |_| redirect(307, &format!("{to}/_api/agency/poll")));
+    let poll = mocks.client(&[&follower.url]).poll(9, Duration::from_secs(30)).unwrap();
     assert_eq!((poll.commit_index, poll.first_index, poll.log[0].index), (9, Some(9), 9));
-    let target = leader.requests()[0].target.clone();
-    let left = target.strip_prefix("/_api/agency/poll?index=9&timeout=").unwrap();
-    assert!((20.0..=30.0).contains(&left.parse::<f64>().unwrap()), "{target}");
+    assert_eq!(leader.requests()[0].target, "/_api/agency/poll?index=9&timeout=29.999");
 }
 
 #[test]
 fn a_write_is_retried_until_there_is_a_leader() {
+    let mocks = Mocks::new();
     let request_count = AtomicUsize::new(0);
-    let server =
-        MockServer::start(move |request| match request_count.fetch_add(1, Ordering::SeqCst) {
-            0..3 => json(503, NO_LEADER),
-            _ => leader_response(request),
-        });
-    assert_eq!(client(&[&server.url]).set("x", value!(1)).unwrap(), 7);
+    let server = mocks.agent(move |request| match request_count.fetch_add(1, Ordering::SeqCst) {
+        0..7 => json(503, NO_LEADER),
+        _ => leader_response(request),
+    });
+    assert_eq!(mocks.client(&[&server.url]).set("x", value!(1)).unwrap(), 7);
+
+    // each attempt takes 1 ms; the delays double from 10 ms to 250 ms
+    assert_eq!(server.request_times(), [0, 11, 32, 73, 154, 315, 566, 817]);
     let targets: Vec<_> = server.requests().iter().map(|request| request.target.clone()).collect();
     assert!(
         targets.iter().all(|target| target == "/_api/agency/write"),
@@ -73,22 +72,20 @@ fn a_write_is_retried_until_there_is_a_leader() {
 
 #[test]
 fn no_leader_before_the_timeout_is_an_error_with_the_endpoints() {
-    let server = MockServer::start(|_| json(503, NO_LEADER));
-    let begin = Instant::now();
-    let error = read_error_at_timeout(&[&server.url], "agency.no_leader");
+    let mocks = Mocks::new();
+    let server = mocks.agent(|_| json(503, NO_LEADER));
+    let error = mocks.read_error_at_timeout(&[&server.url], "agency.no_leader");
     assert!(error.to_string().contains(&server.url), "{error}");
-    assert!(begin.elapsed() < Duration::from_secs(10));
 }
 
 #[test]
 fn an_unreachable_leader_is_reported_as_such() {
-    let leader = closed_port();
-    let location = leader.clone();
+    let mocks = Mocks::new();
     let follower =
-        MockServer::start(move |request| redirect(307, &format!("{location}{}", request.target)));
-    let error = read_error_at_timeout(&[&follower.url], "agency.no_leader");
+        mocks.agent(|request| redirect(307, &format!("{CLOSED_PORT}{}", request.target)));
+    let error = mocks.read_error_at_timeout(&[&follower.url], "agency.no_leader");
     let source = std::error::Error::source(&error).unwrap().to_string();
-    assert!(source.contains(leader.rsplit(':').next().unwrap()), "{source}");
+    assert!(source.contains("mock.invalid:1"), "{source}");
 }
 
 #[test]
@@ -101,39 +98,29 @@ fn unreachable_agents_are_skipped() {
 
 #[test]
 fn an_unreachable_agency_is_reported_after_the_connect_timeout() {
-    let client = client_with(&[&closed_port()], |options| {
-        options.connect_timeout = Duration::from_millis(200);
-    });
-    let begin = Instant::now();
-    assert!(matches!(client.get("x"), Err(ClientError::Unreachable { .. })));
-    assert!(begin.elapsed() < Duration::from_secs(10));
+    let mocks = Mocks::new();
+
+    // the first attempt after 5 s is the last one
+    let error = mocks
+        .takes(Duration::from_millis(5085), || mocks.client(&[CLOSED_PORT]).get("x").unwrap_err());
+    assert!(matches!(error, ClientError::Unreachable { .. }), "{error:?}");
 }
 
 /// The first request takes longer than `connect_timeout`.
 #[test]
 fn an_agent_that_crashes_after_a_slow_response_is_skipped() {
-    let attempt = |connect_timeout: Duration| {
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let going = format!("http://{}", listener.local_addr().unwrap());
-        let server = std::thread::spawn(move || {
-            let (mut stream, _) = listener.accept().unwrap();
-            drop(listener);
-            let mut request = [0; 4096];
-            let _ = stream.read(&mut request).unwrap();
-            std::thread::sleep(2 * connect_timeout);
-            let body = r#"[{"arango":{"x":1}}]"#;
-            let head = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close";
-            write!(stream, "{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
-        });
-        let staying = MockServer::start(leader_response);
-        let client = client_with(&[&going, &staying.url], |options| {
-            options.connect_timeout = connect_timeout;
-        });
-        (client.cas_add("x", 1), server)
-    };
-    let (sum, server) = with_doubled_timeout(100, attempt, |(sum, _)| sum.is_ok());
-    assert_eq!(sum.unwrap(), 1);
-    server.join().unwrap();
+    let mocks = Mocks::new();
+    let (clock, has_crashed) = (mocks.clock.clone(), AtomicBool::new(false));
+    let going = mocks.agent(move |request| {
+        (!has_crashed.swap(true, Ordering::SeqCst)).then(|| {
+            clock.advance(Duration::from_secs(6));
+            leader_response(request)
+        })
+    });
+    let staying = mocks.agent(leader_response);
+
+    assert_eq!(mocks.client(&[&going.url, &staying.url]).cas_add("x", 1).unwrap(), 1);
+    assert_eq!((going.request_times(), staying.request_times()), (vec![0], vec![6012]));
 }
 
 #[test]
@@ -157,40 +144,37 @@ fn a_write_with_a_lost_response_is_inquired_and_not_repeated() {
 /// A resumed agent may handle the inquiry before the write.
 #[test]
 fn a_write_is_inquired_twice_after_a_timeout() {
-    let attempt = |timeout: Duration| {
-        let inquiries = AtomicUsize::new(0);
-        let server = MockServer::start(move |request| match request.target.as_str() {
-            "/_api/agency/write" => MockResponse::Hang,
-            _ => match inquiries.fetch_add(1, Ordering::SeqCst) {
-                0 => json(404, r#"{"results":[0],"inquired":true}"#),
-                _ => json(200, r#"{"results":[42],"inquired":true}"#),
-            },
-        });
-        let result = client(&[&server.url]).with_timeout(timeout).set("x", value!(1));
-        (result, server.requests())
-    };
-    // an inquiry that times out is repeated
-    let (result, requests) = with_doubled_timeout(5000, attempt, |(result, requests)| {
-        result.is_ok() && requests.len() <= 3
+    let (mocks, inquiries) = (Mocks::new(), AtomicUsize::new(0));
+    let server = mocks.agent(move |request| match request.target.as_str() {
+        "/_api/agency/write" => MockResponse::Hang,
+        _ => match inquiries.fetch_add(1, Ordering::SeqCst) {
+            0 => json(404, r#"{"results":[0],"inquired":true}"#),
+            _ => json(200, r#"{"results":[42],"inquired":true}"#),
+        },
     });
-    assert_eq!(result.unwrap(), 42);
-    let targets: Vec<_> = requests.iter().map(|request| request.target.clone()).collect();
+
+    assert_eq!(mocks.client(&[&server.url]).set("x", value!(1)).unwrap(), 42);
+    let targets: Vec<_> = server.requests().iter().map(|request| request.target.clone()).collect();
     assert_eq!(targets, ["/_api/agency/write", "/_api/agency/inquire", "/_api/agency/inquire"]);
+    assert_eq!(
+        server.request_times(),
+        [0, 10_000, 10_011],
+        "an attempt has a third of the timeout"
+    );
 }
 
 #[test]
 fn a_write_has_an_unknown_outcome_when_the_inquiry_fails() {
-    let attempt = |timeout: Duration| {
-        let server = MockServer::start(|request| match request.target.as_str() {
-            "/_api/agency/write" => MockResponse::RawClose(Vec::new()),
-            _ => json(503, NO_LEADER),
-        });
-        let error = client(&[&server.url]).with_timeout(timeout).set("x", value!(1)).unwrap_err();
-        (error, server.requests())
-    };
-    let (error, requests) = with_doubled_timeout(300, attempt, |(_, requests)| requests.len() > 1);
+    let mocks = Mocks::new();
+    let server = mocks.agent(|request| match request.target.as_str() {
+        "/_api/agency/write" => MockResponse::RawClose(Vec::new()),
+        _ => json(503, NO_LEADER),
+    });
+
+    let error = mocks
+        .takes(default_timeout(), || mocks.client(&[&server.url]).set("x", value!(1)).unwrap_err());
     let ClientError::UnknownOutcome { client_ids, .. } = &error else { panic!("{error:?}") };
-    assert_eq!(*client_ids, [id_of(&requests[0])]);
+    assert_eq!(*client_ids, [id_of(&server.requests()[0])]);
 }
 
 #[test]
@@ -220,52 +204,59 @@ fn a_412_with_an_error_object_is_not_a_failed_precondition() {
 
 #[test]
 fn an_html_response_is_reported_immediately() {
-    let server = MockServer::start(|_| {
-        respond(200, &[("Content-Type", "text/html")], "<html>welcome</html>")
-    });
-    let begin = Instant::now();
-    let error = client(&[&server.url]).get("x").unwrap_err();
+    let mocks = Mocks::new();
+    let server =
+        mocks.agent(|_| respond(200, &[("Content-Type", "text/html")], "<html>welcome</html>"));
+    let error = mocks.takes(LATENCY, || mocks.client(&[&server.url]).get("x").unwrap_err());
     assert!(matches!(error, ClientError::InvalidResponse { .. }), "{error:?}");
     assert!(error.to_string().contains("<html>welcome"), "{error}");
-    assert!(begin.elapsed() < Duration::from_secs(10));
 }
 
 #[test]
 fn a_hanging_agency_is_reported_after_the_timeout() {
-    let server = MockServer::start(|_| MockResponse::Hang);
-    let begin = Instant::now();
-    read_error_at_timeout(&[&server.url], "agency.timeout");
-    assert!(begin.elapsed() < Duration::from_secs(10));
+    let mocks = Mocks::new();
+    let server = mocks.agent(|_| MockResponse::Hang);
+    mocks.read_error_at_timeout(&[&server.url], "agency.timeout");
 }
 
 #[test]
-fn a_truncated_response_is_reported_after_the_timeout() {
-    let server = MockServer::start(|_| {
-        MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n[{".to_vec())
+fn a_read_with_a_truncated_response_is_retried() {
+    let is_first = AtomicBool::new(true);
+    let server = MockServer::start(move |request| match is_first.swap(false, Ordering::SeqCst) {
+        true => MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n[{".to_vec()),
+        false => leader_response(request),
     });
-    let error = read_error_at_timeout(&[&server.url], "agency.reset");
+    assert_eq!(client(&[&server.url]).get("x").unwrap(), Some(value!(1)));
+}
+
+#[test]
+fn closed_connections_are_reported_after_the_timeout() {
+    let mocks = Mocks::new();
+    let server = mocks.agent(|_| MockResponse::RawClose(Vec::new()));
+    let error = mocks.read_error_at_timeout(&[&server.url], "agency.reset");
     let source = std::error::Error::source(&error).unwrap().to_string();
-    assert!(source.contains("before the end of its response"), "{source}");
+    assert!(source.contains("without a response"), "{source}");
 }
 
 #[test]
 fn a_hanging_and_an_unreachable_agent_are_a_timeout() {
-    let silent = MockServer::start(|_| MockResponse::Hang);
-    read_error_at_timeout(&[&closed_port(), &silent.url], "agency.timeout");
+    let mocks = Mocks::new();
+    let silent = mocks.agent(|_| MockResponse::Hang);
+    mocks.read_error_at_timeout(&[CLOSED_PORT, &silent.url], "agency.timeout");
 }
 
 #[test]
 fn a_redirect_loop_is_reported_after_the_timeout() {
-    let own = Arc::new(Mutex::new(String::new()));
-    let to = Arc::clone(&own);
-    let server = MockServer::start(move |request| {
-        redirect(307, &format!("{}{}", to.lock().unwrap(), request.target))
-    });
-    own.lock().unwrap().clone_from(&server.url);
-    let begin = Instant::now();
-    read_error_at_timeout(&[&server.url], "agency.redirect_loop");
-    let rate = server.requests().len() as f64 / begin.elapsed().as_secs_f64();
-    assert!(rate < 150.0, "there is a delay between rounds: {rate} requests per second");
+    let mocks = Mocks::new();
+    let own = mocks.next_url();
+    let server = mocks.agent(move |request| redirect(307, &format!("{own}{}", request.target)));
+
+    mocks.read_error_at_timeout(&[&server.url], "agency.redirect_loop");
+    assert_eq!(
+        server.request_times()[..9],
+        [0, 1, 2, 3, 14, 15, 16, 17, 38],
+        "there is a delay between rounds"
+    );
 }
 
 #[test]

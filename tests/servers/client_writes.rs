@@ -4,11 +4,11 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientError, Transaction};
+use agencysh::client::{ClientError, ClientOptions, Transaction};
 use serde_json::{Value, json as value};
 
-use crate::agents::client_with;
-use crate::server::{MockResponse, MockServer, json, respond};
+use crate::mocks::{MockAgent, Mocks};
+use crate::server::{MockResponse, json, respond};
 
 /// An agent that says term 1 and commit index 40 before the first write.
 struct Agent {
@@ -31,40 +31,37 @@ impl Agent {
         }
     }
 
-    fn start(self) -> (MockServer, AgencyClient) {
+    fn start(self) -> (MockAgent, AgencyClient) {
         let Self { term, writes, inquiries, has_compacted } = self;
         let (writes, inquired) = (Mutex::new(writes.into_iter()), AtomicUsize::new(0));
 
-        let server = MockServer::start(move |request| {
-            match request.target.rsplit('/').next().unwrap() {
-                "config" => json(200, r#"{"term":1,"commitIndex":40}"#),
-                "read" => json(200, &value!([{ ".agency": { "term": term } }]).to_string()),
-                "write" => writes
-                    .lock()
-                    .unwrap()
-                    .next()
-                    .unwrap_or_else(|| json(200, r#"{"results":[50]}"#)),
-                "transact" => writes.lock().unwrap().next().unwrap_or_else(|| json(200, "[50,{}]")),
-                "inquire" => {
-                    let turn = inquired.fetch_add(1, Ordering::SeqCst).min(inquiries.len() - 1);
-                    json(200, &format!(r#"{{"results":{}}}"#, inquiries[turn]))
-                }
-                _ if has_compacted => {
-                    json(200, r#"{"result":{"commitIndex":45,"firstIndex":0,"readDB":{}}}"#)
-                }
-                _ => json(
-                    200,
-                    r#"{"result":{"commitIndex":45,"firstIndex":40,"log":[{"index":40,"query":{}}]}}"#,
-                ),
+        let mocks = Mocks::new();
+        let server = mocks.agent(move |request| match request.target.rsplit('/').next().unwrap() {
+            "config" => json(200, r#"{"term":1,"commitIndex":40}"#),
+            "read" => json(200, &value!([{ ".agency": { "term": term } }]).to_string()),
+            "write" => {
+                writes.lock().unwrap().next().unwrap_or_else(|| json(200, r#"{"results":[50]}"#))
             }
+            "transact" => writes.lock().unwrap().next().unwrap_or_else(|| json(200, "[50,{}]")),
+            "inquire" => {
+                let turn = inquired.fetch_add(1, Ordering::SeqCst).min(inquiries.len() - 1);
+                json(200, &format!(r#"{{"results":{}}}"#, inquiries[turn]))
+            }
+            _ if has_compacted => {
+                json(200, r#"{"result":{"commitIndex":45,"firstIndex":0,"readDB":{}}}"#)
+            }
+            _ => json(
+                200,
+                r#"{"result":{"commitIndex":45,"firstIndex":40,"log":[{"index":40,"query":{}}]}}"#,
+            ),
         });
-        let client = client_with(&[&server.url], |options| options.fence_writes = true);
+        let client = mocks.client_with(&[&server.url], ClientOptions::default());
         (server, client)
     }
 }
 
 /// The bodies of all requests that write.
-fn sent(server: &MockServer) -> Vec<Value> {
+fn sent(server: &MockAgent) -> Vec<Value> {
     let mut requests = server.requests();
     requests.retain(|request| {
         request.target.ends_with("/write") || request.target.ends_with("/transact")
@@ -89,16 +86,16 @@ fn a_write_that_may_only_be_late_is_not_sent_again() {
         || respond(504, &[], "gateway timeout"),
         || json(503, r#"{"message":"upstream timed out"}"#),
     ];
-    std::thread::scope(|threads| {
-        for response in responses {
-            threads.spawn(move || {
-                let (server, client) =
-                    Agent { writes: vec![response()], ..Agent::losing(1, &["[0]"]) }.start();
-                assert_unknown(client.set("x", value!(1)));
-                assert_eq!(sent(&server).len(), 1);
-            });
-        }
-    });
+    for response in responses {
+        let (server, client) =
+            Agent { writes: vec![response()], ..Agent::losing(1, &["[0]"]) }.start();
+        let environment = client.deadline().environment();
+        let begin = environment.now();
+
+        assert_unknown(client.set("x", value!(1)));
+        assert_eq!(sent(&server).len(), 1);
+        assert_eq!(environment.since(begin).as_secs(), 2, "the time for a late request");
+    }
 }
 
 #[test]

@@ -1,15 +1,11 @@
 //! `HttpClient` against correct and faulty servers.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
 use crate::wait::{TIMEOUT, wait_until, with_doubled_timeout};
 use agencysh::deadline::{Deadline, Stop};
-use agencysh::http::{
-    Auth, HttpClient, HttpError, HttpOptions, HttpPhase, Reachability, Request, Response,
-};
+use agencysh::http::{Auth, HttpClient, HttpError, HttpOptions, HttpPhase, Request, Response};
 
 fn client() -> HttpClient {
     HttpClient::new(HttpOptions { timeout: TIMEOUT, ..HttpOptions::default() }).unwrap()
@@ -85,6 +81,15 @@ fn a_partial_response_is_truncated() {
         let error = send(Request::new("GET", &server.url)).unwrap_err();
         assert!(matches!(error, HttpError::Truncated { .. }), "{error:?}");
     }
+}
+
+#[test]
+fn h7_a_truncated_response_is_reported_as_such() {
+    let server = MockServer::start(|_| {
+        MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n[{".to_vec())
+    });
+    let error = send(Request::new("GET", &server.url)).unwrap_err();
+    assert!(error.to_string().contains("before the end of its response"), "{error}");
 }
 
 #[test]
@@ -320,104 +325,4 @@ fn unix_sockets_are_supported() {
     let endpoint = agencysh::http::Endpoint::parse(&format!("unix://{}", path.display())).unwrap();
     let response = send(Request::new("GET", format!("{}/x", endpoint.url()))).unwrap();
     assert_eq!(response.body, b"hi");
-}
-
-/// A network that can be partitioned; counts the connection attempts during a partition.
-#[derive(Clone, Default)]
-struct Network(Arc<(AtomicUsize, AtomicUsize)>);
-
-impl Network {
-    fn partition(&self) {
-        self.0.0.store(1, Ordering::SeqCst);
-    }
-
-    fn is_partitioned(&self) -> bool {
-        self.0.0.load(Ordering::SeqCst) == 1
-    }
-
-    fn heal(&self) {
-        self.0.0.store(0, Ordering::SeqCst);
-    }
-
-    fn heal_when_noticed(&self) {
-        let before = self.0.1.load(Ordering::SeqCst);
-        while self.0.1.load(Ordering::SeqCst) == before {
-            std::thread::sleep(Duration::from_millis(1));
-        }
-        self.heal();
-    }
-
-    fn client(&self) -> HttpClient {
-        let network = self.clone();
-        let reach = Reachability::new(move |_| {
-            let (is_partitioned, noticed) = &*network.0;
-            let is_partitioned = is_partitioned.load(Ordering::SeqCst);
-            noticed.fetch_add(is_partitioned, Ordering::SeqCst);
-            is_partitioned == 0
-        });
-        HttpClient::new(HttpOptions { reachability: Some(reach), ..HttpOptions::default() })
-            .unwrap()
-    }
-}
-
-#[test]
-fn requests_wait_until_a_partition_is_healed() {
-    let server = MockServer::start(|_| respond(200, &[], "hello"));
-    let network = Network::default();
-    let client = network.client();
-    let get = |request| client.send(request, &Deadline::default());
-    assert_eq!(get(Request::new("GET", &*server.url)).unwrap().status, 200);
-    network.partition();
-    // nor over the existing connection
-    for _ in 0..2 {
-        let error = get(Request::new("GET", &*server.url).timeout(SHORT_TIMEOUT)).unwrap_err();
-        assert!(matches!(error, HttpError::Timeout { phase: HttpPhase::Connect, .. }), "{error:?}");
-        assert!(!error.may_have_arrived());
-    }
-    assert_eq!(server.requests().len(), 1);
-    std::thread::scope(|scope| {
-        let waiting = scope.spawn(|| get(Request::new("GET", &*server.url)).unwrap().status);
-        network.heal_when_noticed();
-        assert_eq!(waiting.join().unwrap(), 200);
-    });
-    assert_eq!(server.requests().len(), 2);
-    network.partition();
-    let interrupted = Deadline::default();
-    interrupted.interrupt();
-    let error = client.send(Request::new("GET", &*server.url), &interrupted).unwrap_err();
-    assert!(matches!(error, HttpError::Stopped(Stop::Interrupted)), "{error:?}");
-}
-
-#[test]
-fn a_request_interrupted_by_a_partition_gets_no_response() {
-    let attempt = |timeout: Duration| {
-        let network = Network::default();
-        let shared = network.clone();
-        let server = MockServer::start(move |_| {
-            shared.partition();
-            respond(200, &[], "hello")
-        });
-        let request = Request::new("POST", &server.url).timeout(timeout).body("x");
-        let error = network.client().send(request, &Deadline::default()).unwrap_err();
-        (network, server, error)
-    };
-    let (network, server, error) =
-        with_doubled_timeout(SHORT_TIMEOUT.as_millis() as u64, attempt, |(_, _, error)| {
-            is_read_timeout(error)
-        });
-    assert!(is_read_timeout(&error), "{error:?}");
-    assert!(error.may_have_arrived());
-    wait_until("the partition", || network.is_partitioned());
-    network.heal();
-    let client = network.client();
-    let post = |request: Request| client.send(request.body("x"), &Deadline::default());
-    // after the partition the connection turns out to be broken
-    std::thread::scope(|scope| {
-        let waiting = scope.spawn(|| post(Request::new("POST", &*server.url)).unwrap_err());
-        network.heal_when_noticed();
-        let error = waiting.join().unwrap();
-        assert!(matches!(error, HttpError::Broken { .. }), "{error:?}");
-        assert!(error.may_have_arrived());
-    });
-    assert_eq!(server.requests().len(), 2);
 }

@@ -12,8 +12,11 @@ mod cluster;
 #[cfg(all(feature = "emulator", target_os = "linux"))]
 mod faults;
 mod http;
+mod mocks;
 #[cfg(feature = "emulator")]
 mod protocol;
+#[cfg(feature = "emulator")]
+mod simulated;
 
 #[path = "../support/agents.rs"]
 mod agents;

@@ -17,17 +17,12 @@ fn test_m27_a_direct_request_to_a_follower_gets_its_redirect() {
     let m = am::current();
     let members = am::connect(agents::agents(m).map(|agent| agent.endpoint)).agency.agents();
     let path = "/_api/agency/read";
-    let follower = ();
-    let response = ();
-    // after an election the follower may be the leader, or know of none
-    wait::wait_for(|| {
-        let leader = agents::leader(m);
-        follower = members.find(|agent| agent.id != leader);
-        response = agents::agent_request(m, follower, path, "POST", [["/arango/none"]], #{ direct: true });
-        response.code == 307
-    });
+    let leader = agents::leader(m);
+    let follower = members.find(|agent| agent.id != leader);
+    let response = agents::agent_request(m, follower, path, "POST", [["/arango/none"]], #{ direct: true });
+    assert::equal(response.code, 307);
     assert::matches(response.headers.location, path + "$");
-    wait::wait_for(|| agents::agent_request(m, follower, path, "POST", [["/arango/none"]]).code == 200);
+    assert::equal(agents::agent_request(m, follower, path, "POST", [["/arango/none"]]).code, 200);
     assert::equal(agents::agent_request(m, follower, "/_api/agency/config", "GET", (), #{ direct: true }).body.configuration.id, follower.id);
 }
 
@@ -57,11 +52,9 @@ fn test_m67_a_delay_reaches_every_agent_and_can_be_set_back() {
     assert::equal(delays.call(), before);
 }
 
-/// Calls `action` with a manager of agents in separate processes.
+/// Calls `action` with the manager of a new agency.
 private fn with_agents(count, action) {
-    // other programs that run this file pass the path of agencysh as an option
-    let program = env::options().program;
-    let cluster = cluster::launch(#{ backend: "processes", agents: count, program: program });
+    let cluster = cluster::launch(#{ agents: count });
     let failure = ();
     try {
         action.call(am::of_cluster(cluster));
@@ -78,16 +71,14 @@ fn test_m24_m74_suspended_agents_are_skipped_and_a_killed_one_is_reported_at_onc
     with_agents(3, |m| {
         assert::is_true(agents::is_complete(m));
         assert::is_false(agents::has_more_running(m));
-        // an election may happen between the two calls
-        wait::wait_for(|| agents::wait_ready(m).leader == agents::leader(m));
+        assert::equal(agents::wait_ready(m).leader, agents::leader(m));
         let cluster = m.cluster;
         let first = cluster.instances("agent")[0];
         first.suspend();
         am::set_at(m, "Test/m24", 1, #{ timeout: 60 });
         assert::equal(am::get_at(m, "Test/m24"), 1);
         let error = assert::throws(|| agents::wait_ready(m, #{ timeout: 1, force: true }), "agency.not_ready");
-        // on a busy machine, other agents may time out as well
-        assert::equal(error.context.agents.filter(|agent| agent.endpoint == first.endpoint).map(|agent| agent.code), [()]);
+        assert::equal(error.context.agents.map(|agent| agent.code), [(), 200, 200]);
         first.resume();
         wait::retry(|| agents::wait_ready(m, #{ force: true }), #{ kinds: ["agency.not_ready"], timeout: 60 });
         first.kill();
@@ -96,7 +87,7 @@ fn test_m24_m74_suspended_agents_are_skipped_and_a_killed_one_is_reported_at_onc
         let begin = time::monotonic();
         let error = assert::throws(|| agents::wait_ready(m, #{ timeout: 60, force: true }), "agency.agent_died");
         assert::equal(error.context.agent, first.name);
-        assert::is_true(time::monotonic() - begin < 30.0);
+        assert::is_true(time::monotonic() - begin < 0.1);
     });
 }
 

@@ -180,7 +180,7 @@ fn test_a_timeout_can_be_given_for_each_operation() {
 }
 
 fn test_m12_a_snapshot_that_is_taken_up_gives_the_same_snapshot() {
-    let three = cluster::launch(#{ backend: "embedded", agents: 3 });
+    let three = cluster::launch(#{ agents: 3 });
     let alone = am::connect(three.instances("agent").map(|agent| agent.endpoint));
     let taken = am::snapshot(alone);
     let again = am::restore(taken);

@@ -14,10 +14,7 @@ import "assert" as assert;
 const CONFIG = #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false };
 
 fn cluster() {
-    #{
-        agents: 1, dbservers: 4, coordinators: 1,
-        supervision_grace_period: 120.0, supervision_ok_threshold: 60.0, supervision_frequency: 0.2,
-    }
+    #{ agents: 1, dbservers: 4, coordinators: 1 }
 }
 
 fn set_up_all() {
@@ -63,7 +60,7 @@ fn test_bodies_keep_their_order_and_null() {
 }
 
 fn test_a_server_that_is_down_throws() {
-    let other = cluster::launch(#{ backend: "embedded", agents: 1 });
+    let other = cluster::launch(#{ agents: 1 });
     connection::reconnect(other.find("agent1").endpoint);
     same(connection::getRole(), "AGENT");
     other.shutdown(#{ dump: false });

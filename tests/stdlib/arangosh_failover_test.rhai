@@ -5,10 +5,7 @@ import "arangosh/instance_manager" as instanceManager;
 import "assert" as assert;
 
 fn cluster() {
-    #{
-        agents: 1, dbservers: 3, coordinators: 1,
-        supervision_grace_period: 3.0, supervision_ok_threshold: 1.5, supervision_frequency: 0.2,
-    }
+    #{ agents: 1, dbservers: 3, coordinators: 1 }
 }
 
 fn test_a_stopped_server_fails_and_recovers() {

@@ -13,6 +13,11 @@ import "arangosh/testutils/process_utils" as pu;
 import "arangosh/testutils/test_utils" as tu;
 import "assert" as assert;
 
+/// Files and programs are in real time.
+fn cluster() {
+    #{ backend: "embedded", agents: 1 }
+}
+
 fn same(actual, expected) {
     assert::equal(js::plain(actual), expected);
 }

@@ -6,9 +6,8 @@ import "assert" as assert;
 import "health" as health;
 import "wait" as wait;
 
-/// Long thresholds keep the servers GOOD on a busy machine.
 fn cluster() {
-    #{ agents: 1, dbservers: 2, coordinators: 1, supervision_grace_period: 120.0, supervision_ok_threshold: 60.0, supervision_frequency: 0.2 }
+    #{ agents: 1, dbservers: 2, coordinators: 1 }
 }
 
 private fn dbserver(m) {
@@ -40,16 +39,13 @@ fn test_d83_predicates_wait_for_the_reports_of_the_supervision() {
     let server = dbserver(m);
     assert::is_true(health::is_healthy(m, server.id));
     assert::equal(health::status(m, server.id), "GOOD");
-    let before = m.cluster.configure_agents(#{ okThreshold: 1.5, gracePeriod: 3.0 });
     server.suspend();
     wait::wait_for(health::failed_pred(m, server.id), #{ timeout: 60 });
     assert::is_true(health::is_failed(m, server.id) && !health::is_healthy(m, server.id));
-    let reason = || assert::throws(|| wait::wait_for(health::all_healthy_pred(m), #{ timeout: 0.2 }), "wait.timeout").context.reason;
-    // on a busy machine, other servers may be BAD for a moment
-    wait::wait_for(|| reason.call() == `${server.id} is FAILED`, #{ timeout: 60 });
+    let reason = assert::throws(|| wait::wait_for(health::all_healthy_pred(m), #{ timeout: 0.2 }), "wait.timeout").context.reason;
+    assert::equal(reason, `${server.id} is FAILED`);
     server.resume();
     wait::wait_for(health::healthy_pred(m, server.id), #{ timeout: 60 });
-    m.cluster.configure_agents(before);
     wait::wait_for(health::all_healthy_pred(m), #{ timeout: 60 });
 }
 

@@ -6,10 +6,7 @@ import "instance_manager" as im;
 import "wait" as wait;
 
 fn cluster() {
-    #{
-        agents: 3, dbservers: 3, coordinators: 1,
-        supervision_grace_period: 3.0, supervision_ok_threshold: 1.5, supervision_frequency: 0.2,
-    }
+    #{ agents: 3, dbservers: 3, coordinators: 1 }
 }
 
 fn tear_down(name) {
@@ -23,29 +20,20 @@ fn status(c, server) {
     c.agency().get(`Supervision/Health/${server.id}/Status`)
 }
 
-/// On a busy machine, a server that was GOOD a moment ago may be BAD.
-fn assert_alive(c, server) {
-    let found = status(c, server);
-    assert::is_true(found in ["GOOD", "BAD"], `${server.name} is ${found}`);
-}
-
 fn test_m61_suspends_and_waits_however_a_server_is_called() {
     // one agent, as every election suspends the health checks for several grace periods
-    let c = cluster::launch(#{
-        backend: "embedded", agents: 1, dbservers: 2,
-        supervision_grace_period: 3.0, supervision_ok_threshold: 1.5, supervision_frequency: 0.2,
-    });
+    let c = cluster::launch(#{ agents: 1, dbservers: 2 });
     let server = c.find("dbserver2");
-    // a time before the last heartbeat of the server
-    let resumed = ();
     for name in [server.id, server.short_name, server.url, server.endpoint, server] {
+        let begin = time::monotonic();
         let suspended = im::suspend_and_wait_failed(c, name);
         assert::equal(suspended.name, "dbserver2");
         assert::equal(status(c, server), "FAILED");
-        assert::is_true(resumed == () || time::monotonic() - resumed >= 1.5);
-        resumed = time::monotonic();
+        // the grace period, give or take a heartbeat and the rounds of the supervision
+        let elapsed = time::monotonic() - begin;
+        assert::is_true(elapsed >= 9.0 && elapsed <= 13.0, `after ${elapsed} s`);
         im::resume_and_wait_healthy(c, name);
-        assert_alive(c, server);
+        assert::equal(status(c, server), "GOOD");
     }
     c.shutdown(#{ dump: false });
 }
@@ -58,8 +46,8 @@ fn test_m61_without_a_server_all_that_are_suspended_go_on() {
     c.find("agent2").suspend();
     let resumed = im::resume_and_wait_healthy(m);
     assert::equal(resumed.map(|instance| instance.name), ["agent2", "dbserver1", "dbserver3"]);
-    assert_alive(c, c.find("dbserver1"));
-    assert_alive(c, c.find("dbserver3"));
+    assert::equal(status(c, c.find("dbserver1")), "GOOD");
+    assert::equal(status(c, c.find("dbserver3")), "GOOD");
     assert::equal(im::resume_all(c), []);
 }
 

@@ -10,7 +10,7 @@ import "replicated_log" as replicated_log;
 import "wait" as wait;
 
 fn cluster() {
-    #{ agents: 1, dbservers: 4, coordinators: 1, supervision_frequency: 0.2 }
+    #{ agents: 1, dbservers: 4, coordinators: 1 }
 }
 
 fn set_up_all() {
@@ -77,6 +77,7 @@ fn test_m65_a_moving_job_is_always_somewhere() {
             if !(state in seen) {
                 seen.push(state);
             }
+            time::sleep(0.02);
         }
         assert::equal(seen[seen.len - 1], "Finished");
         leader = next;

@@ -6,10 +6,7 @@ import "health" as health;
 import "wait" as wait;
 
 fn cluster() {
-    #{
-        backend: "embedded", agents: 3, dbservers: 2, coordinators: 1,
-        supervision_grace_period: 3.0, supervision_ok_threshold: 1.5, supervision_frequency: 0.2,
-    }
+    #{ agents: 3, dbservers: 2, coordinators: 1 }
 }
 
 fn tear_down(name) {

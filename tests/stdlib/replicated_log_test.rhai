@@ -13,9 +13,8 @@ import "recovery" as recovery;
 import "replicated_log" as replicated_log;
 import "wait" as wait;
 
-/// Long thresholds keep the servers GOOD on a busy machine.
 fn cluster() {
-    #{ agents: 1, dbservers: 4, coordinators: 1, supervision_grace_period: 120.0, supervision_ok_threshold: 60.0, supervision_frequency: 0.2 }
+    #{ agents: 1, dbservers: 4, coordinators: 1 }
 }
 
 fn set_up_all() {

@@ -4,9 +4,8 @@ import "agency_manager" as am;
 import "assert" as assert;
 import "testing" as testing;
 
-/// Long thresholds keep the servers GOOD on a busy machine.
 fn cluster() {
-    #{ agents: 1, dbservers: 2, coordinators: 1, supervision_grace_period: 120.0, supervision_ok_threshold: 60.0, supervision_frequency: 0.2 }
+    #{ agents: 1, dbservers: 2, coordinators: 1 }
 }
 
 /// A copy of a suite whose functions add their names to the array at `key`.
@@ -55,7 +54,9 @@ fn test_m75_a_slash_makes_no_levels_and_begin_removes_an_old_end() {
 }
 
 fn test_m75_a_mark_that_fails_is_a_warning_unless_strict() {
-    let nobody = agency::connect(#{ endpoints: [`http://127.0.0.1:${net::find_free_port(20000, 29999)}`] });
+    let ended = cluster::launch(#{ agents: 1 });
+    let nobody = agency::connect(#{ endpoints: [ended.find("agent1").url] });
+    ended.shutdown(#{ dump: false });
     assert::is_false(testing::mark_begin(nobody, "test_x"));
     assert::throws(|| testing::mark_begin(nobody, "test_x", #{ strict: true }));
 }

@@ -31,7 +31,7 @@ fn test_m4_false_a_string_and_a_map_mean_not_yet_and_the_last_one_is_the_reason(
         assert::equal(error.context.reason, reason);
         assert::equal(error.context.tries, 4);
         assert::equal(error.context.label, "a leader");
-        assert::is_true(error.context.elapsed >= 0.4 && error.context.elapsed < 60.0);
+        assert::is_true(error.context.elapsed >= 0.4 && error.context.elapsed < 0.405);
         assert::matches(error.message, "^a leader: ");
     }
 }
@@ -42,7 +42,9 @@ fn test_m4_every_reason_is_listed_with_its_times() {
     let reasons = error.context.reasons;
     assert::equal(reasons.map(|reason| reason.reason), ["first", "second"]);
     assert::equal(reasons.map(|reason| reason.times), [2, 3]);
-    assert::is_true(reasons[0].first_after < reasons[0].last_after && reasons[1].first_after >= 0.2);
+    let millis = |seconds| (seconds * 1000.0).round().to_int();
+    let times = reasons.map(|reason| [millis.call(reason.first_after), millis.call(reason.last_after)]);
+    assert::equal(times, [[0, 100], [200, 600]]);
     assert::matches(error.message, "last reason: second; before that: first \\(from .* s on, 2 times\\)$");
     assert::equal(failure(|| false, #{ max_tries: 1 }).context.reason, "predicate is false");
 }
@@ -114,16 +116,9 @@ fn test_a_misspelled_option_gets_a_suggestion() {
 }
 
 fn test_m8_a_script_deadline_ends_a_wait_and_the_last_reason_is_reported() {
-    let error = ();
-    // the deadline must pass in a pause after the first try
-    for seconds in [0.3, 0.6, 1.2, 2.4, 4.8] {
-        let begin = time::monotonic();
-        error = assert::throws(|| wait::with_deadline(seconds, || wait::wait_for(|| "not yet", #{ timeout: 60 })));
-        assert::is_true(time::monotonic() - begin < 30.0);
-        if error.context?.reason == "not yet" {
-            break;
-        }
-    }
+    let begin = time::monotonic();
+    let error = assert::throws(|| wait::with_deadline(0.3, || wait::wait_for(|| "not yet", #{ timeout: 60 })));
+    assert::is_true((time::monotonic() - begin - 0.3).abs() < 0.005);
     assert::equal(error.kind, "deadline.reached");
     assert::equal(error.context.reason, "not yet");
     assert::is_true((wait::remaining() ?? 100.0) > 5.0);
@@ -131,7 +126,9 @@ fn test_m8_a_script_deadline_ends_a_wait_and_the_last_reason_is_reported() {
 
 fn test_m8_a_deadline_that_passes_before_a_pause_is_reported_as_reached() {
     let pass_deadline = || {
-        while !time::deadline_reached() {}
+        while !time::deadline_reached() {
+            time::sleep(0.01);
+        }
     };
     let waiting = || wait::wait_for(|| { pass_deadline.call(); "not yet" });
     let retrying = || wait::retry(|| { pass_deadline.call(); throw errors::of_kind("agency.unreachable", "down"); });
@@ -144,7 +141,7 @@ fn test_m9_a_deadline_is_given_back_after_an_error_and_never_extended() {
     wait::with_deadline(50, || {
         assert::throws(|| wait::with_deadline(10, || { throw "oops" }));
         let left = wait::remaining();
-        assert::is_true(left > 20.0 && left <= 50.0);
+        assert::is_true(left > 49.99 && left <= 50.0);
         assert::is_true(wait::with_deadline(60, || wait::remaining()) <= 50.0);
         assert::is_true(wait::clamp(60) <= 50.0 && wait::clamp(1) == 1.0);
     });
@@ -181,5 +178,5 @@ fn test_a_change_in_the_agency_wakes_a_wait_long_before_its_pause_ends() {
     let begin = time::monotonic();
     a.set("Test/woken", 1);
     assert::is_true(changes.wait(30));
-    assert::is_true(time::monotonic() - begin < 10.0);
+    assert::is_true(time::monotonic() - begin < 0.05);
 }

@@ -5,12 +5,11 @@
 use std::time::Duration;
 
 use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions};
+use agencysh::client::ClientOptions;
 use agencysh::deadline::Deadline;
 use agencysh::http::Endpoint;
 
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json, redirect};
-use crate::wait::with_doubled_timeout;
 
 pub(crate) const NO_LEADER: &str = r#"{"message":"No leader"}"#;
 
@@ -47,16 +46,4 @@ pub(crate) fn client_with(
 
 pub(crate) fn client(urls: &[&str]) -> AgencyClient {
     client_with(urls, |_| ())
-}
-
-/// Checks that a read ends at a short timeout with this kind of error, and returns the error.
-#[track_caller]
-pub(crate) fn read_error_at_timeout(urls: &[&str], kind: &str) -> ClientError {
-    let error = with_doubled_timeout(
-        300,
-        |timeout| client_with(urls, |options| options.timeout = timeout).get("x").unwrap_err(),
-        |error| error.kind() == kind,
-    );
-    assert_eq!(error.kind(), kind, "{error}");
-    error
 }

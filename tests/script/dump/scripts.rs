@@ -1,12 +1,13 @@
 //! Dumps created by scripts.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use agencysh::emulator::EmbeddedAgency;
+use agencysh::Cluster;
 use agencysh::host::{Host, HostBuilder, Permissions, Target};
 
 use crate::dump::support::mock_agent;
 use crate::files::file_names;
+use crate::mock_network::MockNetwork;
 use crate::server::{MockResponse, MockServer};
 
 fn host() -> HostBuilder {
@@ -51,15 +52,15 @@ fn m72_a_dump_is_created_after_the_scripts_deadline_which_stays_in_force() {
 
 #[test]
 fn m72_a_dump_takes_at_most_a_tenth_of_the_test_timeout() {
-    let silent = MockServer::start(|_| MockResponse::Hang);
+    let network = MockNetwork::new();
+    let silent = network.serve(|_| MockResponse::Hang);
     let folder = tempfile::tempdir().unwrap();
-    let begin = Instant::now();
     let script = r#"
-        let taken = dump::if_not_yet(a, "forced", #{ output: dir, one_test_timeout: 5 });
+        let taken = dump::if_not_yet(a, "forced", #{ output: dir, one_test_timeout: 50 });
         `${taken.errors.len()} ${taken.errors[0].kind}`
     "#;
-    let found = run(&host().build().unwrap(), &folder, &silent.url, script).unwrap();
-    assert!(begin.elapsed() < Duration::from_secs(20), "{:?}", begin.elapsed());
+    let found = run(&network.host().build().unwrap(), &folder, &silent.url, script).unwrap();
+    assert_eq!(network.elapsed(), Duration::from_secs(5));
     assert!(found.starts_with("3 "), "{found}");
     assert_eq!(file_names(folder.path()), ["agencydump_0.zip"]);
 }
@@ -127,7 +128,7 @@ fn m70_dumps_of_two_clusters_have_different_names() {
 #[test]
 fn m71_crashed_agents_are_skipped_with_the_reason() {
     let folder = tempfile::tempdir().unwrap();
-    let host = host().target(Target::embedded(3)).build().unwrap();
+    let host = host().target(Target::simulated(3, 0, 0)).seed(1).build().unwrap();
     let script = r#"
         agency::current().leader();
         cluster::kill("agent2");
@@ -175,9 +176,9 @@ fn dumps_need_the_file_permission() {
 
 #[test]
 fn read_only_runs_may_create_dumps() {
-    let agency = EmbeddedAgency::start(1).unwrap();
+    let agency = Cluster::embedded(1).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let host = host().permissions(Permissions::all().read_only()).build().unwrap();
     let script = "dump::agency(a, #{ output: dir }).errors.len()";
-    assert_eq!(run(&host, &folder, &agency.endpoints()[0], script).unwrap(), "0");
+    assert_eq!(run(&host, &folder, &agency.agent_urls().unwrap()[0], script).unwrap(), "0");
 }

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use agencysh::Cluster;
 use agencysh::auth::JwtSecret;
 use agencysh::client::ClientAuth;
 use agencysh::deadline::Stop;
@@ -9,15 +10,15 @@ use agencysh::dump::{
     AgentProcessState, CompletedDump, DumpDestination, DumpFormat, DumpOptions, DumpTarget,
     discover_agents, dump_agency,
 };
-use agencysh::emulator::{AgencyContents, EmbeddedAgency};
 use serde_json::Value;
 
 use crate::dump::support::{agent, client, files, mock_agent, options, take};
 use crate::files::file_names;
+use crate::mock_network::MockNetwork;
 use crate::server::{
     MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond,
 };
-use crate::wait::{wait_until, with_doubled_timeout};
+use crate::wait::with_doubled_timeout;
 
 const FORMATS: [DumpFormat; 3] = [DumpFormat::Zip, DumpFormat::Gzip, DumpFormat::Folder];
 
@@ -27,19 +28,12 @@ fn parse(text: &str) -> Value {
 
 #[test]
 fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
-    // long election timeouts keep the leader on a busy machine
-    let agency = EmbeddedAgency::start_configured(3, AgencyContents::Initial, |config| {
-        config.min_ping = Duration::from_secs(5);
-        config.max_ping = Duration::from_secs(8);
-    })
-    .unwrap();
-    let client = client(&agency.endpoints()[0], ClientAuth::None);
-    let index = client.set("Test/dump", 17.into()).unwrap();
-    for id in agency.agent_ids() {
-        wait_until("the write reaches the agent", || {
-            client.config(Some(id.as_str())).unwrap()["commitIndex"].as_u64().unwrap() >= index
-        });
-    }
+    let cluster = Cluster::simulated(3, 0, 0, 1).unwrap();
+    let client = cluster.agency().unwrap();
+    client.set("Test/dump", 17.into()).unwrap();
+    // followers apply the write after the next heartbeat
+    cluster.deadline().sleep(Duration::from_secs(2)).unwrap();
+
     let leader = client.leader().unwrap().id;
     let agents = discover_agents(&client, Duration::MAX);
     assert_eq!(agents.len(), 3);
@@ -62,11 +56,7 @@ fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
             assert_eq!(agent["errors"], serde_json::json!([]));
             let name = agent["name"].as_str().unwrap();
             let plan = parse(&files[&format!("agencyPlan_{name}.json")]);
-            // a follower may apply the write a little later
-            if is_leader {
-                assert_eq!(plan[0]["arango"]["Test"]["dump"], 17);
-            }
-            assert!(plan[0]["arango"].is_object(), "{plan}");
+            assert_eq!(plan[0]["arango"]["Test"]["dump"], 17);
             let config = parse(&files[&format!("agencyConfig_{name}.json")]);
             assert_eq!(config["configuration"]["id"], agent["id"]);
             assert!(parse(&files[&format!("agencyState_{name}.json")])["log"].is_array());
@@ -307,20 +297,18 @@ fn m72_unresponsive_agents_are_limited_by_the_total_timeout() {
 
 #[test]
 fn each_request_has_its_own_timeout() {
-    let silent = MockServer::start(|request| match &*request.target {
+    let network = MockNetwork::new();
+    let silent = network.serve(|request| match &*request.target {
         "/_api/agency/state" => MockResponse::Hang,
         _ => json(200, "{\"read_db\": [{}]}"),
     });
     let folder = tempfile::tempdir().unwrap();
-    let client = client(&silent.url, ClientAuth::None);
-    let attempt = |request_timeout: Duration| {
-        let options = DumpOptions { request_timeout, ..options(folder.path()) };
-        take(&client, &[agent("a", None, &silent.url)], &options).unwrap()
-    };
-    let taken = with_doubled_timeout(300, attempt, |taken| {
-        let record = &taken.manifest.agents[0];
-        record.files.len() == 2 && record.errors[0].kind == "http.timeout"
-    });
+    let client = network.client(&[&silent.url], Duration::from_secs(60));
+    let request_timeout = Duration::from_secs(3);
+    let options = DumpOptions { request_timeout, ..options(folder.path()) };
+
+    let taken = take(&client, &[agent("a", None, &silent.url)], &options).unwrap();
+    assert_eq!(network.elapsed(), request_timeout);
     let record = &taken.manifest.agents[0];
     assert_eq!(record.files.len(), 2, "{record:?}");
     assert_eq!(record.errors[0].kind, "http.timeout");

@@ -6,6 +6,7 @@ mod hanging;
 use std::io::{Read as _, Write as _};
 use std::time::{Duration, Instant};
 
+use crate::mock_network::MockNetwork;
 use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
 use crate::tls::start_tls;
 use crate::wait::{assert_eq_with_doubled_timeout, with_doubled_timeout};
@@ -415,14 +416,11 @@ fn a_run_without_an_agency_suggests_the_options() {
 
 #[test]
 fn agency_errors_have_kind_number_and_status() {
-    let server = MockServer::start(|_| json(503, r#"{"message":"No leader"}"#));
-    let attempt = |timeout: Duration| {
-        let seconds = timeout.as_secs_f64();
-        let script = format!("agency::connect(#{{ endpoints: url, timeout: {seconds} }}).get(`x`)");
-        run_within(Deadline::default(), &server.url, &script).unwrap_err()
-    };
-    let error =
-        with_doubled_timeout(200, attempt, |error| text(error, "kind") == "agency.no_leader");
+    let network = MockNetwork::new();
+    let server = network.serve(|_| json(503, r#"{"message":"No leader"}"#));
+    let script = "agency::connect(#{ endpoints: url }).get(`x`)";
+
+    let error = run_within(network.deadline(), &server.url, script).unwrap_err();
     assert_eq!(error["kind"].to_string(), "agency.no_leader");
     assert_eq!((error["error_num"].as_int().unwrap(), error["code"].as_int().unwrap()), (503, 503));
     assert_eq!(error["context"].as_map_ref().unwrap()["func"].to_string(), "agency::get");

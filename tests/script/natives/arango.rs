@@ -1,7 +1,7 @@
 //! A1-A12, H21.
 
 use std::io::{Read, Write};
-use std::net::TcpListener;
+use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
@@ -167,6 +167,12 @@ fn respond_once(listener: TcpListener) -> JoinHandle<()> {
         let response =
             "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}";
         stream.write_all(response.as_bytes()).unwrap();
+
+        // a process that another test is starting holds copies of both sockets until its `exec`
+        stream.shutdown(Shutdown::Write).unwrap();
+        let address = listener.local_addr().unwrap();
+        drop(listener);
+        crate::wait::wait_until("the port is closed", || TcpStream::connect(address).is_err());
     })
 }
 

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use agencysh::emulator::{ClusterSize, EmbeddedCluster};
+use agencysh::Cluster;
 use serde_json::{Value, json};
 
-use crate::cluster::support::{TestCluster, client_of, shared, wait_until};
+use crate::cluster::support::{TestCluster, wait_until};
 
 #[test]
 fn s1_every_server_is_registered_and_good() {
-    let cluster = shared();
+    let cluster = TestCluster::with_members(3, 1);
     let tree = cluster.tree();
     assert_eq!(tree["Supervision"]["State"]["Mode"], "Normal");
     let all = [("DBServers", cluster.dbservers()), ("Coordinators", cluster.coordinators())];
@@ -34,32 +34,36 @@ fn s1_every_server_is_registered_and_good() {
 
 #[test]
 fn s2_no_id_is_returned_twice() {
-    let cluster = shared();
-    let ids: Vec<u64> = std::thread::scope(|scope| {
-        let draw = || (0..20).map(|_| cluster.client.unique_id(3).unwrap()).collect::<Vec<_>>();
-        let drawing: Vec<_> = (0..4).map(|_| scope.spawn(draw)).collect();
-        // coordinators take the ids of new logs from the same counter
-        for _ in 0..3 {
-            let made = cluster.send_to_coordinator(
-                "POST",
-                "/_db/d/_api/log",
-                Some(json!({ "waitForReady": false })),
-            );
-            assert!(made.result()["id"].is_u64(), "{made:?}");
+    let cluster = TestCluster::with_members(3, 1);
+
+    // coordinators take the ids of new logs from the same counter
+    let (mut ids, mut creations) = (Vec::new(), Vec::new());
+    for _ in 0..3 {
+        creations.push(cluster.spawn_request(
+            "POST",
+            "/_db/d/_api/log",
+            json!({ "waitForReady": false }),
+            None,
+        ));
+        for _ in 0..20 {
+            let first = cluster.client.unique_id(3).unwrap();
+            ids.extend(first..first + 3);
         }
-        drawing.into_iter().flat_map(|one| one.join().unwrap()).collect()
-    });
-    let all: BTreeSet<u64> = ids.iter().flat_map(|first| *first..first + 3).collect();
-    assert_eq!(all.len(), 3 * ids.len());
+    }
+    ids.extend(
+        creations.into_iter().map(|made| made.join().unwrap().result()["id"].as_u64().unwrap()),
+    );
+
+    assert_eq!(BTreeSet::from_iter(&ids).len(), ids.len());
 }
 
 #[test]
 fn s3_a_restarted_server_has_the_next_reboot_id_and_the_same_short_name() {
-    let cluster = TestCluster::healthy(1, 1);
+    let cluster = TestCluster::with_members(1, 1);
     for id in [cluster.dbservers()[0].clone(), cluster.coordinator()] {
         let short = format!("Target/MapUniqueToShortID/{id}");
         let before = cluster.client.get(&short).unwrap().unwrap();
-        cluster.embedded.restart(&id).unwrap();
+        cluster.control.restart(&id).unwrap();
         wait_until("the next reboot id", || cluster.reboot_id(&id) == 2);
         cluster.wait_status(&id, "GOOD");
         let after = cluster.client.get(&short).unwrap().unwrap();
@@ -96,22 +100,21 @@ fn assert_system_collections(tree: &Value, replication_factor: usize) {
 #[test]
 fn ds1_the_system_collections_exist_when_the_cluster_has_started() {
     for (dbservers, coordinators, replication_factor) in [(1, 1, 1), (2, 3, 2), (3, 1, 2)] {
-        let size = ClusterSize { agents: 1, dbservers, coordinators };
-        let cluster = EmbeddedCluster::start(size).unwrap();
+        let cluster = Cluster::simulated(1, dbservers, coordinators, 1).unwrap();
 
-        let tree = client_of(&cluster).get("/arango").unwrap().unwrap();
+        let tree = cluster.agency().unwrap().get("/arango").unwrap().unwrap();
         assert_system_collections(&tree, replication_factor);
     }
 }
 
 #[test]
 fn ds1_a_cluster_without_db_servers_gets_the_system_collections_with_its_first_one() {
-    let cluster = TestCluster::healthy(0, 2);
+    let cluster = TestCluster::with_members(0, 2);
     assert_eq!(cluster.tree()["SystemCollectionsCreated"], Value::Null);
-    cluster.embedded.kill("coordinator1").unwrap();
-    cluster.embedded.restart("coordinator2").unwrap();
+    cluster.control.kill("coordinator1").unwrap();
+    cluster.control.restart("coordinator2").unwrap();
 
-    cluster.embedded.add_dbserver().unwrap();
+    cluster.control.add_dbserver().unwrap();
 
     let tree = cluster.wait("the system collections", |tree| {
         (tree["SystemCollectionsCreated"] == true).then(|| tree.clone())

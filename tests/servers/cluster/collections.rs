@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::cluster::support::{DATABASE, ReplicatedLog, TestCluster, shared, wait_for, wait_until};
+use crate::cluster::support::{DATABASE, ReplicatedLog, TestCluster, wait_for, wait_until};
 
 fn api(rest: &str) -> String {
     format!("/_db/{DATABASE}/_api/collection{rest}")
@@ -44,19 +44,19 @@ fn unique(cluster: &TestCluster, name: &str) -> String {
 
 #[test]
 fn s52_a_collection_has_a_group_logs_and_shards() {
-    let cluster = shared();
+    let cluster = TestCluster::with_members(3, 1);
     let body = json!({
-        "name": unique(cluster, "c"), "numberOfShards": 3, "replicationFactor": 2, "writeConcern": 1,
+        "name": unique(&cluster, "c"), "numberOfShards": 3, "replicationFactor": 2, "writeConcern": 1,
     });
-    let id = collection(cluster, body);
-    let plan = planned(cluster, &id);
+    let id = collection(&cluster, body);
+    let plan = planned(&cluster, &id);
     let shards: Vec<&str> =
         plan["shardsR2"].as_array().unwrap().iter().map(|shard| shard.as_str().unwrap()).collect();
     assert_eq!(shards.len(), 3);
-    let group = group_of(cluster, &id);
+    let group = group_of(&cluster, &id);
     assert_eq!(group["Plan"]["shardSheaves"].as_array().unwrap().len(), 3);
     assert_eq!(group["Current"]["supervision"]["targetVersion"], group["Target"]["version"]);
-    for (log, shard) in logs_of(cluster, &id).iter().zip(&shards) {
+    for (log, shard) in logs_of(&cluster, &id).iter().zip(&shards) {
         let state = log.wait_established();
         let servers = plan["shards"][shard].as_array().unwrap();
         assert_eq!(servers[0].as_str(), state.leader());
@@ -85,13 +85,13 @@ fn s53_shards_follow_the_leaders_of_their_logs() {
         (plan[0].as_str().map(str::to_owned), current[0].as_str().map(str::to_owned))
     };
     assert_eq!(before.target["leader"], json!(leader));
-    cluster.embedded.suspend(&leader).unwrap();
+    cluster.control.suspend(&leader).unwrap();
     let state = log.wait("another leader", |state| {
         state.leader().is_some_and(|id| id != leader) && state.is_established()
     });
     let second = state.leader().map(str::to_owned);
     wait_until("the new leader of the shard", || first() == (second.clone(), second.clone()));
-    cluster.embedded.resume(&leader).unwrap();
+    cluster.control.resume(&leader).unwrap();
     let state = log.wait("return of the leadership", |state| {
         state.leader() == Some(&*leader) && state.is_established()
     });
@@ -102,12 +102,12 @@ fn s53_shards_follow_the_leaders_of_their_logs() {
 
 #[test]
 fn s54_the_replication_factor_of_a_group_is_changed() {
-    let cluster = shared();
+    let cluster = TestCluster::with_members(4, 1);
     let body = json!({
-        "name": unique(cluster, "c"), "numberOfShards": 2, "replicationFactor": 2, "writeConcern": 1,
+        "name": unique(&cluster, "c"), "numberOfShards": 2, "replicationFactor": 2, "writeConcern": 1,
     });
-    let id = collection(cluster, body);
-    let group = planned(cluster, &id)["groupId"].to_string();
+    let id = collection(&cluster, body);
+    let group = planned(&cluster, &id)["groupId"].to_string();
     let path = format!("Target/CollectionGroups/{DATABASE}/{group}");
     for factor in [4, 2] {
         let mut version = 0;
@@ -120,9 +120,9 @@ fn s54_the_replication_factor_of_a_group_is_changed() {
         });
         changed.unwrap();
         wait_until("the new replication factor of the group", || {
-            group_of(cluster, &id)["Current"]["supervision"]["targetVersion"] == version
+            group_of(&cluster, &id)["Current"]["supervision"]["targetVersion"] == version
         });
-        for log in logs_of(cluster, &id) {
+        for log in logs_of(&cluster, &id) {
             let state = log.state();
             assert_eq!(state.target_participants().len(), factor, "{state:?}");
             assert_eq!(state.target["config"]["softWriteConcern"], factor);
@@ -133,17 +133,17 @@ fn s54_the_replication_factor_of_a_group_is_changed() {
 
 #[test]
 fn s55_collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
-    let cluster = shared();
-    let (first, second) = (unique(cluster, "c"), unique(cluster, "c"));
+    let cluster = TestCluster::with_members(3, 1);
+    let (first, second) = (unique(&cluster, "c"), unique(&cluster, "c"));
     let id =
-        collection(cluster, json!({ "name": first, "numberOfShards": 2, "replicationFactor": 2 }));
-    let other = collection(cluster, json!({ "name": second, "distributeShardsLike": first }));
-    let logs: Vec<u64> = logs_of(cluster, &id).iter().map(|log| log.id).collect();
-    assert_eq!(logs_of(cluster, &other).iter().map(|log| log.id).collect::<Vec<_>>(), logs);
-    let group = planned(cluster, &id)["groupId"].clone();
-    assert_eq!(planned(cluster, &other)["groupId"], group);
+        collection(&cluster, json!({ "name": first, "numberOfShards": 2, "replicationFactor": 2 }));
+    let other = collection(&cluster, json!({ "name": second, "distributeShardsLike": first }));
+    let logs: Vec<u64> = logs_of(&cluster, &id).iter().map(|log| log.id).collect();
+    assert_eq!(logs_of(&cluster, &other).iter().map(|log| log.id).collect::<Vec<_>>(), logs);
+    let group = planned(&cluster, &id)["groupId"].clone();
+    assert_eq!(planned(&cluster, &other)["groupId"], group);
     let shards = |id: &str| -> BTreeSet<String> {
-        planned(cluster, id)["shards"].as_object().unwrap().keys().cloned().collect()
+        planned(&cluster, id)["shards"].as_object().unwrap().keys().cloned().collect()
     };
     assert!(shards(&id).is_disjoint(&shards(&other)));
     for name in [&second, &first] {
@@ -164,14 +164,14 @@ fn s55_collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
 
 #[test]
 fn s56_the_hidden_collections_of_a_smart_edge_collection_have_the_shards() {
-    let cluster = shared();
-    let name = unique(cluster, "e");
+    let cluster = TestCluster::with_members(3, 1);
+    let name = unique(&cluster, "e");
     let body = json!({
         "name": name, "type": 3, "isSmart": true, "numberOfShards": 2, "replicationFactor": 2,
         "shardKeys": ["_key:"],
     });
-    let id = collection(cluster, body);
-    let visible = planned(cluster, &id);
+    let id = collection(&cluster, body);
+    let visible = planned(&cluster, &id);
     assert!(visible["shards"].as_object().is_none_or(|shards| shards.is_empty()), "{visible}");
     let shadows = visible["shadowCollections"].as_array().unwrap();
     assert_eq!(shadows.len(), 3, "{visible}");
@@ -179,7 +179,7 @@ fn s56_the_hidden_collections_of_a_smart_edge_collection_have_the_shards() {
         .iter()
         .map(|id| {
             let id = id.as_str().map_or_else(|| id.to_string(), str::to_owned);
-            let part = planned(cluster, &id);
+            let part = planned(&cluster, &id);
             assert_eq!(part["shards"].as_object().unwrap().len(), 2, "{part}");
             assert_eq!(part["isSmartChild"], true, "{part}");
             part["name"].as_str().unwrap().to_owned()

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::cluster::support::{DATABASE, ReplicatedLog, TestCluster, shared, wait_until};
+use crate::cluster::support::{DATABASE, ReplicatedLog, TestCluster, wait_until};
 
 fn entries(log: &ReplicatedLog<'_>) -> Vec<Value> {
     let response = log.cluster.send_to_coordinator("GET", &log.url("/head?limit=100"), None);
@@ -13,8 +13,8 @@ fn entries(log: &ReplicatedLog<'_>) -> Vec<Value> {
 
 #[test]
 fn s57_a_new_log_has_one_entry_and_flags_append_configurations() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
+    let cluster = TestCluster::with_members(3, 1);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let state = log.wait_established();
     let first = entries(&log);
     assert_eq!(first.len(), 1, "{first:?}");
@@ -53,7 +53,7 @@ fn s58_an_insert_returns_the_quorum() {
     assert!(result["result"]["commitIndex"].as_u64() >= result["index"].as_u64(), "{result}");
     assert_eq!(all(result), 3);
     let follower = log.follower();
-    cluster.embedded.suspend(&follower).unwrap();
+    cluster.control.suspend(&follower).unwrap();
     cluster.wait_status(&follower, "FAILED");
     log.wait("write concern 2", |state| {
         state.effective_write_concern() == 2 && state.is_established()
@@ -62,7 +62,7 @@ fn s58_an_insert_returns_the_quorum() {
     let quorum = inserted.result()["result"]["quorum"]["quorum"].as_array().unwrap();
     assert_eq!(quorum.len(), 2);
     assert!(!quorum.contains(&json!(follower)), "{quorum:?}");
-    cluster.embedded.resume(&follower).unwrap();
+    cluster.control.resume(&follower).unwrap();
     log.wait("write concern 3", |state| {
         state.effective_write_concern() == 3 && state.is_established()
     });
@@ -72,7 +72,7 @@ fn s58_an_insert_returns_the_quorum() {
 
 #[test]
 fn s59_committed_entries_survive_a_term_without_leader() {
-    let cluster = TestCluster::healthy(3, 1);
+    let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let mut written = Vec::new();
@@ -105,7 +105,7 @@ fn s59_committed_entries_survive_a_term_without_leader() {
 
 #[test]
 fn s60_a_log_is_ready_when_the_create_request_returns() {
-    let cluster = TestCluster::healthy(4, 1);
+    let cluster = TestCluster::with_members(4, 1);
     let path = format!("/_db/{DATABASE}/_api/log");
     let body =
         json!({ "config": { "writeConcern": 2, "softWriteConcern": 2, "waitForSync": false } });
@@ -149,7 +149,7 @@ fn s60_a_log_is_ready_when_the_create_request_returns() {
 
 #[test]
 fn s61_changes_are_visible_when_the_request_returns() {
-    let cluster = shared();
+    let cluster = TestCluster::with_members(6, 1);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
@@ -179,8 +179,8 @@ fn s61_changes_are_visible_when_the_request_returns() {
 
 #[test]
 fn c4_12_deeply_nested_entries_are_read_as_they_were_written() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
+    let cluster = TestCluster::with_members(3, 1);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let nested = |levels| (0..levels).fold(json!(1), |inside, _| json!([inside]));
     let inserted = log.insert(nested(180));
     let index = inserted.result()["index"].as_u64().unwrap();

@@ -1,11 +1,11 @@
 //! Databases with replication 1 and 2 and their collections, through coordinators.
 
-use std::io::Write;
-use std::net::TcpStream;
+use std::time::Duration;
 
+use agencysh::http::HttpError;
 use serde_json::{Value, json};
 
-use crate::cluster::support::{JsonResponse, TestCluster, shared, wait_until};
+use crate::cluster::support::{JsonResponse, TestCluster, wait_until};
 
 /// Paths with database names as keys.
 const DATABASE_PATHS: [&str; 14] = [
@@ -40,49 +40,49 @@ fn rows(cluster: &TestCluster, collection: &str) -> Vec<Vec<String>> {
 }
 
 fn create_and_drop(version: &str) {
-    let cluster = shared();
+    let cluster = TestCluster::with_members(3, 1);
     let name = format!("v{version}-{}", cluster.unique());
     let options = json!({ "replicationVersion": version, "replicationFactor": 2 });
     let made =
-        request(cluster, "POST", "/_api/database", json!({ "name": name, "options": options }));
+        request(&cluster, "POST", "/_api/database", json!({ "name": name, "options": options }));
     assert_eq!((made.status, made.result()), (201, &json!(true)));
     let twice =
         cluster.send_to_coordinator("POST", "/_api/database", Some(json!({ "name": name })));
     twice.assert_error(409, 1207);
-    let names = request(cluster, "GET", "/_api/database", Value::Null);
+    let names = request(&cluster, "GET", "/_api/database", Value::Null);
     assert!(names.result().as_array().unwrap().contains(&json!(name)));
     let database = format!("/_db/{name}/_api");
-    let current = request(cluster, "GET", &format!("{database}/database/current"), Value::Null);
+    let current = request(&cluster, "GET", &format!("{database}/database/current"), Value::Null);
     assert_eq!(current.result()["replicationVersion"], version);
     let collections = format!("{database}/collection");
-    let system = request(cluster, "GET", &collections, Value::Null);
+    let system = request(&cluster, "GET", &collections, Value::Null);
     assert_eq!(system.result().as_array().unwrap().len(), 8, "{system:?}");
-    let prototype = rows(cluster, &format!("{collections}/_graphs"));
+    let prototype = rows(&cluster, &format!("{collections}/_graphs"));
     assert_eq!((prototype.len(), prototype[0].len()), (1, 2));
-    assert_eq!(rows(cluster, &format!("{collections}/_jobs")), prototype);
+    assert_eq!(rows(&cluster, &format!("{collections}/_jobs")), prototype);
 
     let body = json!({ "name": "c", "numberOfShards": 3, "replicationFactor": 2 });
-    let made = request(cluster, "POST", &collections, body);
+    let made = request(&cluster, "POST", &collections, body);
     let id = made.body["id"].as_str().unwrap();
-    let shards = rows(cluster, &format!("{collections}/c"));
+    let shards = rows(&cluster, &format!("{collections}/c"));
     assert!(shards.len() == 3 && shards.iter().all(|servers| servers.len() == 2), "{shards:?}");
     let reports = format!("Current/Collections/{name}/{id}");
     let reports = cluster.client.get(&reports).unwrap().unwrap_or_default();
     assert_eq!(reports.as_object().unwrap().len(), 3);
     let change = json!({ "replicationFactor": 3, "waitForSync": true });
-    let changed = request(cluster, "PUT", &format!("{collections}/c/properties"), change);
+    let changed = request(&cluster, "PUT", &format!("{collections}/c/properties"), change);
     assert_eq!(
         (&changed.body["replicationFactor"], &changed.body["waitForSync"]),
         (&json!(3), &json!(true))
     );
     wait_until("three replicas of each shard", || {
-        let rows = rows(cluster, &format!("{collections}/c"));
+        let rows = rows(&cluster, &format!("{collections}/c"));
         rows.iter().all(|servers| servers.len() == 3)
     });
-    request(cluster, "DELETE", &format!("{collections}/c"), Value::Null);
+    request(&cluster, "DELETE", &format!("{collections}/c"), Value::Null);
     cluster.send_to_coordinator("GET", &format!("{collections}/c"), None).assert_error(404, 1203);
 
-    request(cluster, "DELETE", &format!("/_api/database/{name}"), Value::Null);
+    request(&cluster, "DELETE", &format!("/_api/database/{name}"), Value::Null);
     cluster.send_to_coordinator("GET", &collections, None).assert_error(404, 1228);
     wait_until("removal of the database", || {
         let left = |path: &&str| cluster.client.exists(&format!("{path}/{name}")).unwrap();
@@ -102,20 +102,17 @@ fn c6_1_a_database_without_replicated_logs_is_created_and_dropped() {
 
 #[test]
 fn c6_1_a_database_is_completed_after_its_client_has_disconnected() {
-    let cluster = TestCluster::healthy(2, 1);
+    let cluster = TestCluster::with_members(2, 1);
     let server = cluster.dbservers()[0].clone();
-    cluster.embedded.suspend(&server).unwrap();
+    cluster.control.suspend(&server).unwrap();
     let body = json!({ "name": "late" });
-    let url = cluster.url(&cluster.coordinator()).unwrap();
-    let mut client = TcpStream::connect(url.trim_start_matches("http://")).unwrap();
-    let text = body.to_string();
-    let head = format!("POST /_api/database HTTP/1.1\r\nHost: x\r\nContent-Length: {}", text.len());
-    client.write_all(format!("{head}\r\n\r\n{text}").as_bytes()).unwrap();
+    let client =
+        cluster.spawn_request("POST", "/_api/database", body.clone(), Some(Duration::from_secs(2)));
     cluster.wait("the database in the plan", |tree| {
         (tree["Plan"]["Databases"]["late"]["isBuilding"] == true).then_some(())
     });
-    drop(client);
-    cluster.embedded.resume(&server).unwrap();
+    assert!(matches!(client.join(), Err(HttpError::Timeout { .. })));
+    cluster.control.resume(&server).unwrap();
     cluster.wait("completion of the database", |tree| {
         let planned = tree["Plan"]["Databases"].get("late")?;
         planned.get("isBuilding").is_none().then_some(())
@@ -126,7 +123,7 @@ fn c6_1_a_database_is_completed_after_its_client_has_disconnected() {
 
 #[test]
 fn c3_5_maintenance_mode_of_a_server_is_enabled_and_disabled() {
-    let cluster = TestCluster::healthy(2, 1);
+    let cluster = TestCluster::with_members(2, 1);
     let server = cluster.dbservers()[0].clone();
     let path = format!("/_admin/cluster/maintenance/{server}");
     request(&cluster, "PUT", &path, json!({ "mode": "maintenance", "timeout": 600 }));

@@ -4,7 +4,7 @@ use agencysh::client::Transaction;
 use serde_json::{Value, json};
 
 use crate::cluster::recorder::Recorder;
-use crate::cluster::support::{DATABASE, ReplicatedLog, TestCluster, shared, wait_until};
+use crate::cluster::support::{DATABASE, ReplicatedLog, TestCluster, wait_until};
 
 /// Returns state and content of a job.
 fn job(tree: &Value, id: &str) -> Option<(&'static str, Value)> {
@@ -33,14 +33,14 @@ fn reconfigure(log: &ReplicatedLog<'_>, log_id: Value, operations: &Value) -> St
 
 #[test]
 fn s41_a_job_sets_a_leader() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let follower = log.follower();
     let recorder = Recorder::start(&cluster.client);
     let operations = json!([{ "operation": "set-leader", "participant": follower }]);
     let id = reconfigure(&log, json!(log.id), &operations);
-    let done = wait_job(cluster, &id, "Finished");
+    let done = wait_job(&cluster, &id, "Finished");
     assert_eq!(done["expectedVersion"], 2);
     let state = log.state();
     assert_eq!((&state.target["version"], &state.target["leader"]), (&json!(2), &json!(follower)));
@@ -52,7 +52,7 @@ fn s41_a_job_sets_a_leader() {
 
 #[test]
 fn s42_a_job_replaces_the_leader() {
-    let cluster = shared();
+    let cluster = TestCluster::with_members(5, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
@@ -63,7 +63,7 @@ fn s42_a_job_replaces_the_leader() {
         { "operation": "set-leader", "participant": new },
     ]);
     let id = reconfigure(&log, json!(log.id), &operations);
-    wait_job(cluster, &id, "Finished");
+    wait_job(&cluster, &id, "Finished");
     let state = log.state();
     assert_eq!(state.leader(), Some(&*new));
     assert!(!state.participants().contains(&old));
@@ -71,19 +71,19 @@ fn s42_a_job_replaces_the_leader() {
 
 #[test]
 fn s43_jobs_for_unknown_logs_fail_and_two_for_one_log_both_finish() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let (leader, follower) = (log.leader(), log.follower());
     let lead = |server: &str| json!([{ "operation": "set-leader", "participant": server }]);
     for id in [json!(1), json!(log.id.to_string())] {
         let id = reconfigure(&log, id, &lead(&follower));
-        wait_job(cluster, &id, "Failed");
+        wait_job(&cluster, &id, "Failed");
     }
     let first = reconfigure(&log, json!(log.id), &lead(&follower));
     let second = reconfigure(&log, json!(log.id), &lead(&leader));
-    wait_job(cluster, &first, "Finished");
-    wait_job(cluster, &second, "Finished");
+    wait_job(&cluster, &first, "Finished");
+    wait_job(&cluster, &second, "Finished");
     assert_eq!(log.state().target["version"], 3);
 }
 
@@ -97,7 +97,7 @@ fn s44_a_job_stays_pending_until_it_can_finish() {
     let state = log.wait_established();
     let leader = log.leader();
     let others: Vec<String> = state.participants().into_iter().filter(|id| *id != leader).collect();
-    cluster.embedded.suspend(&others[0]).unwrap();
+    cluster.control.suspend(&others[0]).unwrap();
     cluster.wait_status(&others[0], "FAILED");
     // the change of flags comes first and needs all three servers
     let operations = json!([{ "operation": "set-leader", "participant": others[1] }]);
@@ -105,7 +105,7 @@ fn s44_a_job_stays_pending_until_it_can_finish() {
     log.wait("a pending commit", |state| state.commit_status().is_some());
     assert_eq!(job(&cluster.tree(), &id).map(|(state, _)| state), Some("Pending"));
     assert_eq!(log.leader(), leader);
-    cluster.embedded.resume(&others[0]).unwrap();
+    cluster.control.resume(&others[0]).unwrap();
     wait_job(&cluster, &id, "Finished");
     log.wait("the new leader", |state| {
         state.leader() == Some(&*others[1]) && state.is_established()
@@ -114,7 +114,7 @@ fn s44_a_job_stays_pending_until_it_can_finish() {
 
 #[test]
 fn s45_resign_leadership_is_undone_afterwards() {
-    let cluster = TestCluster::healthy(3, 1);
+    let cluster = TestCluster::with_members(3, 1);
     let servers = cluster.dbservers();
     let logs: Vec<_> = (0..2)
         .map(|_| cluster.create_log(&servers, |target| target["leader"] = json!(servers[0])))
@@ -144,7 +144,7 @@ fn s45_resign_leadership_is_undone_afterwards() {
     for n in 0..2 {
         wait_job(&cluster, &format!("{id}-{n}"), "Finished");
     }
-    cluster.embedded.restart(&servers[0]).unwrap();
+    cluster.control.restart(&servers[0]).unwrap();
     for log in &logs {
         log.wait("the former leader", |state| {
             state.leader() == Some(&*servers[0]) && state.is_established()
@@ -154,7 +154,7 @@ fn s45_resign_leadership_is_undone_afterwards() {
 
 #[test]
 fn s46_a_server_is_cleaned_out() {
-    let cluster = TestCluster::healthy(4, 1);
+    let cluster = TestCluster::with_members(4, 1);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
@@ -191,7 +191,7 @@ fn s47_jobs_for_unknown_servers_fail_and_those_for_unhealthy_ones_wait() {
         cluster.client.set(&format!("Target/ToDo/{id}"), job).unwrap();
         wait_job(&cluster, &id, "Failed");
     }
-    cluster.embedded.suspend(&server).unwrap();
+    cluster.control.suspend(&server).unwrap();
     wait_until("a status other than GOOD", || cluster.status(&server) != "GOOD");
     let body = json!({ "server": server });
     let response =
@@ -199,6 +199,6 @@ fn s47_jobs_for_unknown_servers_fail_and_those_for_unhealthy_ones_wait() {
     let id = response.body["id"].as_str().unwrap().to_owned();
     cluster.wait_status(&server, "FAILED");
     assert_eq!(job(&cluster.tree(), &id).map(|(state, _)| state), Some("ToDo"));
-    cluster.embedded.resume(&server).unwrap();
+    cluster.control.resume(&server).unwrap();
     wait_job(&cluster, &id, "Finished");
 }

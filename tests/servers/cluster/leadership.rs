@@ -2,12 +2,12 @@
 
 use serde_json::json;
 
-use crate::cluster::support::{Baseline, LogState, names, shared};
+use crate::cluster::support::{Baseline, LogState, TestCluster, names};
 
 #[test]
 fn s14_a_new_leader_in_target_takes_over() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.three_dbservers(), |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let (follower, before) = (log.follower(), Baseline::new(&log.state()));
     let state = log.edit_and_wait(|target| target["leader"] = json!(follower));
@@ -20,7 +20,7 @@ fn s14_a_new_leader_in_target_takes_over() {
 
 #[test]
 fn s15_an_invalid_leader_in_target_is_reported() {
-    let cluster = shared();
+    let cluster = TestCluster::with_members(4, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
@@ -45,8 +45,8 @@ fn s15_an_invalid_leader_in_target_is_reported() {
 
 #[test]
 fn s16_a_term_without_a_leader_causes_an_election() {
-    let cluster = shared();
-    let servers = cluster.three_dbservers();
+    let cluster = TestCluster::with_members(3, 0);
+    let servers = cluster.dbservers();
     let log = cluster.create_log(&servers, |_| {});
     log.wait_established();
     let before = Baseline::new(&log.state());
@@ -78,8 +78,8 @@ fn s16_a_term_without_a_leader_causes_an_election() {
 
 #[test]
 fn s17_a_term_with_a_chosen_leader_needs_no_election() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.three_dbservers(), |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let (chosen, before) = (log.follower(), Baseline::new(&log.state()));
     let leader = json!({ "serverId": chosen, "rebootId": cluster.reboot_id(&chosen) });
@@ -92,8 +92,8 @@ fn s17_a_term_with_a_chosen_leader_needs_no_election() {
 
 #[test]
 fn s18_an_excluded_server_is_never_elected() {
-    let cluster = shared();
-    let servers = cluster.three_dbservers();
+    let cluster = TestCluster::with_members(3, 0);
+    let servers = cluster.dbservers();
     let log = cluster.create_log(&servers, |target| {
         target["participants"][&servers[0]] = json!({ "allowedAsLeader": false });
     });
@@ -117,7 +117,7 @@ fn s18_an_excluded_server_is_never_elected() {
 
 #[test]
 fn s19_changes_of_target_wait_for_a_leader() {
-    let cluster = shared();
+    let cluster = TestCluster::with_members(4, 0);
     let servers = cluster.dbservers();
     // no server may be elected, so that there is no leader
     let log = cluster.create_log(&servers[..3], |_| {});
@@ -146,8 +146,8 @@ fn s19_changes_of_target_wait_for_a_leader() {
 
 #[test]
 fn s20_a_leader_stays_after_losing_allowed_as_leader() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.three_dbservers(), |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = log.wait_established();
     let leader = log.leader();
     let state = log.edit_and_wait(|target| {

@@ -1,15 +1,15 @@
 //! S4 to S13: creation and removal of replicated logs.
 
 use agencysh::client::Transaction;
-use agencysh::emulator::ClusterSize;
 use serde_json::{Value, json};
 
-use crate::cluster::support::{DATABASE, LogState, TestCluster, names, shared, wait_for};
+use crate::cluster::support::{DATABASE, LogState, TestCluster, names, wait_for};
+use crate::simulated;
 
 #[test]
 fn s4_a_target_becomes_a_plan_with_an_established_leader() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.three_dbservers(), |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let state = log.wait_established();
     assert_eq!((state.term(), state.generation()), (1, 1));
     assert_eq!(state.plan["owner"], "target");
@@ -26,8 +26,8 @@ fn s4_a_target_becomes_a_plan_with_an_established_leader() {
 
 #[test]
 fn s5_the_leader_in_target_is_the_first_leader() {
-    let cluster = shared();
-    let servers = cluster.three_dbservers();
+    let cluster = TestCluster::with_members(3, 0);
+    let servers = cluster.dbservers();
     for leader in &servers {
         let log = cluster.create_log(&servers, |target| target["leader"] = json!(leader));
         let state = log.wait_established();
@@ -39,14 +39,14 @@ fn s5_the_leader_in_target_is_the_first_leader() {
 
 #[test]
 fn s6_the_target_version_is_reported_when_it_is_reached() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.three_dbservers(), |target| target["version"] = json!(1));
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |target| target["version"] = json!(1));
     let state = log.wait_established();
     assert_eq!(state.trace().last().unwrap(), "ConvergedToTarget");
     let state = log.edit_and_wait(|_| {});
     assert_eq!(state.current["supervision"]["targetVersion"], 2);
 
-    let silent = cluster.request_log(&cluster.three_dbservers(), |target| {
+    let silent = cluster.request_log(&cluster.dbservers(), |target| {
         target.as_object_mut().unwrap().remove("version");
     });
     let state = silent.wait_established();
@@ -55,8 +55,8 @@ fn s6_the_target_version_is_reported_when_it_is_reached() {
 
 #[test]
 fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
-    let cluster = shared();
-    let log = cluster.request_log(&cluster.three_dbservers(), |target| {
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.request_log(&cluster.dbservers(), |target| {
         target["config"]["softWriteConcern"] = json!(3)
     });
     let reached = |state: &LogState| {
@@ -78,8 +78,8 @@ fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
 
 #[test]
 fn s8_too_few_participants_are_reported_or_establish_no_leader() {
-    let cluster = shared();
-    let servers = cluster.three_dbservers();
+    let cluster = TestCluster::with_members(3, 0);
+    let servers = cluster.dbservers();
     let few =
         cluster.request_log(&servers[..1], |target| target["config"]["writeConcern"] = json!(3));
     let state = few.wait("a status report", |state| !state.reports().is_empty());
@@ -99,8 +99,8 @@ fn s8_too_few_participants_are_reported_or_establish_no_leader() {
 
 #[test]
 fn s9_an_unknown_leader_in_target_causes_an_election_and_a_report() {
-    let cluster = shared();
-    let servers = cluster.three_dbservers();
+    let cluster = TestCluster::with_members(3, 0);
+    let servers = cluster.dbservers();
     let log = cluster.request_log(&servers, |target| target["leader"] = json!("PRMR-unknown"));
     let state = log.wait("a new leader", |state| {
         state.is_established() && state.reports() == names(&["TargetLeaderInvalid"])
@@ -116,8 +116,8 @@ fn s9_an_unknown_leader_in_target_causes_an_election_and_a_report() {
 
 #[test]
 fn s10_a_log_without_target_is_executed_and_not_supervised() {
-    let cluster = shared();
-    let servers = cluster.three_dbservers();
+    let cluster = TestCluster::with_members(3, 0);
+    let servers = cluster.dbservers();
     let plan = |leader: Option<&str>| {
         let id = cluster.unique();
         let mut term = json!({ "term": 1 });
@@ -133,7 +133,7 @@ fn s10_a_log_without_target_is_executed_and_not_supervised() {
             },
             "properties": { "implementation": { "type": "black-hole", "parameters": {} } },
         });
-        let log = crate::cluster::support::ReplicatedLog { cluster, id };
+        let log = crate::cluster::support::ReplicatedLog { cluster: &cluster, id };
         cluster.write(Transaction::new(json!({
             log.path("Plan"): { "op": "set", "new": plan },
             "/arango/Plan/Version": { "op": "increment" },
@@ -170,8 +170,8 @@ fn s10_a_log_without_target_is_executed_and_not_supervised() {
 
 #[test]
 fn s11_deleting_a_target_removes_the_log_for_good() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.three_dbservers(), |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let versions = |tree: &Value| {
         ["Plan", "Current", "Target"].map(|part| tree[part]["Version"].as_u64().unwrap())
@@ -188,15 +188,15 @@ fn s11_deleting_a_target_removes_the_log_for_good() {
         "{before:?} {after:?}"
     );
     // late reports do not restore it
-    let other = cluster.create_log(&cluster.three_dbservers(), |_| {});
+    let other = cluster.create_log(&cluster.dbservers(), |_| {});
     other.wait_established();
     assert!(gone(&log.state()));
 }
 
 #[test]
 fn s12_a_log_is_deleted_immediately_by_a_request() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.three_dbservers(), |_| {});
+    let cluster = TestCluster::with_members(3, 1);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     for _ in 0..2 {
         let response = cluster.send_to_coordinator("DELETE", &log.url(""), None);
         assert_eq!(
@@ -211,8 +211,8 @@ fn s12_a_log_is_deleted_immediately_by_a_request() {
 
 #[test]
 fn s13_an_invalid_target_is_skipped_and_other_logs_are_not_affected() {
-    let cluster = shared();
-    let odd = cluster.request_log(&cluster.three_dbservers(), |target| {
+    let cluster = TestCluster::with_members(3, 0);
+    let odd = cluster.request_log(&cluster.dbservers(), |target| {
         target["config"]["replicationFactor"] = json!(3)
     });
     let ids = [json!("text"), json!(null), json!([1]), json!({ "id": "x" })];
@@ -220,7 +220,7 @@ fn s13_an_invalid_target_is_skipped_and_other_logs_are_not_affected() {
         let path = format!("Target/ReplicatedLogs/{DATABASE}/{}", cluster.unique());
         cluster.client.set(&path, value).unwrap();
     }
-    let good = cluster.create_log(&cluster.three_dbservers(), |_| {});
+    let good = cluster.create_log(&cluster.dbservers(), |_| {});
     good.wait_established();
     let state = odd.state();
     assert!(state.plan.is_null() && state.current.is_null(), "{state:?}");
@@ -228,7 +228,7 @@ fn s13_an_invalid_target_is_skipped_and_other_logs_are_not_affected() {
 
 #[test]
 fn s6_targets_are_reached_despite_leader_changes_of_the_agency() {
-    let cluster = TestCluster::start(ClusterSize { agents: 5, dbservers: 3, coordinators: 0 });
+    let cluster = TestCluster::start(simulated::options(5, 3, 0));
     let servers = cluster.dbservers();
     let logs: Vec<_> = (0..8).map(|_| cluster.request_log(&servers, |_| {})).collect();
     for round in 0..2 {
@@ -239,9 +239,7 @@ fn s6_targets_are_reached_despite_leader_changes_of_the_agency() {
                 log.edit_target(|target| target["leader"] = json!(servers[(at + round) % 3]))
             })
             .collect();
-        let agency = cluster.embedded.agency();
-        let leader = wait_for("a leader of the agency", || agency.leader_id());
-        agency.stop_agent(&leader).unwrap();
+        cluster.control.stop(&cluster.agency_leader()).unwrap();
         for (at, (log, version)) in logs.iter().zip(versions).enumerate() {
             log.wait_converged(version);
             assert_eq!(log.wait_established().leader(), Some(&*servers[(at + round) % 3]));

@@ -1,7 +1,6 @@
-//! An emulated cluster: the statements S1 to S61, checked in the agency and on the servers.
+//! A simulated cluster: the statements S1 to S61, checked in the agency and on the servers.
 
 mod bootstrap;
-mod chaos;
 mod collections;
 mod data;
 mod databases;

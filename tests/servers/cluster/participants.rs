@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use crate::cluster::recorder::Recorder;
-use crate::cluster::support::{Baseline, LogState, TestCluster, names, shared};
+use crate::cluster::support::{Baseline, LogState, TestCluster, names};
 
 fn committed_flags(state: &LogState, server: &str) -> Value {
     state.current["leader"]["committedParticipantsConfig"]["participants"][server].clone()
@@ -13,7 +13,7 @@ fn committed_flags(state: &LogState, server: &str) -> Value {
 
 #[test]
 fn s32_a_participant_is_added() {
-    let cluster = shared();
+    let cluster = TestCluster::with_members(4, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     let before = Baseline::new(&log.wait_established());
@@ -30,8 +30,8 @@ fn s32_a_participant_is_added() {
 
 #[test]
 fn s33_a_follower_is_removed_with_two_generations() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let follower = log.follower();
     let state = log.edit_and_wait(|target| {
@@ -45,8 +45,8 @@ fn s33_a_follower_is_removed_with_two_generations() {
 
 #[test]
 fn s34_a_leader_is_removed() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let leader = log.leader();
     log.edit_target(|target| {
@@ -66,7 +66,7 @@ fn s34_a_leader_is_removed() {
 
 #[test]
 fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
-    let cluster = shared();
+    let cluster = TestCluster::with_members(6, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
@@ -97,8 +97,8 @@ fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
 
 #[test]
 fn s36_flags_of_the_target_are_committed() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let follower = log.follower();
     let flags = json!({ "forced": true, "allowedInQuorum": true, "allowedAsLeader": false });
@@ -113,8 +113,8 @@ fn s36_flags_of_the_target_are_committed() {
 
 #[test]
 fn s37_flags_in_plan_are_reverted_to_target() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let follower = log.follower();
     let path = format!("participantsConfig/participants/{follower}/allowedInQuorum");
@@ -131,8 +131,8 @@ fn s37_flags_in_plan_are_reverted_to_target() {
 
 #[test]
 fn s38_the_write_concern_is_increased_and_decreased() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let concern =
         |of: u64| json!({ "writeConcern": of, "softWriteConcern": of, "waitForSync": false });
@@ -172,8 +172,8 @@ fn s38_the_write_concern_is_increased_and_decreased() {
 
 #[test]
 fn s39_wait_for_sync_is_enabled_and_disabled() {
-    let cluster = shared();
-    let log = cluster.create_log(&cluster.dbservers()[..3], |_| {});
+    let cluster = TestCluster::with_members(3, 0);
+    let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let assumed = |state: &LogState| state.current["supervision"]["assumedWaitForSync"].clone();
     let state = log.edit_and_wait(|target| target["config"]["waitForSync"] = json!(true));
@@ -194,11 +194,11 @@ fn s39_wait_for_sync_is_enabled_and_disabled() {
 
 #[test]
 fn s40_a_suspended_forced_participant_blocks_commits() {
-    let cluster = TestCluster::healthy(3, 0);
+    let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = log.wait_established();
     let follower = log.follower();
-    cluster.embedded.suspend(&follower).unwrap();
+    cluster.control.suspend(&follower).unwrap();
     let version =
         log.edit_target(|target| target["participants"][&follower] = json!({ "forced": true }));
     let state = log.wait("the commit status", |state| {
@@ -206,7 +206,7 @@ fn s40_a_suspended_forced_participant_blocks_commits() {
     });
     assert_eq!(state.current["leader"]["commitStatus"]["who"], follower);
     assert!(state.generation() > before.generation() && !state.is_established());
-    cluster.embedded.resume(&follower).unwrap();
+    cluster.control.resume(&follower).unwrap();
     let state = log.wait_converged(version);
     assert_eq!(state.commit_status(), None);
 }

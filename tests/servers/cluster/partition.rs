@@ -1,24 +1,20 @@
-//! Network partitions between emulated servers.
+//! Network partitions between simulated servers.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use agencysh::AgencyClient;
-use agencysh::client::ClientOptions;
-use agencysh::deadline::Deadline;
-use agencysh::emulator::{ClusterConfig, ClusterSize, EmbeddedCluster, EmulatorError};
-use agencysh::http::Endpoint;
+use agencysh::client::{AsyncAgencyClient, ClientOptions, Transaction};
+use agencysh::cluster::{ClusterError, Role};
+use agencysh::http::{Endpoint, HttpError};
 use serde_json::{Value, json};
 
 use crate::cluster::recorder::Recorder;
 use crate::cluster::support::{TestCluster, wait_for, wait_until};
+use crate::simulated::{self, Task, sleep};
 
-fn groups(groups: &[&[&str]]) -> Vec<Vec<String>> {
-    groups.iter().map(|group| group.iter().map(|&name| name.to_owned()).collect()).collect()
-}
-
-fn partition(cluster: &TestCluster, named: &[&[&str]]) {
-    cluster.embedded.partition(&groups(named)).unwrap();
+fn partition(cluster: &TestCluster, groups: &[&[&str]]) {
+    cluster.control.partition(groups).unwrap();
 }
 
 /// Returns the leader that an agent knows; empty without one.
@@ -42,31 +38,30 @@ fn write_to(cluster: &TestCluster, agent: &str, key: &str) -> u16 {
 
 #[test]
 fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_lost() {
-    let cluster = TestCluster::start(ClusterSize { agents: 5, dbservers: 1, coordinators: 0 });
-    let agents = cluster.embedded.agency().agent_ids();
-    let old = wait_for("a leader", || cluster.embedded.agency().leader_id());
+    let cluster = TestCluster::start(simulated::options(5, 1, 0));
+    let agents = cluster.ids(Role::Agent);
+    let old = cluster.agency_leader();
     let companion = agents.iter().find(|id| **id != old).unwrap();
     let many: Vec<&String> = agents.iter().filter(|id| **id != old && *id != companion).collect();
     partition(&cluster, &[&[&old, companion]]);
-    assert_ne!(write_to(&cluster, &old, "lost"), 200, "acknowledged without a majority");
+    assert_eq!(write_to(&cluster, &old, "lost"), 503, "acknowledged without a majority");
     wait_until("another leader of the majority", || {
         let leader = leader_of(&cluster, many[0]);
         let agreed = many.iter().all(|agent| leader_of(&cluster, agent) == leader);
         agreed && many.contains(&&leader)
     });
-    wait_until("resignation of the old leader", || leader_of(&cluster, &old).is_empty());
-    // the leader of the majority may change again
-    wait_until("a write", || many.iter().any(|agent| write_to(&cluster, agent, "kept") == 200));
+    assert_eq!(leader_of(&cluster, &old), "");
+    let new = leader_of(&cluster, many[0]);
+    assert_eq!(write_to(&cluster, &new, "kept"), 200);
     assert_eq!(stored(&cluster, &old), Value::Null);
     // servers in the majority partition find the new leader
     wait_for("a heartbeat", || {
         let path = format!("/arango/Sync/ServerStates/{}", cluster.dbservers()[0]);
         let body = json!([[path]]);
-        let new = cluster.embedded.agency().leader_id()?;
         let response = cluster.send_to(&new, "POST", "/_api/agency/transient", Some(body));
         response.body[0].pointer(&path).map(drop)
     });
-    cluster.embedded.heal();
+    cluster.control.heal().unwrap();
     wait_until("all agents in sync", || {
         let leader = leader_of(&cluster, &old);
         let agreed = |agent: &String| {
@@ -78,13 +73,14 @@ fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_l
 }
 
 /// Increments a counter until `ends` is set. Returns the numbers of acknowledged and of failed increments.
-fn count(client: &AgencyClient, path: &str, ends: &AtomicBool) -> (u64, u64) {
+async fn count(client: AsyncAgencyClient, path: String, ends: Arc<AtomicBool>) -> (u64, u64) {
     let (mut sure, mut unsure) = (0, 0);
     while !ends.load(Ordering::SeqCst) {
-        match client.increment(path, 1) {
+        match client.write(&[Transaction::single(&path, json!({ "op": "increment" }))]).await {
             Ok(_) => sure += 1,
             Err(_) => unsure += 1,
         }
+        tokio::time::sleep(Duration::from_millis(20)).await;
     }
     (sure, unsure)
 }
@@ -92,48 +88,39 @@ fn count(client: &AgencyClient, path: &str, ends: &AtomicBool) -> (u64, u64) {
 #[test]
 fn acknowledged_writes_survive_random_partitions() {
     const ROUNDS: usize = 12;
-    let cluster = EmbeddedCluster::start(ClusterSize::agents(3)).unwrap();
-    let agency = cluster.agency();
-    let client = |timeout| {
-        let endpoints = agency.endpoints();
-        let endpoints = endpoints.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
-        let options = ClientOptions { endpoints, timeout, ..ClientOptions::default() };
-        AgencyClient::new(options, Deadline::default()).unwrap()
-    };
-    let clients = [100, 1000, 3000].map(|millis| client(Duration::from_millis(millis)));
-    let (ends, ids) = (AtomicBool::new(false), agency.agent_ids());
-    let counts: Vec<(u64, u64)> = std::thread::scope(|scope| {
-        let counting: Vec<_> = clients
-            .iter()
-            .enumerate()
-            .map(|(number, client)| {
-                let ends = &ends;
-                scope.spawn(move || count(client, &format!("Test/{number}"), ends))
-            })
-            .collect();
-        for round in 0..ROUNDS {
-            let leader = agency.leader_id().unwrap_or_else(|| ids[0].clone());
-            match round % 4 {
-                0 => cluster.partition(&[vec![leader]]).unwrap(),
-                1 => cluster.partition(&[vec![ids[round % 3].clone()]]).unwrap(),
-                2 => cluster
-                    .partition(&ids.chunks(1).map(<[_]>::to_vec).collect::<Vec<_>>())
-                    .unwrap(),
-                _ => cluster.heal(),
-            }
-            // some partitions are too short for an election
-            std::thread::sleep(Duration::from_millis([50, 400, 1500][round % 3]));
-        }
-        ends.store(true, Ordering::SeqCst);
-        counting.into_iter().map(|client| client.join().unwrap()).collect()
+    let cluster = TestCluster::start(simulated::options(3, 0, 0));
+    let (ends, ids) = (Arc::new(AtomicBool::new(false)), cluster.ids(Role::Agent));
+    let counting = [100, 1000, 3000].map(|millis| {
+        let urls = cluster.control.agent_urls().unwrap();
+        let endpoints = urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
+        let options = ClientOptions {
+            endpoints,
+            timeout: Duration::from_millis(millis),
+            ..ClientOptions::default()
+        };
+        let client = AsyncAgencyClient::new(options, simulated::transport()).unwrap();
+        (millis, Task::spawn(count(client, format!("/arango/Test/{millis}"), Arc::clone(&ends))))
     });
-    let test = client(Duration::from_secs(60)).get("Test").unwrap().unwrap();
-    // on a busy machine the shortest timeout may never be sufficient
-    assert!(counts.iter().any(|(sure, _)| *sure > 0), "{counts:?}");
-    for (number, (sure, unsure)) in counts.into_iter().enumerate() {
-        let counted = test[number.to_string()].as_u64().unwrap_or(0);
+
+    for round in 0..ROUNDS {
+        match round % 4 {
+            0 => partition(&cluster, &[&[&cluster.agency_leader()]]),
+            1 => partition(&cluster, &[&[&ids[round % 3]]]),
+            2 => partition(&cluster, &[&[&ids[0]], &[&ids[1]]]),
+            _ => cluster.control.heal().unwrap(),
+        }
+        // some partitions are too short for an election
+        sleep(Duration::from_millis([50, 400, 1500][round % 3]));
+    }
+    ends.store(true, Ordering::SeqCst);
+
+    let counts = counting.map(|(millis, task)| (millis, task.join()));
+    assert!(counts.iter().any(|(_, (_, unsure))| *unsure > 0), "{counts:?}");
+    let test = cluster.client.get("Test").unwrap().unwrap();
+    for (millis, (sure, unsure)) in counts {
+        let counted = test[millis.to_string()].as_u64().unwrap();
         let message = format!("{counted}: {sure} acknowledged, {unsure} not");
-        assert!((sure..=sure + unsure).contains(&counted), "{message}");
+        assert!(sure > 0 && (sure..=sure + unsure).contains(&counted), "{message}");
     }
 }
 
@@ -150,11 +137,11 @@ fn a_dbserver_partitioned_from_the_agents_fails_and_recovers() {
     cluster.client.set(&format!("Current/ServersKnown/{server}/rebootId"), json!(9)).unwrap();
     cluster.wait_status(&server, "FAILED");
     let values = recorder.values(&format!("/arango/Supervision/Health/{server}/Status"));
-    assert!(values.ends_with(&[json!("BAD"), json!("FAILED")]), "{values:?}");
-    cluster.wait_status(&cluster.dbservers()[1], "GOOD");
+    assert_eq!(values, ["GOOD", "BAD", "FAILED"]);
+    assert_eq!(cluster.status(&cluster.dbservers()[1]), "GOOD");
     // it still responds to clients, with an outdated state
     assert_eq!(known(), json!(1));
-    cluster.embedded.heal();
+    cluster.control.heal().unwrap();
     cluster.wait_status(&server, "GOOD");
     wait_until("the updated state", || known().as_u64() >= Some(9));
 }
@@ -168,11 +155,14 @@ fn a_second_partition_replaces_the_first() {
     cluster.wait_status(&server, "GOOD");
     assert_eq!(cluster.send_to_coordinator("GET", "/_api/version", None).status, 200);
     // the request may be retried later, so it must be harmless
-    let (off, soon) = (json!("off"), Duration::from_millis(300));
-    let response =
-        cluster.send_to_coordinator_within("PUT", "/_admin/cluster/maintenance", off, soon);
+    let request = cluster.spawn_request(
+        "PUT",
+        "/_admin/cluster/maintenance",
+        json!("off"),
+        Some(Duration::from_secs(10)),
+    );
     assert!(
-        response.is_none_or(|response| response.status != 200),
+        matches!(request.join(), Err(HttpError::Timeout { .. })),
         "the agency received the request"
     );
     partition(&cluster, &[&["dbserver1"]]);
@@ -181,62 +171,59 @@ fn a_second_partition_replaces_the_first() {
     let response =
         cluster.send_to_coordinator("PUT", "/_admin/cluster/maintenance", Some(json!("off")));
     assert_eq!(response.status, 200, "{response:?}");
-    cluster.embedded.heal();
+    cluster.control.heal().unwrap();
     cluster.wait_status(&server, "GOOD");
 }
 
 #[test]
 fn a_pending_commit_completes_when_the_partition_is_healed() {
-    let cluster = TestCluster::healthy(3, 1);
+    let cluster = TestCluster::with_members(3, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let leader = log.leader();
     let state = log.wait_established();
     let followers = state.participants().into_iter().filter(|id| *id != leader);
-    cluster.embedded.partition(&[followers.collect()]).unwrap();
-    let path = format!("/_api/log/{}/insert", log.id);
-    let url = format!("/_db/{}{path}", crate::cluster::support::DATABASE);
-    let response =
-        cluster.send_to_coordinator_within("POST", &url, json!("x"), Duration::from_millis(500));
-    assert!(response.is_none_or(|response| response.status >= 300), "committed without a quorum");
-    cluster.embedded.heal();
-    let response = log.insert(json!("y"));
-    assert!(response.status < 300, "{response:?}");
+    cluster.control.partition(&[followers.collect::<Vec<_>>()]).unwrap();
+
+    let pending = cluster.spawn_request("POST", &log.url("/insert"), json!("x"), None);
+    sleep(Duration::from_secs(30));
+    pending.assert_pending();
+
+    cluster.control.heal().unwrap();
+    assert_eq!(pending.join().unwrap().status, 201);
+    assert_eq!(log.insert(json!("y")).status, 201);
 }
 
 #[test]
 fn a_restarted_server_keeps_its_partition_and_a_new_one_joins_the_rest() {
     let cluster = TestCluster::with_members(2, 0);
-    let agent = cluster.embedded.agency().agent_ids()[0].clone();
+    let agent = cluster.ids(Role::Agent)[0].clone();
     partition(&cluster, &[&["dbserver1", &agent]]);
     // otherwise it would not reach the agent
-    cluster.embedded.restart("dbserver1").unwrap();
+    cluster.control.restart("dbserver1").unwrap();
     cluster.wait_status(&cluster.dbservers()[0], "GOOD");
     cluster.wait_status(&cluster.dbservers()[1], "FAILED");
     partition(&cluster, &[&["dbserver2"]]);
-    let added = cluster.embedded.add_dbserver().unwrap();
+    let added = cluster.control.add_dbserver().unwrap().id.unwrap();
     cluster.wait_status(&added, "GOOD");
     assert_eq!(cluster.status(&cluster.dbservers()[1]), "FAILED");
 }
 
 #[test]
 fn a_restarted_agent_is_still_partitioned() {
-    let config = ClusterConfig { persistent_agents: true, ..ClusterConfig::default() };
-    let cluster = EmbeddedCluster::start_configured(ClusterSize::agents(3), config).unwrap();
-    let agency = cluster.agency();
-    let old = wait_for("a leader", || agency.leader_id());
-    cluster.partition(&[vec![old.clone()]]).unwrap();
-    let led_by_another = || agency.leader_id().filter(|leader| *leader != old);
-    wait_for("another leader", led_by_another);
-    cluster.restart(&old).unwrap();
-    // it cannot win an election, and the others still have a leader
-    let index = agency.agent_ids().iter().position(|id| *id == old).unwrap();
-    let url = agency.endpoints()[index].clone();
-    let leader =
-        || crate::cluster::support::get(&format!("{url}/_api/agency/config"))["leaderId"].clone();
-    assert_eq!(leader(), json!(""));
-    wait_for("a leader among the others", led_by_another);
-    cluster.heal();
-    wait_until("the follower with a leader", || leader() != json!("") && leader() != json!(old));
+    let cluster = TestCluster::start(simulated::options(3, 0, 0));
+    let old = cluster.agency_leader();
+    partition(&cluster, &[&[&old]]);
+    let new = wait_for("another leader", || {
+        Some(cluster.agency_leader()).filter(|leader| *leader != old)
+    });
+
+    // it cannot win an election, and the others still have their leader
+    cluster.control.restart(&old).unwrap();
+    sleep(Duration::from_secs(10));
+    assert_eq!((leader_of(&cluster, &old), leader_of(&cluster, &new)), (String::new(), new));
+
+    cluster.control.heal().unwrap();
+    wait_until("the agent with a leader", || !leader_of(&cluster, &old).is_empty());
 }
 
 #[test]
@@ -244,15 +231,16 @@ fn invalid_partitions_are_rejected() {
     let cluster = TestCluster::with_members(2, 0);
     let server = cluster.dbservers()[0].clone();
     partition(&cluster, &[&["dbserver1"]]);
-    let rejected = |named: &[&[&str]]| cluster.embedded.partition(&groups(named)).unwrap_err();
+    let rejected = |named: &[&[&str]]| cluster.control.partition(named).unwrap_err();
     let error = rejected(&[&["dbserver2"], &["dbserver7"]]);
-    assert!(matches!(&error, EmulatorError::UnknownServer { id } if id == "dbserver7"), "{error}");
+    assert!(
+        matches!(&error, ClusterError::UnknownServer { name, .. } if name == "dbserver7"),
+        "{error}"
+    );
     let error = rejected(&[&["dbserver2", "agent1"], &[&cluster.dbservers()[1]]]);
-    let twice =
-        matches!(&error, EmulatorError::DuplicateServer { id } if *id == cluster.dbservers()[1]);
-    assert!(twice, "{error}");
+    assert_eq!(error.to_string(), "'dbserver2' is named twice");
     cluster.wait_status(&server, "FAILED");
-    cluster.wait_status(&cluster.dbservers()[1], "GOOD");
+    assert_eq!(cluster.status(&cluster.dbservers()[1]), "GOOD");
     // a single group changes nothing
     partition(&cluster, &[]);
     cluster.wait_status(&server, "GOOD");

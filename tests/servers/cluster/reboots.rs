@@ -11,7 +11,7 @@ fn bump(cluster: &TestCluster, server: &str) -> u64 {
 
 #[test]
 fn s21_a_leader_with_a_new_reboot_id_loses_its_term() {
-    let cluster = TestCluster::healthy(3, 0);
+    let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let leader = log.leader();
@@ -28,7 +28,7 @@ fn s21_a_leader_with_a_new_reboot_id_loses_its_term() {
 
 #[test]
 fn s22_a_follower_with_a_new_reboot_id_changes_no_term() {
-    let cluster = TestCluster::healthy(3, 0);
+    let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
     let follower = log.follower();
@@ -50,7 +50,7 @@ fn s22_a_follower_with_a_new_reboot_id_changes_no_term() {
 
 #[test]
 fn s23_the_reboot_ids_of_others_change_nothing() {
-    let cluster = TestCluster::healthy(4, 0);
+    let cluster = TestCluster::with_members(4, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();

@@ -21,7 +21,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// Calls `visit` with the tree after each entry.
-    pub(crate) fn replay(&self, mut visit: impl FnMut(&Store)) {
+    fn replay(&self, mut visit: impl FnMut(&Store)) {
         let mut store = self.tree.clone();
         visit(&store);
         let poll = self.client.poll(self.index + 1, Duration::from_millis(10)).unwrap();

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::cluster::support::{DATABASE, TestCluster, wait_until};
+use crate::simulated::timed;
 
 fn remove(cluster: &TestCluster, server: &str) -> u16 {
     let body = json!({ "server": server });
@@ -11,13 +12,13 @@ fn remove(cluster: &TestCluster, server: &str) -> u16 {
 
 /// Stops a server and waits until it has failed.
 fn stop(cluster: &TestCluster, server: &str) {
-    cluster.embedded.stop(server).unwrap();
+    cluster.control.stop(server).unwrap();
     cluster.wait_status(server, "FAILED");
 }
 
 #[test]
 fn s48_a_running_server_is_not_removed_and_an_unknown_one_is_404() {
-    let cluster = TestCluster::healthy(3, 1);
+    let cluster = TestCluster::with_members(3, 1);
     assert_eq!(remove(&cluster, "PRMR-unknown"), 404);
     let body = json!("PRMR-unknown");
     let response = cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));
@@ -31,7 +32,10 @@ fn s48_a_running_server_is_not_removed_and_an_unknown_one_is_404() {
             cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));
         assert_eq!(response.status, 400, "{response:?}");
     }
-    assert_eq!(remove(&cluster, &cluster.dbservers()[0]), 412);
+
+    // 59 attempts, with a second between them
+    let (status, taken) = timed(|| remove(&cluster, &cluster.dbservers()[0]));
+    assert_eq!((status, taken.as_secs()), (412, 58));
     assert_eq!(cluster.status(&cluster.dbservers()[0]), "GOOD");
 }
 
@@ -77,16 +81,20 @@ fn s50_a_removal_waits_for_failover() {
     log.forbid_leaders();
     stop(&cluster, &leader);
     log.wait("no leader", |state| state.leader().is_none());
-    std::thread::scope(|scope| {
-        let removal = scope.spawn(|| remove(&cluster, &leader));
-        // the supervision and other requests are not blocked
-        let others: Vec<String> =
-            cluster.dbservers().into_iter().filter(|id| *id != leader).collect();
-        cluster.create_log(&others, |_| {}).wait_established();
-        assert!(!removal.is_finished());
-        log.allow_leaders(&cluster.dbservers());
-        assert_eq!(removal.join().unwrap(), 200);
-    });
+    let removal = cluster.spawn_request(
+        "POST",
+        "/_admin/cluster/removeServer",
+        json!({ "server": leader }),
+        None,
+    );
+
+    // the supervision and other requests are not blocked
+    let others: Vec<String> = cluster.dbservers().into_iter().filter(|id| *id != leader).collect();
+    cluster.create_log(&others, |_| {}).wait_established();
+    removal.assert_pending();
+
+    log.allow_leaders(&cluster.dbservers());
+    assert_eq!(removal.join().unwrap().status, 200);
     assert!(log.state().leader().is_some_and(|id| id != leader));
 }
 
@@ -101,7 +109,7 @@ fn s51_a_removed_coordinator_is_not_an_endpoint() {
     assert_eq!(endpoints(), 2);
     let health = cluster.send_to_coordinator("GET", "/_admin/cluster/health", None);
     assert_eq!(health.body["Health"][&coordinators[1]]["CanBeDeleted"], false);
-    cluster.embedded.kill(&coordinators[1]).unwrap();
+    cluster.control.kill(&coordinators[1]).unwrap();
     cluster.wait_status(&coordinators[1], "FAILED");
     let health = cluster.send_to_coordinator("GET", "/_admin/cluster/health", None);
     assert_eq!(health.body["Health"][&coordinators[1]]["CanBeDeleted"], true);

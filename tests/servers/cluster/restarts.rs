@@ -1,6 +1,7 @@
 //! Whenever `can-restart` says yes in a random cluster, the servers can be suspended, and all shards and logs that had
 //! a leader get one again. `AGENCYSH_RESTART_SEED` is the first seed, `AGENCYSH_RESTART_RUNS` the number of clusters.
 
+use agencysh::cluster::LaunchOptions;
 use agencysh_doctor::{Verdict, can_restart};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -8,6 +9,7 @@ use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 use crate::cluster::support::TestCluster;
+use crate::simulated;
 
 const DBSERVERS: usize = 5;
 
@@ -60,7 +62,7 @@ fn disturb(cluster: &TestCluster, random: &mut StdRng) -> Vec<String> {
         2 => set(&format!("Supervision/DBServers/{server}"), json!("stale")),
         3 => set(&format!("Supervision/Shards/{}", shards.choose(random).unwrap()), json!("stale")),
         4 | 5 => {
-            cluster.embedded.suspend(&server).unwrap();
+            cluster.control.suspend(&server).unwrap();
             if random.random_bool(0.5) {
                 cluster.wait_status(&server, "FAILED");
             }
@@ -105,7 +107,10 @@ fn with_leader(tree: &Value, down: &[String]) -> Vec<String> {
 /// Returns the number of leaders that had to be replaced; `None` if no servers could restart.
 fn run(seed: u64) -> Option<usize> {
     let random = &mut StdRng::seed_from_u64(seed);
-    let cluster = TestCluster::with_members(DBSERVERS, 1);
+    let cluster = TestCluster::start(LaunchOptions {
+        seed: Some(seed),
+        ..simulated::options(1, DBSERVERS, 1)
+    });
     populate(&cluster, random);
     let mut down = disturb(&cluster, random);
 
@@ -126,7 +131,7 @@ fn run(seed: u64) -> Option<usize> {
 
     for id in restarting {
         if !down.contains(&id) {
-            cluster.embedded.suspend(&id).unwrap();
+            cluster.control.suspend(&id).unwrap();
             down.push(id);
         }
     }

@@ -1,18 +1,23 @@
-//! Emulated clusters and replicated logs for tests.
+//! Simulated clusters and replicated logs for tests.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use agencysh::AgencyClient;
-use agencysh::client::{ClientOptions, Transaction};
-use agencysh::deadline::Deadline;
-use agencysh::emulator::{ClusterConfig, ClusterSize, EmbeddedCluster};
-use agencysh::http::{Endpoint, HttpClient, HttpOptions, Request};
+use agencysh::client::Transaction;
+use agencysh::cluster::{EmulatorSettings, LaunchOptions, Role};
+use agencysh::http::{HttpError, Request, Response};
+use agencysh::{AgencyClient, Cluster};
 use serde_json::{Value, json};
 
-pub(crate) use crate::wait::{wait_for, wait_until};
+use crate::simulated::{self, Task, try_wait_for};
+pub(crate) use crate::simulated::{wait_for, wait_until};
+
+/// Longer than any server holds a request.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// Virtual time between two reads of large parts of the tree, which are expensive.
+const TREE_POLL_INTERVAL: Duration = Duration::from_millis(400);
 
 /// Database of all logs.
 pub(crate) const DATABASE: &str = "d";
@@ -21,6 +26,13 @@ pub(crate) const DATABASE: &str = "d";
 pub(crate) struct JsonResponse {
     pub(crate) status: u16,
     pub(crate) body: Value,
+}
+
+impl From<Response> for JsonResponse {
+    fn from(response: Response) -> Self {
+        let body = serde_json::from_slice(&response.body).unwrap_or(Value::Null);
+        Self { status: response.status, body }
+    }
 }
 
 impl JsonResponse {
@@ -37,86 +49,25 @@ impl JsonResponse {
     }
 }
 
-/// Returns the body of a successful GET.
-#[track_caller]
-pub(crate) fn get(url: &str) -> Value {
-    let http = HttpClient::new(HttpOptions::default()).unwrap();
-    let response = http.send(Request::new("GET", url), &Deadline::default()).unwrap();
-    serde_json::from_slice(&response.body).unwrap()
-}
-
-/// Returns a client of the cluster's agency.
-pub(crate) fn client_of(cluster: &EmbeddedCluster) -> AgencyClient {
-    let endpoints = cluster.endpoints();
-    let endpoints = endpoints.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
-    let options = ClientOptions { endpoints, ..ClientOptions::default() };
-    AgencyClient::new(options, Deadline::default()).unwrap()
-}
-
-/// An emulated cluster with a client of its agency.
+/// A simulated cluster with a client of its agency.
 pub(crate) struct TestCluster {
-    pub(crate) embedded: EmbeddedCluster,
+    pub(crate) control: Cluster,
     pub(crate) client: AgencyClient,
-    http: HttpClient,
-}
-
-/// Timings with which a stopped server soon becomes FAILED. On a busy machine others may be BAD for a moment.
-fn short_timings() -> ClusterConfig {
-    let mut config =
-        ClusterConfig { heartbeat: Duration::from_millis(100), ..ClusterConfig::default() };
-    config.supervision.ok_threshold = 1.0;
-    config.supervision.grace_period = 2.0;
-    config.supervision.frequency = 0.2;
-    config.timing.commit_warning_delay = Duration::from_secs(1);
-    config.timing.removal_retry_delay = Duration::from_millis(100);
-    config.timing.max_removal_attempts = 500;
-    config
-}
-
-/// Timings with which no server becomes BAD or FAILED after its first heartbeat.
-fn healthy_timings() -> ClusterConfig {
-    let mut config = short_timings();
-    config.supervision.ok_threshold = 600.0;
-    config.supervision.grace_period = 1200.0;
-    // running servers are never removed
-    config.timing.max_removal_attempts = 5;
-    config
-}
-
-/// Returns the cluster of all tests that neither stop servers nor change their reboot ids.
-pub(crate) fn shared() -> &'static TestCluster {
-    static SHARED: LazyLock<TestCluster> = LazyLock::new(|| TestCluster::healthy(6, 1));
-    &SHARED
+    next_unique: Cell<u64>,
 }
 
 impl TestCluster {
-    /// Starts a cluster with one agent in which stopped servers fail, and waits until all servers are GOOD.
+    /// Starts a cluster with one agent.
     pub(crate) fn with_members(dbservers: usize, coordinators: usize) -> Self {
-        Self::start_configured(ClusterSize { agents: 1, dbservers, coordinators }, short_timings())
+        Self::start(simulated::options(1, dbservers, coordinators))
     }
 
-    /// As [`Self::start`], with one agent.
-    pub(crate) fn healthy(dbservers: usize, coordinators: usize) -> Self {
-        Self::start(ClusterSize { agents: 1, dbservers, coordinators })
-    }
+    /// Starts a cluster with the default timings and with [`DATABASE`].
+    pub(crate) fn start(options: LaunchOptions) -> Self {
+        let control = simulated::launch(options, EmulatorSettings::default());
+        let client = control.agency().unwrap();
+        let cluster = Self { control, client, next_unique: Cell::new(500_000_000) };
 
-    /// Starts a cluster in which no server fails, and waits until all servers are GOOD.
-    pub(crate) fn start(size: ClusterSize) -> Self {
-        Self::start_configured(size, healthy_timings())
-    }
-
-    fn start_configured(size: ClusterSize, config: ClusterConfig) -> Self {
-        let ClusterSize { dbservers, coordinators, .. } = size;
-        let embedded = EmbeddedCluster::start_configured(size, config).unwrap();
-        let client = client_of(&embedded);
-        let http = HttpClient::new(HttpOptions::default()).unwrap();
-        let cluster = Self { embedded, client, http };
-        let all = dbservers + coordinators;
-        cluster.wait("all servers are GOOD", |tree| {
-            let health = tree["Supervision"]["Health"].as_object()?;
-            let good = health.values().filter(|record| record["Status"] == "GOOD").count();
-            (good == all).then_some(())
-        });
         let database = json!({
             "name": DATABASE, "id": "77", "replicationVersion": "2", "replicationFactor": 3,
         });
@@ -136,23 +87,10 @@ impl TestCluster {
     /// Polls the tree until the closure returns a value.
     #[track_caller]
     pub(crate) fn wait<T>(&self, condition: &str, mut probe: impl FnMut(&Value) -> Option<T>) -> T {
-        let mut last = Value::Null;
-        let found = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-            wait_for(condition, || {
-                last = self.tree();
-                let found = probe(&last);
-                if found.is_none() {
-                    std::thread::sleep(Duration::from_millis(15));
-                }
-                found
-            })
-        }));
-        found.unwrap_or_else(|_| {
-            panic!(
-                "timeout: {condition}; last state: {}",
-                serde_json::to_string_pretty(&last["Current"]).unwrap()
-            )
-        })
+        let Some(found) = try_wait_for(TREE_POLL_INTERVAL, || probe(&self.tree())) else {
+            panic!("timeout: {condition}; last state: {:#}", self.tree()["Current"]);
+        };
+        found
     }
 
     /// Checks that the transaction is applied.
@@ -164,26 +102,22 @@ impl TestCluster {
 
     /// Returns the ids of all DB-servers.
     pub(crate) fn dbservers(&self) -> Vec<String> {
-        self.members("dbserver")
-    }
-
-    pub(crate) fn three_dbservers(&self) -> Vec<String> {
-        self.dbservers()[..3].to_vec()
+        self.ids(Role::DbServer)
     }
 
     /// Returns the ids of all coordinators.
     pub(crate) fn coordinators(&self) -> Vec<String> {
-        self.members("coordinator")
+        self.ids(Role::Coordinator)
     }
 
-    fn members(&self, role: &str) -> Vec<String> {
-        let servers = self.embedded.servers().into_iter().filter(|server| server.role == role);
-        servers.map(|server| server.id).collect()
+    pub(crate) fn ids(&self, role: Role) -> Vec<String> {
+        let servers = self.control.servers_with(role).unwrap();
+        servers.into_iter().map(|server| server.id.unwrap()).collect()
     }
 
-    pub(crate) fn url(&self, id: &str) -> Option<String> {
-        let servers = self.embedded.servers().into_iter();
-        servers.filter(|server| server.id == id).map(|server| server.url).next()
+    /// Returns the id of the agency's leader; waits for one.
+    pub(crate) fn agency_leader(&self) -> String {
+        self.client.leader().unwrap().id
     }
 
     /// Returns the id of the first coordinator.
@@ -215,15 +149,7 @@ impl TestCluster {
         path: &str,
         body: Option<Value>,
     ) -> JsonResponse {
-        let url = self.url(server).unwrap_or_else(|| panic!("no server {server}"));
-        let mut request = Request::new(method, format!("{url}{path}"));
-        request = request.timeout(Duration::from_secs(60));
-        if let Some(body) = body {
-            request = request.header("content-type", "application/json").body(body.to_string());
-        }
-        let response = self.http.send(request, &Deadline::default()).unwrap();
-        let body = serde_json::from_slice(&response.body).unwrap_or(Value::Null);
-        JsonResponse { status: response.status, body }
+        self.control.request(server, method, path, body.as_ref(), REQUEST_TIMEOUT).unwrap().into()
     }
 
     pub(crate) fn send_to_coordinator(
@@ -235,26 +161,26 @@ impl TestCluster {
         self.send_to(&self.coordinator(), method, path, body)
     }
 
-    /// Sends a request to the first coordinator; returns `None` after the timeout.
-    pub(crate) fn send_to_coordinator_within(
+    /// Sends a request to the first coordinator while the test goes on; its client leaves after `timeout`.
+    pub(crate) fn spawn_request(
         &self,
         method: &str,
         path: &str,
         body: Value,
-        timeout: Duration,
-    ) -> Option<JsonResponse> {
-        let url = self.url(&self.coordinator())?;
-        let request = Request::new(method, format!("{url}{path}")).timeout(timeout);
+        timeout: Option<Duration>,
+    ) -> Task<Result<JsonResponse, HttpError>> {
+        let url = self.control.find(&self.coordinator()).unwrap().url;
+        let request = Request::new(method, format!("{url}{path}"))
+            .timeout(timeout.unwrap_or(REQUEST_TIMEOUT));
         let request = request.header("content-type", "application/json").body(body.to_string());
-        let response = self.http.send(request, &Deadline::default()).ok()?;
-        let body = serde_json::from_slice(&response.body).unwrap_or(Value::Null);
-        Some(JsonResponse { status: response.status, body })
+
+        let transport = simulated::transport();
+        Task::spawn(async move { transport.send(request).await.map(JsonResponse::from) })
     }
 
     /// Returns a unique number.
     pub(crate) fn unique(&self) -> u64 {
-        static COUNT: AtomicU64 = AtomicU64::new(500_000_000);
-        COUNT.fetch_add(1, Ordering::Relaxed)
+        self.next_unique.replace(self.next_unique.get() + 1)
     }
 
     /// Creates a log with version 1 on these servers, and waits until it is ready.
@@ -379,19 +305,13 @@ impl ReplicatedLog<'_> {
         format!("/_db/{DATABASE}/_api/log/{}{rest}", self.id)
     }
 
-    fn of(&self, tree: &Value) -> LogState {
-        let id = self.id.to_string();
-        let part = |part: &str| tree[part]["ReplicatedLogs"][DATABASE][&id].clone();
-        LogState {
-            target: part("Target"),
-            plan: part("Plan"),
-            current: part("Current"),
-            health: tree["Supervision"]["Health"].clone(),
-        }
-    }
-
     pub(crate) fn state(&self) -> LogState {
-        self.of(&self.cluster.tree())
+        let [target, plan, current] = ["Target", "Plan", "Current"].map(|part| self.path(part));
+        let health = "/arango/Supervision/Health";
+        let tree = self.cluster.client.read(&[&target, &plan, &current, health]).unwrap();
+
+        let at = |path: &str| tree.pointer(path).cloned().unwrap_or_default();
+        LogState { target: at(&target), plan: at(&plan), current: at(&current), health: at(health) }
     }
 
     /// Polls the log until the condition is true.
@@ -401,19 +321,12 @@ impl ReplicatedLog<'_> {
         condition: &str,
         mut reached: impl FnMut(&LogState) -> bool,
     ) -> LogState {
-        let mut last = None;
-        let found = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-            wait_for(condition, || {
-                let state = self.state();
-                let found = reached(&state);
-                last = Some(state.clone());
-                if !found {
-                    std::thread::sleep(Duration::from_millis(15));
-                }
-                found.then_some(state)
-            })
-        }));
-        found.unwrap_or_else(|_| panic!("timeout: {condition}; last state: {last:#?}"))
+        let Some(state) =
+            try_wait_for(TREE_POLL_INTERVAL, || Some(self.state()).filter(&mut reached))
+        else {
+            panic!("timeout: {condition}; last state: {:#?}", self.state());
+        };
+        state
     }
 
     /// Waits until this version of the target is reached.

@@ -1,13 +1,12 @@
 //! S24 to S31: suspended and resumed servers.
 
-use std::io::{Read, Write};
-use std::net::TcpStream;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
 use crate::cluster::recorder::Recorder;
-use crate::cluster::support::{Baseline, LogState, TestCluster, names, wait_until};
+use crate::cluster::support::{Baseline, LogState, TestCluster, names};
+use crate::simulated::{sleep, timed};
 
 fn finished_failed_server_job(tree: &Value, server: &str) -> bool {
     let finished = tree["Target"]["Finished"].as_object();
@@ -18,7 +17,7 @@ fn finished_failed_server_job(tree: &Value, server: &str) -> bool {
 /// Suspends servers, and waits until they have failed and their jobs are finished.
 fn fail(cluster: &TestCluster, servers: &[&String]) {
     for server in servers {
-        cluster.embedded.suspend(server).unwrap();
+        cluster.control.suspend(server).unwrap();
     }
     cluster.wait("failure of the servers", |tree| {
         let failed = |server: &&String| {
@@ -30,7 +29,7 @@ fn fail(cluster: &TestCluster, servers: &[&String]) {
 }
 
 fn resume(cluster: &TestCluster, server: &str) {
-    cluster.embedded.resume(server).unwrap();
+    cluster.control.resume(server).unwrap();
     cluster.wait_status(server, "GOOD");
 }
 
@@ -39,48 +38,39 @@ fn s24_a_suspended_server_becomes_bad_and_then_failed() {
     let cluster = TestCluster::with_members(2, 0);
     let server = cluster.dbservers()[0].clone();
     let recorder = Recorder::start(&cluster.client);
-    fail(&cluster, &[&server]);
+    cluster.control.suspend(&server).unwrap();
+
+    // in the first rounds that come more than 5 s and 10 s after the one that has seen its last heartbeat
+    let ((), until_bad) = timed(|| cluster.wait_status(&server, "BAD"));
+    let ((), until_failed) = timed(|| cluster.wait_status(&server, "FAILED"));
+    assert_eq!([until_bad, until_failed].map(|time| time.as_secs_f64().round()), [6.0, 5.0]);
+
+    cluster
+        .wait("the end of its job", |tree| finished_failed_server_job(tree, &server).then_some(()));
     let tree = cluster.tree();
     assert_eq!(tree["Target"]["FailedServers"][&server], json!([]));
     assert_eq!(cluster.reboot_id(&server), 2);
     let values = recorder.values(&format!("/arango/Supervision/Health/{server}/Status"));
-    assert!(values.ends_with(&[json!("BAD"), json!("FAILED")]), "{values:?}");
+    assert_eq!(values, ["GOOD", "BAD", "FAILED"]);
     resume(&cluster, &server);
     assert_eq!(cluster.client.get(&format!("Target/FailedServers/{server}")).unwrap(), None);
 }
 
 #[test]
-fn s24_a_suspended_server_has_a_limited_backlog() {
-    let cluster = TestCluster::healthy(0, 1);
-    let server = cluster.coordinator();
-    let url = cluster.embedded.servers().into_iter().find(|one| one.id == server).unwrap().url;
-    let address = url.strip_prefix("http://").unwrap();
-    cluster.embedded.suspend(&server).unwrap();
-    let mut clients: Vec<TcpStream> = Vec::new();
-    for _ in 0..300 {
-        let mut client = TcpStream::connect(address).unwrap();
-        client.write_all(b"GET /_api/version HTTP/1.1\r\nhost: x\r\n\r\n").unwrap();
-        clients.push(client);
+fn s24_requests_to_a_suspended_server_wait_until_it_is_resumed() {
+    let cluster = TestCluster::with_members(0, 1);
+    cluster.control.suspend(&cluster.coordinator()).unwrap();
+    let clients: Vec<_> = (0..300)
+        .map(|_| cluster.spawn_request("GET", "/_api/version", Value::Null, None))
+        .collect();
+
+    sleep(Duration::from_secs(30));
+    clients.iter().for_each(|client| client.assert_pending());
+
+    cluster.control.resume(&cluster.coordinator()).unwrap();
+    for client in clients {
+        assert_eq!(client.join().unwrap().status, 200);
     }
-    wait_until("rejection of the first clients", || {
-        let has_response = |client: &&TcpStream| {
-            client.set_nonblocking(true).unwrap();
-            let is_readable = client.peek(&mut [0]).is_ok();
-            client.set_nonblocking(false).unwrap();
-            is_readable
-        };
-        clients.iter().filter(has_response).count() == 300 - 256
-    });
-    cluster.embedded.resume(&server).unwrap();
-    let statuses = clients.iter_mut().map(|client| {
-        client.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
-        let mut head = [0; 12];
-        client.read_exact(&mut head).unwrap();
-        String::from_utf8_lossy(&head).into_owned()
-    });
-    let statuses: Vec<String> = statuses.collect();
-    let count = |status: &str| statuses.iter().filter(|one| *one == status).count();
-    assert_eq!((count("HTTP/1.1 503"), count("HTTP/1.1 200")), (300 - 256, 256));
 }
 
 #[test]
@@ -255,13 +245,12 @@ fn s31_maintenance_mode_postpones_all_actions() {
     assert_eq!(on.status, 200, "{on:?}");
     let mode = cluster.send_to_coordinator("GET", "/_admin/cluster/maintenance", None);
     assert_eq!(*mode.result(), "Maintenance");
-    cluster.embedded.suspend(&leader).unwrap();
+    cluster.control.suspend(&leader).unwrap();
     let other = log.follower();
     let plan = log.state().plan;
     log.edit_target(|target| target["participants"][&other] = json!({ "allowedInQuorum": false }));
     // longer than the grace period
-    let began = std::time::Instant::now();
-    wait_until("the grace period", || began.elapsed().as_secs_f64() > 3.0);
+    sleep(Duration::from_secs(30));
     assert_eq!((cluster.status(&leader).as_str(), log.state().plan), ("GOOD", plan));
     let off = cluster.send_to_coordinator("PUT", "/_admin/cluster/maintenance", Some(json!("off")));
     assert_eq!(off.status, 200, "{off:?}");

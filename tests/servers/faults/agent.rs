@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use agencysh::cluster::{ServerSettings, server_arguments};
+use agencysh::cluster::processes::{ServerSettings, server_arguments};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
@@ -22,7 +22,6 @@ pub struct Agent {
     args: Vec<OsString>,
     log: PathBuf,
     child: Option<Child>,
-    is_suspended: bool,
 }
 
 impl Agent {
@@ -31,7 +30,7 @@ impl Agent {
         args.extend(server_arguments(settings));
         args.extend(more.iter().map(OsString::from));
         let (address, log) = (address.to_owned(), settings.home.join("log"));
-        let mut agent = Self { id, address, args, log, child: None, is_suspended: false };
+        let mut agent = Self { id, address, args, log, child: None };
         agent.restart();
         agent
     }
@@ -64,22 +63,10 @@ impl Agent {
         if let Some(mut child) = self.child.take() {
             let _ = child.wait();
         }
-        self.is_suspended = false;
     }
 
-    pub fn suspend(&mut self) {
-        self.signal(Signal::SIGSTOP);
-        self.is_suspended = true;
-    }
-
-    pub fn resume(&mut self) {
-        self.signal(Signal::SIGCONT);
-        self.is_suspended = false;
-    }
-
-    /// Returns true if the process runs and is not suspended.
-    pub fn is_responsive(&self) -> bool {
-        self.child.is_some() && !self.is_suspended
+    pub fn is_running(&self) -> bool {
+        self.child.is_some()
     }
 
     pub fn pid(&self) -> Pid {

@@ -106,9 +106,9 @@ pub fn keys() -> impl Iterator<Item = Key> {
     kinds.into_iter().flat_map(|kind| (0..KEYS).map(move |number| Key { kind, number }))
 }
 
-struct OperationResult {
-    outcome: Outcome,
-    index: Option<u64>,
+pub struct OperationResult {
+    pub outcome: Outcome,
+    pub index: Option<u64>,
 }
 
 struct Client {
@@ -258,7 +258,7 @@ impl Client {
 }
 
 /// Maps an error to the outcome of the write: all errors except `UnknownOutcome` mean that it was not applied.
-fn result_of(error: &ClientError) -> OperationResult {
+pub fn result_of(error: &ClientError) -> OperationResult {
     let outcome = match error {
         ClientError::UnknownOutcome { .. } => Outcome::Unknown,
         ClientError::NoLeader { .. }
@@ -274,7 +274,7 @@ fn result_of(error: &ClientError) -> OperationResult {
     OperationResult { outcome, index: None }
 }
 
-fn request(operation: &Operation) -> Value {
+pub fn request(operation: &Operation) -> Value {
     match operation {
         Operation::Increment => json!({ "op": "increment" }),
         Operation::Set(new) | Operation::Swap { new, .. } => json!({ "op": "set", "new": new }),
@@ -283,7 +283,7 @@ fn request(operation: &Operation) -> Value {
     }
 }
 
-fn condition(old: &Content) -> Value {
+pub fn condition(old: &Content) -> Value {
     match old {
         Content::Missing => json!({ "oldEmpty": true }),
         Content::Number(number) => json!({ "old": number }),

@@ -6,26 +6,6 @@ use crate::faults::cluster::ClusterOptions;
 use crate::faults::scenario::{Scenario, run};
 
 #[test]
-fn no_acknowledged_write_is_lost_when_leaders_are_killed() {
-    run(&ClusterOptions::default(), |scenario: &mut Scenario| {
-        let mut clients = scenario.clients();
-        for _ in 0..3 {
-            clients.budget.grant(160);
-            clients.budget.wait_remaining(scenario.random.random_range(60..140));
-            let leader = scenario.cluster.leader();
-            scenario.kill(&[leader]);
-            if scenario.random.random_bool(0.5) {
-                // the other agents are a majority
-                clients.budget.wait_completed();
-            }
-            scenario.restart(&[leader]);
-            clients.budget.wait_completed();
-        }
-        clients.stop();
-    });
-}
-
-#[test]
 fn no_acknowledged_write_is_lost_when_all_agents_are_killed_at_once() {
     run(&ClusterOptions::default(), |scenario: &mut Scenario| {
         let mut clients = scenario.clients();
@@ -78,28 +58,4 @@ fn between_compactions(scenario: &Scenario) -> bool {
     let number = |what: &str| config[what].as_u64().unwrap();
     let commit = number("commitIndex");
     commit >= number("lastCompactionAt") + 10 && commit + 45 <= number("nextCompactionAfter")
-}
-
-/// For some time there is no majority.
-#[test]
-fn no_acknowledged_write_is_lost_when_agents_are_killed_one_by_one() {
-    run(&ClusterOptions::default(), |scenario: &mut Scenario| {
-        let mut clients = scenario.clients();
-        for _ in 0..4 {
-            clients.budget.grant(100);
-            clients.budget.wait_remaining(scenario.random.random_range(10..80));
-            let mut all = scenario.cluster.all();
-            let first = scenario.random.random_range(0..all.len());
-            all.rotate_left(first);
-            for agent in &all[..2] {
-                scenario.kill(&[*agent]);
-            }
-            all.rotate_left(scenario.random.random_range(0..2));
-            let killed: Vec<usize> =
-                all.into_iter().filter(|n| !scenario.cluster.agents[*n].is_responsive()).collect();
-            scenario.restart(&killed);
-            clients.budget.wait_completed();
-        }
-        clients.stop();
-    });
 }

@@ -1,7 +1,7 @@
-//! Agents in their own processes that are killed, suspended, partitioned and slowed down while clients write;
-//! and gateways in front of them that delay and lose requests.
+//! Faults while clients write. `soak` has all kinds at random, in simulated time. The scenarios have what only processes
+//! can show: data directories after SIGKILL, slow disks, and gateways that delay and lose requests.
 //!
-//! Each scenario records the results of all clients and checks them at the end:
+//! Each records the results of all clients and checks them at the end:
 //!
 //! * the history of each key is linearizable (`linearizability`);
 //! * acknowledged writes are in the agents' raft logs exactly once, and failed ones are not (`audit`);
@@ -9,7 +9,7 @@
 //!
 //! ```text
 //! tests -> scenario -> clients, raft_monitor, linearizability, audit -> history
-//!                   -> cluster -> agent, links;  disk
+//!                   -> cluster -> agent;  disk
 //! ```
 
 mod agent;
@@ -21,7 +21,6 @@ mod gateway;
 mod history;
 mod journal;
 mod linearizability;
-mod links;
 mod model;
 mod operation_budget;
 mod raft_monitor;
@@ -30,6 +29,5 @@ mod seeds;
 
 mod killed;
 mod network;
-mod partition;
 mod slow_disk;
-mod suspended;
+mod soak;

@@ -102,16 +102,6 @@ impl Scenario {
         }
     }
 
-    pub fn suspend(&mut self, agent: usize) {
-        self.journal.log(format!("suspend {agent}"));
-        self.cluster.agents[agent].suspend();
-    }
-
-    pub fn resume(&mut self, agent: usize) {
-        self.journal.log(format!("resume {agent}"));
-        self.cluster.agents[agent].resume();
-    }
-
     /// Waits until the agents are in sync, reads all keys, and checks the results of all clients.
     fn verify(&self) {
         self.cluster.wait_in_sync();

@@ -1,31 +1,29 @@
-//! Seeds of the random choices of faults and clients.
+//! Seeds of the random choices of faults and clients: `AGENCYSH_FAULTS_ROUNDS` of them from `AGENCYSH_FAULTS_SEED` on.
 
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 
-/// `AGENCYSH_FAULTS_SEED`, or a random number.
-fn first_seed() -> u64 {
-    match std::env::var("AGENCYSH_FAULTS_SEED") {
-        Ok(text) => text.parse().expect("AGENCYSH_FAULTS_SEED is a number"),
-        Err(_) => u64::from(rand::random::<u32>()),
-    }
+fn variable(name: &str) -> Option<u64> {
+    Some(std::env::var(name).ok()?.parse().unwrap_or_else(|_| panic!("{name} must be a number")))
 }
 
-/// `AGENCYSH_FAULTS_ROUNDS`, or 1.
-fn rounds() -> u64 {
-    match std::env::var("AGENCYSH_FAULTS_ROUNDS") {
-        Ok(text) => text.parse().expect("AGENCYSH_FAULTS_ROUNDS is a number"),
-        Err(_) => 1,
-    }
+fn seeds_from(first: u64, rounds: u64) -> impl Iterator<Item = u64> {
+    let first = variable("AGENCYSH_FAULTS_SEED").unwrap_or(first);
+    (0..variable("AGENCYSH_FAULTS_ROUNDS").unwrap_or(rounds))
+        .map(move |round| first.wrapping_add(round))
 }
 
-/// Returns one seed per round.
+/// For processes; by default one random seed.
 pub fn seeds() -> impl Iterator<Item = u64> {
-    let first = first_seed();
-    (0..rounds()).map(move |round| first.wrapping_add(round))
+    seeds_from(u64::from(rand::random::<u32>()), 1)
 }
 
-/// Returns a generator for a seed. Each thread uses its own stream, so that its choices are reproducible.
+/// For simulations; by default the first ones, so that the test has the same result each time.
+pub fn fixed(rounds: u64) -> impl Iterator<Item = u64> {
+    seeds_from(1, rounds)
+}
+
+/// Returns a generator for a seed. Each client uses its own stream, so that its choices are reproducible.
 pub fn rng(seed: u64, stream: u64) -> StdRng {
     StdRng::seed_from_u64(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) ^ stream)
 }

@@ -1,34 +1,9 @@
 //! Agents with slow disks.
 
-use std::time::Duration;
-
-use rand::RngExt;
-
 use crate::faults::cluster::ClusterOptions;
 use crate::faults::disk;
 use crate::faults::scenario::{Scenario, run};
 use crate::wait::wait_until;
-
-/// Blocks writes of the leader and of a follower in turns.
-#[test]
-fn no_acknowledged_write_is_lost_with_slow_disks() {
-    run(&ClusterOptions::default(), |scenario: &mut Scenario| {
-        let mut clients = scenario.clients();
-        for turn in 0..18 {
-            let leader = scenario.cluster.leader();
-            let slow = (leader + turn % 2) % 3;
-            let pid = scenario.cluster.agents[slow].pid();
-            let duration = Duration::from_millis(scenario.random.random_range(10..250));
-            scenario.journal.log(format!("the disk of {slow} is blocked for {duration:?}"));
-            clients.budget.grant(30);
-            if !disk::with_blocked_writer(pid, || std::thread::sleep(duration)) {
-                break;
-            }
-            clients.budget.wait_completed();
-        }
-        clients.stop();
-    });
-}
 
 #[test]
 fn writes_are_not_acknowledged_before_a_majority_has_persisted_them() {

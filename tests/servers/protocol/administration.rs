@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use agencysh::auth::{JwtSecret, sign};
 use agencysh::emulator::agent::JwtSecrets;
 
-use crate::protocol::support::{Agency, Response, fast_elections, send, try_send, wait_for};
+use crate::protocol::support::{Agency, Response, send, try_send, wait_for, wait_until};
 
 fn put(url: &str, body: &Value) -> Response {
     send("PUT", &format!("{url}/_admin/log/level"), &[], body.to_string().as_bytes())
@@ -65,7 +65,7 @@ fn invalid_log_levels_are_rejected_and_change_nothing() {
 
 #[test]
 fn an_agent_responds_to_a_shutdown_request_and_exits() {
-    let agency = Agency::start_configured(3, fast_elections);
+    let agency = Agency::simulated(3);
     let id = agency.leader_id();
     let url = agency.url_of(&id);
     for method in ["GET", "POST", "PUT"] {
@@ -75,8 +75,8 @@ fn an_agent_responds_to_a_shutdown_request_and_exits() {
     wait_for("shutdown of the agent", || {
         try_send("GET", &format!("{url}/_api/version"), &[], b"").err()
     });
-    wait_for("another leader", || agency.agents.leader_id().filter(|leader| *leader != id));
-    assert!(!agency.agents.agent_ids().contains(&id));
+    wait_for("another leader", || agency.current_leader_id().filter(|leader| *leader != id));
+    assert!(!agency.ids().contains(&id));
     agency.write_once(json!({ "after": 1 }), "after");
 }
 
@@ -87,8 +87,10 @@ fn an_agent_can_be_restarted_after_a_shutdown_request() {
     let (url, id) = agency.members().remove(1);
     for _ in 0..2 {
         send("DELETE", &format!("{url}/_admin/shutdown"), &[], b"").assert_json(200, json!("OK"));
-        // directory and port are released shortly after
-        wait_for("restart of the agent", || agency.agents.restart_agent(&id).ok());
+        wait_until("shutdown of the agent", || !agency.ids().contains(&id));
+
+        // it has released its directory and its port
+        agency.cluster.restart(&id).unwrap();
         assert_eq!(agency.members().len(), 3);
     }
 }
@@ -96,7 +98,7 @@ fn an_agent_can_be_restarted_after_a_shutdown_request() {
 #[test]
 fn a_shutdown_request_needs_a_token() {
     let secret = || JwtSecret::new(b"s3cret").unwrap();
-    let agency = Agency::start_configured(1, |config| {
+    let agency = Agency::start_configured(1, move |config| {
         config.authentication = Some(JwtSecrets::new(vec![secret()]));
     });
     let (url, _) = agency.members().remove(0);

@@ -7,7 +7,7 @@ use agencysh::auth::{JwtSecret, sign};
 use agencysh::emulator::agent::JwtSecrets;
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, fast_elections, send, unique};
+use crate::protocol::support::{Agency, send, unique};
 
 /// Sends raw bytes, shuts down the sending side and returns the response.
 fn raw(url: &str, bytes: &[u8]) -> String {
@@ -71,7 +71,7 @@ fn malformed_requests_change_nothing() {
 fn a_smuggled_request_is_not_authenticated_by_the_outer_one() {
     let secret = JwtSecret::new(b"s3cret").unwrap();
     let token = sign(&secret, "test", None).unwrap();
-    let agency = Agency::start_configured(1, |config| {
+    let agency = Agency::start_configured(1, move |config| {
         config.authentication = Some(JwtSecrets::new(vec![secret.clone()]));
     });
     let leader = agency.leader();
@@ -125,7 +125,7 @@ fn compressed_bodies_are_accepted() {
 
 #[test]
 fn the_nesting_depth_is_limited() {
-    let agency = Agency::start_configured(3, fast_elections);
+    let agency = Agency::simulated(3);
     let path = |segments: usize| vec!["d"; segments].join("/");
     let too_deep = "Too deep nesting in path";
     for segments in [201, 100_000] {
@@ -146,7 +146,7 @@ fn the_nesting_depth_is_limited() {
     assert_eq!(found.status, 200);
     assert_eq!(found.body.iter().filter(|b| **b == b'{').count(), 350);
     let old = agency.leader_id();
-    agency.agents.stop_agent(&old).unwrap();
+    agency.cluster.stop(&old).unwrap();
     assert_eq!(agency.post("read", &json!([["/"]])).body, found.body);
 }
 

@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, config, send, shared, wait_for, wait_until};
+use crate::protocol::support::{Agency, config, send, wait_for, wait_until};
 
 #[test]
 fn c1_only_the_leader_returns_last_acked() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     wait_for("all agents with the same leader", || {
         let leader = agency.leader_id();
         for (url, id) in agency.members() {
@@ -34,7 +34,7 @@ fn c1_only_the_leader_returns_last_acked() {
 
 #[test]
 fn c2_all_configuration_keys_are_present() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let (url, id) = agency.members().remove(0);
     let shown = config(&url);
     for key in [
@@ -88,7 +88,7 @@ fn c2_all_configuration_keys_are_present() {
 
 #[test]
 fn c3_put_changes_this_agent_only() {
-    let agency = Agency::start(3);
+    let agency = Agency::simulated(3);
     let (changed, other) = (agency.leader(), agency.follower());
     let before = config(&other);
     let url = format!("{changed}/_api/agency/config");
@@ -124,7 +124,7 @@ fn c3_put_changes_this_agent_only() {
 
 #[test]
 fn c4_put_and_post_return_the_same_as_get() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let follower = agency.follower();
     let url = format!("{follower}/_api/agency/config");
     let got = config(&follower);
@@ -151,6 +151,7 @@ fn renamed(url: &str) -> String {
     url.replace("http://127.0.0.1", "tcp://localhost")
 }
 
+/// On sockets, because a simulation has only one host name.
 #[test]
 fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
     let agency = Agency::start(3);
@@ -193,7 +194,7 @@ fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
 
 #[test]
 fn c4_invalid_announcements_change_nothing() {
-    let agency = Agency::start(3);
+    let agency = Agency::simulated(3);
     let (leader, follower) = (agency.leader(), agency.follower());
     let (_, id) = agency.members().remove(0);
     let before = (config(&leader)["configuration"].clone(), agency.commit_index());
@@ -214,7 +215,7 @@ fn c4_invalid_announcements_change_nothing() {
 
 #[test]
 fn c2_timeout_mult_is_1_on_all_agents() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     for (url, _) in agency.members() {
         assert_eq!(config(&url)["configuration"]["timeoutMult"], json!(1));
     }

@@ -4,18 +4,18 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-use agencysh::emulator::{AgencyContents, EmbeddedAgency, EmulatorError};
+use agencysh::Cluster;
+use agencysh::cluster::{ClusterError, LaunchError};
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, stable_leader};
+use crate::protocol::support::Agency;
 use crate::wait::wait_closed;
 
 #[test]
 fn starts_with_the_initial_tree() {
-    let agents = EmbeddedAgency::start_configured(3, AgencyContents::Initial, stable_leader);
-    let agency = Agency { agents: agents.unwrap() };
-    assert_eq!(agency.members().len(), 3);
-    let tree = agency.read("/arango")["arango"].clone();
+    let cluster = Cluster::embedded(1).unwrap();
+    let agency = cluster.agency().unwrap();
+    let tree = agency.get("/arango").unwrap().unwrap();
     assert_eq!(tree["Plan"]["Version"], json!(1));
     assert_eq!(tree["Current"]["ServersRegistered"], json!({ "Version": 1 }));
     assert_eq!(tree["Sync"]["HeartbeatIntervalMs"], json!(1000));
@@ -27,15 +27,17 @@ fn starts_with_the_initial_tree() {
     let expected =
         ["Agency", "Cluster", "Current", "InitDone", "Plan", "Supervision", "Sync", "Target"];
     assert_eq!(keys, expected);
-    let next = agency.write(json!([[{ "arango/Plan/Version": { "op": "increment" } }]]));
-    assert_eq!(next, [3]);
+    assert_eq!(agency.increment("Plan/Version", 1).unwrap(), 3);
 }
 
 #[test]
 fn the_number_of_agents_must_be_odd() {
     for agents in [0, 2, 4] {
-        let rejected = EmbeddedAgency::start(agents);
-        assert!(matches!(rejected, Err(EmulatorError::PoolSize { .. })), "{rejected:?}");
+        let rejected = Cluster::embedded(agents);
+        assert!(
+            matches!(rejected, Err(ClusterError::Options(LaunchError::AgencySize { .. }))),
+            "{rejected:?}"
+        );
     }
 }
 
@@ -43,13 +45,12 @@ fn the_number_of_agents_must_be_odd() {
 fn it_can_be_used_within_another_runtime() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
-        let agency = EmbeddedAgency::start(3).unwrap();
-        let id = agency.agent_ids().remove(1);
-        agency.stop_agent(&id).unwrap();
-        let again = agency.stop_agent(&id);
-        assert!(matches!(again, Err(EmulatorError::WrongState { .. })));
+        let agency = Cluster::embedded(3).unwrap();
+        agency.stop("agent2").unwrap();
+        let again = agency.stop("agent2");
+        assert!(matches!(again, Err(ClusterError::WrongState { .. })));
         drop(agency);
-        EmbeddedAgency::start(1).unwrap().shutdown();
+        Cluster::embedded(1).unwrap().shutdown().unwrap();
     });
 }
 
@@ -58,7 +59,7 @@ fn dropping_it_aborts_pending_requests() {
     let agency = Agency::start(3);
     let connect = |url: &String| TcpStream::connect(url.trim_start_matches("http://")).unwrap();
     let mut poll = connect(&agency.leader());
-    let idle: Vec<TcpStream> = agency.agents.endpoints().iter().map(connect).collect();
+    let idle: Vec<TcpStream> = agency.cluster.agent_urls().unwrap().iter().map(connect).collect();
     poll.write_all(b"GET /_api/agency/poll?index=99999 HTTP/1.1\r\nHost: x\r\n\r\n").unwrap();
     // another round trip, so that the poll has most likely arrived
     agency.commit_index();

@@ -2,9 +2,7 @@
 
 use serde_json::json;
 
-use crate::protocol::support::{
-    Agency, fast_elections, send, shared, unique, wait_for, wait_until,
-};
+use crate::protocol::support::{Agency, config, send, shared, unique, wait_for, wait_until};
 
 #[test]
 fn e1_unknown_missing_or_extra_segment_is_not_found() {
@@ -88,13 +86,11 @@ fn e4_followers_redirect_to_the_leader_without_the_query() {
 
 #[test]
 fn e5_without_a_leader_the_status_is_503() {
-    let agency = Agency::start_configured(3, fast_elections);
+    let agency = Agency::simulated(3);
     let survivor = agency.follower();
-    for (url, id) in agency.members() {
-        if url != survivor {
-            agency.agents.stop_agent(&id).unwrap();
-        }
-    }
+    agency.stop_all_but(&survivor);
+    wait_until("the remaining agent without a leader", || config(&survivor)["leaderId"] == "");
+
     for (method, endpoint) in [
         ("POST", "read"),
         ("POST", "write"),
@@ -104,11 +100,7 @@ fn e5_without_a_leader_the_status_is_503() {
         ("GET", "poll"),
     ] {
         let url = format!("{survivor}/_api/agency/{endpoint}");
-        let response = wait_for("the remaining agent without a leader", || {
-            let response = send(method, &url, &[], b"[[\"/\"]]");
-            // it redirects at first, or has been elected in the meantime
-            (response.status == 503).then_some(response)
-        });
+        let response = send(method, &url, &[], b"[[\"/\"]]");
         response.assert_message(503, "No leader");
     }
     let state = format!("{survivor}/_api/agency/state?redirectToLeader=true");

@@ -1,97 +1,113 @@
 //! F, I: writers that use client ids apply each write exactly once during elections.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::thread;
+use std::time::Duration;
 
+use agencysh::client::AsyncTransport;
+use agencysh::http::Request;
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, Response, fast_elections, try_send, wait_for, wait_until};
+use crate::protocol::support::{Agency, wait_until};
+use crate::simulated::{Task, transport};
 
-/// Sends a request, usually to the leader. Returns `None` if the outcome is unknown.
-fn request(agency: &Agency, endpoint: &str, body: &Value, attempt: &mut usize) -> Option<Response> {
-    let urls = agency.agents.endpoints();
-    *attempt += 1;
-    let url = agency.agents.leader_id().filter(|_| !attempt.is_multiple_of(3));
-    let url = url.map_or_else(
-        || urls[*attempt % urls.len()].clone(),
-        |id| {
-            let position = agency.agents.agent_ids().iter().position(|other| *other == id);
-            urls[position.unwrap_or(0) % urls.len()].clone()
-        },
-    );
-    let url = format!("{url}/_api/agency/{endpoint}");
-    try_send("POST", &url, &[], body.to_string().as_bytes()).ok()
+/// What the writers and the test share.
+#[derive(Default)]
+struct Progress {
+    writes: AtomicUsize,
+    inquiries: AtomicUsize,
+    must_stop: AtomicBool,
 }
 
-/// Increments the key exactly once; retries until it is applied.
-fn increment_once(agency: &Agency, key: &str, attempt: &mut usize) {
-    let write = json!([[{ key: { "op": "increment" } }, {}, key]]);
-    let mut unknown = false;
-    wait_for("an applied write", || {
-        if unknown {
-            let response = request(agency, "inquire", &json!([key]), attempt)?;
-            match response.status {
-                200 => return Some(()),
-                404 => unknown = false,
-                _ => return None,
+struct Writer {
+    transport: Arc<dyn AsyncTransport>,
+    /// The first one is the likely leader.
+    urls: Vec<String>,
+    progress: Arc<Progress>,
+}
+
+impl Writer {
+    /// Returns status and body; `None` without a response. Unless the leader has responded, the next request goes to
+    /// another agent.
+    async fn post(&mut self, endpoint: &str, body: &Value) -> Option<(u16, Value)> {
+        let request = Request::new("POST", format!("{}/_api/agency/{endpoint}", self.urls[0]));
+        let response = self
+            .transport
+            .send(request.body(body.to_string()).timeout(Duration::from_secs(60)))
+            .await
+            .ok();
+
+        if !response.as_ref().is_some_and(|response| matches!(response.status, 200 | 404)) {
+            self.urls.rotate_left(1);
+            self.transport.sleep(Duration::from_millis(50)).await;
+        }
+        response.map(|response| {
+            (response.status, serde_json::from_slice(&response.body).unwrap_or_default())
+        })
+    }
+
+    /// Asks until a leader tells whether the write with this id has been applied.
+    async fn is_applied(&mut self, id: &str) -> bool {
+        self.progress.inquiries.fetch_add(1, Ordering::Relaxed);
+        loop {
+            if let Some((status @ (200 | 404), _)) = self.post("inquire", &json!([id])).await {
+                return status == 200;
             }
         }
-        match request(agency, "write", &write, attempt) {
-            Some(response) if response.status == 200 => {
-                assert_ne!(response.results(), [0]);
-                Some(())
-            }
-            // rejected before it was applied
-            Some(response) if response.status == 307 => None,
-            Some(response)
-                if response.status == 503 && response.json().get("message").is_some() =>
-            {
-                None
-            }
-            _ => {
-                unknown = true;
-                None
+    }
+
+    /// Increments the key exactly once; retries until it is applied.
+    async fn increment_once(&mut self, key: &str) {
+        let write = json!([[{ format!("once/{key}"): { "op": "increment" } }, {}, key]]);
+        loop {
+            match self.post("write", &write).await {
+                Some((200, body)) => return assert_ne!(body["results"], json!([0])),
+                // rejected before it was applied
+                Some((307, _)) => {}
+                Some((503, body)) if body.get("message").is_some() => {}
+                _ if self.is_applied(key).await => return,
+                _ => {}
             }
         }
-    });
+    }
+
+    /// Increments one key after the other, and returns them.
+    async fn run(mut self, number: usize) -> Vec<String> {
+        let mut keys = Vec::new();
+        while !self.progress.must_stop.load(Ordering::Relaxed) {
+            let key = format!("{number}-{}", keys.len());
+            self.increment_once(&key).await;
+            keys.push(key);
+            self.progress.writes.fetch_add(1, Ordering::Relaxed);
+        }
+        keys
+    }
 }
 
 #[test]
 fn f2_every_write_is_applied_exactly_once_during_leader_changes() {
-    const WRITERS: usize = 6;
-    let agency = Agency::start_configured(5, fast_elections);
-    let (done, stop) = (AtomicUsize::new(0), AtomicBool::new(false));
-    let keys: Vec<String> = thread::scope(|scope| {
-        let writers: Vec<_> = (0..WRITERS)
-            .map(|writer| {
-                let (agency, done, stop) = (&agency, &done, &stop);
-                scope.spawn(move || {
-                    let mut keys = Vec::new();
-                    let mut attempt = writer;
-                    while !stop.load(Ordering::Relaxed) {
-                        let key = format!("once/{writer}-{}", keys.len());
-                        increment_once(agency, &key, &mut attempt);
-                        keys.push(key);
-                        done.fetch_add(1, Ordering::Relaxed);
-                    }
-                    keys
-                })
-            })
-            .collect();
-        for _ in 0..2 {
-            let before = done.load(Ordering::Relaxed);
-            wait_until("300 more writes", || done.load(Ordering::Relaxed) > before + 300);
-            agency.agents.stop_agent(&agency.leader_id()).unwrap();
-        }
-        let before = done.load(Ordering::Relaxed);
-        wait_until("writes", || done.load(Ordering::Relaxed) > before + 300);
-        stop.store(true, Ordering::Relaxed);
-        writers.into_iter().flat_map(|w| w.join().unwrap()).collect()
-    });
-    let tree = agency.read("/once")["once"].clone();
-    assert_eq!(tree.as_object().map(|o| o.len()), Some(keys.len()));
-    for key in keys {
-        let name = key.trim_start_matches("once/");
-        assert_eq!(tree[name], json!(1), "{key}");
-    }
+    let agency = Agency::simulated(5);
+    let progress = Arc::new(Progress::default());
+    let start = |number| {
+        let urls = agency.cluster.agent_urls().unwrap();
+        Task::spawn(
+            Writer { transport: transport(), urls, progress: Arc::clone(&progress) }.run(number),
+        )
+    };
+    let writers: Vec<_> = (0..6).map(start).collect();
+
+    let wait_for_writes = || {
+        let before = progress.writes.load(Ordering::Relaxed);
+        wait_until("100 more writes", || progress.writes.load(Ordering::Relaxed) > before + 100);
+    };
+    wait_for_writes();
+    agency.cluster.stop(&agency.leader_id()).unwrap();
+    wait_for_writes();
+    agency.cluster.kill(&agency.leader_id()).unwrap();
+    wait_for_writes();
+    progress.must_stop.store(true, Ordering::Relaxed);
+
+    let expected: Value = writers.into_iter().flat_map(Task::join).map(|key| (key, 1)).collect();
+    assert_eq!(agency.read("/once")["once"], expected);
+    assert!(progress.inquiries.load(Ordering::Relaxed) > 0, "no write was interrupted");
 }

@@ -2,13 +2,11 @@
 
 use serde_json::json;
 
-use crate::protocol::support::{
-    Agency, fast_elections, send, shared, stalled, unique, wait_for, wait_until,
-};
+use crate::protocol::support::{Agency, send, unique};
 
 #[test]
 fn i1_known_unknown_and_mixed_ids() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let (key, id) = (unique("i1"), unique("i1-id"));
     let index = agency.write(json!([[{ &key: 1 }, {}, &id]]))[0];
     agency
@@ -25,14 +23,14 @@ fn i1_known_unknown_and_mixed_ids() {
 
 #[test]
 fn i2_an_empty_inquiry_has_empty_results() {
-    shared()
+    Agency::simulated(3)
         .post("inquire", &json!([]))
         .assert_json(200, json!({ "results": [], "inquired": true }));
 }
 
 #[test]
 fn i3_an_id_used_twice_has_the_highest_index() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let (key, id) = (unique("i3"), unique("i3-id"));
     let write = json!([[{ &key: { "op": "increment" } }, {}, &id]]);
     let first = agency.write(write.clone())[0];
@@ -44,7 +42,7 @@ fn i3_an_id_used_twice_has_the_highest_index() {
 
 #[test]
 fn i4_id_of_a_failed_transaction_is_unknown() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let (key, id) = (unique("i4"), unique("i4-id"));
     let rejected = agency.post("write", &json!([[{ &key: 1 }, { &key: 7 }, &id]]));
     rejected.assert_json(412, json!({ "results": [0] }));
@@ -56,7 +54,7 @@ fn i4_id_of_a_failed_transaction_is_unknown() {
 
 #[test]
 fn i5_malformed_inquiries() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     agency.post("inquire", &json!([1])).assert_message(500, "Expecting type String");
     agency.post("inquire", &json!({})).assert_message(500, "Expecting Array slice");
     agency.post_raw("inquire", "").assert_message(500, "Expecting Array slice");
@@ -65,14 +63,13 @@ fn i5_malformed_inquiries() {
 
 #[test]
 fn i6_ids_survive_a_leader_change() {
-    let agency = Agency::start_configured(3, fast_elections);
-    let written = agency.write_once(json!({ "i6": 1 }), "i6-write");
-    // repeated if the leader changes before the commit; an inquiry returns the last index
-    let transacted = wait_for("a committed transaction", || {
-        agency.post("transact", &json!([[{ "i6": 2 }, {}, "i6-transact"]])).json()[0].as_u64()
-    });
+    let agency = Agency::simulated(3);
+    let written = agency.write(json!([[{ "i6": 1 }, {}, "i6-write"]]))[0];
+    let transacted = agency.post("transact", &json!([[{ "i6": 2 }, {}, "i6-transact"]])).json()[0]
+        .as_u64()
+        .unwrap();
     let old = agency.leader_id();
-    agency.agents.stop_agent(&old).unwrap();
+    agency.cluster.stop(&old).unwrap();
     let inquired = agency.post("inquire", &json!(["i6-write", "i6-transact"]));
     assert_eq!(inquired.results(), [written, transacted]);
     assert_eq!(inquired.status, 200);
@@ -80,7 +77,7 @@ fn i6_ids_survive_a_leader_change() {
 
 #[test]
 fn i7_other_modes_include_uncommitted_writes() {
-    let agency = stalled();
+    let agency = Agency::stalled();
     let leader = agency.leader();
     let mode = [("X-ArangoDB-Agency-Mode", "waitForSequenced")];
     let write = format!("{leader}/_api/agency/write");
@@ -91,7 +88,7 @@ fn i7_other_modes_include_uncommitted_writes() {
     send("POST", &inquire, &mode, br#"["i7-id"]"#)
         .assert_json(200, json!({ "results": [index], "inquired": true, "ongoing": true }));
 
-    let healthy = shared();
+    let healthy = Agency::simulated(3);
     let (key, id) = (unique("i7"), unique("i7-id"));
     let index = healthy.write(json!([[{ &key: 1 }, {}, &id]]))[0];
     let body = json!([id]).to_string();
@@ -101,7 +98,7 @@ fn i7_other_modes_include_uncommitted_writes() {
 
 #[test]
 fn i8_results_have_the_order_of_the_request() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("i8");
     let ids: Vec<String> = (0..4).map(|n| unique(&format!("i8-{n}"))).collect();
     let response = agency.post(
@@ -119,5 +116,5 @@ fn i8_results_have_the_order_of_the_request() {
     let inquired = agency.post("inquire", &json!([&ids[3], &ids[2], &ids[1], &ids[0]]));
     assert_eq!(inquired.status, 404);
     assert_eq!(inquired.results(), [indices[4], indices[2], 0, indices[0]]);
-    wait_until("the last write", || agency.read(&key) == json!({ &key: 5 }));
+    assert_eq!(agency.read(&key), json!({ &key: 5 }));
 }

@@ -10,16 +10,16 @@ use agencysh::emulator::agent::raft::types::node_id;
 use agencysh::emulator::agent::{AgentConfig, JwtSecrets, ServerLimits};
 use serde_json::json;
 
-use crate::protocol::support::{
-    Agency, Response, TIMEOUT, send, try_send, wait_for, wait_until, with_doubled_timeout,
-};
+use crate::protocol::support::{Agency, Response, TIMEOUT, send, try_send, wait_for, wait_until};
+use crate::wait::with_doubled_timeout;
 
 /// Shorter than all other timeouts here. Tests that need a request to fit into it double it on a busy machine.
 const SHORT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Starts a single agent with changed limits.
-fn limited(change: impl Fn(&mut ServerLimits)) -> (Agency, String) {
-    let agency = Agency::start_configured(1, |config: &mut AgentConfig| change(&mut config.limits));
+fn limited(change: impl Fn(&mut ServerLimits) + Send + Sync + 'static) -> (Agency, String) {
+    let agency =
+        Agency::start_configured(1, move |config: &mut AgentConfig| change(&mut config.limits));
     let url = agency.leader();
     (agency, url)
 }
@@ -130,7 +130,8 @@ fn a_new_client_gets_503_when_all_connections_are_busy() {
 #[test]
 fn other_agents_can_connect_when_all_connections_are_busy() {
     let agency = Agency::start_configured(3, |config| config.limits.max_clients = 2);
-    let leader = agency.leader();
+    let leader_id = agency.leader_id();
+    let leader = agency.url_of(&leader_id);
     let pool: Vec<(String, String)> =
         agency.members().into_iter().map(|(url, id)| (id, url)).collect();
     let _busy = [busy(&leader), busy(&leader)];
@@ -143,7 +144,6 @@ fn other_agents_can_connect_when_all_connections_are_busy() {
         ));
         agent.read_response()
     };
-    let leader_id = agency.leader_id();
     assert!(raft(&leader_id).starts_with("HTTP/1.1 400"), "the request is handled");
     assert!(raft("another agent").starts_with("HTTP/1.1 503"));
 }
@@ -162,7 +162,7 @@ fn a_slow_request_head_is_aborted() {
 #[test]
 fn an_idle_connection_stays_open() {
     let attempt = |timeout: Duration| {
-        let (agency, url) = limited(|limits| limits.head_timeout = timeout);
+        let (agency, url) = limited(move |limits| limits.head_timeout = timeout);
         let idle = Client::with_request(&url, "/_api/version");
         (agency, url, idle)
     };
@@ -208,7 +208,7 @@ fn readable(client: &Client) -> bool {
 fn a_client_that_does_not_read_its_response_is_disconnected() {
     let write = json!([[{ "big": "x".repeat(16 << 20) }]]).to_string();
     let attempt = |timeout: Duration| {
-        let (_agency, url) = limited(|limits| limits.stall_timeout = timeout);
+        let (_agency, url) = limited(move |limits| limits.stall_timeout = timeout);
         let post = |endpoint: &str, body: &str| {
             let url = format!("{url}/_api/agency/{endpoint}");
             try_send("POST", &url, &[], body.as_bytes()).ok().filter(|one| one.status == 200)
@@ -305,7 +305,7 @@ fn http2_clients_have_the_same_limits() {
 fn with_authentication() -> (Agency, String, String) {
     let secret = JwtSecret::new(b"s3cret").unwrap();
     let authorization = format!("bearer {}", sign(&secret, "test", None).unwrap());
-    let agency = Agency::start_configured(1, |config: &mut AgentConfig| {
+    let agency = Agency::start_configured(1, move |config: &mut AgentConfig| {
         config.authentication = Some(JwtSecrets::new(vec![secret.clone()]));
         (config.limits.max_clients, config.limits.max_jobs) = (1, 1);
     });

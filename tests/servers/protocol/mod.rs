@@ -1,4 +1,5 @@
-//! The numbered statements of the agency protocol, tested over HTTP against a running agency.
+//! The numbered statements of the agency protocol, tested against a running agency: a simulated one, unless a test
+//! needs sockets, threads or data directories.
 
 mod support;
 

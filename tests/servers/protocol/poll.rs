@@ -1,13 +1,30 @@
 //! L: poll.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, Response, TIMEOUT, fast_elections, send, wait_for};
+use crate::protocol::support::{Agency, Response, assert_leadership_timeout, send};
+use crate::simulated::{responds_after, sleep, timed};
 
 fn poll(agency: &Agency, parameters: &str) -> Response {
     agency.get(&format!("/_api/agency/poll{parameters}"))
+}
+
+/// Starts a poll as a job of the leader, and returns the URL of that job.
+fn start_poll(leader: &str, parameters: &str) -> String {
+    let accepted = send(
+        "GET",
+        &format!("{leader}/_api/agency/poll{parameters}"),
+        &[("x-arango-async", "store")],
+        b"",
+    );
+    assert_eq!(accepted.status, 202);
+    format!("{leader}/_api/job/{}", accepted.header("x-arango-async-id").unwrap())
+}
+
+fn is_pending(job: &str) -> bool {
+    send("GET", job, &[], b"").status == 204
 }
 
 /// Returns the indexes of the entries in the response to a poll from `first`.
@@ -27,7 +44,7 @@ fn entries(response: &Response, first: u64) -> Vec<u64> {
 
 #[test]
 fn l1_index_zero_gives_the_snapshot() {
-    let agency = Agency::start(1);
+    let agency = Agency::simulated(1);
     let index = agency.write(json!([[{ "l1": 1 }]]))[0];
     for parameters in ["", "?index=0", "?index=nonsense", "?index=-3", "?timeout=1"] {
         let body = poll(&agency, parameters).json();
@@ -42,7 +59,7 @@ fn l1_index_zero_gives_the_snapshot() {
 
 #[test]
 fn l2_entries_are_consecutive() {
-    let agency = Agency::start(1);
+    let agency = Agency::simulated(1);
     for n in 0..10 {
         agency.write(json!([[{ "l2": n }, {}, "l2-id"]]));
     }
@@ -59,41 +76,36 @@ fn l2_entries_are_consecutive() {
 
 #[test]
 fn l3_blocks_until_a_commit() {
-    let agency = Agency::start(3);
-    let next = agency.commit_index() + 1;
-    let url = format!("{}/_api/agency/poll?index={}", agency.leader(), next + 1);
-    let (low, high) = std::thread::scope(|scope| {
-        let high = scope.spawn(|| send("GET", &url, &[], b""));
-        let low = scope.spawn(|| poll(&agency, &format!("?index={next}")));
-        agency.write(json!([[{ "l3": 1 }]]));
-        let low = low.join().unwrap();
-        assert!(!high.is_finished(), "it still waits for a later commit");
-        agency.write(json!([[{ "l3": 2 }]]));
-        (low, high.join().unwrap())
-    });
-    assert_eq!(entries(&low, next)[0], next);
-    assert_eq!(entries(&high, next + 1), [next + 1]);
+    let agency = Agency::simulated(3);
+    let (leader, next) = (agency.leader(), agency.commit_index() + 1);
+    let [low, high] = [next, next + 1].map(|index| start_poll(&leader, &format!("?index={index}")));
+    sleep(Duration::from_secs(10));
+    assert!(is_pending(&low) && is_pending(&high));
+
+    agency.write(json!([[{ "l3": 1 }]]));
+    assert_eq!(entries(&send("PUT", &low, &[], b""), next), [next]);
+    assert!(is_pending(&high), "it still waits for a later commit");
+
+    agency.write(json!([[{ "l3": 2 }]]));
+    assert_eq!(entries(&send("PUT", &high, &[], b""), next + 1), [next + 1]);
 }
 
 #[test]
 fn l4_an_empty_response_comes_after_the_timeout() {
-    let agency = Agency::start(1);
+    let agency = Agency::simulated(1);
     let commit = agency.commit_index();
-    for timeout in ["0", "0.3", "-1"] {
-        let begin = Instant::now();
-        let response = poll(&agency, &format!("?index={}&timeout={timeout}", commit + 1));
-        assert!(begin.elapsed() < Duration::from_secs(20));
+    for (timeout, millis) in [("0", 0), ("0.3", 300), ("-1", 0), ("45", 45_000), ("", 60_000)] {
+        let parameters = format!("?index={}&timeout={timeout}", commit + 1);
+        let response = responds_after(Duration::from_millis(millis), || poll(&agency, &parameters));
+
         let result = json!({ "commitIndex": commit, "log": [] });
         response.assert_json(200, json!({ "error": false, "code": 200, "result": result }));
     }
-    let begin = Instant::now();
-    poll(&agency, &format!("?index={}&timeout=0.3", commit + 1));
-    assert!(begin.elapsed() >= Duration::from_millis(300));
 }
 
 #[test]
 fn l5_compacted_index_gives_the_snapshot() {
-    let agency = Agency::start_configured(1, |c| {
+    let agency = Agency::simulated_with(1, |c| {
         c.compaction.step = 10;
         c.compaction.keep = 5;
     });
@@ -111,7 +123,7 @@ fn l5_compacted_index_gives_the_snapshot() {
 
 #[test]
 fn l6_polled_entries_reproduce_the_tree() {
-    let agency = Agency::start(3);
+    let agency = Agency::simulated(3);
     let bodies = [
         json!([[{ "/l6/a": 1, "/l6/b/c": [1, { "x": null }] }]]),
         json!([[{ "/l6/a": { "op": "increment", "step": 41 } }], [{ "/l6/q": { "op": "push", "new": 1 } }]]),
@@ -123,7 +135,7 @@ fn l6_polled_entries_reproduce_the_tree() {
         agency.write(body);
     }
     let log = poll(&agency, "?index=1").json()["result"]["log"].clone();
-    let mirror = Agency::start(1);
+    let mirror = Agency::simulated(1);
     for entry in log.as_array().unwrap() {
         let query = &entry["query"];
         if query.get(".agency").is_none() {
@@ -136,75 +148,52 @@ fn l6_polled_entries_reproduce_the_tree() {
 
 #[test]
 fn l7_a_resignation_ends_pending_polls() {
-    let agency = Agency::start_configured(3, fast_elections);
-    let (leader, url, id) = wait_for("a pending poll on the leader", || {
-        let leader = agency.leader_id();
-        let url = agency.url_of(&leader);
-        let poll = format!("{url}/_api/agency/poll?index=999999&timeout=60");
-        let accepted = send("GET", &poll, &[("x-arango-async", "store")], b"");
-        let id = accepted.header("x-arango-async-id").unwrap().to_owned();
-        let is_pending = send("GET", &format!("{url}/_api/job/{id}"), &[], b"").status == 204;
-        is_pending.then_some((leader, url, id))
-    });
-    for (_, id) in agency.members() {
-        if id != leader {
-            agency.agents.stop_agent(&id).unwrap();
-        }
-    }
-    let response = wait_for("the end of the poll", || {
-        let response = send("PUT", &format!("{url}/_api/job/{id}"), &[], b"");
-        (response.status != 204).then_some(response)
-    });
+    let agency = Agency::simulated(3);
+    let url = agency.leader();
+    agency.stop_all_but(&url);
+
+    let (response, taken) =
+        timed(|| send("GET", &format!("{url}/_api/agency/poll?index=999999&timeout=60"), &[], b""));
+    assert_leadership_timeout(taken);
     response.assert_error(503, 503);
     assert_eq!(response.json()["errorMessage"], json!("No leader"));
 }
 
+/// On sockets, because this is about the order of threads.
 #[test]
 fn l8_an_async_poll_is_finished_when_the_write_returns() {
     let agency = Agency::start(3);
     let leader = agency.leader();
     for round in 0..100 {
         let next = agency.commit_index() + 1;
-        let poll = format!("{leader}/_api/agency/poll?index={next}&timeout=60");
-        let accepted = send("GET", &poll, &[("x-arango-async", "store")], b"");
-        assert_eq!(accepted.status, 202);
-        let id = accepted.header("x-arango-async-id").unwrap().to_owned();
+        let job = start_poll(&leader, &format!("?index={next}&timeout=60"));
         let chunk: Vec<Value> = (0..5).map(|n| json!([{ "l8": n }])).collect();
         let written = agency.write(json!(chunk));
-        let response = send("PUT", &format!("{leader}/_api/job/{id}"), &[], b"");
+        let response = send("PUT", &job, &[], b"");
         assert_eq!(response.status, 200, "round {round}");
-        if written[0] == next {
-            assert_eq!(entries(&response, next), written);
-        }
+        assert_eq!(entries(&response, next), written);
     }
 }
 
 #[test]
 fn l9_polling_changes_nothing() {
-    let agency = Agency::start(1);
+    let agency = Agency::simulated(1);
     let index = agency.write(json!([[{ "l9": 1 }]]))[0];
     let first = poll(&agency, &format!("?index={index}"));
     assert_eq!(entries(&first, index), [index]);
-    let begin = Instant::now();
     for _ in 0..5 {
-        let again = poll(&agency, &format!("?index={index}"));
+        let again = responds_after(Duration::ZERO, || poll(&agency, &format!("?index={index}")));
         assert_eq!(again.json(), first.json());
     }
-    assert!(begin.elapsed() < TIMEOUT);
 }
 
 #[test]
 fn l3_several_polls_each_get_their_own_entries() {
-    let agency = Agency::start(3);
+    let agency = Agency::simulated(3);
     let leader = agency.leader();
     let next = agency.commit_index() + 1;
     let deferred: Vec<(u64, String)> = (0..4)
-        .map(|n| {
-            let url = format!("{leader}/_api/agency/poll?index={}&timeout=60", next + n);
-            let accepted = send("GET", &url, &[("x-arango-async", "store")], b"");
-            let id = accepted.header("x-arango-async-id").unwrap();
-            (next + n, format!("{leader}/_api/job/{id}"))
-        })
+        .map(|n| (next + n, start_poll(&leader, &format!("?index={}&timeout=60", next + n))))
         .collect();
     let written = agency.write(json!([[{ "l3": 1 }], [{ "l3": 2 }], [{ "l3": 3 }]]));
     assert_eq!(written, [next, next + 1, next + 2], "there are no other writers");
@@ -214,14 +203,14 @@ fn l3_several_polls_each_get_their_own_entries() {
         assert_eq!(entries(&response, *index), expected);
     }
     let (_, beyond) = &deferred[3];
-    assert_eq!(send("GET", beyond, &[], b"").status, 204, "it still waits for a later commit");
+    assert!(is_pending(beyond), "it still waits for a later commit");
     agency.write(json!([[{ "l3": 4 }]]));
     assert_eq!(entries(&send("PUT", beyond, &[], b""), next + 3), [next + 3]);
 }
 
 #[test]
 fn l4_invalid_parameters_count_as_defaults() {
-    let agency = Agency::start(1);
+    let agency = Agency::simulated(1);
     let leader = agency.leader();
     for index in ["", "x", "-1", "1.5", "99999999999999999999", "%20", "0x1"] {
         let response = poll(&agency, &format!("?index={index}&timeout=0"));
@@ -229,11 +218,8 @@ fn l4_invalid_parameters_count_as_defaults() {
     }
     for timeout in ["", "x", "nan", "inf", "1e400", "%"] {
         let next = agency.commit_index() + 1;
-        let url = format!("{leader}/_api/agency/poll?index={next}&timeout={timeout}");
-        let accepted = send("GET", &url, &[("x-arango-async", "store")], b"");
-        let id = accepted.header("x-arango-async-id").unwrap();
-        let job = format!("{leader}/_api/job/{id}");
-        assert_eq!(send("GET", &job, &[], b"").status, 204, "{timeout}");
+        let job = start_poll(&leader, &format!("?index={next}&timeout={timeout}"));
+        assert!(is_pending(&job), "{timeout}");
         agency.write(json!([[{ "l4": 1 }]]));
         assert_eq!(entries(&send("PUT", &job, &[], b""), next), [next]);
     }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, config, send, shared, unique, wait_until};
+use crate::protocol::support::{Agency, config, send, unique, wait_until};
 
 fn call(method: &str, url: &str, route: &str, body: &str) -> crate::protocol::support::Response {
     send(method, &format!("{url}/_api/agency_priv/{route}"), &[], body.as_bytes())
@@ -10,7 +10,7 @@ fn call(method: &str, url: &str, route: &str, body: &str) -> crate::protocol::su
 
 #[test]
 fn votes_and_entries_of_foreign_agents_are_rejected() {
-    let agency = Agency::start(3);
+    let agency = Agency::simulated(3);
     agency.write(json!([[{ unique("private"): 1 }]]));
     let leader = agency.leader();
     let before = config(&leader);
@@ -75,7 +75,8 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
 
 #[test]
 fn e2_wrong_methods_of_private_endpoints() {
-    let leader = shared().leader();
+    let agency = Agency::simulated(3);
+    let leader = agency.leader();
     for route in ["appendEntries", "notifyAll", "gossip", "inform", "raft-append", "raft-vote"] {
         call("GET", &leader, route, "").assert_error(405, 405);
     }
@@ -87,7 +88,7 @@ fn e2_wrong_methods_of_private_endpoints() {
 /// Ports are reused, so that messages may reach agents of another agency.
 #[test]
 fn raft_messages_of_another_agency_are_rejected() {
-    let agency = Agency::start(1);
+    let agency = Agency::simulated(1);
     let leader = agency.leader();
     let vote = json!({
         "vote": { "leader_id": { "term": 99, "node_id": 7 }, "committed": true },

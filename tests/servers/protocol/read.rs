@@ -2,18 +2,18 @@
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{send, shared, stalled, unique};
+use crate::protocol::support::{Agency, send, unique};
 
 #[test]
 fn r7_no_paths_and_no_queries() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     agency.post("read", &json!([[]])).assert_json(200, json!([{}]));
     agency.post("read", &json!([])).assert_json(200, json!([]));
 }
 
 #[test]
 fn r10_a_single_query_that_is_not_an_array() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     for body in [json!(["/a"]), json!([{ "a": 1 }]), json!([1])] {
         agency.post("read", &body).assert_json(418, json!([]));
     }
@@ -21,7 +21,7 @@ fn r10_a_single_query_that_is_not_an_array() {
 
 #[test]
 fn r11_queries_that_are_not_arrays_have_no_results() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     agency.post("read", &json!(["/a", "/b"])).assert_json(200, json!([]));
     let one = agency.post("read", &json!([["/nothing-here"], "/b"]));
     one.assert_json(200, json!([{}]));
@@ -34,14 +34,14 @@ fn r11_queries_that_are_not_arrays_have_no_results() {
 
 #[test]
 fn r14_uncommitted_writes_are_invisible_and_own_committed_ones_visible() {
-    let healthy = shared();
+    let healthy = Agency::simulated(3);
     let key = unique("r14");
     for n in 0..20 {
         healthy.write(json!([[{ &key: n }]]));
         assert_eq!(healthy.read(&key), json!({ &key: n }));
     }
 
-    let agency = stalled();
+    let agency = Agency::stalled();
     let leader = agency.leader();
     let mode = [("x-arangodb-agency-mode", "waitForSequenced")];
     let write = format!("{leader}/_api/agency/write");
@@ -56,7 +56,7 @@ fn r14_uncommitted_writes_are_invisible_and_own_committed_ones_visible() {
 
 #[test]
 fn r15_thousands_of_queries_in_order() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("r15");
     let tree: Value =
         (0..100).map(|n| (n.to_string(), json!(n))).collect::<serde_json::Map<_, _>>().into();

@@ -6,10 +6,11 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 
+use agencysh::cluster::ClusterError;
 use agencysh::emulator::agent::{
     self, AgentConfig, AgentError, AgentGuard, CompactionRule, RaftRole, Storage,
 };
-use agencysh::emulator::{AgencyContents, EmbeddedAgency, EmulatorError};
+use agencysh::emulator::in_process::StartError;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
@@ -37,7 +38,7 @@ fn keys(state: &Value) -> Vec<u64> {
 fn f4_i6_a_restarted_agency_has_its_former_state() {
     let directory = directory();
     let agency = Agency::start_in(directory.path(), stable_leader);
-    let ids = agency.agents.agent_ids();
+    let ids = agency.ids();
     assert_eq!(config(&agency.leader())["configuration"]["startup"], json!("origin"));
     for n in 0..20 {
         agency.write(json!([[{ format!("f4/{n}"): [n, 0.5, "é\u{0}"] }, {}, format!("f4-{n}")]]));
@@ -45,10 +46,10 @@ fn f4_i6_a_restarted_agency_has_its_former_state() {
     let tree = agency.read("/f4");
     let log = state(&agency.leader())["log"].clone();
     let (index, term) = (agency.commit_index(), config(&agency.leader())["term"].as_u64());
-    agency.agents.shutdown();
+    agency.cluster.shutdown().unwrap();
 
     let agency = Agency::start_in(directory.path(), |_| {});
-    assert_eq!(agency.agents.agent_ids(), ids);
+    assert_eq!(agency.ids(), ids);
     let leader = agency.leader();
     let shown = config(&leader);
     assert_eq!(shown["configuration"]["startup"], json!("persistence"));
@@ -85,8 +86,8 @@ fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
     assert_eq!(agency.post("inquire", &json!(["f4-34"])).results(), [36], "before the restart");
     let tree = agency.read("/f4");
     let leader = agency.leader_id();
-    agency.agents.stop_agent(&leader).unwrap();
-    agency.agents.shutdown();
+    agency.cluster.stop(&leader).unwrap();
+    agency.cluster.shutdown().unwrap();
 
     let agency = Agency::start_in(directory.path(), compact_often);
     // the new leader's entry is 60, at which it compacts again
@@ -110,18 +111,18 @@ fn f4_a_restarted_follower_catches_up() {
         [(30, CompactionRule::default()), (80, CompactionRule { step: 10, keep: 15 })]
     {
         let directory = directory();
-        let agency = Agency::start_in(directory.path(), |c| {
+        let agency = Agency::start_in(directory.path(), move |c| {
             stable_leader(c);
             c.compaction = rule;
         });
         agency.write(json!([[{ "before": 1 }]]));
         let leader = agency.leader_id();
-        let follower = agency.agents.agent_ids().into_iter().find(|id| *id != leader).unwrap();
-        agency.agents.stop_agent(&follower).unwrap();
+        let follower = agency.ids().into_iter().find(|id| *id != leader).unwrap();
+        agency.cluster.stop(&follower).unwrap();
         for n in 0..writes {
             agency.write(json!([[{ "f4": { "op": "increment" } }, {}, format!("f4-{n}")]]));
         }
-        agency.agents.restart_agent(&follower).unwrap();
+        agency.cluster.restart(&follower).unwrap();
         let url = agency.url_of(&follower);
         let stores = |url: &str| send("GET", &format!("{url}/_api/agency/stores"), &[], b"").json();
         wait_until("the follower in sync", || {
@@ -130,8 +131,8 @@ fn f4_a_restarted_follower_catches_up() {
         assert_eq!(stores(&url)["read_db"], stores(&agency.leader())["read_db"]);
         assert_eq!(config(&url)["configuration"]["startup"], json!("persistence"));
         // the new entries are persisted, too
-        agency.agents.stop_agent(&follower).unwrap();
-        agency.agents.restart_agent(&follower).unwrap();
+        agency.cluster.stop(&follower).unwrap();
+        agency.cluster.restart(&follower).unwrap();
         wait_until("the follower in sync again", || {
             config(&url)["commitIndex"] == json!(agency.commit_index())
         });
@@ -140,28 +141,32 @@ fn f4_a_restarted_follower_catches_up() {
 }
 
 #[test]
-fn f4_only_a_stopped_agent_with_a_directory_can_be_restarted() {
-    let agency = EmbeddedAgency::start(3).unwrap();
-    let id = agency.agent_ids().remove(1);
-    let running = agency.restart_agent(&id);
-    assert!(matches!(running, Err(EmulatorError::NotPersistent { .. })), "{running:?}");
-    agency.stop_agent(&id).unwrap();
-    let forgotten = agency.restart_agent(&id);
-    assert!(matches!(forgotten, Err(EmulatorError::NotPersistent { .. })), "{forgotten:?}");
+fn f4_agents_without_directories_restart_from_their_emulated_disks() {
+    let agency = Agency::simulated(3);
+    let index = agency.write(json!([[{ "f4": 1 }, {}, "f4-id"]]));
+
+    let ids = agency.ids();
+    ids.iter().for_each(|id| agency.cluster.kill(id).unwrap());
+    ids.iter().for_each(|id| agency.cluster.restart(id).unwrap());
+
+    assert_eq!(agency.ids(), ids);
+    assert_eq!(agency.read("/f4"), json!({ "f4": 1 }));
+    assert_eq!(agency.post("inquire", &json!(["f4-id"])).results(), index);
 }
 
 #[test]
 fn f4_another_pool_size_is_rejected() {
     let directory = directory();
-    Agency::start_in(directory.path(), |_| {}).agents.shutdown();
+    Agency::start_in(directory.path(), |_| {}).cluster.shutdown().unwrap();
     for agents in [1, 5] {
-        let other =
-            EmbeddedAgency::start_in(directory.path(), agents, AgencyContents::Empty, |_| {});
-        let rejected =
-            matches!(other, Err(EmulatorError::Agent(AgentError::Pool { before: 3, .. })));
+        let other = Agency::try_start_in(directory.path(), agents, |_| {}).err();
+        let rejected = matches!(
+            other,
+            Some(ClusterError::Start(StartError::Agent(AgentError::Pool { before: 3, .. })))
+        );
         assert!(rejected, "{other:?}");
     }
-    Agency::start_in(directory.path(), |_| {}).agents.shutdown();
+    Agency::start_in(directory.path(), |_| {}).cluster.shutdown().unwrap();
 }
 
 #[test]
@@ -230,7 +235,7 @@ impl Drop for AgencyProcess {
 fn agency_to_be_killed() {
     let Some(directory) = std::env::var_os("AGENCY_DIRECTORY") else { return };
     let agency = Agency::start_in(Path::new(&directory), compact_often);
-    println!("agents: {}", agency.agents.endpoints().join(" "));
+    println!("agents: {}", agency.cluster.agent_urls().unwrap().join(" "));
     // exits with the parent process at the latest
     let _ = std::io::stdin().read_to_end(&mut Vec::new());
 }

@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, config, send, shared, unique, wait_for};
+use crate::protocol::support::{Agency, config, send, unique, wait_for};
 
 #[test]
 fn s1_state_has_the_tree_and_the_log_from_index_0() {
-    let agency = Agency::start(3);
+    let agency = Agency::simulated(3);
     let index = agency.write(json!([[{ "s1": { "a": 1 } }, {}, "s1-id"]]))[0];
     let follower = agency.follower();
     let follower = wait_for("the follower in sync", || {
@@ -41,7 +41,7 @@ fn s1_state_has_the_tree_and_the_log_from_index_0() {
 
 #[test]
 fn s2_compaction_appears_with_the_first_snapshot() {
-    let agency = Agency::start_configured(1, |c| {
+    let agency = Agency::simulated_with(1, |c| {
         c.compaction.step = 10;
         c.compaction.keep = 5;
     });
@@ -63,7 +63,7 @@ fn s2_compaction_appears_with_the_first_snapshot() {
 
 #[test]
 fn s3_stores_and_the_tree_at_an_index() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("s3");
     let first = agency.write(json!([[{ &key: 1 }], [{ &key: 2 }]]));
     let stores = agency.get("/_api/agency/stores").json();
@@ -95,7 +95,7 @@ fn s3_stores_and_the_tree_at_an_index() {
 
 #[test]
 fn s2_state_has_the_oldest_snapshot_within_the_log() {
-    let agency = Agency::start_configured(1, |c| {
+    let agency = Agency::simulated_with(1, |c| {
         c.compaction.step = 10;
         c.compaction.keep = 25;
     });

@@ -1,17 +1,24 @@
 //! Agencies for tests, and a client without retries.
 
+use std::collections::BTreeSet;
+use std::error::Error;
 use std::path::Path;
-use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
-use agencysh::emulator::agent::AgentConfig;
-use agencysh::emulator::{AgencyContents, EmbeddedAgency};
+use agencysh::Cluster;
+use agencysh::cluster::{BackendKind, ClusterError, EmulatorSettings, LaunchOptions, State};
+use agencysh::emulator::agent::{self, AgentConfig, Storage};
 use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request};
 use ureq::tls::TlsConfig;
 
-pub(crate) use crate::wait::{TIMEOUT, wait_for, wait_until, with_doubled_timeout};
+use crate::simulated;
+pub(crate) use crate::simulated::{wait_for, wait_until};
+pub(crate) use crate::wait::TIMEOUT;
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(90);
 
 #[derive(Debug)]
 pub struct Response {
@@ -69,7 +76,7 @@ impl Response {
 }
 
 fn client() -> ureq::Agent {
-    let timeout = Some(Duration::from_secs(90));
+    let timeout = Some(REQUEST_TIMEOUT);
     ureq::Agent::config_builder()
         .http_status_as_error(false)
         .max_redirects(0)
@@ -86,18 +93,26 @@ fn client() -> ureq::Agent {
         .new_agent()
 }
 
-/// Sends one request. Only transport failures are errors.
+/// Sends one request, within the simulation of the test if it has one. Only transport failures are errors.
 pub fn try_send(
     method: &str,
     url: &str,
     headers: &[(&str, &str)],
     body: &[u8],
-) -> Result<Response, ureq::Error> {
+) -> Result<Response, Box<dyn Error>> {
     static CLIENT: LazyLock<ureq::Agent> = LazyLock::new(client);
     let mut request = Request::builder().method(method).uri(url);
     for (name, value) in headers {
         request = request.header(*name, *value);
     }
+
+    let deadline = simulated::deadline();
+    if let Some(simulation) = deadline.environment().simulation() {
+        let (head, body) =
+            simulation.send(request.body(body.to_vec())?, REQUEST_TIMEOUT, &deadline)?.into_parts();
+        return Ok(Response { status: head.status.as_u16(), headers: head.headers, body });
+    }
+
     let mut response = if body.is_empty() && method != "POST" && method != "PUT" {
         CLIENT.run(request.body(())?)?
     } else {
@@ -123,10 +138,12 @@ pub fn unique(name: &str) -> String {
 }
 
 pub struct Agency {
-    pub agents: EmbeddedAgency,
+    pub cluster: Cluster,
+    /// Ids of the agents that use TLS.
+    secure: BTreeSet<String>,
 }
 
-/// Returns the agency of all tests that neither stop agents nor change settings.
+/// Returns the agency of all tests on sockets that neither stop agents nor change settings.
 pub fn shared() -> &'static Agency {
     static SHARED: LazyLock<Agency> = LazyLock::new(|| Agency::start(3));
     &SHARED
@@ -138,44 +155,146 @@ pub fn stable_leader(config: &mut AgentConfig) {
     config.max_ping = Duration::from_secs(8);
 }
 
-/// Election timeouts for tests that wait for an election or a resignation. The leader may change at any time.
-pub fn fast_elections(config: &mut AgentConfig) {
-    config.min_ping = Duration::from_millis(400);
-    config.max_ping = Duration::from_millis(1200);
-}
-
 /// Election timeouts with which a leader stays for 600 s without followers.
-pub fn permanent_leader(config: &mut AgentConfig) {
-    // the first election is not repeated in time, so its votes need a long timeout: half of this one
-    config.min_ping = Duration::from_secs(10);
+fn permanent_leader(config: &mut AgentConfig) {
     config.max_ping = Duration::from_secs(600);
 }
 
+/// Changes the configuration of each agent.
+pub trait Configure: Fn(&mut AgentConfig) + Send + Sync + 'static {}
+
+impl<F: Fn(&mut AgentConfig) + Send + Sync + 'static> Configure for F {}
+
+fn without_tree(configure: impl Configure) -> EmulatorSettings {
+    EmulatorSettings {
+        has_initial_tree: false,
+        configure_agent: Arc::new(configure),
+        ..EmulatorSettings::default()
+    }
+}
+
 impl Agency {
-    /// Starts an empty agency with a [`stable_leader`].
+    /// Starts an empty agency in the simulation of this test.
+    pub fn simulated(agents: usize) -> Self {
+        Self::simulated_with(agents, |_| {})
+    }
+
+    /// As [`Self::simulated`], with a changed configuration.
+    pub fn simulated_with(agents: usize, configure: impl Configure) -> Self {
+        let cluster = simulated::launch(simulated::options(agents, 0, 0), without_tree(configure));
+        Self { cluster, secure: BTreeSet::new() }
+    }
+
+    /// A simulated agency whose leader has lost its followers and stays: it accepts writes and cannot commit them.
+    pub fn stalled() -> Self {
+        let agency = Self::simulated_with(3, permanent_leader);
+        agency.stop_all_but(&agency.leader());
+        agency
+    }
+
+    /// Starts an empty agency on sockets, with a [`stable_leader`].
     pub fn start(agents: usize) -> Self {
         Self::start_configured(agents, |_| {})
     }
 
     /// As [`Self::start`], with a changed configuration.
-    pub fn start_configured(agents: usize, configure: impl Fn(&mut AgentConfig)) -> Self {
-        let agents = EmbeddedAgency::start_configured(agents, AgencyContents::Empty, |config| {
+    pub fn start_configured(agents: usize, configure: impl Configure) -> Self {
+        let agency = Self::try_start(agents, move |config| {
             stable_leader(config);
             configure(config);
         });
-        Self { agents: agents.unwrap() }
+        agency.unwrap()
     }
 
-    /// Starts three agents with the persisted state in this directory, and with fast elections: a restart needs one.
-    pub fn start_in(directory: &Path, configure: impl Fn(&mut AgentConfig)) -> Self {
-        let agents = EmbeddedAgency::start_in(directory, 3, AgencyContents::Empty, configure);
-        Self { agents: agents.unwrap() }
+    /// Starts three agents on sockets, with the persisted state in this directory. The leader may change at any time.
+    pub fn start_in(directory: &Path, configure: impl Configure) -> Self {
+        Self::try_start_in(directory, 3, configure).unwrap()
+    }
+
+    pub fn try_start_in(
+        directory: &Path,
+        agents: usize,
+        configure: impl Configure,
+    ) -> Result<Self, ClusterError> {
+        let directories: Vec<_> =
+            (1..=agents).map(|n| directory.join(format!("agent-{n}"))).collect();
+        let ids: Vec<String> =
+            directories.iter().map(|directory| agent::agent_id(directory).unwrap()).collect();
+
+        Self::try_start(agents, move |config| {
+            let own = config.pool.iter().position(|(id, _)| *id == config.id).unwrap();
+            for ((id, _), persisted) in config.pool.iter_mut().zip(&ids) {
+                id.clone_from(persisted);
+            }
+            config.id.clone_from(&ids[own]);
+            config.storage = Storage::Disk(directories[own].clone());
+            config.wait_for_sync = true;
+            configure(config);
+        })
+    }
+
+    /// Starts an empty agency on sockets, with short election timeouts. The leader may change at any time.
+    pub fn try_start(agents: usize, configure: impl Configure) -> Result<Self, ClusterError> {
+        let secure = Arc::new(Mutex::new(BTreeSet::new()));
+        let found = Arc::clone(&secure);
+        let settings = without_tree(move |config| {
+            configure(config);
+            found.lock().unwrap().extend(config.certificate.is_some().then(|| config.id.clone()));
+        });
+
+        let cluster = Cluster::launch_with(
+            LaunchOptions::new(BackendKind::Embedded, agents, 0, 0),
+            settings,
+        )?;
+        let secure = secure.lock().unwrap().clone();
+        Ok(Self { cluster, secure })
     }
 
     /// Returns URL and id of every running agent.
     pub fn members(&self) -> Vec<(String, String)> {
-        let urls = self.agents.endpoints();
-        urls.into_iter().zip(self.agents.agent_ids()).collect()
+        let running = self
+            .cluster
+            .servers()
+            .unwrap()
+            .into_iter()
+            .filter(|agent| agent.state == State::Running);
+        let member = |(url, id): (String, String)| match self.secure.contains(&id) {
+            true => (url.replace("http://", "https://"), id),
+            false => (url, id),
+        };
+        running.map(|agent| (agent.url, agent.id.unwrap())).map(member).collect()
+    }
+
+    /// Returns the id of every running agent.
+    pub fn ids(&self) -> Vec<String> {
+        self.members().into_iter().map(|(_, id)| id).collect()
+    }
+
+    /// Stops all agents except the one with this URL.
+    pub fn stop_all_but(&self, survivor: &str) {
+        for (_, id) in self.members().iter().filter(|(url, _)| url != survivor) {
+            self.cluster.stop(id).unwrap();
+        }
+    }
+
+    /// Returns the id of the agent that serves clients; of several, that with the highest term.
+    pub fn current_leader_id(&self) -> Option<String> {
+        // a single agent always leads, and may reject requests
+        if self.cluster.servers().unwrap().len() == 1 {
+            return self.ids().pop();
+        }
+
+        let leaders = self.members().into_iter().filter_map(|(url, id)| {
+            let read = try_send(
+                "POST",
+                &format!("{url}/_api/agency/read"),
+                &[],
+                br#"[["/.agency/term"]]"#,
+            )
+            .ok()?;
+            (read.status == 200).then(|| (read.json()[0][".agency"]["term"].as_u64(), id))
+        });
+        leaders.max().map(|(_, id)| id)
     }
 
     pub fn url_of(&self, id: &str) -> String {
@@ -186,7 +305,7 @@ impl Agency {
 
     /// Returns the id of the leader; waits for one.
     pub fn leader_id(&self) -> String {
-        wait_for("a leader", || self.agents.leader_id())
+        wait_for("a leader", || self.current_leader_id())
     }
 
     /// Returns the URL of the leader; waits for one.
@@ -197,7 +316,7 @@ impl Agency {
     /// Returns the URL of an agent that knows another one as its leader.
     pub fn follower(&self) -> String {
         wait_for("a follower", || {
-            let leader = self.agents.leader_id()?;
+            let leader = self.current_leader_id()?;
             self.members().into_iter().find_map(|(url, id)| {
                 let config = config(&url);
                 let follows = id != leader && config["leaderId"] == json!(leader);
@@ -290,22 +409,9 @@ pub fn config(url: &str) -> Value {
     send("GET", &format!("{url}/_api/agency/config"), &[], &[]).json()
 }
 
-pub const STALLED_COMMIT_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// An agency whose leader has lost its followers and stays leader for 600 s: it accepts writes and cannot commit them.
-pub fn stalled() -> &'static Agency {
-    static STALLED: LazyLock<Agency> = LazyLock::new(|| {
-        let agency = Agency::start_configured(3, |c| {
-            permanent_leader(c);
-            c.commit_timeout = STALLED_COMMIT_TIMEOUT;
-        });
-        let leader = agency.leader_id();
-        for (_, id) in agency.members() {
-            if id != leader {
-                agency.agents.stop_agent(&id).unwrap();
-            }
-        }
-        agency
-    });
-    &STALLED
+/// Checks the time from the loss of its followers until a simulated leader resigns: 1.2 s after their last response. It
+/// sends heartbeats and checks the responses every 0.1 s, and a test may need as long to notice.
+#[track_caller]
+pub fn assert_leadership_timeout(taken: Duration) {
+    assert!((1100..=1400).contains(&taken.as_millis()), "{taken:?}");
 }

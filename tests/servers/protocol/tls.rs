@@ -9,7 +9,7 @@ use rustls::pki_types::{CertificateDer, ServerName};
 use serde_json::json;
 
 use crate::protocol::support::{
-    Agency, TIMEOUT, config, fast_elections, send, unique, wait_for, wait_until,
+    Agency, Configure, TIMEOUT, config, send, unique, wait_for, wait_until,
 };
 
 /// A self-signed certificate with its key.
@@ -22,8 +22,8 @@ static SELF_SIGNED: LazyLock<(ServerCertificate, CertificateDer<'static>)> = Laz
 });
 
 /// Enables TLS for the agents with these indexes, and adapts the endpoints in the pool.
-fn with_tls(indexes: &[usize]) -> impl Fn(&mut AgentConfig) {
-    move |agent| {
+fn with_tls(indexes: &'static [usize]) -> impl Configure {
+    move |agent: &mut AgentConfig| {
         for (index, (id, endpoint)) in agent.pool.iter_mut().enumerate() {
             if indexes.contains(&index) {
                 *endpoint = endpoint.replace("tcp://", "ssl://");
@@ -68,14 +68,11 @@ fn negotiated(url: &str, offered: &[&[u8]]) -> Option<Vec<u8>> {
 
 #[test]
 fn agents_with_tls_replicate_and_elect_a_new_leader() {
-    let agency = Agency::start_configured(3, |config| {
-        fast_elections(config);
-        with_tls(&[0, 1, 2])(config);
-    });
+    let agency = Agency::try_start(3, with_tls(&[0, 1, 2])).unwrap();
     let key = unique("tls");
     agency.write_once(json!({ &key: 1 }), "first");
     let leader = agency.leader_id();
-    agency.agents.stop_agent(&leader).unwrap();
+    agency.cluster.stop(&leader).unwrap();
     agency.write_once(json!({ &key: { "op": "increment" } }), "second");
     assert_ne!(agency.leader_id(), leader);
     assert_eq!(agency.read(&key), json!({ &key: 2 }));
@@ -88,9 +85,9 @@ fn an_agent_with_tls_restarts_with_its_persisted_state() {
     let key = unique("back");
     agency.write_once(json!({ &key: 1 }), "first");
     let leader = agency.leader_id();
-    agency.agents.stop_agent(&leader).unwrap();
+    agency.cluster.stop(&leader).unwrap();
     let index = agency.write_once(json!({ &key: 2 }), "second");
-    agency.agents.restart_agent(&leader).unwrap();
+    agency.cluster.restart(&leader).unwrap();
     let url = agency.url_of(&leader);
     assert!(url.starts_with("https://"), "{url}");
     wait_until("the agent in sync", || config(&url)["commitIndex"].as_u64() >= Some(index));

@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use crate::protocol::support::{shared, unique};
+use crate::protocol::support::{Agency, unique};
 
 #[test]
 fn t1_mixed_items_in_order() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("t1");
     let response = agency.post(
         "transact",
@@ -31,7 +31,7 @@ fn t1_mixed_items_in_order() {
 
 #[test]
 fn t2_reads_see_preceding_writes() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("t2");
     let increment = json!([{ &key: { "op": "increment" } }]);
     let read = json!([&key]);
@@ -43,7 +43,7 @@ fn t2_reads_see_preceding_writes() {
 
 #[test]
 fn t3_a_failed_precondition_returns_the_current_values() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let (key, other) = (unique("t3-a"), unique("t3-b"));
     agency.write(json!([[{ &key: 6 }]]));
     let response = agency.post(
@@ -67,7 +67,7 @@ fn t3_a_failed_precondition_returns_the_current_values() {
 
 #[test]
 fn t4_malformed_items() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("t4");
     let cases = [
         (json!([7]), "Expecting type Array"),

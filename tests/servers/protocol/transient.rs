@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use crate::protocol::support::{Agency, fast_elections, shared, unique};
+use crate::protocol::support::{Agency, unique};
 
 #[test]
 fn n1_booleans_and_objects_always_200() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("n1");
     let response = agency.post(
         "transient",
@@ -22,7 +22,7 @@ fn n1_booleans_and_objects_always_200() {
 
 #[test]
 fn n2_transient_writes_are_not_logged_and_invisible_to_read() {
-    let agency = Agency::start(1);
+    let agency = Agency::simulated(1);
     let before = agency.commit_index();
     agency.post("transient", &json!([[{ "/n2": 1 }, {}, "n2-id"]])).assert_json(200, json!([true]));
     assert_eq!(agency.read("/n2"), json!({}));
@@ -34,10 +34,10 @@ fn n2_transient_writes_are_not_logged_and_invisible_to_read() {
 
 #[test]
 fn n3_the_transient_store_is_empty_after_a_leader_change() {
-    let agency = Agency::start_configured(3, fast_elections);
+    let agency = Agency::simulated(3);
     agency.post("transient", &json!([[{ "/n3": 1 }]])).assert_json(200, json!([true]));
     let old = agency.leader_id();
-    agency.agents.stop_agent(&old).unwrap();
+    agency.cluster.stop(&old).unwrap();
     agency.post("transient", &json!([["/"]])).assert_json(200, json!([{}]));
     assert_ne!(agency.leader_id(), old);
 }

@@ -1,18 +1,17 @@
 //! W: write statements that need a running agency.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use agencysh::emulator::agent::AgentConfig;
 use serde_json::{Value, json};
 
 use crate::protocol::support::{
-    Agency, STALLED_COMMIT_TIMEOUT, TIMEOUT, fast_elections, permanent_leader, send, shared,
-    stalled, unique, wait_until, with_doubled_timeout,
+    Agency, assert_leadership_timeout, send, shared, unique, wait_until,
 };
+use crate::simulated::{responds_after, timed};
 
 #[test]
 fn w1_transactions_of_one_two_and_three_elements() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("w1");
     let results = agency.write(json!([
         [{ &key: 1 }],
@@ -24,7 +23,7 @@ fn w1_transactions_of_one_two_and_three_elements() {
 
 #[test]
 fn w2_results_strictly_increase() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("w2");
     let mut last = 0;
     for _ in 0..10 {
@@ -38,7 +37,7 @@ fn w2_results_strictly_increase() {
 
 #[test]
 fn w3_body_must_be_a_non_empty_array() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     for endpoint in ["write", "transact", "transient"] {
         for body in ["{}", "\"x\"", "7", "null", ""] {
             agency
@@ -51,7 +50,7 @@ fn w3_body_must_be_a_non_empty_array() {
 
 #[test]
 fn w4_transactions_must_be_arrays() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let syntax = "Transaction syntax is [{<operations>}, {<preconditions>}, \"clientId\"]";
     let key = unique("w4");
     for body in [json!([{ &key: 1 }]), json!([[{ &key: 1 }], { &key: 1 }])] {
@@ -62,7 +61,7 @@ fn w4_transactions_must_be_arrays() {
 
 #[test]
 fn w5_malformed_transactions_return_zero() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("w5");
     for body in [json!([[]]), json!([["x"]]), json!([[7]]), json!([[{ &key: 1 }, {}, "id", 0]])] {
         agency.post("write", &body).assert_json(200, json!({ "results": [0] }));
@@ -72,7 +71,7 @@ fn w5_malformed_transactions_return_zero() {
 
 #[test]
 fn w6_operations_must_not_be_empty() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     for body in [json!([[{}]]), json!([[{}, {}]])] {
         agency.post("write", &body).assert_message(400, "Index out of bounds");
     }
@@ -83,7 +82,7 @@ fn w6_operations_must_not_be_empty() {
 
 #[test]
 fn w7_mixed_success_is_412_and_commits_the_rest() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let (a, b) = (unique("w7-a"), unique("w7-b"));
     let response = agency.post(
         "write",
@@ -99,7 +98,7 @@ fn w7_mixed_success_is_412_and_commits_the_rest() {
 
 #[test]
 fn w10_structural_error_ends_the_chunk_unless_it_is_last() {
-    let agency = Agency::start_configured(1, |c| c.wait_for_sync = true);
+    let agency = Agency::simulated_with(1, |c| c.wait_for_sync = true);
     let last = agency.post("write", &json!([[{ "a": 1 }], [{ "b": 1 }, null]]));
     assert_eq!(last.status, 200);
     assert_eq!(last.results()[1], 0);
@@ -126,7 +125,7 @@ fn w10_structural_error_ends_the_chunk_unless_it_is_last() {
 
 #[test]
 fn w11_the_agency_key_is_forbidden() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     for key in [".agency", "/.agency", "/.agency/x", ".agency-more", "x.agency"] {
         let response = agency.post("write", &json!([[{ key: 1 }]]));
         response.assert_json(403, json!({ "results": [0] }));
@@ -142,15 +141,12 @@ fn w11_the_agency_key_is_forbidden() {
 
 #[test]
 fn w12_wait_modes() {
-    let agency = stalled();
+    let agency = Agency::stalled();
     let write = format!("{}/_api/agency/write", agency.leader());
     let key = unique("w12");
     let body = json!([[{ &key: 1 }], [{ &key: 1 }, { &key: 7 }], [{ "/.agency": 1 }]]).to_string();
     let send_as = |name: &str, mode: &str| {
-        let begin = Instant::now();
-        let response = send("POST", &write, &[(name, mode)], body.as_bytes());
-        assert!(begin.elapsed() < Duration::from_secs(8), "{mode} waits");
-        response
+        responds_after(Duration::ZERO, || send("POST", &write, &[(name, mode)], body.as_bytes()))
     };
     send_as("X-ArangoDB-Agency-Mode", "noWait").assert_json(200, json!({}));
     let sequenced = send_as("x-arangodb-agency-mode", "waitForSequenced");
@@ -160,7 +156,7 @@ fn w12_wait_modes() {
     let anything = send_as("X-ARANGODB-AGENCY-MODE", "NOWAIT");
     assert_eq!(anything.status, 403);
 
-    let healthy = shared();
+    let healthy = Agency::simulated(3);
     let key = unique("w12");
     let body = json!([[{ &key: 1 }]]).to_string();
     let mode = [("x-arangodb-agency-mode", "waitForCommitted")];
@@ -172,14 +168,8 @@ fn w12_wait_modes() {
 /// A precondition may fail because of a write that is never committed.
 #[test]
 fn p17_a_failed_precondition_waits_for_the_commit_it_depends_on() {
-    let agency = Agency::start_configured(3, |c| {
-        permanent_leader(c);
-        c.commit_timeout = Duration::from_millis(300);
-    });
-    let (leader, url) = (agency.leader_id(), agency.leader());
-    for (_, id) in agency.members().into_iter().filter(|(_, id)| *id != leader) {
-        agency.agents.stop_agent(&id).unwrap();
-    }
+    let agency = Agency::stalled();
+    let url = agency.leader();
     let post = |endpoint: &str, mode: &str, body: &Value| {
         let url = format!("{url}/_api/agency/{endpoint}");
         let mode = [("x-arangodb-agency-mode", mode)];
@@ -200,48 +190,31 @@ fn p17_a_failed_precondition_waits_for_the_commit_it_depends_on() {
 
 #[test]
 fn w13_a_write_without_a_commit_is_408() {
-    let defaults = AgentConfig::new("AGNT-1", "tcp://h:1", Vec::new());
-    assert_eq!(defaults.commit_timeout, Duration::from_secs(10));
-    let agency = stalled();
-    let leader = agency.leader();
-    let begin = Instant::now();
-    let body = json!([[{ unique("w13"): 1 }]]).to_string();
-    let write = format!("{leader}/_api/agency/write");
-    let response = send("POST", &write, &[], body.as_bytes());
+    let agency = Agency::stalled();
+    let write = format!("{}/_api/agency/write", agency.leader());
+
+    let response =
+        responds_after(Duration::from_secs(10), || send("POST", &write, &[], br#"[[{"w13":1}]]"#));
     response.assert_error(408, 408);
     assert_eq!(response.json()["errorMessage"], json!("request timeout"));
-    let waited = begin.elapsed();
-    assert!(waited >= STALLED_COMMIT_TIMEOUT, "{waited:?}");
 }
 
 #[test]
 fn w13_a_write_during_a_loss_of_leadership_is_503() {
-    // the leader steps down late enough to accept the write
-    let attempt = |max_ping: Duration| {
-        let agency = Agency::start_configured(3, |c| {
-            fast_elections(c);
-            c.max_ping = max_ping;
-            c.commit_timeout = TIMEOUT;
-        });
-        let leader = agency.leader_id();
-        let url = agency.url_of(&leader);
-        for (_, id) in agency.members() {
-            if id != leader {
-                agency.agents.stop_agent(&id).unwrap();
-            }
-        }
-        send("POST", &format!("{url}/_api/agency/write"), &[], br#"[[{"w13":1}]]"#)
-    };
-    let response = with_doubled_timeout(3000, attempt, |response| {
-        response.status != 307 && response.json().get("message").is_none()
-    });
+    let agency = Agency::simulated(3);
+    let url = agency.leader();
+    agency.stop_all_but(&url);
+
+    let (response, taken) =
+        timed(|| send("POST", &format!("{url}/_api/agency/write"), &[], br#"[[{"w13":1}]]"#));
     response.assert_error(503, 503);
     assert_eq!(response.json()["errorMessage"], json!("service unavailable"));
+    assert_leadership_timeout(taken);
 }
 
 #[test]
 fn w14_twenty_thousand_transactions_in_one_request() {
-    let agency = shared();
+    let agency = Agency::simulated(3);
     let key = unique("w14");
     let transactions: Vec<Value> = (0..20_000)
         .map(|n| {

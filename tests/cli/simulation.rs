@@ -1,0 +1,265 @@
+//! Runs in simulated time: `--simulated`, `--seed`, and `test` with its default backend.
+
+use std::collections::BTreeSet;
+
+use crate::support::{AGENT, Folder, ProgramOutput, agencysh, agencysh_in, test};
+
+/// Prints the log of the agency after the failure of a DB-server and the loss of the leader.
+const FAILOVER: &str = r#"
+    let servers = cluster::current();
+    let agency = agency::current();
+
+    let lost = servers.find("dbserver1");
+    lost.kill();
+    agency.wait_until(`Supervision/Health/${lost.id}/Status`, |status| status == "FAILED", 15);
+
+    servers.find(agency.leader()).kill();
+    print(agency.leader(), time::now(), json::stringify(agency.state().log));
+"#;
+
+/// Fails in about a third of all simulations.
+const UNSTEADY: &str = r#"
+    fn test_leader() {
+        let leader = cluster::current().find(agency::current().leader());
+        if leader.name == "agent2" { throw `${leader.id} leads at ${time::now()}`; }
+    }
+"#;
+
+/// Runs code that must succeed, and returns its output.
+#[track_caller]
+fn eval(options: &[&str], code: &str) -> String {
+    let result = agencysh(&[options, &["eval", code]].concat());
+    assert_eq!((result.code, &*result.stderr), (Some(0), ""), "{options:?}");
+    result.stdout
+}
+
+/// The first seed from 1 on with which [`UNSTEADY`] fails.
+fn first_failing_seed(folder: &Folder) -> u64 {
+    let fails =
+        |seed: &u64| test(folder, &["--no-dump", "--seed", &seed.to_string()]).code != Some(0);
+    (1..50).find(fails).unwrap()
+}
+
+/// The only command after "to repeat with the same seed:".
+#[track_caller]
+fn command_to_repeat(result: &ProgramOutput) -> Vec<String> {
+    let commands = result.stdout.split_once("\nto repeat with the same seed:\n");
+    let (_, commands) = commands.unwrap_or_else(|| panic!("{result:?}"));
+    let commands: Vec<&str> = commands.lines().take_while(|line| !line.is_empty()).collect();
+    assert_eq!(commands.len(), 1, "{result:?}");
+    shlex::split(commands[0]).unwrap()
+}
+
+fn errors(result: &ProgramOutput) -> Vec<&str> {
+    result.stdout.lines().filter(|line| line.contains("error[")).collect()
+}
+
+#[test]
+fn the_option_takes_the_numbers_of_servers() {
+    let code = r#"let servers = cluster::current();
+        print(servers.backend);
+        for server in servers.instances() { print(server.name); }"#;
+
+    for (option, expected) in [
+        ("--simulated", "simulated agent1 agent2 agent3 "),
+        ("--simulated=1", "simulated agent1 "),
+        ("--simulated=1,2,1", "simulated agent1 dbserver1 dbserver2 coordinator1 "),
+        ("--simulated=agents=1,dbservers=1", "simulated agent1 dbserver1 "),
+    ] {
+        assert_eq!(eval(&[option], code).replace('\n', " "), expected);
+    }
+}
+
+#[test]
+fn invalid_options_are_usage_errors() {
+    for (args, part) in [
+        (&["--simulated=2", "eval", "1"][..], "must be odd"),
+        (&["--simulated", "--embedded", "eval", "1"], "cannot be used with"),
+        (&["--simulated", "--seed", "x", "eval", "1"], "invalid value 'x'"),
+        (&["test", "--seeds", "0"], "invalid value '0'"),
+        (&["test", "--backend", "simulated", "--arangod", "x"], "needs --backend processes"),
+    ] {
+        let result = agencysh(args);
+        assert_eq!(result.code, Some(2), "{args:?}: {result:?}");
+        assert!(result.stderr.contains(part) && !result.stderr.contains("repeats"), "{result:?}");
+    }
+}
+
+#[test]
+fn waits_take_virtual_time() {
+    let code = "let begin = time::now(); time::sleep(100); (time::now() - begin).round().to_int()";
+    assert_eq!(eval(&["--simulated=1"], code), "100\n");
+}
+
+#[test]
+fn the_same_seed_gives_the_same_output_and_agency_log() {
+    let run = |seed: &str| eval(&["--simulated=3,2,1", "--seed", seed], FAILOVER);
+    let first = run("7");
+    assert!(first.contains("FAILED"), "the log lacks the failure");
+
+    assert!(run("7") == first, "two runs with one seed differ");
+    assert!(run("8") != first, "two seeds give the same run");
+}
+
+#[test]
+fn other_seeds_give_other_leaders() {
+    let code = "cluster::current().find(agency::current().leader()).name";
+    let leader = |seed: u32| eval(&["--simulated", "--seed", &seed.to_string()], code);
+    let leaders: BTreeSet<String> = (1..=12).map(leader).collect();
+    assert_eq!(Vec::from_iter(leaders), ["agent1\n", "agent2\n", "agent3\n"]);
+}
+
+#[test]
+fn a_failed_run_names_the_seed_that_repeats_it() {
+    let folder = Folder::new();
+    let script = folder.file("a.rhai", "throw agency::current().leader();");
+    let first = agencysh(&["run", "--simulated", &script]);
+    assert_eq!(first.code, Some(1), "{first:?}");
+
+    let (_, note) = first.stderr.split_once("note: the same command with `--seed ").unwrap();
+    let seed = note.strip_suffix("` repeats this simulation\n").unwrap();
+    let again = agencysh(&["run", "--simulated", "--seed", seed, &script]);
+    assert_eq!((again.code, again.stderr), (first.code, first.stderr));
+
+    assert!(!agencysh(&["run", "--embedded=1", &script]).stderr.contains("--seed"));
+}
+
+#[test]
+fn tests_are_simulated_unless_file_or_option_choose_another_backend() {
+    let folder = Folder::new();
+    let script = "fn test_a() { throw `on ${cluster::current().backend}`; }";
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
+    let embedded = r#"fn cluster() { #{ agents: 1, backend: "embedded" } }"#;
+    folder.file("b_test.rhai", format!("{embedded}{script}"));
+
+    for (args, backend) in [
+        (&["a_test.rhai"][..], "simulated"),
+        (&["a_test.rhai", "--backend", "embedded"], "embedded"),
+        (&["b_test.rhai"], "embedded"),
+        (&["b_test.rhai", "--backend", "simulated"], "simulated"),
+    ] {
+        let result = test(&folder, &[args, &["--no-dump"]].concat());
+        assert_eq!(errors(&result), [format!("    error[script.thrown]: on {backend}")]);
+        assert_eq!(result.stdout.contains("the same seed"), backend == "simulated", "{result:?}");
+    }
+}
+
+#[test]
+fn the_command_after_a_failed_test_fails_in_the_same_way() {
+    let folder = Folder::new();
+    let script = "fn test_before() { time::sleep(1); }
+        fn test_a() { throw `${agency::current().leader()} leads at ${time::now()}`; }";
+    folder.file("my tests/a_test.rhai", script);
+    folder.file("my tests/b_test.rhai", format!("{AGENT}fn test_b() {{}}"));
+    let first = test(&folder, &["my tests", "--no-dump"]);
+    assert_eq!((first.code, errors(&first).len()), (Some(1), 1), "{first:?}");
+
+    let command = command_to_repeat(&first);
+    let words: Vec<&str> = command.iter().map(String::as_str).collect();
+    assert_eq!(words[..5], ["agencysh", "test", "--no-dump", "my tests/a_test.rhai", "--seed"]);
+
+    let again = agencysh_in(&folder, &words[1..]);
+    assert_eq!((again.code, errors(&again)), (Some(1), errors(&first)));
+    assert_eq!(command_to_repeat(&again), command);
+}
+
+#[test]
+fn of_several_seeds_only_the_first_that_fails_is_reported() {
+    let folder = Folder::new();
+    folder.file("a_test.rhai", UNSTEADY);
+    let seed = first_failing_seed(&folder);
+    assert!(seed > 1, "the search must begin with a seed that passes");
+
+    let result = test(&folder, &["--no-dump", "--seed", "1", "--seeds", "50"]);
+    assert_eq!(result.code, Some(1), "{result:?}");
+    let note = format!("passed with {} of {seed} seeds from 1 on", seed - 1);
+    for part in [&note, "1 test: 0 passed, 1 failed"] {
+        assert!(result.stdout.contains(part), "{part}: {}", result.stdout);
+    }
+    assert!(!result.stdout.contains("ok   "), "{}", result.stdout);
+
+    let seed = seed.to_string();
+    let args = ["--no-dump", "a_test.rhai", "--seed", &seed];
+    assert_eq!(command_to_repeat(&result)[2..], args);
+    assert_eq!(errors(&result), errors(&test(&folder, &args)));
+}
+
+#[test]
+fn a_file_that_passes_with_all_seeds_is_reported_once() {
+    let folder = Folder::new();
+    let script = r#"fn test_a() { fs::write(`seed${cluster::current().seed}`, ""); }"#;
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
+
+    let result = test(&folder, &["--seed", "5", "--seeds", "3"]);
+    assert_eq!(result.code, Some(0), "{result:?}");
+    for part in ["passed with 3 of 3 seeds from 5 on", "1 test: 1 passed"] {
+        assert!(result.stdout.contains(part), "{part}: {}", result.stdout);
+    }
+    assert!(!result.stdout.contains("to repeat"), "{}", result.stdout);
+
+    let has_run = |seed: &u32| folder.path().join(format!("seed{seed}")).exists();
+    assert_eq!(Vec::from_iter((0..10).filter(has_run)), [5, 6, 7]);
+}
+
+#[test]
+fn the_timeout_of_a_test_is_virtual_time() {
+    let folder = Folder::new();
+    let script = "fn test_a() { time::sleep(59); }\nfn test_b() { time::sleep(61); }";
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
+
+    let result = test(&folder, &["--no-dump", "--test-timeout", "60"]);
+    assert_eq!(result.code, Some(1), "{result:?}");
+    for part in ["ok      a_test.rhai::test_a", "error[test.timeout]: test_b took longer"] {
+        assert!(result.stdout.contains(part), "{part}: {}", result.stdout);
+    }
+}
+
+#[test]
+fn the_deadline_of_all_tests_is_real_time() {
+    let folder = Folder::new();
+    folder.file("a_test.rhai", format!("{AGENT}fn test_a() {{ time::sleep(100); }}"));
+    let result = test(&folder, &["--deadline", "50"]);
+    assert_eq!(result.code, Some(0), "{result:?}");
+
+    folder.file("a_test.rhai", format!("{AGENT}fn test_a() {{ time::sleep(100000000); }}"));
+    let result = test(&folder, &["--no-dump", "--deadline", "1", "--test-timeout", "200000000"]);
+    assert_eq!(result.code, Some(124), "{result:?}");
+    assert!(result.stdout.contains("stopped by the deadline"), "{}", result.stdout);
+}
+
+#[test]
+fn a_test_that_starts_a_process_is_told_the_other_backends() {
+    let folder = Folder::new();
+    folder.file("a_test.rhai", format!(r#"{AGENT}fn test_a() {{ process::run("true", []); }}"#));
+
+    let result = test(&folder, &["--no-dump"]);
+    assert_eq!(result.code, Some(1), "{result:?}");
+    let error = "error[simulation.unsupported]: a simulated run cannot use other processes: \
+        choose the backend embedded or processes";
+    assert!(result.stdout.contains(error), "{}", result.stdout);
+
+    assert_eq!(test(&folder, &["--backend", "embedded"]).code, Some(0));
+}
+
+#[test]
+fn a_retry_does_not_hide_the_seed_that_fails() {
+    let folder = Folder::new();
+    let script = r#"fn test_a() {
+        if cluster::current().seed == 2 && !fs::exists("failed") { fs::write("failed", ""); throw "once"; }
+    }"#;
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
+
+    let result = test(&folder, &["--no-dump", "--seed", "1", "--seeds", "5", "--retries", "1"]);
+    assert!(result.stdout.contains("passed with 1 of 2 seeds from 1 on"), "{result:?}");
+}
+
+#[test]
+fn the_command_names_the_tests_that_failed_before() {
+    let folder = Folder::new();
+    folder.file("a_test.rhai", format!("{AGENT}fn test_a() {{}}\nfn test_b() {{ throw 1; }}"));
+    test(&folder, &["--no-dump"]);
+
+    let result = test(&folder, &["--no-dump", "--failed", "--filter", "test_*", "--seed", "3"]);
+    let expected = ["--no-dump", "a_test.rhai", "--seed", "3", "--filter=test_b"];
+    assert_eq!(command_to_repeat(&result)[2..], expected);
+}

@@ -1,0 +1,204 @@
+//! Mock servers in virtual time. A response takes no time, and a server that hangs takes exactly the request's timeout.
+
+use std::io::ErrorKind;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant, SystemTime};
+
+use agencysh::client::ClientOptions;
+use agencysh::cluster::{Action, Backend, Capabilities, ClusterError, Server, ServerAccess};
+use agencysh::deadline::Deadline;
+use agencysh::environment::{Environment, Simulation};
+use agencysh::host::HostBuilder;
+use agencysh::http::{Endpoint, HttpError, HttpPhase};
+use agencysh::{AgencyClient, Cluster, Host, Permissions, Target};
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+use ureq::http::{Request, Response};
+
+use crate::server::{MockResponse, ReceivedRequest};
+
+/// URL that refuses connections.
+pub(crate) const CLOSED_PORT: &str = "http://mock.invalid:1";
+
+/// More requests to one server mean a loop without delays, which would never end.
+const MAX_REQUESTS: usize = 10_000;
+
+type Handler = dyn Fn(&ReceivedRequest) -> MockResponse + Send + Sync;
+
+/// Clones share the clock and the servers.
+#[derive(Clone)]
+pub(crate) struct MockNetwork {
+    start: Instant,
+    elapsed: Arc<Mutex<Duration>>,
+    random: Arc<Mutex<StdRng>>,
+    servers: Arc<Mutex<Vec<VirtualServer>>>,
+}
+
+#[derive(Clone)]
+pub(crate) struct VirtualServer {
+    pub(crate) url: String,
+    handler: Arc<Handler>,
+    requests: Arc<Mutex<Vec<(Duration, ReceivedRequest)>>>,
+}
+
+impl VirtualServer {
+    /// All requests so far.
+    pub(crate) fn requests(&self) -> Vec<ReceivedRequest> {
+        self.requests.lock().unwrap().iter().map(|(_, request)| request.clone()).collect()
+    }
+
+    /// The times of [`Self::requests`].
+    pub(crate) fn request_times(&self) -> Vec<Duration> {
+        self.requests.lock().unwrap().iter().map(|(time, _)| *time).collect()
+    }
+}
+
+impl MockNetwork {
+    pub(crate) fn new() -> Self {
+        let random = Arc::new(Mutex::new(StdRng::seed_from_u64(1)));
+        Self { start: Instant::now(), elapsed: Arc::default(), random, servers: Arc::default() }
+    }
+
+    /// Adds a server.
+    pub(crate) fn serve(
+        &self,
+        handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync + 'static,
+    ) -> VirtualServer {
+        let mut servers = self.servers.lock().unwrap();
+        let url = format!("http://mock.invalid:{}", 1001 + servers.len());
+        let server = VirtualServer { url, handler: Arc::new(handler), requests: Arc::default() };
+        servers.push(server.clone());
+        server
+    }
+
+    /// Virtual time since the start.
+    pub(crate) fn elapsed(&self) -> Duration {
+        *self.elapsed.lock().unwrap()
+    }
+
+    /// A deadline whose waits and requests take place in this network.
+    pub(crate) fn deadline(&self) -> Deadline {
+        Deadline::in_environment(Environment::simulated(Arc::new(self.clone())))
+    }
+
+    /// A client of these agents with a timeout for each operation.
+    pub(crate) fn client(&self, urls: &[&str], timeout: Duration) -> AgencyClient {
+        let options = ClientOptions {
+            endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
+            timeout,
+            // most mock agents know neither terms nor each other
+            fence_writes: false,
+            learn_leaders: false,
+            ..ClientOptions::default()
+        };
+        AgencyClient::new(options, self.deadline()).unwrap()
+    }
+
+    /// A host with all permissions whose scripts run in this network.
+    pub(crate) fn host(&self) -> HostBuilder {
+        let cluster = Cluster::new(Arc::new(NoServers), self.deadline());
+        Host::builder().permissions(Permissions::all()).target(Target::Shared(cluster))
+    }
+}
+
+impl Simulation for MockNetwork {
+    fn seed(&self) -> u64 {
+        1
+    }
+
+    fn now(&self) -> Instant {
+        self.start + self.elapsed()
+    }
+
+    fn system_now(&self) -> SystemTime {
+        SystemTime::UNIX_EPOCH + self.elapsed()
+    }
+
+    fn random(&self) -> u64 {
+        self.random.lock().unwrap().next_u64()
+    }
+
+    fn sleep(&self, duration: Duration, _: &Deadline) {
+        *self.elapsed.lock().unwrap() += duration;
+    }
+
+    fn send(
+        &self,
+        request: Request<Vec<u8>>,
+        timeout: Duration,
+        deadline: &Deadline,
+    ) -> Result<Response<Vec<u8>>, HttpError> {
+        let authority = request.uri().authority().unwrap();
+        let (url, endpoint) = (format!("http://{authority}"), format!("tcp://{authority}"));
+        let server = self.servers.lock().unwrap().iter().find(|server| server.url == url).cloned();
+        let Some(server) = server else {
+            let source = ErrorKind::ConnectionRefused.into();
+            return Err(HttpError::Unreachable { endpoint, source });
+        };
+
+        let request = received(&request);
+        let mut requests = server.requests.lock().unwrap();
+        assert!(requests.len() < MAX_REQUESTS, "requests without delays: {request:?}");
+        requests.push((self.elapsed(), request.clone()));
+
+        match (server.handler)(&request) {
+            MockResponse::Raw(bytes) => Ok(parse_response(&bytes)),
+            MockResponse::Hang => {
+                self.sleep(timeout, deadline);
+                Err(HttpError::Timeout { endpoint, after: timeout, phase: HttpPhase::Read })
+            }
+            _ => panic!("this response needs a socket"),
+        }
+    }
+}
+
+fn received(request: &Request<Vec<u8>>) -> ReceivedRequest {
+    let headers = request.headers().iter();
+    ReceivedRequest {
+        method: request.method().to_string(),
+        target: request.uri().path_and_query().unwrap().to_string(),
+        headers: headers
+            .map(|(name, value)| (name.to_string(), value.to_str().unwrap().to_owned()))
+            .collect(),
+        body: String::from_utf8_lossy(request.body()).into_owned(),
+        bytes: request.body().clone(),
+        connection: 0,
+    }
+}
+
+fn parse_response(bytes: &[u8]) -> Response<Vec<u8>> {
+    let (head, body) = str::from_utf8(bytes).unwrap().split_once("\r\n\r\n").unwrap();
+    let mut lines = head.lines();
+    let status = lines.next().unwrap().split(' ').nth(1).unwrap();
+
+    let mut response = Response::builder().status(status);
+    for (name, value) in lines.filter_map(|line| line.split_once(": ")) {
+        response = response.header(name, value);
+    }
+    response.body(body.into()).unwrap()
+}
+
+/// A host takes its environment from the cluster of its target.
+struct NoServers;
+
+impl Backend for NoServers {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities::default()
+    }
+
+    fn access(&self) -> Result<ServerAccess, ClusterError> {
+        Ok(ServerAccess::default())
+    }
+
+    fn servers(&self, _: &Deadline) -> Result<Vec<Server>, ClusterError> {
+        Ok(Vec::new())
+    }
+
+    fn act(&self, server: &str, _: &Action, _: &Deadline) -> Result<(), ClusterError> {
+        Err(ClusterError::UnknownServer { name: server.to_owned(), known: Vec::new() })
+    }
+
+    fn shutdown(&self, _: Duration, _: &Deadline) -> Result<(), ClusterError> {
+        Ok(())
+    }
+}

@@ -1,0 +1,239 @@
+//! The simulated backend, as scripts see it.
+
+use std::time::Duration;
+
+use agencysh::host::{HostBuilder, Stop};
+use agencysh::{Host, Permissions, Target};
+use serde_json::{Value, json};
+
+use crate::files::file_names;
+use crate::server::{MockServer, respond};
+
+fn builder(seed: u64) -> HostBuilder {
+    Host::builder().permissions(Permissions::all()).target(Target::simulated(3, 1, 1)).seed(seed)
+}
+
+fn run_with_seed(seed: u64, script: &str) -> Value {
+    let script = format!("import \"assert\" as assert; {script}");
+    let outcome = builder(seed).build().unwrap().eval(&script);
+    outcome.unwrap_or_else(|error| panic!("{}", error.report())).to_json().unwrap()
+}
+
+fn run(script: &str) -> Value {
+    run_with_seed(1, script)
+}
+
+#[test]
+fn all_clocks_are_virtual() {
+    run(r#"
+        let start = time::monotonic();
+        assert::equal(time::iso8601(time::now()), "2025-01-01T00:00:00.000Z");
+
+        sleep(86400);
+        time::sleep(0.25);
+        assert::equal(time::iso8601(time::now()), "2025-01-02T00:00:00.250Z");
+        assert::equal(time::monotonic() - start, 86400.25);
+    "#);
+}
+
+#[test]
+fn the_examples_of_the_page_run() {
+    let blocks = include_str!("../../docs/simulation.md").split("```rhai\n").skip(1);
+    let examples: Vec<&str> = blocks.filter_map(|block| block.split("```").next()).collect();
+
+    assert_eq!(examples.len(), 2);
+    for example in examples {
+        run(example);
+    }
+}
+
+#[test]
+fn the_deadline_of_a_script_is_virtual() {
+    run(r#"
+        let start = time::monotonic();
+        time::set_deadline(3600);
+        sleep(600);
+        assert::equal(time::deadline_remaining(), 3000.0);
+
+        sleep(86400);
+        assert::throws(|| sleep(1), "deadline.script");
+        assert::equal(time::monotonic() - start, 3600.0);
+    "#);
+}
+
+#[test]
+fn a_loop_that_only_reads_the_clock_ends() {
+    for clock in ["time::now()", "time::monotonic()"] {
+        let script = format!("let end = {clock} + 0.02; while {clock} < end {{}} {clock} - end");
+        let overshoot = run(&script).as_f64().unwrap();
+        assert!((0.0..0.002).contains(&overshoot), "{clock}: {overshoot}");
+    }
+}
+
+/// Runs a JavaScript file, and returns what it prints.
+fn run_javascript(seed: u64, script: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("script.js");
+    std::fs::write(&file, script).unwrap();
+
+    let (sender, printed) = std::sync::mpsc::channel();
+    let host =
+        builder(seed).output(move |text| sender.send(text.to_owned()).unwrap()).build().unwrap();
+    host.run_file(&file, &[] as &[&str]).unwrap_or_else(|error| panic!("{}", error.report()));
+    printed.try_iter().collect()
+}
+
+#[test]
+fn javascript_has_the_virtual_date() {
+    let script = "require('internal').sleep(3600); print(new Date().toISOString(), Date.now());
+                  const end = Date.now() + 5; while (Date.now() < end) {}";
+    assert_eq!(run_javascript(1, script), "2025-01-01T01:00:00.000Z 1735693200000\n");
+}
+
+#[test]
+fn random_values_follow_the_seed() {
+    for script in [
+        "random::int32()",
+        "random::alphanumeric(12)",
+        "random::uuid_v4()",
+        "cluster::current().instances().map(|server| server.id)",
+    ] {
+        assert_eq!(run_with_seed(7, script), run_with_seed(7, script), "{script}");
+        assert_ne!(run_with_seed(7, script), run_with_seed(8, script), "{script}");
+    }
+
+    let script = "print(Math.random());";
+    assert_eq!(run_javascript(7, script), run_javascript(7, script));
+    assert_ne!(run_javascript(7, script), run_javascript(8, script));
+}
+
+#[test]
+fn an_election_is_the_same_with_the_same_seed() {
+    let script = r#"
+        let agency = agency::current();
+        let old = agency.leader();
+        cluster::kill(old);
+        [old, agency.set("Test", 1), agency.leader(), time::now()]
+    "#;
+    assert_eq!(run_with_seed(7, script), run_with_seed(7, script));
+    assert_ne!(run_with_seed(7, script)[3], run_with_seed(8, script)[3]);
+}
+
+/// Agents of a simulation start at the same moment, so only their random delays keep them from splitting every vote.
+#[test]
+fn a_killed_leader_is_replaced_with_every_seed() {
+    let script = r#"
+        let agency = agency::current();
+        cluster::kill(agency.leader());
+        let start = time::monotonic();
+        agency.set("Test", 1);
+        time::monotonic() - start
+    "#;
+    for seed in 0..10 {
+        let host = builder(seed).target(Target::simulated(3, 0, 0)).build().unwrap();
+        let elapsed = host.eval(script).unwrap().value.as_float().unwrap();
+        assert!(elapsed < 5.0, "seed {seed}: {elapsed} s");
+    }
+}
+
+#[test]
+fn what_needs_real_time_fails_and_names_the_other_backends() {
+    let server = MockServer::start(|_| respond(200, &[], ""));
+    let (get, read) = (
+        format!("http::get({:?})", server.url),
+        format!("agency::connect(#{{ endpoints: {:?} }}).get(`x`)", server.url),
+    );
+    let host = builder(1).build().unwrap();
+
+    for (script, kind) in [
+        ("process::run(`true`, [])", "simulation.unsupported"),
+        ("process::start(`true`, [])", "simulation.unsupported"),
+        ("net::find_free_port(20000, 29999)", "simulation.unsupported"),
+        ("net::can_connect(1)", "simulation.unsupported"),
+        (&get, "simulation.unsupported"),
+        (&read, "simulation.unsupported"),
+        ("cluster::launch(#{ backend: `embedded` })", "cluster.unsupported"),
+        ("cluster::launch(#{ backend: `processes` })", "cluster.unsupported"),
+    ] {
+        let error = host.eval(script).expect_err(script);
+        assert_eq!(error.kind(), kind, "{script}: {error}");
+        assert!(error.message().contains("embedded or processes"), "{script}: {error}");
+    }
+    assert!(server.requests().is_empty());
+}
+
+#[test]
+fn a_run_in_real_time_cannot_launch_a_simulated_cluster() {
+    let host = Host::builder().permissions(Permissions::all()).build().unwrap();
+    let error = host.eval("cluster::launch(#{ backend: `simulated` })").unwrap_err();
+
+    assert_eq!(error.kind(), "cluster.unsupported");
+    assert!(error.message().contains("--simulated"), "{error}");
+}
+
+#[test]
+fn a_launched_cluster_is_part_of_the_same_simulation() {
+    let script = r#"
+        let other = cluster::launch(#{ agents: 1 });
+        other.agency().set("Test", 1);
+        let response = http::get(other.find("agent1").url + "/_api/version");
+        [other.backend, other.seed, response.code, agency::current().exists("Test")]
+    "#;
+    assert_eq!(run_with_seed(7, script), json!(["simulated", 7, 200, false]));
+}
+
+#[test]
+fn the_deadline_of_a_run_ends_a_script_that_hangs_in_real_time() {
+    let folder = tempfile::tempdir().unwrap();
+    let pipe = folder.path().join("pipe");
+    nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
+    let host = builder(1).deadline(Duration::from_millis(100)).build().unwrap();
+
+    for script in ["loop {}".to_owned(), format!("fs::read({pipe:?})")] {
+        assert_eq!(host.eval(&script).unwrap_err().stop(), Some(&Stop::Deadline), "{script}");
+    }
+}
+
+#[test]
+fn an_interrupt_ends_an_endless_sleep() {
+    // without servers, and with servers that always have something to do
+    for prepare in ["", "agency::current().leader();"] {
+        let (sender, started) = std::sync::mpsc::channel();
+        let host = builder(1).output(move |_| sender.send(()).unwrap()).build().unwrap();
+        let script = format!("{prepare} print(1); sleep(1.0 / 0.0)");
+
+        std::thread::scope(|scope| {
+            let run = scope.spawn(|| host.eval(&script));
+            started.recv_timeout(crate::wait::TIMEOUT).unwrap();
+            std::thread::sleep(Duration::from_millis(20));
+            host.interrupt_handle().interrupt();
+            assert_eq!(run.join().unwrap().unwrap_err().stop(), Some(&Stop::Interrupted));
+        });
+        assert_eq!(host.eval("agency::current().agents().len()").unwrap().to_json().unwrap(), 3);
+    }
+}
+
+#[test]
+fn a_dump_has_the_data_of_the_simulated_agents() {
+    let folder = tempfile::tempdir().unwrap();
+    let script = r#"
+        agency::current().set("Test/Number", 17);
+        let taken = dump::agency(cluster::current(), #{ output: dir });
+        [taken.errors, taken.files.len(), dump::open(taken.archive).tree().arango.Test.Number]
+    "#;
+
+    assert_eq!(run(&format!("let dir = {:?}; {script}", folder.path())), json!([[], 10, 17]));
+    assert_eq!(file_names(folder.path()).len(), 1);
+}
+
+#[test]
+fn a_loop_notices_the_deadline_of_its_script_at_the_same_virtual_time() {
+    let script = "let start = time::monotonic();
+        time::set_deadline(0.01);
+        try { let n = 0; loop { n += 1; } } catch { time::set_deadline(60); }
+        time::monotonic() - start";
+
+    let seconds = run(script);
+    assert!((0.26..0.27).contains(&seconds.as_f64().unwrap()), "{seconds}");
+    assert_eq!(run(script), seconds);
+}
