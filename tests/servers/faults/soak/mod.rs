@@ -1,0 +1,118 @@
+//! A simulated cluster under random faults of all kinds, while clients write to the agency and to replicated logs.
+//!
+//! A seed determines the shape of the cluster, the faults and the schedule. `cargo test` tries the first few; for more:
+//!
+//! ```sh
+//! AGENCYSH_FAULTS_SEED=1 AGENCYSH_FAULTS_ROUNDS=10000 cargo test --release --test servers soak
+//! ```
+//!
+//! * `nemesis`: the faults
+//! * `workload`: the clients, which run beside them
+//! * `invariants`: what must hold after each entry of the agency's log, and at the end
+
+mod invariants;
+mod nemesis;
+mod workload;
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use agencysh::cluster::{BackendKind, Cluster, EmulatorSettings, LaunchOptions};
+use agencysh::emulator::agent::CompactionRule;
+use rand::RngExt;
+use serde_json::Value;
+
+use super::seeds;
+use nemesis::Nemesis;
+use workload::Workload;
+
+/// Faults and repairs in one run, with pauses of half a second on average.
+const STEPS: Range<usize> = 5..25;
+
+/// Seeds that `cargo test` tries.
+const DEFAULT_ROUNDS: u64 = 5;
+
+/// Runs one seed. Returns the final state of the first agent, or the violations with the faults that led to them.
+fn run(seed: u64) -> Result<Value, String> {
+    let mut random = seeds::rng(seed, 0);
+    let options = LaunchOptions {
+        seed: Some(seed),
+        supervision_grace_period: Some(3.0),
+        supervision_ok_threshold: Some(1.5),
+        ..LaunchOptions::new(
+            BackendKind::Simulated,
+            if random.random_bool(0.25) { 5 } else { 3 },
+            4,
+            1,
+        )
+    };
+    let mut settings = EmulatorSettings::default();
+    if random.random_bool(0.3) {
+        // agents that were away need a snapshot
+        settings.configure_agent =
+            Arc::new(|agent| agent.compaction = CompactionRule { step: 40, keep: 60 });
+    }
+    let cluster = Cluster::launch_with(options, settings).map_err(|error| error.to_string())?;
+
+    let workload = Workload::start(&cluster, seed);
+    let steps = random.random_range(STEPS);
+    let mut nemesis = Nemesis::new(&cluster, random);
+    for _ in 0..steps {
+        nemesis.step();
+    }
+    nemesis.repair_all();
+    cluster.deadline().sleep(Duration::from_secs(1)).unwrap();
+    workload.stop(&cluster);
+
+    let mut violations = Vec::from_iter(invariants::wait_recovered(&cluster));
+    let mut states = invariants::states(&cluster);
+    violations.extend(invariants::violations(&cluster, &states, &workload, nemesis.has_lost_data));
+    violations.extend(cluster.crashes().iter().map(|crash| format!("{crash}: {}", crash.log)));
+    if !violations.is_empty() {
+        return Err(format!(
+            "{}\n\nfaults:\n{}",
+            violations.join("\n"),
+            nemesis.journal.join("\n")
+        ));
+    }
+    Ok(states.swap_remove(0))
+}
+
+#[test]
+fn nothing_acknowledged_is_lost_and_the_cluster_recovers() {
+    for seed in seeds::fixed(DEFAULT_ROUNDS) {
+        if let Err(violations) = run(seed) {
+            panic!(
+                "{violations}\n\nAGENCYSH_FAULTS_SEED={seed} AGENCYSH_FAULTS_ROUNDS=1 repeats this"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_seed_determines_every_entry_of_the_log() {
+    for seed in seeds::fixed(1) {
+        let (first, second) = (run(seed).unwrap(), run(seed).unwrap());
+        let entries = |state: &Value| state["log"].as_array().unwrap().clone();
+        for (first, second) in entries(&first).iter().zip(entries(&second)) {
+            assert_eq!(*first, second, "seed {seed}");
+        }
+        assert!(first == second, "seed {seed}");
+    }
+}
+
+#[test]
+fn other_seeds_give_other_leaders() {
+    let successor = |seed| {
+        let cluster = Cluster::simulated(3, 0, 0, seed).unwrap();
+        let agency = cluster.agency().unwrap();
+        let first = cluster.find(&agency.leader().unwrap().id).unwrap().name;
+        cluster.kill(&first).unwrap();
+        (first, cluster.find(&agency.leader().unwrap().id).unwrap().name)
+    };
+
+    // all ordered pairs of three agents
+    assert_eq!((0..40).map(successor).collect::<BTreeSet<_>>().len(), 6);
+}

@@ -1,0 +1,276 @@
+//! Clients that run in the simulation, and record what they are told.
+
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use agencysh::client::{
+    AsyncAgencyClient, AsyncTransport, ClientOptions, Outcome as WriteOutcome, Transaction,
+};
+use agencysh::cluster::{Cluster, Role};
+use agencysh::emulator::environment::Simulation;
+use agencysh::http::{Endpoint, Request};
+use rand::RngExt;
+use rand::rngs::StdRng;
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+use super::invariants::LogObserver;
+use crate::faults::clients::{condition, request, result_of};
+use crate::faults::history::{Content, Event, History, Key, KeyKind, Operation, Outcome};
+use crate::faults::seeds;
+
+pub const DATABASE: &str = "d";
+
+#[derive(Clone, Copy)]
+pub struct Log {
+    pub id: u64,
+    pub wait_for_sync: bool,
+}
+
+pub const LOGS: [Log; 2] =
+    [Log { id: 1001, wait_for_sync: true }, Log { id: 1002, wait_for_sync: false }];
+
+/// Few keys, so that a stale read is likely to show.
+pub const KEYS: [Key; 2] =
+    [Key { kind: KeyKind::Counter, number: 0 }, Key { kind: KeyKind::Register, number: 0 }];
+
+/// Each write adds its client id to this list, which survives the compaction of the log.
+pub const APPLIED: &str = "/applied";
+
+/// Timeouts of the agency's writers: the short ones give up during an election, and try another agent next time.
+const WRITER_TIMEOUTS: [Duration; 3] =
+    [Duration::from_millis(150), Duration::from_millis(600), Duration::from_secs(8)];
+
+/// Timeout of other requests.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+
+pub fn log_path(part: &str, id: u64) -> String {
+    format!("/arango/{part}/ReplicatedLogs/{DATABASE}/{id}")
+}
+
+/// An entry whose commit a coordinator has confirmed.
+pub struct Acknowledged {
+    pub log: Log,
+    pub index: u64,
+    pub payload: Value,
+}
+
+#[derive(Default)]
+pub struct Workload {
+    pub history: History,
+    pub acknowledged: Mutex<Vec<Acknowledged>>,
+    pub observer: Mutex<LogObserver>,
+    is_stopping: AtomicBool,
+    running: AtomicUsize,
+}
+
+impl Workload {
+    /// Creates the logs and starts all clients.
+    pub fn start(cluster: &Cluster, seed: u64) -> Arc<Self> {
+        create_logs(cluster);
+
+        let (workload, simulation) =
+            (Arc::<Self>::default(), Simulation::of(cluster.deadline()).unwrap());
+        let agents = cluster.agent_urls().unwrap();
+        let connect = |timeout| {
+            let endpoints = agents.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
+            let options = ClientOptions {
+                endpoints,
+                timeout,
+                connect_timeout: timeout,
+                ..ClientOptions::default()
+            };
+            AsyncAgencyClient::new(options, simulation.transport()).unwrap()
+        };
+        let mut count = 0;
+        let mut client = || {
+            count += 1;
+            workload.running.fetch_add(1, Ordering::Relaxed);
+            Client {
+                workload: Arc::clone(&workload),
+                number: count,
+                random: seeds::rng(seed, count),
+            }
+        };
+
+        for timeout in WRITER_TIMEOUTS {
+            simulation.spawn(client().write_agency(connect(timeout)));
+        }
+        for agent in &agents {
+            simulation.spawn(client().read_agent(simulation.transport(), agent.clone()));
+        }
+        let coordinator = cluster.servers_with(Role::Coordinator).unwrap().remove(0).url;
+        for log in LOGS {
+            simulation.spawn(client().insert(simulation.transport(), coordinator.clone(), log));
+        }
+        simulation.spawn(observe(Arc::clone(&workload), connect(REQUEST_TIMEOUT)));
+        workload
+    }
+
+    /// Lets the clients complete their operations.
+    pub fn stop(&self, cluster: &Cluster) {
+        self.is_stopping.store(true, Ordering::Relaxed);
+        while self.running.load(Ordering::Relaxed) > 0 {
+            cluster.deadline().sleep(Duration::from_millis(100)).unwrap();
+        }
+    }
+}
+
+fn create_logs(cluster: &Cluster) {
+    let agency = cluster.agency().unwrap();
+    let database = json!({ "name": DATABASE, "id": "77", "replicationVersion": "2" });
+    agency.set(&format!("Plan/Databases/{DATABASE}"), database).unwrap();
+    agency.increment("Plan/Version", 1).unwrap();
+
+    let dbservers = cluster.servers_with(Role::DbServer).unwrap();
+    for (log, servers) in LOGS.iter().zip(dbservers.windows(3)) {
+        let participants: Value =
+            servers.iter().map(|server| (server.id.clone().unwrap(), json!({}))).collect();
+        let target = json!({
+            "id": log.id, "version": 1, "participants": participants,
+            "config": { "writeConcern": 2, "softWriteConcern": 2, "waitForSync": log.wait_for_sync },
+            "properties": { "implementation": { "type": "black-hole", "parameters": {} } },
+        });
+        agency.set(&log_path("Target", log.id), target).unwrap();
+    }
+    for log in LOGS {
+        let version = format!("{}/supervision/targetVersion", log_path("Current", log.id));
+        while agency.get(&version).unwrap() != Some(json!(1)) {
+            cluster.deadline().sleep(Duration::from_millis(50)).unwrap();
+        }
+    }
+}
+
+/// Follows the agency's log, without end.
+async fn observe(workload: Arc<Workload>, agency: AsyncAgencyClient) {
+    loop {
+        let next = workload.observer.lock().unwrap().next_index();
+        match agency.poll(next, Duration::from_secs(5)).await {
+            Ok(poll) => workload.observer.lock().unwrap().apply(poll),
+            Err(_) => sleep(Duration::from_millis(100)).await,
+        }
+    }
+}
+
+struct Client {
+    workload: Arc<Workload>,
+    number: u64,
+    random: StdRng,
+}
+
+impl Drop for Client {
+    fn drop(&mut self) {
+        self.workload.running.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+impl Client {
+    /// Pauses; returns whether to go on.
+    async fn pause(&mut self) -> bool {
+        sleep(Duration::from_millis(self.random.random_range(0..300))).await;
+        !self.workload.is_stopping.load(Ordering::Relaxed)
+    }
+
+    async fn write_agency(mut self, agency: AsyncAgencyClient) {
+        let (mut unique, mut known) = (self.number * 1_000_000, Content::Missing);
+        while self.pause().await {
+            unique += 1;
+            let (key, operation) = match self.random.random_range(0..4) {
+                0 => (KEYS[1], Operation::Set(unique)),
+                1 => (KEYS[1], Operation::Swap { old: known.clone(), new: unique }),
+                _ => (KEYS[0], Operation::Increment),
+            };
+            let mut transaction = Transaction::single(&key.path(), request(&operation));
+            if let Operation::Swap { old, .. } = &operation {
+                transaction = transaction.when(&key.path(), condition(old));
+            }
+            let id = Some(format!("client-{unique}"));
+            transaction.client_id.clone_from(&id);
+            transaction.operations[APPLIED] = json!({ "op": "push", "new": id });
+
+            let begin = self.workload.history.now();
+            let (outcome, index) =
+                match agency.write(&[transaction]).await.map(|result| result.outcome(0)) {
+                    Ok(WriteOutcome::Applied { index }) => (Outcome::Applied(None), Some(index)),
+                    Ok(_) => (Outcome::PreconditionFailed, None),
+                    Err(error) => (result_of(&error).outcome, None),
+                };
+            if key == KEYS[1] && index.is_some() {
+                known = Content::Number(unique);
+            }
+
+            let (client, end) = (self.number, self.workload.history.now());
+            self.workload.history.add(Event {
+                client,
+                key,
+                operation,
+                outcome,
+                id,
+                index,
+                begin,
+                end,
+            });
+        }
+    }
+
+    /// Asks one agent, also after it has lost its leadership, which a client would soon leave.
+    async fn read_agent(mut self, network: Arc<dyn AsyncTransport>, agent: String) {
+        while self.pause().await {
+            let read =
+                Request::new("POST", format!("{agent}/_api/agency/read")).body(r#"[["/faults"]]"#);
+            let begin = self.workload.history.now();
+            let response = network.send(read.timeout(REQUEST_TIMEOUT)).await;
+
+            if let Some(trees) = body_of(response, 200) {
+                record_read(&self.workload.history, self.number, &trees[0], begin);
+            }
+        }
+    }
+
+    async fn insert(mut self, network: Arc<dyn AsyncTransport>, coordinator: String, log: Log) {
+        let mut count = 0;
+        while self.pause().await {
+            count += 1;
+            let payload = json!({ "number": count });
+            let insert = Request::new(
+                "POST",
+                format!("{coordinator}/_db/{DATABASE}/_api/log/{}/insert", log.id),
+            );
+            let response =
+                network.send(insert.body(payload.to_string()).timeout(REQUEST_TIMEOUT)).await;
+
+            if let Some(body) = body_of(response, 201) {
+                let index = body["result"]["index"].as_u64().unwrap();
+                self.workload.acknowledged.lock().unwrap().push(Acknowledged {
+                    log,
+                    index,
+                    payload,
+                });
+            }
+        }
+    }
+}
+
+fn body_of<E>(response: Result<agencysh::http::Response, E>, status: u16) -> Option<Value> {
+    let response = response.ok().filter(|response| response.status == status)?;
+    Some(serde_json::from_slice(&response.body).unwrap())
+}
+
+/// Records a read of all keys that began at the logical time `begin`, and has returned `tree` now.
+pub fn record_read(history: &History, client: u64, tree: &Value, begin: u64) {
+    let end = history.now();
+    for key in KEYS {
+        let outcome = Outcome::Applied(Some(key.content_in(tree)));
+        history.add(Event {
+            client,
+            key,
+            operation: Operation::Read,
+            outcome,
+            id: None,
+            index: None,
+            begin,
+            end,
+        });
+    }
+}
