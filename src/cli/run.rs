@@ -9,6 +9,7 @@ use super::{
     CommandResult, ExitCode, GlobalOptions, OutputFormat, full_command, interrupt, options, output,
 };
 use crate::cluster::Cluster;
+use crate::cluster::{BackendKind, LaunchOptions};
 use crate::host::testing::{ClusterRequirements, LaunchOverrides, is_ported_suite};
 use crate::host::{
     Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from,
@@ -54,17 +55,31 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
     let project = Project::of(file, &builder)?;
     let builder = project.modules.apply(builder);
 
-    // agents alone are of no use to code for arangosh: it gets the cluster that `test` would start
-    if options.connection.selected_target()?.is_some()
-        || !(is_javascript(file) || is_ported_suite(file))
-    {
-        return Ok(builder);
+    let is_suite = is_ported_suite(file);
+    match options.connection.selected_target()? {
+        Some(target) if is_suite => return Ok(builder.target(with_empty_agency(target))),
+        None if is_suite || is_javascript(file) => {}
+        _ => return Ok(builder),
     }
+
+    // agents alone are of no use to code for arangosh: it gets the cluster that `test` would start
     let requirements = ClusterRequirements::by_default(project.cluster, true);
     let target = LaunchOverrides::default().target(&requirements, &builder.restrictions(), None);
     Ok(builder.target(
         target.map_err(|error| format!("[cluster] of agencysh.toml: {}", error.message()))?,
     ))
+}
+
+/// Leaves an agency without DB-servers and coordinators empty, as suites for arangosh expect.
+fn with_empty_agency(target: Target) -> Target {
+    let options = match target {
+        Target::Embedded { agents, dbservers: 0, coordinators: 0 } => {
+            LaunchOptions::new(BackendKind::Embedded, agents, 0, 0)
+        }
+        Target::Launched(options) if options.dbservers + options.coordinators == 0 => *options,
+        other => return other,
+    };
+    Target::Launched(Box::new(LaunchOptions { empty_agency: true, ..options }))
 }
 
 /// Returns the Rhai of a script file. Places without translation get only a note, as the run may never reach them.

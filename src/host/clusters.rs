@@ -92,6 +92,7 @@ pub(super) fn restrict_launch(
         agents: _,
         dbservers: _,
         coordinators: _,
+        empty_agency: _,
         supervision: _,
         supervision_grace_period: _,
         supervision_ok_threshold: _,

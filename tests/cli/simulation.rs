@@ -263,3 +263,22 @@ fn the_command_names_the_tests_that_failed_before() {
     let expected = ["--no-dump", "a_test.rhai", "--seed", "3", "--filter=test_b"];
     assert_eq!(command_to_repeat(&result)[2..], expected);
 }
+
+#[test]
+fn a_suite_for_arangosh_gets_agents_alone_with_an_empty_agency() {
+    let folder = Folder::new();
+    let suite = r#"const jsunity = require("jsunity");
+        jsunity.run(function suite() {
+            return { testEmpty: () => assertEqual(instanceManager.agencyMgr.call("read", [["/arango"]]), [{}]) };
+        });
+        return jsunity.done();"#;
+    folder.file("empty.js", suite);
+
+    for backend in ["--simulated=1", "--embedded=1"] {
+        let result = agencysh_in(&folder, &["run", backend, "empty.js"]);
+        assert!(result.stdout.contains("PASSED testEmpty"), "{result:?}");
+    }
+    folder.file("agencysh.toml", "[cluster]\nagents = 1\n");
+    let result = test(&folder, &["--no-dump", "empty.js"]);
+    assert_eq!(result.code, Some(0), "{result:?}");
+}

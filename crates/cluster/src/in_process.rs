@@ -40,8 +40,6 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// Settings of servers inside this process that [`LaunchOptions`] do not have, mostly for tests of the emulator.
 #[derive(Clone, derive_more::Debug)]
 pub struct EmulatorSettings {
-    /// Whether the agency begins with the tree of a new cluster, rather than empty.
-    pub has_initial_tree: bool,
     /// Heartbeat interval of DB-servers and coordinators.
     pub heartbeat: Duration,
     /// Their delays and timeouts.
@@ -57,7 +55,6 @@ pub struct EmulatorSettings {
 impl Default for EmulatorSettings {
     fn default() -> Self {
         Self {
-            has_initial_tree: true,
             heartbeat: Duration::from_secs(1),
             timing: MemberTiming::default(),
             configure_agent: Arc::new(|_| {}),
@@ -342,8 +339,8 @@ impl InProcess {
             running.start(vec![agent], deadline)?;
         }
 
-        let (agents, EmulatorSettings { has_initial_tree, heartbeat, .. }) =
-            (running.agents(), self.settings.clone());
+        let (agents, heartbeat) = (running.agents(), self.settings.heartbeat);
+        let has_initial_tree = !self.options.empty_agency;
         let initialize = async move {
             let mut tree = agencysh_emulator::initial_tree();
             tree["Sync"]["HeartbeatIntervalMs"] =

@@ -51,6 +51,8 @@ pub struct LaunchOptions {
     pub arangod: Option<PathBuf>,
     /// Program `agencysh` that runs the emulator, if this process is another program.
     pub program: Option<PathBuf>,
+    /// True if the agency begins without the tree of a new cluster, as a real one does until a member registers.
+    pub empty_agency: bool,
     /// True if the agents supervise the cluster.
     pub supervision: bool,
     /// Seconds without a heartbeat after which a server counts as failed.
@@ -100,6 +102,7 @@ impl Default for LaunchOptions {
             seed: None,
             arangod: None,
             program: None,
+            empty_agency: false,
             supervision: true,
             supervision_grace_period: None,
             supervision_ok_threshold: None,
@@ -303,7 +306,7 @@ impl LaunchOptions {
         let has_no_members = self.dbservers + self.coordinators == 0;
         let has_data = has_files(&root.join("agent1").join("data"));
         let initial = || Map::from_iter([("arango".to_owned(), initial_tree())]);
-        let contents = (has_no_members && !has_data).then(initial);
+        let contents = (has_no_members && !has_data && !self.empty_agency).then(initial);
         Ok(ClusterOptions {
             launch: self.clone(),
             program,

@@ -27,7 +27,14 @@ impl ClusterRequirements {
                 .map(|(role, count)| ((*role).to_owned(), (*count).into()))
                 .collect()
         };
-        Self { options: configured.or_else(|| is_ported.then(for_arangosh)).unwrap_or_default() }
+        let options = configured.or_else(|| is_ported.then(for_arangosh)).unwrap_or_default();
+        let mut requirements = Self { options };
+
+        // as ArangoDB's own framework starts it
+        if is_ported && requirements.dbservers() + requirements.coordinators() == 0 {
+            requirements.options.entry("empty_agency").or_insert(true.into());
+        }
+        requirements
     }
 
     /// Converts the result of `fn cluster()`.

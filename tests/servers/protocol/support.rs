@@ -165,12 +165,8 @@ pub trait Configure: Fn(&mut AgentConfig) + Send + Sync + 'static {}
 
 impl<F: Fn(&mut AgentConfig) + Send + Sync + 'static> Configure for F {}
 
-fn without_tree(configure: impl Configure) -> EmulatorSettings {
-    EmulatorSettings {
-        has_initial_tree: false,
-        configure_agent: Arc::new(configure),
-        ..EmulatorSettings::default()
-    }
+fn settings(configure: impl Configure) -> EmulatorSettings {
+    EmulatorSettings { configure_agent: Arc::new(configure), ..EmulatorSettings::default() }
 }
 
 impl Agency {
@@ -181,7 +177,8 @@ impl Agency {
 
     /// As [`Self::simulated`], with a changed configuration.
     pub fn simulated_with(agents: usize, configure: impl Configure) -> Self {
-        let cluster = simulated::launch(simulated::options(agents, 0, 0), without_tree(configure));
+        let options = LaunchOptions { empty_agency: true, ..simulated::options(agents, 0, 0) };
+        let cluster = simulated::launch(options, settings(configure));
         Self { cluster, secure: BTreeSet::new() }
     }
 
@@ -237,13 +234,16 @@ impl Agency {
     pub fn try_start(agents: usize, configure: impl Configure) -> Result<Self, ClusterError> {
         let secure = Arc::new(Mutex::new(BTreeSet::new()));
         let found = Arc::clone(&secure);
-        let settings = without_tree(move |config| {
+        let settings = settings(move |config| {
             configure(config);
             found.lock().unwrap().extend(config.certificate.is_some().then(|| config.id.clone()));
         });
 
         let cluster = Cluster::launch_with(
-            LaunchOptions::new(BackendKind::Embedded, agents, 0, 0),
+            LaunchOptions {
+                empty_agency: true,
+                ..LaunchOptions::new(BackendKind::Embedded, agents, 0, 0)
+            },
             settings,
         )?;
         let secure = secure.lock().unwrap().clone();

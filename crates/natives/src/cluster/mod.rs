@@ -29,6 +29,7 @@ const LAUNCH_OPTIONS: &[&str] = &[
     "backend",
     "arangod",
     "program",
+    "empty_agency",
     "supervision",
     "supervision_grace_period",
     "supervision_ok_threshold",
@@ -64,6 +65,7 @@ pub mod natives {
     /// `arangod`, a program to start in place of the emulator, such as a real arangod; `program`, the agencysh binary that starts the
     /// emulator when this program is not one (default: `AGENCYSH_PROGRAM`); `supervision` (true), `supervision_grace_period` (10),
     /// `supervision_ok_threshold` (5, or half of the grace period if that is less), `supervision_frequency` (1), all in seconds;
+    /// `empty_agency` (false), for an agency without the tree of a new cluster;
     /// `wait_for_sync` (false); `arguments`, additional command-line options by role, such as `#{ agent: ["--log.level", "agency=trace"]
     /// }`; `jwt_secret_file`; `tls` (false); `root`, the directory for all files (a temporary one by default, with `name` in its name,
     /// which is removed unless a server crashed or `cleanup` is false); `ports`, such as `[20000, 20100]` (any); `memory`, bytes for all
