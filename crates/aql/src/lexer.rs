@@ -1,0 +1,245 @@
+//! Splits a query into tokens. It knows those of all AQL, so that the parser can name what it does not support.
+
+use std::fmt;
+
+use agencysh_agency::Value;
+
+use crate::error::{QueryError, Result};
+
+const MAX_TOKENS: usize = 4_000_000;
+
+/// Reserved words. Others, such as `COUNT` and `OPTIONS`, are names that have a meaning in some places.
+#[rustfmt::skip]
+const KEYWORDS: &[&str] = &[
+    "AGGREGATE", "ALL", "ALL_SHORTEST_PATHS", "AND", "ANY", "ASC", "COLLECT", "DESC", "DISTINCT", "FALSE", "FILTER",
+    "FOR", "GRAPH", "IN", "INBOUND", "INSERT", "INTO", "K_PATHS", "K_SHORTEST_PATHS", "LET", "LIKE", "LIMIT", "NONE",
+    "NOT", "NULL", "OR", "OUTBOUND", "REMOVE", "REPLACE", "RETURN", "SHORTEST_PATH", "SORT", "TRUE", "UPDATE", "UPSERT",
+    "WINDOW", "WITH",
+];
+
+/// A symbol precedes those that it begins with.
+const SYMBOLS: &[&str] = &[
+    "...", "..", "::", "==", "!=", "<=", ">=", "&&", "||", "=~", "!~", ".", ",", ":", "?", "=",
+    "!", "<", ">", "+", "-", "*", "/", "%", "(", ")", "[", "]", "{", "}",
+];
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Token {
+    /// A keyword in upper case, or a symbol.
+    Reserved(&'static str),
+    Name(String),
+    Number(Value),
+    String(String),
+    /// `@name`; has the key in `bindVars`.
+    Parameter(String),
+    /// `@@name`; has the key in `bindVars`, which begins with `@`.
+    CollectionParameter(String),
+    End,
+}
+
+impl fmt::Display for Token {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Reserved(text) => write!(formatter, "'{text}'"),
+            Self::Name(name) => write!(formatter, "name '{name}'"),
+            Self::Number(_) => formatter.write_str("number"),
+            Self::String(_) => formatter.write_str("string"),
+            Self::Parameter(key) | Self::CollectionParameter(key) => {
+                write!(formatter, "bind parameter '@{key}'")
+            }
+            Self::End => formatter.write_str("end of query"),
+        }
+    }
+}
+
+/// The tokens with their byte offsets, without [`Token::End`].
+pub(crate) fn tokenize(query: &str) -> Result<Vec<(Token, usize)>> {
+    let mut lexer = Lexer { query, rest: query, token_offset: 0 };
+    let mut tokens = Vec::new();
+    while let Some(token) = lexer.next_token()? {
+        if tokens.len() == MAX_TOKENS {
+            let limit = format!("the query has more than {MAX_TOKENS} tokens");
+            return Err(QueryError::ResourceLimit(limit));
+        }
+        tokens.push((token, lexer.token_offset));
+    }
+    Ok(tokens)
+}
+
+struct Lexer<'a> {
+    query: &'a str,
+    rest: &'a str,
+    /// Where the current token or comment begins.
+    token_offset: usize,
+}
+
+impl<'a> Lexer<'a> {
+    fn next_token(&mut self) -> Result<Option<Token>> {
+        self.skip_whitespace_and_comments()?;
+        let Some(first) = self.rest.chars().next() else { return Ok(None) };
+
+        let token = match first {
+            '"' | '\'' => Token::String(self.quoted(first)?),
+            '`' | '´' => Token::Name(self.quoted(first)?),
+            '@' => self.parameter()?,
+            '0'..='9' => self.number()?,
+            '.' if self.is_at_fraction() => self.number()?,
+            'a'..='z' | 'A'..='Z' | '_' | '$' => self.word(),
+            _ => match SYMBOLS.iter().find(|symbol| self.accept(symbol)) {
+                Some(symbol) => Token::Reserved(symbol),
+                None => return Err(self.error(format!("unexpected character {first:?}"))),
+            },
+        };
+        Ok(Some(token))
+    }
+
+    fn skip_whitespace_and_comments(&mut self) -> Result<()> {
+        loop {
+            self.take_while(|character| character.is_ascii_whitespace());
+            self.token_offset = self.offset();
+
+            if self.accept("//") {
+                self.take_while(|character| character != '\n');
+            } else if self.accept("/*") {
+                let comment = self.rest.split_once("*/");
+                (_, self.rest) = comment.ok_or_else(|| self.error("unterminated comment"))?;
+            } else {
+                return Ok(());
+            }
+        }
+    }
+
+    fn word(&mut self) -> Token {
+        self.accept("$");
+        self.take_while(is_name_character);
+
+        let word = self.token_text();
+        match KEYWORDS.iter().find(|keyword| keyword.eq_ignore_ascii_case(word)) {
+            Some(keyword) => Token::Reserved(keyword),
+            None => Token::Name(word.to_owned()),
+        }
+    }
+
+    fn parameter(&mut self) -> Result<Token> {
+        self.accept("@");
+        let is_collection = self.accept("@");
+        if self.take_while(is_name_character).is_empty() {
+            return Err(self.error("bind parameter without a name"));
+        }
+
+        let key = self.token_text()[1..].to_owned();
+        Ok(if is_collection { Token::CollectionParameter(key) } else { Token::Parameter(key) })
+    }
+
+    fn number(&mut self) -> Result<Token> {
+        for (prefix, radix) in [("0x", 16), ("0X", 16), ("0b", 2), ("0B", 2)] {
+            if self.accept(prefix) {
+                let number = u32::from_str_radix(self.take_while(is_name_character), radix);
+                let number = number.map_err(|_| self.error("invalid number"))?;
+                return Ok(Token::Number(Value::Int(number.into())));
+            }
+        }
+
+        let is_digit = |character: char| character.is_ascii_digit();
+        let whole = self.take_while(is_digit);
+        if whole.len() > 1 && whole.starts_with('0') {
+            return Err(self.error("number with a leading zero"));
+        }
+        if self.is_at_fraction() {
+            self.accept(".");
+            self.take_while(is_digit);
+        }
+        if ["e+", "e-", "e", "E+", "E-", "E"].iter().any(|exponent| self.accept(exponent)) {
+            self.take_while(is_digit);
+        }
+
+        let text = self.token_text();
+        match (text.parse::<u64>(), text.parse::<f64>()) {
+            (Ok(integer), _) => Ok(Token::Number(integer.into())),
+            (_, Ok(double)) if double.is_finite() => Ok(Token::Number(Value::Double(double))),
+            _ => Err(self.error("invalid number")),
+        }
+    }
+
+    /// A dot without a digit after it is an operator, as in `1..5`.
+    fn is_at_fraction(&self) -> bool {
+        matches!(self.rest.as_bytes(), [b'.', b'0'..=b'9', ..])
+    }
+
+    fn quoted(&mut self, quote: char) -> Result<String> {
+        self.quoted_character()?;
+        let mut text = String::new();
+        loop {
+            match self.quoted_character()? {
+                '\\' => text.push(self.escape()?),
+                character if character == quote => return Ok(text),
+                character => text.push(character),
+            }
+        }
+    }
+
+    fn quoted_character(&mut self) -> Result<char> {
+        let mut characters = self.rest.chars();
+        let character = characters.next().ok_or_else(|| self.error("missing closing quote"))?;
+        self.rest = characters.as_str();
+        Ok(character)
+    }
+
+    /// The character that the text after a backslash stands for.
+    fn escape(&mut self) -> Result<char> {
+        Ok(match self.quoted_character()? {
+            'b' => '\u{8}',
+            'f' => '\u{c}',
+            'n' => '\n',
+            'r' => '\r',
+            't' => '\t',
+            'u' => self.unicode_escape().ok_or_else(|| self.error("invalid Unicode escape"))?,
+            other => other,
+        })
+    }
+
+    fn unicode_escape(&mut self) -> Option<char> {
+        let first = self.code_unit()?;
+        if let Some(character) = char::from_u32(first.into()) {
+            return Some(character);
+        }
+
+        let second = if self.accept("\\u") { self.code_unit()? } else { return None };
+        char::decode_utf16([first, second]).next()?.ok()
+    }
+
+    fn code_unit(&mut self) -> Option<u16> {
+        let (digits, rest) = self.rest.split_at_checked(4)?;
+        self.rest = rest;
+        u16::from_str_radix(digits, 16).ok().filter(|_| !digits.starts_with('+'))
+    }
+
+    fn accept(&mut self, prefix: &str) -> bool {
+        let Some(rest) = self.rest.strip_prefix(prefix) else { return false };
+        self.rest = rest;
+        true
+    }
+
+    fn take_while(&mut self, matches: impl Fn(char) -> bool) -> &'a str {
+        let length = self.rest.find(|character| !matches(character)).unwrap_or(self.rest.len());
+        let (taken, rest) = self.rest.split_at(length);
+        self.rest = rest;
+        taken
+    }
+
+    fn offset(&self) -> usize {
+        self.query.len() - self.rest.len()
+    }
+
+    fn token_text(&self) -> &'a str {
+        &self.query[self.token_offset..self.offset()]
+    }
+
+    fn error(&self, problem: impl Into<String>) -> QueryError {
+        QueryError::syntax(self.query, self.token_offset, problem)
+    }
+}
+
+fn is_name_character(character: char) -> bool {
+    character.is_ascii_alphanumeric() || character == '_'
+}

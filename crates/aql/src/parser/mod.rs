@@ -1,0 +1,154 @@
+//! A recursive descent parser, which also resolves variables and bind parameters.
+//!
+//! * `operations`: FOR, FILTER and the other operations that only read
+//! * `writes`: INSERT, UPDATE, REPLACE, REMOVE and their options
+//! * `expressions`: operators, literals and calls
+//! * `scope`: the variables that are bound
+
+mod expressions;
+mod operations;
+mod scope;
+mod writes;
+
+use std::collections::BTreeSet;
+
+use agencysh_agency::{Object, Value};
+
+use crate::ast::Query;
+use crate::error::{QueryError, Result};
+use crate::lexer::{Token, tokenize};
+use scope::Scope;
+
+impl Query {
+    /// Parses a query; `parameters` is `bindVars` of the HTTP API.
+    ///
+    /// # Errors
+    /// The text is not AQL or outside the subset, or the parameters are not those that it uses.
+    pub fn parse(text: &str, parameters: &Object) -> Result<Self> {
+        let tokens = tokenize(text)?;
+        if tokens.is_empty() {
+            return Err(QueryError::Empty);
+        }
+
+        let mut parser = Parser {
+            text,
+            tokens: &tokens,
+            parameters,
+            used_parameters: BTreeSet::new(),
+            scope: Scope::default(),
+            depth: 0,
+            query: Self::default(),
+        };
+        parser.operations()?;
+
+        match parameters.keys().find(|&key| !parser.used_parameters.contains(&**key)) {
+            Some(key) => Err(QueryError::ParameterUnused(key.to_string())),
+            None => Ok(parser.query),
+        }
+    }
+}
+
+struct Parser<'a> {
+    text: &'a str,
+    /// The remaining tokens with their offsets in the text.
+    tokens: &'a [(Token, usize)],
+    parameters: &'a Object,
+    used_parameters: BTreeSet<&'a str>,
+    scope: Scope<'a>,
+    /// Number of expressions around the current token.
+    depth: usize,
+    query: Query,
+}
+
+impl<'a> Parser<'a> {
+    /// The token that comes after `skipped` others.
+    fn peek(&self, skipped: usize) -> &'a Token {
+        self.tokens.get(skipped).map_or(&Token::End, |(token, _)| token)
+    }
+
+    /// As [`Self::peek`], if it is a keyword or symbol; otherwise empty.
+    fn peek_reserved(&self, skipped: usize) -> &'static str {
+        match self.peek(skipped) {
+            Token::Reserved(text) => text,
+            _ => "",
+        }
+    }
+
+    /// Returns whether that token is a word which has a meaning without being reserved.
+    fn is_word(&self, skipped: usize, word: &str) -> bool {
+        matches!(self.peek(skipped), Token::Name(name) if name.eq_ignore_ascii_case(word))
+    }
+
+    fn advance(&mut self) {
+        self.tokens = self.tokens.get(1..).unwrap_or_default();
+    }
+
+    /// Skips the next token if it is this keyword or symbol.
+    fn accept(&mut self, reserved: &str) -> bool {
+        let is_next = self.peek_reserved(0) == reserved;
+        if is_next {
+            self.advance();
+        }
+        is_next
+    }
+
+    fn expect(&mut self, reserved: &str) -> Result<()> {
+        if self.accept(reserved) { Ok(()) } else { Err(self.unexpected(&format!("'{reserved}'"))) }
+    }
+
+    fn name(&mut self, expected: &str) -> Result<&'a str> {
+        let Token::Name(name) = self.peek(0) else { return Err(self.unexpected(expected)) };
+        self.advance();
+        Ok(name)
+    }
+
+    /// A syntax error at the next token.
+    fn unexpected(&self, expected: &str) -> QueryError {
+        let offset = self.tokens.first().map_or(self.text.len(), |(_, offset)| *offset);
+        let problem = format!("unexpected {}, expecting {expected}", self.peek(0));
+        QueryError::syntax(self.text, offset, problem)
+    }
+
+    /// Skips the next token, which is the bind parameter `key`, and returns its value.
+    fn parameter(&mut self, key: &'a str) -> Result<&'a Value> {
+        self.advance();
+        self.used_parameters.insert(key);
+        self.parameters.get(key).ok_or_else(|| QueryError::ParameterMissing(key.to_owned()))
+    }
+
+    /// As [`Self::parameter`], for the name of a collection or attribute.
+    fn name_parameter(&mut self, key: &'a str) -> Result<&'a str> {
+        let name = self.parameter(key)?.as_str().filter(|name| !name.is_empty());
+        name.ok_or_else(|| QueryError::ParameterType(key.to_owned()))
+    }
+
+    /// Returns whether the next token names a collection: a name does unless it is a variable or a function.
+    fn is_at_collection(&self) -> bool {
+        match self.peek(0) {
+            Token::CollectionParameter(_) => true,
+            Token::Name(name) => {
+                !self.scope.is_variable(name) && !matches!(self.peek_reserved(1), "(" | "::")
+            }
+            _ => false,
+        }
+    }
+
+    fn collection(&mut self) -> Result<String> {
+        let name = match self.peek(0) {
+            Token::CollectionParameter(key) => self.name_parameter(key)?,
+            _ => self.name("a collection")?,
+        };
+
+        if self.query.written_collections.contains(name) {
+            return Err(QueryError::AccessAfterWrite(name.to_owned()));
+        }
+        Ok(name.to_owned())
+    }
+
+    /// As [`Self::collection`], and notes that the query reads it.
+    fn read_collection(&mut self) -> Result<String> {
+        let name = self.collection()?;
+        self.query.read_collections.insert(name.clone());
+        Ok(name)
+    }
+}

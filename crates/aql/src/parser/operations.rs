@@ -1,0 +1,178 @@
+//! The sequence of operations, and those that only read.
+
+use agencysh_agency::Value;
+
+use super::Parser;
+use crate::ast::{Expression, Operation, Projection, SortKey, WriteKind};
+use crate::error::{QueryError, Result, unsupported};
+use crate::lexer::Token;
+use crate::values::as_double;
+
+const GRAPH_SEARCH: &str = "graph traversals and path searches";
+
+impl<'a> Parser<'a> {
+    /// Parses the whole query.
+    pub(super) fn operations(&mut self) -> Result<()> {
+        if self.accept("WITH") {
+            return unsupported("WITH before a query");
+        }
+
+        while !self.accept("RETURN") {
+            let is_after_write = matches!(self.query.operations.last(), Some(Operation::Write(_)));
+            if is_after_write && self.tokens.is_empty() {
+                return Ok(());
+            }
+            self.operation()?;
+        }
+
+        let is_distinct = self.accept("DISTINCT");
+        self.query.projection = Some(Projection { value: self.expression()?, is_distinct });
+        if self.tokens.is_empty() { Ok(()) } else { Err(self.unexpected("the end of the query")) }
+    }
+
+    /// Returns whether the next token begins a query.
+    pub(super) fn is_at_operation(&self) -> bool {
+        let keyword = self.peek_reserved(0);
+        matches!(keyword, "FOR" | "FILTER" | "LET" | "SORT" | "LIMIT" | "COLLECT" | "WINDOW")
+            || matches!(keyword, "INSERT" | "UPDATE" | "REPLACE" | "REMOVE" | "UPSERT")
+            || matches!(keyword, "RETURN" | "WITH")
+    }
+
+    fn operation(&mut self) -> Result<()> {
+        let parse: fn(&mut Self) -> Result<Operation> = match self.peek_reserved(0) {
+            "FOR" => Self::for_loop,
+            "FILTER" => |parser| parser.expression().map(Operation::Filter),
+            "LET" => Self::assignment,
+            "SORT" => Self::sort,
+            "LIMIT" => Self::limit,
+            "COLLECT" => Self::collect,
+            "INSERT" => |parser| parser.write(WriteKind::Insert),
+            "UPDATE" => |parser| parser.write(WriteKind::Update),
+            "REPLACE" => |parser| parser.write(WriteKind::Replace),
+            "REMOVE" => |parser| parser.write(WriteKind::Remove),
+            keyword @ ("UPSERT" | "WINDOW") => return unsupported(keyword),
+            _ => return Err(self.unexpected("RETURN or another operation")),
+        };
+
+        // One LET may have several assignments.
+        loop {
+            self.advance();
+            let operation = parse(self)?;
+            let has_more = matches!(operation, Operation::Let(_)) && self.peek_reserved(0) == ",";
+            self.query.operations.push(operation);
+            if !has_more {
+                return Ok(());
+            }
+        }
+    }
+
+    fn for_loop(&mut self) -> Result<Operation> {
+        let variable = self.variable_name()?;
+        if self.accept(",") {
+            return unsupported(GRAPH_SEARCH);
+        }
+        self.expect("IN")?;
+
+        self.reject_direction()?;
+        let operation = if self.is_at_collection() && !self.has_operator_after_next() {
+            Operation::ForCollection(self.read_collection()?)
+        } else {
+            Operation::ForArray(self.expression()?)
+        };
+
+        // What looked like a range may have been the depth of a traversal.
+        self.reject_direction()?;
+        if let Some(word) = ["SEARCH", "OPTIONS"].iter().find(|word| self.is_word(0, word)) {
+            return unsupported(format!("FOR with {word}"));
+        }
+
+        self.scope.enter_loop();
+        self.scope.declare(variable)?;
+        Ok(operation)
+    }
+
+    /// Returns whether the next token is only the beginning of an expression.
+    fn has_operator_after_next(&self) -> bool {
+        matches!(self.peek_reserved(1), "." | "[" | "?") || self.binary_operator(1).is_some()
+    }
+
+    fn reject_direction(&self) -> Result<()> {
+        match self.peek_reserved(0) {
+            "OUTBOUND" | "INBOUND" | "ANY" => unsupported(GRAPH_SEARCH),
+            _ => Ok(()),
+        }
+    }
+
+    fn assignment(&mut self) -> Result<Operation> {
+        let variable = self.variable_name()?;
+        self.expect("=")?;
+        let value = self.expression()?;
+
+        self.scope.declare(variable)?;
+        Ok(Operation::Let(value))
+    }
+
+    fn variable_name(&mut self) -> Result<&'a str> {
+        match self.peek_reserved(0) {
+            "[" | "{" => unsupported("destructuring"),
+            _ => self.name("the name of a variable"),
+        }
+    }
+
+    fn sort(&mut self) -> Result<Operation> {
+        let mut keys = Vec::new();
+        loop {
+            let value = self.expression()?;
+            if matches!(self.peek(0), Token::Parameter(_) | Token::String(_)) {
+                return unsupported("a value as the direction of SORT");
+            }
+            let is_descending = !self.accept("ASC") && self.accept("DESC");
+            keys.push(SortKey { value, is_descending });
+
+            if !self.accept(",") {
+                return Ok(Operation::Sort(keys));
+            }
+        }
+    }
+
+    fn limit(&mut self) -> Result<Operation> {
+        let first = row_count(&self.expression()?)?;
+        if !self.accept(",") {
+            return Ok(Operation::Limit { offset: 0, count: first });
+        }
+
+        let count = match self.expression()? {
+            Expression::Constant(Value::Null) => usize::MAX,
+            count => row_count(&count)?,
+        };
+        Ok(Operation::Limit { offset: first, count })
+    }
+
+    fn collect(&mut self) -> Result<Operation> {
+        if matches!(self.peek(0), Token::Name(_)) || self.accept("AGGREGATE") {
+            return unsupported("forms of COLLECT other than COLLECT WITH COUNT INTO");
+        }
+        self.expect("WITH")?;
+        if !self.is_word(0, "COUNT") {
+            return Err(self.unexpected("'COUNT'"));
+        }
+        self.advance();
+        self.expect("INTO")?;
+
+        let variable = self.name("the name of a variable")?;
+        if self.is_word(0, "OPTIONS") {
+            return unsupported("COLLECT with OPTIONS");
+        }
+
+        self.scope.discard_all();
+        self.scope.declare(variable)?;
+        Ok(Operation::Count)
+    }
+}
+
+/// The offset or count of a LIMIT.
+fn row_count(expression: &Expression) -> Result<usize> {
+    let Some(value) = expression.as_constant() else { return unsupported("expressions in LIMIT") };
+    let number = as_double(value).filter(|&number| number >= 0.0);
+    number.map(|number| number as usize).ok_or(QueryError::InvalidLimit)
+}

@@ -1,0 +1,70 @@
+//! Operations that write, and their options.
+
+use agencysh_agency::{Object, Value};
+
+use super::Parser;
+use crate::ast::{Expression, Operation, OverwriteMode, Write, WriteKind, WriteOptions};
+use crate::error::{QueryError, Result, unsupported};
+use crate::values::is_true;
+
+impl Parser<'_> {
+    /// Parses what follows the keyword of a write.
+    pub(super) fn write(&mut self, kind: WriteKind) -> Result<Operation> {
+        let subject = self.expression_before_in()?;
+        let has_content =
+            matches!(kind, WriteKind::Update | WriteKind::Replace) && self.accept("WITH");
+        let content = has_content.then(|| self.expression_before_in()).transpose()?;
+
+        if !self.accept("IN") {
+            self.expect("INTO")?;
+        }
+        let collection = self.collection()?;
+        let options = self.write_options()?;
+
+        let overwrites =
+            matches!(options.overwrite_mode, OverwriteMode::Replace | OverwriteMode::Update);
+        let has_old = kind != WriteKind::Insert || overwrites;
+        self.scope.declare_write_results(has_old, kind != WriteKind::Remove);
+        self.query.written_collections.insert(collection.clone());
+        Ok(Operation::Write(Write { kind, collection, subject, content, options }))
+    }
+
+    fn write_options(&mut self) -> Result<WriteOptions> {
+        if !self.is_word(0, "OPTIONS") {
+            return Ok(WriteOptions::default());
+        }
+        self.advance();
+
+        match self.expression()? {
+            Expression::Constant(Value::Object(options)) => read_options(&options),
+            Expression::Constant(_) => Err(QueryError::InvalidOption("OPTIONS".to_owned())),
+            _ => unsupported("expressions in OPTIONS"),
+        }
+    }
+}
+
+/// Options that are not read here only tune arangod.
+fn read_options(options: &Object) -> Result<WriteOptions> {
+    if options.get("versionAttribute").is_some() {
+        return unsupported("the option versionAttribute");
+    }
+
+    let flag = |name, default| options.get(name).map_or(default, is_true);
+    let defaults = WriteOptions::default();
+    let overwrite_mode = match options.get("overwriteMode").map(Value::as_str) {
+        None if flag("overwrite", false) => OverwriteMode::Replace,
+        None => OverwriteMode::Conflict,
+        Some(name) => name
+            .and_then(OverwriteMode::named)
+            .ok_or_else(|| QueryError::InvalidOption("overwriteMode".to_owned()))?,
+    };
+
+    Ok(WriteOptions {
+        ignore_errors: flag("ignoreErrors", defaults.ignore_errors),
+        overwrite_mode,
+        keep_null: flag("keepNull", defaults.keep_null),
+        merge_objects: flag("mergeObjects", defaults.merge_objects),
+        ignore_revisions: flag("ignoreRevs", defaults.ignore_revisions),
+        wait_for_sync: flag("waitForSync", defaults.wait_for_sync),
+    })
+}
