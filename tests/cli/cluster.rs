@@ -483,12 +483,14 @@ fn a_running_cluster_keeps_its_folder_and_its_topology_file() {
 }
 
 #[test]
-fn an_upgrade_exits() {
+fn an_upgrade_and_a_check_of_the_version_exit() {
     let agent = ["arangod", "--agency.activate", "--server.authentication", "false"];
-    let endpoint = ["--server.endpoint", "tcp://127.0.0.1:0", "--database.auto-upgrade", "true"];
-    let result = agencysh(&[&agent[..], &endpoint].concat());
-    assert_eq!(result.code, Some(0), "{}", result.stderr);
-    assert!(result.stderr.contains("the data is up to date"), "{}", result.stderr);
+    for option in ["--database.auto-upgrade", "--database.check-version"] {
+        let endpoint = ["--server.endpoint", "tcp://127.0.0.1:0", option, "true"];
+        let result = agencysh(&[&agent[..], &endpoint].concat());
+        assert_eq!(result.code, Some(0), "{}", result.stderr);
+        assert!(result.stderr.contains("the data is up to date"), "{}", result.stderr);
+    }
 }
 
 #[test]

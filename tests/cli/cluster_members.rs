@@ -580,3 +580,27 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     }
     wait_until("the second address", || endpoint() == *second);
 }
+
+#[test]
+fn ds43_documents_survive_the_kill_of_all_db_servers() {
+    let cluster =
+        RunningCluster::start(&["--agents", "1", "--dbservers", "2", "--coordinators", "1"]);
+    cluster.eval(
+        r#"arango::check(arango::post_raw("/_api/database", #{ name: "logs", options: #{ replicationVersion: "2" } }));
+        for api in ["/_db/_system/_api", "/_db/logs/_api"] {
+            arango::check(arango::post_raw(`${api}/collection`, #{ name: "c", replicationFactor: 2 }));
+            arango::check(arango::post_raw(`${api}/document/c`, [#{ _key: "kept", n: 1 }, #{ _key: "removed" }]));
+            arango::check(arango::delete_raw(`${api}/document/c/removed`));
+        }"#,
+    );
+
+    assert_eq!(cluster.control(&["kill", "dbserver1", "dbserver2"]).code, Some(0));
+    assert_eq!(cluster.control(&["restart", "dbserver1", "dbserver2"]).code, Some(0));
+    for database in ["_system", "logs"] {
+        let query = r#"#{ query: "FOR d IN c RETURN [d._key, d.n]" }"#;
+        let found = format!(
+            r#"json::stringify(arango::post("/_db/{database}/_api/cursor", {query}).result)"#
+        );
+        assert_eq!(cluster.eval(&found).trim(), r#"[["kept",1]]"#);
+    }
+}

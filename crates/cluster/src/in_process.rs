@@ -33,6 +33,7 @@ const READY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const GRACEFUL_EXIT: Exit = Exit { code: Some(0), signal: None };
 /// As that of a Rust program.
 const PANIC_EXIT: Exit = Exit { code: Some(101), signal: None };
+const SIGKILL_EXIT: Exit = Exit { code: None, signal: Some(9) };
 
 /// Time for the agents to release their data directories at the end.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -101,9 +102,19 @@ struct Slot {
 }
 
 impl Slot {
+    /// The exit status and the reason, if the server has ended although the cluster has not stopped or killed it.
+    fn crash(&self) -> Option<(Exit, String)> {
+        if let Some(message) = self.server.panic() {
+            return Some((PANIC_EXIT, format!("panicked: {message}")));
+        }
+        let is_killed = self.server.has_killed_itself();
+        is_killed.then(|| (SIGKILL_EXIT, "a client has requested the crash".to_owned()))
+    }
+
     fn status(&self, (role, number): (Role, usize)) -> Server {
+        let crash = self.crash().map(|(exit, _)| exit);
         let (state, exit) = match (self.server.has_ended(), self.signal) {
-            _ if self.server.panic().is_some() => (State::Crashed, Some(PANIC_EXIT)),
+            _ if crash.is_some() => (State::Crashed, crash),
             (true, Some(signal)) => {
                 (State::Stopped, Some(Exit { code: None, signal: Some(signal) }))
             }
@@ -233,23 +244,17 @@ impl InProcess {
         }
     }
 
-    /// Records the servers that have panicked, before a restart or the shutdown forgets them.
+    /// Records the servers that have crashed, before a restart or the shutdown forgets them.
     fn record_crashes(&self) {
         let Phase::Running(running) = &*lock(&self.phase) else { return };
         let mut crashes = lock(&self.crashes);
 
         for (key, slot) in lock(&running.slots).iter() {
-            if let Some(message) = slot.server.panic()
+            if let Some((exit, log)) = slot.crash()
                 && !crashes.iter().any(|crash| crash.pid == slot.pid)
             {
-                let (server, log) = (slot.status(*key).name, format!("panicked: {message}"));
-                crashes.push(Crash {
-                    server,
-                    pid: slot.pid,
-                    exit: PANIC_EXIT,
-                    log,
-                    files: Vec::new(),
-                });
+                let server = slot.status(*key).name;
+                crashes.push(Crash { server, pid: slot.pid, exit, log, files: Vec::new() });
             }
         }
     }

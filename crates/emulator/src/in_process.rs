@@ -153,7 +153,7 @@ impl InProcessServer {
         environment::spawn(async move {
             tokio::select! {
                 biased;
-                () = watched.node.ended() => {}
+                () = watched.node.ended() => drop(lock(&watched.handle).take()),
                 Some(mode) = requested => watched.shut_down(mode).await,
             }
         });
@@ -195,6 +195,11 @@ impl InProcessServer {
     /// The message of the panic that has ended the server.
     pub fn panic(&self) -> Option<String> {
         self.node.panic()
+    }
+
+    /// Returns whether the server has killed itself, as a client can request.
+    pub fn has_killed_itself(&self) -> bool {
+        self.node.has_killed_itself()
     }
 
     /// Returns whether the server is suspended.
@@ -257,6 +262,7 @@ impl InProcessServer {
         self.kill().await;
         if let Storage::Emulated(disk) = &self.storage {
             disk.logs.lose_unsynced();
+            disk.shards.lose_unsynced();
         }
     }
 

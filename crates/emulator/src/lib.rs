@@ -7,6 +7,7 @@ pub mod atomic_file;
 mod coordinator;
 mod dbserver;
 pub mod directory_lock;
+mod documents;
 pub mod environment;
 pub mod in_process;
 mod initial_tree;
@@ -22,7 +23,9 @@ pub use coordinator::{
     BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor,
 };
 pub use initial_tree::initial_tree;
-pub use member::{MemberConfig, MemberError, MemberRole, MemberTiming, UnknownMemberRole};
+pub use member::{
+    CreationPolicy, MemberConfig, MemberError, MemberRole, MemberTiming, UnknownMemberRole,
+};
 #[doc(hidden)]
 pub use supervision::InMemoryLogSupervision;
 

@@ -138,6 +138,9 @@ pub struct GroupTarget {
     pub collections: GroupMembers,
     /// Properties that its collections share.
     pub attributes: GroupAttributes,
+    /// Servers that get none of its logs when it is created.
+    #[serde(default, rename = "avoidServers", skip_serializing_if = "Vec::is_empty")]
+    pub avoid_servers: Vec<ServerId>,
 }
 
 /// The planned state: `Plan/CollectionGroups/<database>/<id>`.

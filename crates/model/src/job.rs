@@ -139,6 +139,10 @@ impl Job {
             Json::Object(job) => job,
             invalid => Map::from_iter([("entry".to_owned(), invalid)]),
         };
+        if state == JobState::Failed {
+            // the request has been carried out
+            job.shift_remove("abort");
+        }
         job.extend(added.as_object().cloned().unwrap_or_default());
         let path = paths::job(self.state, &self.id);
         let abort = format!("{path}/abort");

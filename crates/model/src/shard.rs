@@ -6,9 +6,6 @@
 
 use std::borrow::Cow;
 
-use agencysh_agency::Value;
-use serde_json::json;
-
 use crate::{Lock, Log, Node, Transaction, Tree, is_valid_key, paths};
 
 /// Strips the `_` that marks a leader that should resign, or has resigned.
@@ -351,6 +348,14 @@ impl<'a> ShardGroup<'a> {
         complete
     }
 
+    /// Returns whether Current has a server as in sync or as a failover candidate of any shard. Unless it is planned,
+    /// it may have deleted its copy, and must not be planned again: a new, empty copy would count as complete.
+    pub fn is_reported(&self, server: &str) -> bool {
+        self.shards.iter().any(|shard| {
+            shard.in_sync().contains(&server) || shard.failover_candidates().contains(&server)
+        })
+    }
+
     /// The followers that may become the leader without a loss of data.
     pub fn successors(&self) -> Vec<&'a str> {
         let (tree, leader) = (self.prototype().tree(), self.prototype().leader());
@@ -397,22 +402,17 @@ impl Transaction {
         changed.increment(paths::PLAN_VERSION)
     }
 
-    /// Requires that a server still holds every write of the shards of a group, if it does now.
-    pub fn when_complete(self, group: &ShardGroup<'_>, server: &str) -> Self {
-        group.visible_shards().fold(self, |transaction, shard| {
-            let lists = ["failoverCandidates", "servers"].map(|key| shard.current().at(key));
-            let list = lists.iter().find(|list| list.elements().contains(&Value::from(server)));
-            match list {
-                Some(list) => transaction.when(list.path(), json!({ "in": server })),
-                None => transaction,
-            }
-        })
+    /// Requires that Current still has the same in-sync servers and failover candidates for the shards of a group.
+    pub fn when_reported_as_now(self, group: &ShardGroup<'_>) -> Self {
+        let keys = ["servers", "failoverCandidates"];
+        let lists = group.shards().iter().flat_map(|shard| keys.map(|key| shard.current().at(key)));
+        lists.fold(self, |transaction, list| transaction.when_unchanged(list.path(), list.value()))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::Value as Json;
+    use serde_json::{Value as Json, json};
 
     use super::*;
 

@@ -26,7 +26,7 @@ use crate::emulator::agent::{
     SupervisionConfig,
 };
 use crate::emulator::process::{AgentProcess, MemberProcess, ServerProcessError};
-use crate::emulator::{ARANGODB_VERSION, MemberConfig, MemberRole};
+use crate::emulator::{ARANGODB_VERSION, CreationPolicy, MemberConfig, MemberRole};
 use crate::natives::with_causes;
 
 /// Time for an orderly shutdown after the parent process has ended.
@@ -169,11 +169,10 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     if !ignored.is_empty() {
         tracing::info!("the emulator ignores these options: {}", ignored.join(", "));
     }
-    if options.auto_upgrade {
+    if options.auto_upgrade || options.check_version {
         // the starter and the operator wait for this exit before they start the server again
-        tracing::info!(
-            "the data is up to date: restart the server without --database.auto-upgrade"
-        );
+        let option = if options.auto_upgrade { "auto-upgrade" } else { "check-version" };
+        tracing::info!("the data is up to date: restart the server without --database.{option}");
         return Ok(());
     }
     stop_with_parent();
@@ -348,7 +347,35 @@ fn check_member_options(options: &ArangodOptions) -> StartResult<()> {
             ));
         }
     }
+
+    let policy = creation_policy(options);
+    if !policy.permits_replication_factor(policy.default_replication_factor) {
+        return usage_error(
+            "--cluster.default-replication-factor must be between --cluster.min-replication-factor and --cluster.max-replication-factor",
+        );
+    }
+    if !matches!(options.failed_write_concern_status, 403 | 503) {
+        return usage_error("--cluster.failed-write-concern-status-code must be 403 or 503");
+    }
     Ok(())
+}
+
+fn creation_policy(options: &ArangodOptions) -> CreationPolicy {
+    let min_replication_factor = options.min_replication_factor;
+    CreationPolicy {
+        default_replication_factor: options
+            .default_replication_factor
+            .unwrap_or(min_replication_factor),
+        min_replication_factor,
+        max_replication_factor: options.max_replication_factor,
+        max_number_of_shards: options.max_number_of_shards,
+        write_concern: options.write_concern,
+        force_one_shard: options.force_one_shard,
+        wait_for_sync: options.database_wait_for_sync,
+        wait_for_sync_replication: options.create_waits_for_sync_replication,
+        default_to_replication2: options.default_replication_version == 2,
+        max_databases: options.max_databases.unwrap_or(u64::MAX),
+    }
 }
 
 /// The endpoint for clients outside the cluster; an empty value counts as unset.
@@ -365,12 +392,40 @@ fn member_process(options: &ArangodOptions, role: MemberRole, setup: ServerSetup
     config.certificate = setup.certificate;
     config.log = setup.log;
     config.system_replication_factor = options.cluster_system_replication_factor;
+    config.creation = creation_policy(options);
+    config.failed_write_concern_status = options.failed_write_concern_status;
     MemberProcess { listener: setup.listener, config }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn options_for_new_collections_are_read_and_checked() {
+        let policy = |more: &str| {
+            let line = format!("--cluster.agency-endpoint tcp://a:1 {more}");
+            let (options, ignored) =
+                options::parse(line.split_whitespace().map(OsString::from).collect())?;
+            assert_eq!(ignored, [""; 0]);
+            check_member_options(&options).map(|()| creation_policy(&options))
+        };
+
+        assert_eq!(policy("").unwrap(), CreationPolicy::default());
+        assert_eq!(
+            policy("--cluster.min-replication-factor 2").unwrap().default_replication_factor,
+            2
+        );
+        for invalid in [
+            "--cluster.min-replication-factor 11",
+            "--cluster.default-replication-factor 3 --cluster.max-replication-factor 2",
+            "--cluster.write-concern 0",
+            "--cluster.failed-write-concern-status-code 500",
+            "--database.default-replication-version 3",
+        ] {
+            assert!(policy(invalid).is_err(), "{invalid}");
+        }
+    }
 
     #[test]
     fn of_several_endpoints_one_with_a_port_is_used() {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::builder::BoolishValueParser;
 use clap::parser::ValueSource;
-use clap::{Arg, ArgAction, Args, Command, FromArgMatches};
+use clap::{Arg, ArgAction, Args, Command, FromArgMatches, value_parser};
 
 use super::StartResult;
 use super::arguments::{OptionNames, normalize_args};
@@ -67,15 +67,15 @@ pub(super) struct ArangodOptions {
     #[arg(long = "agency.supervision-expired-servers-grace-period", value_name = "SECONDS")]
     #[arg(default_value_t = 3600.0)]
     pub(super) supervision_expired_servers_grace_period: f64,
-    /// Only reported in the configuration
+    /// Delay before a missing follower is added
     #[arg(long = "agency.supervision-delay-add-follower", value_name = "SECONDS")]
     #[arg(default_value_t = 0)]
     pub(super) supervision_delay_add_follower: u64,
-    /// Only reported in the configuration
+    /// Delay before a failed follower is replaced
     #[arg(long = "agency.supervision-delay-failed-follower", value_name = "SECONDS")]
     #[arg(default_value_t = 0)]
     pub(super) supervision_delay_failed_follower: u64,
-    /// Only reported in the configuration
+    /// Add a follower when a failed leader is replaced
     #[arg(long = "agency.supervision-failed-leader-adds-follower", default_value = "true")]
     pub(super) supervision_failed_leader_adds_follower: bool,
     /// Role of a server other than an agent: DBSERVER (or PRIMARY), or COORDINATOR
@@ -90,10 +90,37 @@ pub(super) struct ArangodOptions {
     /// Endpoint of an agent; one is enough, repeatable
     #[arg(long = "cluster.agency-endpoint", value_name = "ENDPOINT")]
     pub(super) cluster_agency_endpoint: Vec<String>,
-    /// Replicas of the system collections of _system; a new cluster waits for as many DB-servers [default: 2, or 1
+    /// Replicas of the system collections; a new cluster waits for as many DB-servers [default: 2, or 1
     /// with a single DB-server]
     #[arg(long = "cluster.system-replication-factor", value_name = "N")]
     pub(super) cluster_system_replication_factor: Option<usize>,
+    /// Replication factor of new databases and of new collections in _system [default: the minimum]
+    #[arg(long = "cluster.default-replication-factor", value_name = "N")]
+    pub(super) default_replication_factor: Option<u64>,
+    /// Smallest replication factor of new databases and collections
+    #[arg(long = "cluster.min-replication-factor", value_name = "N", default_value_t = 1)]
+    #[arg(value_parser = value_parser!(u64).range(1..))]
+    pub(super) min_replication_factor: u64,
+    /// Largest replication factor of new databases and collections; 0 for no limit
+    #[arg(long = "cluster.max-replication-factor", value_name = "N", default_value_t = 10)]
+    pub(super) max_replication_factor: u64,
+    /// Largest number of shards of a new collection; 0 for the emulator's limit of 10000
+    #[arg(long = "cluster.max-number-of-shards", value_name = "N", default_value_t = 1000)]
+    pub(super) max_number_of_shards: u64,
+    /// Write concern of new databases and of new collections in _system
+    #[arg(long = "cluster.write-concern", value_name = "N", default_value_t = 1)]
+    #[arg(value_parser = value_parser!(u64).range(1..))]
+    pub(super) write_concern: u64,
+    /// HTTP status of a write while too few replicas are in sync: 403 or 503
+    #[arg(long = "cluster.failed-write-concern-status-code", value_name = "STATUS")]
+    #[arg(default_value_t = 403)]
+    pub(super) failed_write_concern_status: u16,
+    /// Give each new collection one shard, on the servers of the system collections
+    #[arg(long = "cluster.force-one-shard")]
+    pub(super) force_one_shard: bool,
+    /// Let the creation of a collection wait until its followers are in sync
+    #[arg(long = "cluster.create-waits-for-sync-replication", default_value = "true")]
+    pub(super) create_waits_for_sync_replication: bool,
     /// Endpoint to listen on: tcp://HOST:PORT, or ssl://HOST:PORT for TLS; of several, the last one with a port
     #[arg(long = "server.endpoint", value_name = "ENDPOINT")]
     #[arg(default_value = "tcp://127.0.0.1:8529")]
@@ -148,6 +175,19 @@ pub(super) struct ArangodOptions {
     /// Exit once the data is upgraded; there is nothing to upgrade
     #[arg(long = "database.auto-upgrade")]
     pub(super) auto_upgrade: bool,
+    /// Exit once the version of the data is checked; there is only one
+    #[arg(long = "database.check-version")]
+    pub(super) check_version: bool,
+    /// Replication version of new databases
+    #[arg(long = "database.default-replication-version", value_name = "VERSION")]
+    #[arg(default_value_t = 1, value_parser = value_parser!(u8).range(1..=2))]
+    pub(super) default_replication_version: u8,
+    /// Largest number of databases, including _system [default: no limit]
+    #[arg(long = "database.max-databases", value_name = "N")]
+    pub(super) max_databases: Option<u64>,
+    /// Default of waitForSync for new collections
+    #[arg(long = "database.wait-for-sync")]
+    pub(super) database_wait_for_sync: bool,
     /// Log level: TOPIC=LEVEL, all=LEVEL, or LEVEL for the topic general
     #[arg(long = "log.level", value_name = "SPEC")]
     pub(super) log_level: Vec<String>,

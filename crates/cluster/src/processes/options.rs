@@ -119,8 +119,14 @@ impl ClusterOptions {
         });
         if role == Role::Coordinator {
             // a coordinator cannot know whether more DB-servers are about to start
-            let factor = system_replication_factor(self.launch.dbservers).to_string();
-            defaults.extend(["--cluster.system-replication-factor".into(), factor.into()]);
+            let factor =
+                OsString::from(system_replication_factor(self.launch.dbservers).to_string());
+            defaults.extend(["--cluster.system-replication-factor".into(), factor.clone()]);
+
+            // as in ArangoDB's test runner; emulated servers keep 1, which they also have inside this process
+            if self.launch.arangod.is_some() {
+                defaults.extend(["--cluster.default-replication-factor".into(), factor]);
+            }
         }
 
         let custom = self.launch.arguments.get(&role.to_string()).into_iter().flatten();
@@ -217,7 +223,6 @@ pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
         }
         if role == MemberRole::Coordinator {
             add("foxx.force-update-on-startup", &"true");
-            add("cluster.default-replication-factor", &"2");
         }
     } else {
         add("agency.activate", &"true");
@@ -418,8 +423,7 @@ mod command_line_tests {
         );
         settings.role = Role::Coordinator;
         let coordinator = line(&settings);
-        let own =
-            "--foxx.force-update-on-startup true --cluster.default-replication-factor 2 --server";
+        let own = "--foxx.force-update-on-startup true --server";
         assert!(coordinator.contains(own), "{coordinator}");
     }
 

@@ -25,6 +25,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::lock;
 use super::tasks::BackgroundTasks;
+use super::web::FailurePoints;
 use super::web::async_jobs::AsyncJobs;
 use super::web::peer_client::PeerClient;
 use super::web::statistics::ServerStatistics;
@@ -112,6 +113,7 @@ pub(crate) struct Agent {
     polls: PendingPolls,
     async_jobs: Arc<AsyncJobs>,
     statistics: Arc<ServerStatistics>,
+    failure_points: FailurePoints,
     /// Set when a client requests a shutdown.
     shutdown_requested: watch::Sender<bool>,
     tasks: BackgroundTasks,
@@ -283,6 +285,7 @@ pub async fn start(
         polls: PendingPolls::new(config.limits.max_polls),
         async_jobs: AsyncJobs::new(&config.limits, config.authentication.as_ref(), &tasks),
         statistics: Arc::default(),
+        failure_points: FailurePoints::default(),
         shutdown_requested: watch::Sender::new(false),
         tasks,
         config,

@@ -2,8 +2,10 @@
 //!
 //! Such a name may contain a `/`: it is looked up as a key before it becomes part of a path.
 
+use axum::http::StatusCode;
+
 use super::http_json::not_found;
-use crate::web::ApiResult;
+use crate::web::{ApiError, ApiResult};
 use agencysh_agency::{Object, Value};
 use agencysh_model::collection::is_true;
 use agencysh_model::{ServerId, Tree, child_str, paths};
@@ -40,6 +42,20 @@ pub(super) fn server_id(tree: &Tree, name: &str) -> ServerId {
     let mut short_names = tree.children("/arango/Target/MapUniqueToShortID");
     let found = short_names.find(|(_, entry)| child_str(entry, "ShortName") == Some(name));
     found.map_or(name, |(id, _)| id).into()
+}
+
+/// The short names of servers; the id of one that has none.
+pub(super) fn short_names<'a>(tree: &'a Tree, ids: &'a [ServerId]) -> Vec<&'a str> {
+    ids.iter().map(|id| tree.server(id).name()).collect()
+}
+
+/// Fails if there are fewer DB-servers than replicas.
+pub(super) fn check_server_count(required: u64, available: usize) -> ApiResult<()> {
+    if available as u64 >= required {
+        return Ok(());
+    }
+    let detail = format!("{required} DB-servers are required, {available} available");
+    Err(ApiError::standard_with_detail(StatusCode::INTERNAL_SERVER_ERROR, 1487, &detail))
 }
 
 /// Resolves the id or short name of a DB-server in the Plan.

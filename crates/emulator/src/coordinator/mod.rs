@@ -1,29 +1,37 @@
 //! HTTP API of an emulated coordinator.
 //!
 //! A coordinator reads its local copy of the agency's tree and changes the cluster through agency
-//! transactions only. Its only own state is a block of unique ids, so all coordinators are equal.
+//! transactions only. Its only own state is a block of unique ids and the cursors of its clients.
 //!
 //! * `backend`: access to the agency and to other servers
 //! * `bootstrap`: the system collections of a new cluster
+//! * `catalogs`: empty lists of graphs, views and the like
 //! * `cluster`: `/_admin/cluster` and `/_api/cluster`: health, jobs, maintenance
 //! * `collections`: `/_api/collection`
+//! * `cursors`: `/_api/cursor`
 //! * `databases`: `/_api/database`
+//! * `documents`: `/_api/document`
 //! * `http_json`: JSON bodies of requests, responses and errors
 //! * `ids`: ids that are unique in the cluster
 //! * `logs`: `/_api/log`: replicated logs
 //! * `lookup`: finds servers and databases in the tree
+//! * `queries`: runs AQL
 //! * `replication`: `/_api/replication`: the inventory of a database
 //! * `users`: login, `/_api/user`, access levels
 
 mod backend;
 mod bootstrap;
+mod catalogs;
 mod cluster;
 mod collections;
+mod cursors;
 mod databases;
+mod documents;
 mod http_json;
 mod ids;
 mod logs;
 mod lookup;
+mod queries;
 mod replication;
 mod users;
 
@@ -37,7 +45,7 @@ use axum::http::{Method, StatusCode};
 use serde_json::{Map, Value as Json, json};
 use tokio::task::JoinSet;
 
-use super::member::{AgencyView, MemberTiming};
+use super::member::{AgencyView, CreationPolicy, MemberConfig, MemberTiming};
 use super::web::routes::Segments;
 use super::web::{ApiError, ApiRequest, ApiResult, Routes};
 use crate::environment;
@@ -47,6 +55,7 @@ use backend::{CommitIndexReader, CoordinatorBackend, PeerResponse};
 pub use bootstrap::{
     BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor,
 };
+use cursors::Cursors;
 use http_json::{not_found, request_timeout};
 use ids::ReservedIds;
 pub(crate) use users::AgencyUsers;
@@ -54,10 +63,17 @@ pub(crate) use users::AgencyUsers;
 /// Attempts to write a change while others change the same part of the tree.
 const MAX_WRITE_ATTEMPTS: usize = 100;
 
+/// Time for DB-servers to remove their reports of something that was dropped. Those that take longer may be suspended,
+/// so the coordinator does it for them.
+const DROP_REPORT_TIMEOUT: Duration = Duration::from_secs(1);
+
 static ROUTES: LazyLock<Routes<Coordinator>> = LazyLock::new(|| {
     cluster::routes()
+        .merge(catalogs::routes())
         .merge(collections::routes())
+        .merge(cursors::routes())
         .merge(databases::routes())
+        .merge(documents::routes())
         .merge(logs::routes())
         .merge(users::routes())
         .get("/_api/replication/clusterInventory", async |this, request| this.inventory(&request))
@@ -71,26 +87,36 @@ pub(crate) struct Coordinator {
     id: ServerId,
     backend: Arc<dyn CoordinatorBackend>,
     timing: MemberTiming,
+    policy: CreationPolicy,
+    /// See [`MemberConfig::system_replication_factor`].
+    system_replication_factor: Option<usize>,
+    /// See [`MemberConfig::failed_write_concern_status`].
+    failed_write_concern_status: u16,
     /// Signs the session tokens of users.
     session_secret: JwtSecret,
     reserved_ids: ReservedIds,
     commit_index: CommitIndexReader,
+    cursors: Cursors,
 }
 
 impl Coordinator {
     pub(crate) fn new(
         id: ServerId,
         backend: Arc<dyn CoordinatorBackend>,
-        timing: MemberTiming,
+        config: &MemberConfig,
         session_secret: JwtSecret,
     ) -> Arc<Self> {
         Arc::new(Self {
             id,
             backend,
-            timing,
+            timing: config.timing,
+            policy: config.creation,
+            system_replication_factor: config.system_replication_factor,
+            failed_write_concern_status: config.failed_write_concern_status,
             session_secret,
             reserved_ids: ReservedIds::default(),
             commit_index: CommitIndexReader::default(),
+            cursors: Cursors::default(),
         })
     }
 
@@ -107,12 +133,15 @@ impl Coordinator {
         match segments[..] {
             // Inserts are frequent, and only the leader of the log accepts them: see `forward`.
             ["_api", "log", _, "insert" | "multi-insert"] => {}
+            // So are requests for documents: see `collection_for_documents`.
+            ["_api", "document" | "cursor", ..] => {}
             ["_admin" | "_api" | "_open", ..] => self.catch_up().await,
             _ => return Ok(()),
         }
         self.check_database(&request.database)?;
         let tree = self.view().tree();
         match segments[..] {
+            ["_api", "collection", _, "truncate" | "responsibleShard"] => Ok(()),
             ["_api", "collection" | "database" | "index", ..]
                 if !request.is_read() && tree.is_read_only() =>
             {
@@ -279,9 +308,9 @@ fn fallback_error(request: &ApiRequest) -> ApiError {
         ["_api", "foxx", ..] => ApiError::forbidden("service API disabled"),
         [
             "_api",
-            "aqlfunction" | "batch" | "control_pseudo" | "cursor" | "document" | "edges"
-            | "explain" | "export" | "gharial" | "import" | "query" | "query-cache" | "replication"
-            | "simple" | "tasks" | "transaction" | "traversal" | "ttl" | "view" | "wal",
+            "aqlfunction" | "batch" | "control_pseudo" | "cursor" | "edges" | "explain" | "export"
+            | "gharial" | "import" | "query" | "query-cache" | "replication" | "simple" | "tasks"
+            | "transaction" | "traversal" | "ttl" | "view" | "wal",
             ..,
         ] => documents_not_supported(path),
         _ => ApiError::NotImplemented { path: path.clone() },
@@ -297,8 +326,8 @@ fn documents_not_supported(path: &str) -> ApiError {
         StatusCode::NOT_IMPLEMENTED,
         9,
         format!(
-            "'{path}' not implemented: this server simulates how a cluster coordinates itself \
-             and stores no documents"
+            "'{path}' not implemented: this server emulates how a cluster coordinates itself, \
+             and has only the basic operations on documents"
         ),
     )
 }

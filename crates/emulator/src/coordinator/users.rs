@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 use sha2::{Digest, Sha256};
 
+use super::documents::Access;
 use super::http_json::{self, JsonBody, bad_request, object, success};
 use super::{Coordinator, unknown_path};
 use crate::environment;
@@ -244,9 +245,15 @@ impl Coordinator {
             }
             // the agency has the password hashes of all users
             ["_api", "user", ..]
-            | ["_api", "cluster", "agency-dump"]
+            | ["_api", "cluster", "agency-dump" | "cluster-info", ..]
             | ["_admin", "support-info"] => Some(SYSTEM_DATABASE),
+            // the entries of a shard's log are its documents
+            ["_api", "log", _, "head" | "tail" | "slice" | "poll" | "entry", ..] => {
+                Some(SYSTEM_DATABASE)
+            }
             ["_admin", ..] | ["_api", "database", ..] if !is_read => Some(SYSTEM_DATABASE),
+            // see `authorize_documents`
+            ["_api", "collection", _, "truncate" | "responsibleShard"] => None,
             ["_api", "collection" | "index" | "log", ..] if !is_read => Some(&*request.database),
             _ => None,
         };
@@ -256,6 +263,26 @@ impl Coordinator {
         match required {
             Some(database) if user.level(database) < AccessLevel::Rw => {
                 Err(ApiError::standard(StatusCode::FORBIDDEN, 11))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks whether the user of a request may read or write the documents of a collection.
+    pub(super) fn authorize_documents(
+        &self,
+        request: &ApiRequest,
+        collection: &str,
+        access: Access,
+    ) -> ApiResult<()> {
+        let Some(name) = &request.user else { return Ok(()) };
+        let user = find_user(&self.view().tree(), name)
+            .map_err(|_| ApiError::Unauthorized { silent: false })?;
+
+        match (user.collection_level(&request.database, collection), access) {
+            (AccessLevel::None, _) => Err(ApiError::standard(StatusCode::FORBIDDEN, 11)),
+            (AccessLevel::Ro, Access::Write) => {
+                Err(ApiError::standard(StatusCode::FORBIDDEN, 1004))
             }
             _ => Ok(()),
         }
@@ -451,6 +478,8 @@ mod tests {
         for (request, expected) in [
             ("GET /_db/d/_api/collection", true),
             ("GET /_db/d/_api/cluster/agency-dump", false),
+            ("GET /_db/d/_api/log/12", true),
+            ("GET /_db/d/_api/log/12/tail", false),
             ("POST /_db/d/_api/collection", false),
             ("GET /_api/version", false),
             ("GET /_api/user/u", true),

@@ -1,15 +1,17 @@
-//! An emulated DB-server: it runs replicated logs and reports to the agency.
+//! An emulated DB-server: it has shards, runs replicated logs, and reports to the agency.
 //!
-//! * `api`: the HTTP API of replicated logs
+//! * `api`: the HTTP API of replicated logs and shards
 //! * `engine`: runs all logs of a server
-//! * `reports`: reports databases and shards to Current
+//! * `reports`: reports databases, and the shards of logs, to Current
 //! * `log`: one participant of a log, without I/O
-//! * `store`: stores the logs, in memory or in a journal
+//! * `shards`: shards with replication version 1
+//! * `store`: stores logs and shards, in memory or in a journal
 
 mod api;
 mod engine;
 mod log;
 mod reports;
+mod shards;
 mod store;
 
 use std::sync::{Arc, Mutex};
@@ -19,24 +21,38 @@ use crate::member::{Member, MemberTiming};
 use crate::web::routes::Segments;
 use crate::web::{ApiRequest, ApiResult};
 use engine::{LogEngine, LogEngineHandle};
+use shards::Shards;
 
 #[cfg(test)]
 mod tests;
 
-pub(crate) use store::{LogDisk, LogStore, StoreError};
+pub(crate) use store::{LogDisk, LogStore, ShardDisk, ShardStore, StoreError};
 
 pub(crate) struct DbServer {
     member: Arc<Member>,
     engine: LogEngineHandle,
+    shards: Shards,
     timing: MemberTiming,
     /// Taken by [`Self::run`].
     idle_engine: Mutex<Option<LogEngine>>,
 }
 
 impl DbServer {
-    pub(crate) fn new(member: Arc<Member>, store: LogStore, timing: MemberTiming) -> Arc<Self> {
-        let (handle, engine) = LogEngine::new(Arc::clone(&member), store, timing);
-        Arc::new(Self { member, engine: handle, timing, idle_engine: Mutex::new(Some(engine)) })
+    pub(crate) fn new(
+        member: Arc<Member>,
+        logs: LogStore,
+        shards: ShardStore,
+        timing: MemberTiming,
+    ) -> Arc<Self> {
+        let (handle, engine) = LogEngine::new(Arc::clone(&member), logs, timing);
+        let shards = Shards::new(Arc::clone(&member), shards, timing);
+        Arc::new(Self {
+            member,
+            engine: handle,
+            shards,
+            timing,
+            idle_engine: Mutex::new(Some(engine)),
+        })
     }
 
     pub(crate) fn has_database(&self, name: &str) -> bool {
@@ -44,13 +60,18 @@ impl DbServer {
         tree.children("/arango/Plan/Databases").any(|(planned, _)| planned == name)
     }
 
-    /// Runs the replicated logs until the store fails.
+    /// Runs the replicated logs and the shards until a store fails.
     pub(crate) async fn run(self: Arc<Self>) -> Result<(), StoreError> {
         let engine = lock(&self.idle_engine).take();
         let Some(engine) = engine else { return Ok(()) };
-        engine.run().await.inspect_err(|error| {
+        let result = tokio::select! {
+            biased;
+            result = engine.run() => result,
+            result = self.shards.run() => result,
+        };
+        result.inspect_err(|error| {
             let error: &dyn std::error::Error = error;
-            tracing::error!(error, "the replicated logs have stopped: cannot store changes");
+            tracing::error!(error, "the server stops: cannot store changes");
         })
     }
 

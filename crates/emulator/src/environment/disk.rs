@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 
 use crate::agent::raft::emulated_disk::AgentDisk;
-use crate::dbserver::LogDisk;
+use crate::dbserver::{LogDisk, ShardDisk};
 use agencysh_model::ServerId;
 
 /// What a server in this process keeps over a restart, in memory and without a file format. It knows which writes have
@@ -14,4 +14,5 @@ pub struct EmulatedDisk {
     /// Id of a DB-server or coordinator.
     pub(crate) member_id: Arc<OnceLock<ServerId>>,
     pub(crate) logs: LogDisk,
+    pub(crate) shards: ShardDisk,
 }

@@ -8,7 +8,7 @@
 //! | [`Environment::embedded`] | those of a `Node`, on several threads | the system's | TCP on loopback, with faults |
 //! | [`Environment::simulated`] | those of a `Node`, on one thread | virtual, seeded | channels, with faults |
 //!
-//! Like tokio's runtime, the place is known to the running task; nothing is global. `clippy.toml` of this crate
+//! Like tokio's runtime, the place is known to the running task. `clippy.toml` of this crate
 //! forbids the calls that would go around this module.
 //!
 //! * `node`: the tasks of one server, which can be suspended and killed together
@@ -25,9 +25,11 @@ mod simulation;
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError, SendError};
 use std::time::{Duration, SystemTime};
 
+use nix::sys::signal::{Signal, raise};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use tokio::runtime::{Handle, Runtime};
@@ -84,6 +86,28 @@ pub(crate) async fn latency() {
 
 fn with_world<T>(read: impl FnOnce(&World) -> T) -> Option<T> {
     Node::with_current(|node| node.environment().world.as_deref().map(read)).flatten()
+}
+
+/// Set in a process that exists for one server, as that of `arangod` does.
+static IS_SERVER_PROCESS: AtomicBool = AtomicBool::new(false);
+
+/// Declares that this process exists for one server, so that [`crash`] may end it.
+pub(crate) fn dedicate_process() {
+    IS_SERVER_PROCESS.store(true, Ordering::Relaxed);
+}
+
+/// Ends the current server at once, as by SIGKILL. Returns only if it has neither a node nor a process of its own.
+pub(crate) async fn crash() {
+    let is_killed = match Node::current() {
+        Some(node) => {
+            node.kill_itself();
+            true
+        }
+        None => IS_SERVER_PROCESS.load(Ordering::Relaxed) && raise(Signal::SIGKILL).is_ok(),
+    };
+    if is_killed {
+        std::future::pending::<()>().await;
+    }
 }
 
 /// Starts a task of the current server.

@@ -35,6 +35,7 @@ pub(crate) struct Node {
 struct Tasks {
     is_suspended: bool,
     is_killed: bool,
+    has_killed_itself: bool,
     /// Message of the panic that has killed the node.
     panic: Option<String>,
     /// By number; without a handle while a task is being started.
@@ -159,6 +160,16 @@ impl Node {
         let message = message.or_else(|| panic.downcast_ref::<&str>().copied());
         lock(&self.tasks).panic.get_or_insert_with(|| message.unwrap_or_default().to_owned());
         self.begin_kill();
+    }
+
+    /// As [`Self::begin_kill`], for a task of this node.
+    pub(super) fn kill_itself(&self) {
+        lock(&self.tasks).has_killed_itself = true;
+        self.begin_kill();
+    }
+
+    pub(crate) fn has_killed_itself(&self) -> bool {
+        lock(&self.tasks).has_killed_itself
     }
 
     /// Drops all tasks; none runs in between to notice the end of another.

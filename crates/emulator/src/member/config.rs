@@ -3,6 +3,7 @@
 use std::str::FromStr;
 use std::time::Duration;
 
+use super::CreationPolicy;
 use crate::ARANGODB_VERSION;
 use crate::agent::Storage;
 use crate::web::{JwtSecrets, LogControl, ServerCertificate, ServerLimits};
@@ -31,8 +32,13 @@ pub struct MemberConfig {
     /// Reported ArangoDB version.
     pub version: String,
     /// Number of DB-servers that a coordinator of a new cluster waits for, and that get a replica of the system
-    /// collections of `_system`. `None` means 2, or 1 if no second DB-server starts within some seconds.
+    /// collections of `_system`. `None` means 2, or 1 if no second DB-server starts within some seconds. The
+    /// system collections of other databases get as many replicas, as far as there are servers.
     pub system_replication_factor: Option<usize>,
+    /// Defaults and limits of a coordinator for new databases and collections.
+    pub creation: CreationPolicy,
+    /// HTTP status with which a coordinator refuses a write while too few replicas are in sync: 403 or 503.
+    pub failed_write_concern_status: u16,
     /// Delays and timeouts.
     pub timing: MemberTiming,
 }
@@ -89,6 +95,8 @@ impl MemberConfig {
             log: LogControl::default(),
             version: ARANGODB_VERSION.to_owned(),
             system_replication_factor: None,
+            creation: CreationPolicy::default(),
+            failed_write_concern_status: 403,
             timing: MemberTiming::default(),
         }
     }

@@ -1,6 +1,7 @@
 //! Background tasks of a registered member: heartbeats, updates of its reboot id, and a coordinator's claim to be the Foxxmaster.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
 use serde_json::{Value as Json, json};
@@ -33,14 +34,21 @@ fn heartbeat(role: MemberRole, status: &str, now: SystemTime) -> Json {
 /// Sends heartbeats, one at a time.
 pub(super) struct Heartbeats {
     client: Mutex<AsyncAgencyClient>,
+    failures: AtomicU64,
 }
 
 impl Heartbeats {
     pub(super) fn new(client: &AsyncAgencyClient) -> Self {
-        Self { client: Mutex::new(client.with_timeout(HEARTBEAT_TIMEOUT)) }
+        let client = Mutex::new(client.with_timeout(HEARTBEAT_TIMEOUT));
+        Self { client, failures: AtomicU64::default() }
     }
 
-    /// Sends a heartbeat; a lost one is only logged.
+    /// Number of heartbeats that the agency has not confirmed.
+    pub(super) fn failures(&self) -> u64 {
+        self.failures.load(Ordering::Relaxed)
+    }
+
+    /// Sends a heartbeat; a lost one is only logged and counted.
     pub(super) async fn send(&self, member: &Member, status: &str) {
         let path = format!("/arango/Sync/ServerStates/{}", member.id);
         let beat = heartbeat(member.role, status, environment::system_now());
@@ -48,6 +56,7 @@ impl Heartbeats {
         if let Err(error) = self.client.lock().await.transient(&items).await {
             let error: &dyn std::error::Error = &error;
             tracing::debug!(error, "heartbeat failed");
+            self.failures.fetch_add(1, Ordering::Relaxed);
         }
     }
 

@@ -11,6 +11,7 @@ use tokio::sync::watch;
 use url::form_urlencoded;
 
 use super::heartbeat::Heartbeats;
+use super::metrics::shard_metrics;
 use super::service::MemberService;
 use super::{Member, MemberConfig, MemberError, MemberRole};
 use crate::tasks::BackgroundTasks;
@@ -18,8 +19,8 @@ use crate::web::async_jobs::{self, AsyncJobs, Next};
 use crate::web::peer_client::PeerRequest;
 use crate::web::routes::Segments;
 use crate::web::server_info::{self, Server, ServerInfo};
-use crate::web::statistics::ServerStatistics;
-use crate::web::{ApiError, ApiRequest, ApiResult, Routes, cors, response, service};
+use crate::web::statistics::{Metric, ServerStatistics};
+use crate::web::{ApiError, ApiRequest, ApiResult, FailurePoints, Routes, cors, response, service};
 use agencysh_client::Outcome;
 use agencysh_model::{ServerId, Transaction};
 
@@ -74,6 +75,7 @@ pub(super) struct RunningMember {
     pub(super) shutdown_requested: watch::Sender<Option<ShutdownMode>>,
     pub(super) jobs: Arc<AsyncJobs>,
     pub(super) statistics: Arc<ServerStatistics>,
+    pub(super) failure_points: FailurePoints,
     pub(super) tasks: BackgroundTasks,
 }
 
@@ -86,6 +88,7 @@ impl RunningMember {
             shutdown_requested: watch::Sender::new(None),
             jobs: AsyncJobs::new(&config.limits, config.authentication.as_ref(), &tasks),
             statistics: Arc::default(),
+            failure_points: FailurePoints::default(),
             id,
             config,
             tasks,
@@ -233,7 +236,22 @@ impl Server for RunningMember {
             log: &self.config.log,
             statistics: &self.statistics,
             jobs: &self.jobs,
+            failure_points: &self.failure_points,
         }
+    }
+
+    fn metrics(&self) -> Vec<Metric> {
+        let Some(RegisteredMember { member, heartbeats, .. }) = self.registered.get() else {
+            return Vec::new();
+        };
+
+        let failures = heartbeats.failures() as f64;
+        let mut metrics =
+            vec![("arangodb_heartbeat_failures_total", "Failed heartbeats", failures)];
+        if member.role == MemberRole::DbServer {
+            metrics.extend(shard_metrics(&member.view.tree(), &member.id));
+        }
+        metrics
     }
 }
 

@@ -1,10 +1,10 @@
 //! Common parts of DB-servers and coordinators, the members of a cluster.
 //!
-//! * `config`: configuration and role of a member
+//! * `config`: configuration and role of a member; `policy`: defaults and limits for databases and collections
 //! * `start`: startup and shutdown; `service`: the part that is specific to the role
 //! * `http`: HTTP API, and the interface to the part that is specific to the role
 //! * `join`: joining the cluster; `registration`: server id, and the transactions for it
-//! * `heartbeat`: heartbeats and other background tasks
+//! * `heartbeat`: heartbeats and other background tasks; `metrics`: counts the shards of a DB-server
 //! * `agency`: connection to the agency, reads and batched writes; `transport`: the requests of its client
 //! * `view`: local copy of the agency's tree
 
@@ -14,6 +14,8 @@ mod error;
 mod heartbeat;
 mod http;
 mod join;
+mod metrics;
+mod policy;
 mod registration;
 mod service;
 mod start;
@@ -31,9 +33,11 @@ pub(crate) use agency::connect;
 pub use config::{MemberConfig, MemberRole, MemberTiming, UnknownMemberRole};
 pub use error::MemberError;
 pub(crate) use http::ShutdownMode;
+pub use policy::CreationPolicy;
 pub(crate) use start::{MemberHandle, start};
 pub(crate) use view::AgencyView;
 
+use crate::web::FailurePoints;
 use agencysh_model::ServerId;
 
 /// Result of this module's functions, by default with [`MemberError`].
@@ -49,6 +53,7 @@ pub(crate) struct Member {
     pub(crate) agency: MemberAgency,
     /// HTTP client for other members.
     pub(crate) peers: PeerClient,
+    pub(crate) failure_points: FailurePoints,
     reboot_id: AtomicU64,
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
 use crate::agent::Storage;
 use crate::coordinator::Coordinator;
-use crate::dbserver::{DbServer, LogStore};
+use crate::dbserver::{DbServer, LogStore, ShardStore};
 use crate::web::{ApiError, ApiRequest, ApiResult, JwtSecrets};
 use agencysh_client::JwtSecret;
 
@@ -20,19 +20,25 @@ impl MemberService {
     pub(super) fn new(member: &Arc<Member>, config: &MemberConfig) -> Result<Self> {
         match config.role {
             MemberRole::DbServer => {
-                let store = match &config.storage {
-                    Storage::Disk(directory) => LogStore::on_disk(directory)
-                        .map_err(|error| MemberError::Data(Box::new(error)))?,
-                    Storage::Emulated(disk) => LogStore::emulated(disk.logs.clone()),
-                    Storage::Memory => LogStore::default(),
+                let unusable = |error| MemberError::Data(Box::new(error));
+                let (logs, shards) = match &config.storage {
+                    Storage::Disk(directory) => (
+                        LogStore::on_disk(directory).map_err(unusable)?,
+                        ShardStore::on_disk(directory).map_err(unusable)?,
+                    ),
+                    Storage::Emulated(disk) => (
+                        LogStore::emulated(disk.logs.clone()),
+                        ShardStore::emulated(disk.shards.clone()),
+                    ),
+                    Storage::Memory => Default::default(),
                 };
-                Ok(Self::DbServer(DbServer::new(member.clone(), store, config.timing)))
+                Ok(Self::DbServer(DbServer::new(member.clone(), logs, shards, config.timing)))
             }
             MemberRole::Coordinator => {
                 let secret = config.authentication.as_ref().map(JwtSecrets::secret).cloned();
                 let secret = secret.unwrap_or_else(JwtSecret::random);
                 let (id, member) = (member.id.clone(), member.clone());
-                Ok(Self::Coordinator(Coordinator::new(id, member, config.timing, secret)))
+                Ok(Self::Coordinator(Coordinator::new(id, member, config, secret)))
             }
         }
     }
@@ -57,6 +63,9 @@ impl MemberService {
     /// Handles an authorized request for an endpoint of this role.
     pub(super) async fn handle(&self, request: ApiRequest) -> ApiResult {
         match self {
+            Self::DbServer(_) if request.is_for_coordinators() => {
+                Err(ApiError::only_on_coordinators())
+            }
             Self::DbServer(server) => server.respond(request).await,
             Self::Coordinator(coordinator) => coordinator.respond(request).await,
         }

@@ -81,6 +81,7 @@ async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<
         view: AgencyView::default(),
         agency,
         peers: PeerClient::new(config.authentication.as_ref()),
+        failure_points: running.failure_points.clone(),
         reboot_id: Default::default(),
     });
     tasks.spawn(member.view.clone().poll_changes(client));

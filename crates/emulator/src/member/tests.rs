@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 
 use super::{AgencyView, Member, MemberAgency, MemberConfig, MemberRole, PeerClient};
 use crate::environment;
+use crate::web::FailurePoints;
 use agencysh_agency::Store;
 use agencysh_agency::store::transaction::{self, TransactionOutcome as Outcome};
 use agencysh_client::http::Endpoint;
@@ -54,6 +55,7 @@ impl Member {
             view: AgencyView::default(),
             agency: MemberAgency::start(client),
             peers: PeerClient::new(None),
+            failure_points: FailurePoints::default(),
             reboot_id: AtomicU64::new(0),
         }
     }

@@ -58,6 +58,15 @@ impl AgencyView {
         let _ = tokio::time::timeout(CATCH_UP_TIMEOUT, self.wait_for_index(index)).await;
     }
 
+    /// Returns once a condition holds for the tree.
+    pub(crate) async fn wait_until(&self, condition: impl Fn(&Tree) -> bool) {
+        let mut changes = self.changes();
+        while !condition(&self.tree()) {
+            // cannot fail: self holds the sender
+            let _ = changes.changed().await;
+        }
+    }
+
     /// Polls for changes, without end.
     pub(crate) async fn poll_changes(self, client: AsyncAgencyClient) {
         loop {

@@ -97,6 +97,7 @@ impl AgentProcess {
     /// # Errors
     /// [`ServerProcessError`].
     pub fn run(self) -> Result<(), ServerProcessError> {
+        crate::environment::dedicate_process();
         let runtime = runtime("agent", WORKER_THREADS).map_err(ServerProcessError::Runtime)?;
         runtime.block_on(self.serve())
     }

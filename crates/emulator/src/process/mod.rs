@@ -80,6 +80,7 @@ impl MemberProcess {
     /// # Errors
     /// [`ServerProcessError`].
     pub fn run(self) -> Result<(), ServerProcessError> {
+        crate::environment::dedicate_process();
         let runtime = runtime("member", WORKER_THREADS).map_err(ServerProcessError::Runtime)?;
         runtime.block_on(self.serve())
     }

@@ -121,7 +121,6 @@ impl Supervisor {
             return persist_mode(round, "Maintenance");
         }
         round.agency.write_transient(&set_mode(round, "Normal"));
-        persist_mode(round, "Normal")?;
         servers::copy_maintenance_to_current(round)?;
         self.health.check(round, &mut self.ids)?;
         self.health.remove_expired(round)?;
@@ -133,7 +132,10 @@ impl Supervisor {
         jobs::return_leadership(round, &mut self.ids)?;
         self.groups.supervise(round, &mut self.ids)?;
         self.logs.supervise(round)?;
-        self.jobs.run(round)
+        self.jobs.run(round)?;
+
+        // last: a client that waits for the end of the maintenance then sees the effects of a whole round
+        persist_mode(round, "Normal")
     }
 }
 

@@ -121,6 +121,11 @@ impl ApiError {
         Self::numbered(StatusCode::FORBIDDEN, 403, message)
     }
 
+    /// The response of other servers to a request for coordinators.
+    pub(crate) fn only_on_coordinators() -> Self {
+        Self::forbidden("only allowed on coordinators")
+    }
+
     /// Status 500 with an error object.
     pub(crate) fn internal(message: impl Into<String>) -> Self {
         Self::numbered(StatusCode::INTERNAL_SERVER_ERROR, 4, message)

@@ -9,6 +9,7 @@ use axum::response::Response;
 use serde_json::{Value as Json, json};
 
 use super::async_jobs::{self, AsyncJobs};
+use super::failure_points::{self, FailurePoints};
 use super::statistics::{Metric, ServerStatistics};
 use super::{ApiRequest, ApiResult, LogControl, Routes, log, response};
 use crate::environment;
@@ -52,11 +53,12 @@ pub(crate) struct ServerInfo<'a> {
     pub(crate) log: &'a LogControl,
     pub(crate) statistics: &'a Arc<ServerStatistics>,
     pub(crate) jobs: &'a AsyncJobs,
+    pub(crate) failure_points: &'a FailurePoints,
 }
 
 /// The endpoints that all servers have.
 pub(crate) fn routes<S: Server>() -> Routes<S> {
-    Routes::<S>::new()
+    failure_points::routes::<S>()
         .any("/_api/job", async |server, request| server.info().job(&request))
         .any("/_api/job/{*rest}", async |server, request| server.info().job(&request))
         .any("/_admin/log/level", async |server, request| {

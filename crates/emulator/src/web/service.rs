@@ -60,6 +60,11 @@ impl ApiRequest {
         matches!(self.method, Method::GET | Method::HEAD)
     }
 
+    /// Returns whether the path belongs to the administration of the cluster, which only coordinators offer.
+    pub(crate) fn is_for_coordinators(&self) -> bool {
+        matches!(self.path.segments()[..], ["_admin" | "_api", "cluster", ..])
+    }
+
     /// The value of `{name}` in the path of the route; empty if the route has no such parameter.
     pub(crate) fn path_parameter(&self, name: &str) -> &str {
         let parameter = self.path_parameters.iter().find(|(key, _)| key == name);

@@ -8,6 +8,7 @@ use agencysh::client::PollResult;
 use agencysh::cluster::{Cluster, Role};
 use serde_json::{Value, json};
 
+use super::documents::{self, DATABASES};
 use super::workload::{APPLIED, Acknowledged, DATABASE, LOGS, Workload, log_path, record_read};
 use crate::faults::history::{Event, Outcome};
 use crate::faults::{audit, linearizability};
@@ -115,6 +116,7 @@ pub fn violations(
         violations.push("the agency has acknowledged no write".to_owned());
     }
 
+    violations.extend(documents::violations(cluster, &workload.documents.lock().unwrap()));
     violations.append(&mut workload.observer.lock().unwrap().violations);
     let acknowledged = workload.acknowledged.lock().unwrap();
     let durable = acknowledged.iter().filter(|entry| entry.log.wait_for_sync || !has_lost_data);
@@ -168,9 +170,13 @@ fn remaining_problem(tree: &Value) -> Option<String> {
         return Some(format!("the job {job} has not ended"));
     }
 
-    for (id, collection) in members(at("/arango/Plan/Collections/_system")) {
+    let collections = |database| {
+        members(&at("/arango/Plan/Collections")[database]).map(move |entry| (database, entry))
+    };
+    for (database, (id, collection)) in DATABASES.into_iter().flat_map(collections) {
         for (shard, planned) in members(&collection["shards"]) {
-            let current = at(&format!("/arango/Current/Collections/_system/{id}/{shard}/servers"));
+            let current =
+                at(&format!("/arango/Current/Collections/{database}/{id}/{shard}/servers"));
             if current[0] != planned[0]
                 || current.as_array().map(Vec::len) != planned.as_array().map(Vec::len)
             {

@@ -1,4 +1,5 @@
-//! A simulated cluster under random faults of all kinds, while clients write to the agency and to replicated logs.
+//! A simulated cluster under random faults of all kinds, while clients write to the agency, to replicated logs and to
+//! collections.
 //!
 //! A seed determines the shape of the cluster, the faults and the schedule. `cargo test` tries the first few; for more:
 //!
@@ -8,8 +9,10 @@
 //!
 //! * `nemesis`: the faults
 //! * `workload`: the clients, which run beside them
+//! * `documents`: the collections, and what they must contain
 //! * `invariants`: what must hold after each entry of the agency's log, and at the end
 
+mod documents;
 mod invariants;
 mod nemesis;
 mod workload;
@@ -67,6 +70,8 @@ fn run(seed: u64) -> Result<Value, String> {
     workload.stop(&cluster);
 
     let mut violations = Vec::from_iter(invariants::wait_recovered(&cluster));
+    // followers learn of the last commit
+    cluster.deadline().sleep(Duration::from_secs(1)).unwrap();
     let mut states = invariants::states(&cluster);
     violations.extend(invariants::violations(&cluster, &states, &workload, nemesis.has_lost_data));
     violations.extend(cluster.crashes().iter().map(|crash| format!("{crash}: {}", crash.log)));

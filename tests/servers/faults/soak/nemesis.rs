@@ -8,10 +8,13 @@ use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use serde_json::{Value, json};
 
+use super::documents::{self, DATABASES};
 use super::workload::{LOGS, log_path};
 
-/// Time for a change of a log; during a fault it may fail.
+/// Time for a change of a log or a shard; during a fault it may fail.
 const EDIT_TIMEOUT: Duration = Duration::from_millis(300);
+
+const FAILURE_POINTS: &str = "/_admin/debug/failat";
 
 pub struct Nemesis<'a> {
     cluster: &'a Cluster,
@@ -28,7 +31,7 @@ impl<'a> Nemesis<'a> {
     }
 
     pub fn step(&mut self) {
-        match self.random.random_range(0..20) {
+        match self.random.random_range(0..26) {
             0..2 => self.take_down(&Action::Suspend),
             2 => self.take_down(&Action::KILL),
             3 => self.take_down(&Action::PowerOff),
@@ -51,7 +54,9 @@ impl<'a> Nemesis<'a> {
             }
             9..12 => self.inject(Fault::Heal),
             12..17 => self.bring_back(),
-            _ => self.edit_log(),
+            17..20 => self.edit_log(),
+            20..23 => self.move_shard(),
+            _ => self.hold_follower_back(),
         }
 
         let longest = if self.random.random_bool(0.3) { 2500 } else { 400 };
@@ -65,23 +70,78 @@ impl<'a> Nemesis<'a> {
         for server in self.cluster.servers().unwrap() {
             self.revive(&server);
         }
+        for server in self.cluster.servers_with(Role::DbServer).unwrap() {
+            self.cluster
+                .request(&server.name, "DELETE", FAILURE_POINTS, None, Duration::from_secs(10))
+                .unwrap();
+        }
     }
 
-    /// Any server, but often the leader of the agency or of a log.
+    /// Any server, but often the leader of the agency, of a log or of a shard.
     fn victim(&mut self) -> Server {
         let agency = self.cluster.agency().unwrap().with_timeout(Duration::from_millis(50));
-        let leader = match self.random.random_range(0..4) {
+        let leader = match self.random.random_range(0..5) {
             0 => agency.leader_and_term().ok().and_then(|(leader, _)| Some(json!(leader?.id))),
             1 => {
                 let log = log_path("Plan", LOGS.choose(&mut self.random).unwrap().id);
                 agency.get(&format!("{log}/currentTerm/leader/serverId")).ok().flatten()
             }
+            2 => self.any_shard().map(|shard| shard["servers"][0].clone()),
             _ => None,
         };
 
         let servers = self.cluster.servers().unwrap();
         let leader = servers.iter().find(|server| leader == Some(json!(server.id)));
         leader.or(servers.choose(&mut self.random)).unwrap().clone()
+    }
+
+    /// `{database, collection, shard, servers}`; `None` if the agency does not respond at once.
+    fn any_shard(&mut self) -> Option<Value> {
+        let agency = self.cluster.agency().unwrap().with_timeout(Duration::from_millis(50));
+        let collections = agency.get("Plan/Collections").ok()??;
+        let database = *DATABASES.choose(&mut self.random)?;
+
+        let (collection, shards) = documents::planned(&collections, database)?;
+        let (shard, servers) = shards.choose(&mut self.random)?;
+        Some(
+            json!({ "database": database, "collection": collection, "shard": shard, "servers": servers }),
+        )
+    }
+
+    /// Asks for the move of a replica to any server, which may well be refused.
+    fn move_shard(&mut self) {
+        let Some(mut job) = self.any_shard() else { return };
+        let dbservers = self.cluster.servers_with(Role::DbServer).unwrap();
+        job["fromServer"] =
+            job["servers"].as_array().unwrap().choose(&mut self.random).unwrap().clone();
+        job["toServer"] = json!(dbservers.choose(&mut self.random).unwrap().id);
+
+        let response = self.cluster.request(
+            "coordinator1",
+            "POST",
+            "/_admin/cluster/moveShard",
+            Some(&job),
+            EDIT_TIMEOUT,
+        );
+        self.note(format!("move {job}: {:?}", response.ok().map(|response| response.status)));
+    }
+
+    /// Makes a follower fall behind at the next insert, until it restarts. Otherwise it would catch up too soon to be
+    /// behind when its leader fails.
+    fn hold_follower_back(&mut self) {
+        let Some(shard) = self.any_shard() else { return };
+        let Some(follower) = shard["servers"][1].as_str() else { return };
+
+        for point in ["SynchronizeShard::disable", "LogicalCollection::insert"] {
+            let response = self.cluster.request(
+                follower,
+                "PUT",
+                &format!("{FAILURE_POINTS}/{point}"),
+                None,
+                EDIT_TIMEOUT,
+            );
+            self.note(format!("{point} on {follower}: {}", response.is_ok()));
+        }
     }
 
     fn take_down(&mut self, action: &Action) {

@@ -15,6 +15,7 @@ use rand::rngs::StdRng;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
+use super::documents::{self, COLLECTION, DATABASES};
 use super::invariants::LogObserver;
 use crate::faults::clients::{condition, request, result_of};
 use crate::faults::history::{Content, Event, History, Key, KeyKind, Operation, Outcome};
@@ -60,15 +61,17 @@ pub struct Acknowledged {
 pub struct Workload {
     pub history: History,
     pub acknowledged: Mutex<Vec<Acknowledged>>,
+    pub documents: Mutex<documents::Expected>,
     pub observer: Mutex<LogObserver>,
     is_stopping: AtomicBool,
     running: AtomicUsize,
 }
 
 impl Workload {
-    /// Creates the logs and starts all clients.
+    /// Creates logs and collections, and starts all clients.
     pub fn start(cluster: &Cluster, seed: u64) -> Arc<Self> {
         create_logs(cluster);
+        documents::create_collections(cluster, &mut seeds::rng(seed, 1000));
 
         let (workload, simulation) =
             (Arc::<Self>::default(), Simulation::of(cluster.deadline()).unwrap());
@@ -104,6 +107,13 @@ impl Workload {
         for log in LOGS {
             simulation.spawn(client().insert(simulation.transport(), coordinator.clone(), log));
         }
+        for database in DATABASES {
+            simulation.spawn(client().write_documents(
+                simulation.transport(),
+                coordinator.clone(),
+                database,
+            ));
+        }
         simulation.spawn(observe(Arc::clone(&workload), connect(REQUEST_TIMEOUT)));
         workload
     }
@@ -121,6 +131,7 @@ fn create_logs(cluster: &Cluster) {
     let agency = cluster.agency().unwrap();
     let database = json!({ "name": DATABASE, "id": "77", "replicationVersion": "2" });
     agency.set(&format!("Plan/Databases/{DATABASE}"), database).unwrap();
+    agency.set(&format!("Plan/Collections/{DATABASE}"), json!({})).unwrap();
     agency.increment("Plan/Version", 1).unwrap();
 
     let dbservers = cluster.servers_with(Role::DbServer).unwrap();
@@ -224,6 +235,33 @@ impl Client {
 
             if let Some(trees) = body_of(response, 200) {
                 record_read(&self.workload.history, self.number, &trees[0], begin);
+            }
+        }
+    }
+
+    /// Inserts documents, and removes some of them later.
+    async fn write_documents(
+        mut self,
+        network: Arc<dyn AsyncTransport>,
+        coordinator: String,
+        database: &'static str,
+    ) {
+        let url = format!("{coordinator}/_db/{database}/_api/document/{COLLECTION}");
+        let mut count = 0;
+        while self.pause().await {
+            count += 1;
+            let is_insert = self.random.random_bool(0.8);
+            let key =
+                format!("k{}", if is_insert { count } else { self.random.random_range(0..count) });
+            let (request, status) = if is_insert {
+                (Request::new("POST", &url).body(json!({ "_key": key }).to_string()), 201)
+            } else {
+                (Request::new("DELETE", format!("{url}/{key}")), 200)
+            };
+
+            self.workload.documents.lock().unwrap().remove(&(database, key.clone()));
+            if body_of(network.send(request.timeout(REQUEST_TIMEOUT)).await, status).is_some() {
+                self.workload.documents.lock().unwrap().insert((database, key), is_insert);
             }
         }
     }

@@ -34,6 +34,7 @@ static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
     routes.merge(agency_routes()).merge(peer_routes()).fallback(async |_, request| {
         Err(match request.path.segments()[..] {
             ["_api", "agency" | "agency_priv", ..] => ApiError::NotFound,
+            _ if request.is_for_coordinators() => ApiError::only_on_coordinators(),
             _ => ApiError::NotImplemented { path: request.path.text },
         })
     })
@@ -135,6 +136,7 @@ impl Server for Agent {
             log: &self.config.log,
             statistics: &self.statistics,
             jobs: &self.async_jobs,
+            failure_points: &self.failure_points,
         }
     }
 

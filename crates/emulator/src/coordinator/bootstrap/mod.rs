@@ -11,10 +11,10 @@ use tokio::time::Instant;
 
 use super::Coordinator;
 use super::collections::{
-    FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, find_collection,
-    is_name_taken,
+    FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, creation_result,
+    find_collection, is_name_taken,
 };
-use super::lookup::{SYSTEM_DATABASE, available_db_servers, combined_result, database};
+use super::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::environment;
 use crate::web::ApiResult;
 use crate::web::server_info::version_number;
@@ -136,19 +136,17 @@ fn can_create_collections(tree: &Tree) -> bool {
         && tree.number(paths::PLAN_VERSION).is_some()
 }
 
-/// Returns whether Current has all shards of the planned system collections, without an error.
+/// Returns whether Current has all shards of the planned system collections, in sync and without an error.
 fn are_reported(tree: &Tree) -> bool {
     let mut collections = all_collections(tree, SYSTEM_DATABASE);
     collections.retain(|collection| {
         system_collection_names(SYSTEM_DATABASE).any(|name| name == collection.name)
     });
 
-    let reports = collections.iter().flat_map(|collection| {
-        let current = tree.get(&paths::current_collection(SYSTEM_DATABASE, &collection.id));
-        collection.shards().into_iter().map(move |shard| current?.get(&shard.name))
-    });
+    let ids: Vec<&str> = collections.iter().map(|collection| &*collection.id).collect();
     // a `_graphs` that a client is still creating is not among them
-    system_collections_leader(tree).is_some() && combined_result(reports) == Some(Ok(()))
+    system_collections_leader(tree).is_some()
+        && creation_result(tree, SYSTEM_DATABASE, &ids, true) == Some(Ok(()))
 }
 
 /// Marks the bootstrap as done, and records the version without its patch level.

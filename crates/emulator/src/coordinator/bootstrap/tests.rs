@@ -52,6 +52,14 @@ async fn ds1_any_coordinator_finishes_the_bootstrap_once_the_shards_are_reported
     assert!(!is_bootstrapped(&cluster.tree()) && !cluster.has(SYSTEM_COLLECTIONS_CREATED));
 
     report_shards(&cluster);
+    let tree = cluster.tree();
+    let shard = tree.shards().next().unwrap();
+    let in_sync = shard.current().at("servers").path();
+    cluster.set(&in_sync, json!([shard.leader()]));
+    step(&cluster, "CRDN-2", &cluster.tree()).await;
+    assert!(!is_bootstrapped(&cluster.tree()), "a follower is not in sync");
+
+    cluster.set(&in_sync, json!(shard.servers));
     step(&cluster, "CRDN-2", &cluster.tree()).await;
     assert_eq!(cluster.json(BOOTSTRAP), "CRDN-2: done");
     assert_eq!(cluster.json(SYSTEM_COLLECTIONS_CREATED), true);

@@ -1,5 +1,6 @@
 //! Cluster administration: `/_admin/cluster` and `/_api/cluster` (§8).
 //!
+//! * `cluster_info`: Plan and Current of collections, for scripts
 //! * `jobs`: jobs for the supervision
 //! * `maintenance`: maintenance modes
 //! * `overview`: health of all servers, coordinator endpoints, agency dump, unique ids
@@ -7,6 +8,7 @@
 //! * `remove_server`: removes failed servers
 //! * `shards`: where the shards are
 
+mod cluster_info;
 mod jobs;
 mod maintenance;
 mod overview;
@@ -25,7 +27,7 @@ const STATISTICS: &str = "/_admin/statistics";
 
 /// The endpoints below `/_admin/cluster` and `/_api/cluster`.
 pub(super) fn routes() -> Routes<Coordinator> {
-    Routes::<Coordinator>::new()
+    cluster_info::routes()
         .get("/_admin/cluster/health", async |this, _| this.health().await)
         .post("/_admin/cluster/removeServer", async |this, request| {
             this.remove_server(&request).await

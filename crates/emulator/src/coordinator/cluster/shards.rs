@@ -7,29 +7,19 @@ use serde_json::{Map, Value as Json, json};
 use crate::coordinator::Coordinator;
 use crate::coordinator::collections::{PlannedCollection, all_collections, find_collection};
 use crate::coordinator::http_json::{self, JsonBody};
-use crate::coordinator::lookup::db_server_id;
+use crate::coordinator::lookup::{db_server_id, short_names};
 use crate::web::{ApiRequest, ApiResult};
-use agencysh_model::{ServerId, Tree, child_str};
-
-fn short_name(tree: &Tree, id: &str) -> String {
-    let entry = tree.get(&format!("/arango/Target/MapUniqueToShortID/{id}"));
-    entry.and_then(|entry| child_str(entry, "ShortName")).unwrap_or(id).to_owned()
-}
+use agencysh_model::{ServerId, Tree};
 
 fn distribution(tree: &Tree, collection: &PlannedCollection) -> Json {
     let (mut plan, mut current) = (Map::new(), Map::new());
     let describe = |servers: &[ServerId]| {
-        let names: Vec<String> = servers.iter().map(|id| short_name(tree, id)).collect();
+        let names = short_names(tree, servers);
         json!({ "leader": names.first(), "followers": names.get(1..).unwrap_or_default() })
     };
     for shard in collection.shards() {
         let in_sync = collection.in_sync_servers(tree, &shard.name);
-        let mut planned = describe(&shard.servers);
-        // the progress in documents: the emulator has none
-        if shard.servers.iter().any(|server| !in_sync.contains(server)) {
-            planned["progress"] = json!({ "total": 0, "current": 0 });
-        }
-        plan.insert(shard.name.clone(), planned);
+        plan.insert(shard.name.clone(), describe(&shard.servers));
         current.insert(shard.name, describe(&in_sync));
     }
     json!({ "Plan": plan, "Current": current })

@@ -5,11 +5,11 @@ use serde_json::{Map, Value as Json, json};
 
 use crate::coordinator::http_json::{JsonBody, as_unsigned, bad_request, object};
 use crate::coordinator::lookup::is_valid_name;
+use crate::member::CreationPolicy;
 use crate::web::{ApiError, ApiResult};
 use agencysh_agency::{Object, Value};
 
-pub(super) const MAX_SHARDS: u64 = 1000;
-const MAX_REPLICATION_FACTOR: u64 = 10;
+const MAX_SATELLITE_WRITE_CONCERN: u64 = 10;
 /// `type` of document collections.
 const DOCUMENT_COLLECTION: u64 = 2;
 /// `type` of edge collections.
@@ -26,11 +26,22 @@ impl ReplicationFactor {
     pub(crate) fn from_json(value: &Json) -> ApiResult<Self> {
         match as_unsigned(value) {
             None if value == "satellite" => Ok(Self::SATELLITE),
-            Some(number) if number <= MAX_REPLICATION_FACTOR => Ok(Self(number)),
-            _ => Err(bad_request(format!(
-                "'replicationFactor' must be from 1 to {MAX_REPLICATION_FACTOR}, or \"satellite\""
-            ))),
+            Some(number) => Ok(Self(number)),
+            None => Err(bad_request("'replicationFactor' must be a number or \"satellite\"")),
         }
+    }
+
+    /// Checks the limits of this coordinator, which do not apply to satellite collections.
+    pub(crate) fn check_limits(self, policy: &CreationPolicy) -> ApiResult<()> {
+        if self == Self::SATELLITE || policy.permits_replication_factor(self.0) {
+            return Ok(());
+        }
+
+        let limit = match policy.min_replication_factor {
+            min if self.0 < min => format!("at least {min}"),
+            _ => format!("at most {}", policy.max_replication_factor),
+        };
+        Err(bad_request(format!("'replicationFactor' must be {limit}")))
     }
 
     /// The value in databases and in collections with replication version 1.
@@ -39,7 +50,7 @@ impl ReplicationFactor {
     }
 
     pub(crate) fn check_write_concern(self, write_concern: u64) -> ApiResult<()> {
-        let max = if self == Self::SATELLITE { MAX_REPLICATION_FACTOR } else { self.0 };
+        let max = if self == Self::SATELLITE { MAX_SATELLITE_WRITE_CONCERN } else { self.0 };
         if (1..=max).contains(&write_concern) {
             return Ok(());
         }
@@ -58,16 +69,18 @@ pub(crate) struct DatabaseDefaults {
 }
 
 impl DatabaseDefaults {
-    /// Reads a database's entry in the Plan; ignores invalid values.
-    pub(crate) fn from_plan(database: Option<&Object>) -> Self {
+    /// Reads a database's entry in the Plan. The policy stands in for missing and invalid values, as in `_system`.
+    pub(crate) fn from_plan(database: Option<&Object>, policy: &CreationPolicy) -> Self {
         let get = |key: &str| database.and_then(|database| database.get(key));
         let factor = get("replicationFactor").map(Json::from);
         let factor = factor.and_then(|value| ReplicationFactor::from_json(&value).ok());
         let number = |value: &Value| Json::from(value).as_u64();
         Self {
-            replication_factor: factor.unwrap_or(ReplicationFactor(1)),
-            write_concern: get("writeConcern").and_then(number).unwrap_or(1),
-            one_shard: get("sharding").and_then(Value::as_str) == Some("single"),
+            replication_factor: factor
+                .unwrap_or(ReplicationFactor(policy.default_replication_factor)),
+            write_concern: get("writeConcern").and_then(number).unwrap_or(policy.write_concern),
+            one_shard: policy.force_one_shard
+                || get("sharding").and_then(Value::as_str) == Some("single"),
         }
     }
 }
@@ -83,15 +96,23 @@ pub(super) struct CreateCollection {
     pub(super) wait_for_sync: bool,
     /// Name or id of another collection.
     pub(super) distribute_shards_like: Option<String>,
-    /// True if there must be a DB-server for each replica.
+    /// Ids of the DB-servers that get no replica at the creation.
+    pub(super) avoid_servers: Vec<String>,
+    /// True if the replication factor must be within the limits, and there must be a DB-server for each replica.
     pub(super) enforce_replication_factor: bool,
+    /// True if the creation waits until the followers are in sync.
+    pub(super) wait_for_sync_replication: bool,
     /// True if hidden collections have the shards, as with smart edge collections.
     is_virtual: bool,
     properties: Map<String, Json>,
 }
 
 impl CreateCollection {
-    pub(super) fn parse(body: &JsonBody, defaults: DatabaseDefaults) -> ApiResult<Self> {
+    pub(super) fn parse(
+        body: &JsonBody,
+        defaults: DatabaseDefaults,
+        policy: &CreationPolicy,
+    ) -> ApiResult<Self> {
         let name = body.string("name")?.unwrap_or_default();
         let collection_type = body.number("type")?.unwrap_or(DOCUMENT_COLLECTION);
         if !(DOCUMENT_COLLECTION..=EDGE_COLLECTION).contains(&collection_type) {
@@ -109,24 +130,27 @@ impl CreateCollection {
             ReplicationFactor(number) => defaults.write_concern.min(number),
         });
         factor.check_write_concern(write_concern)?;
-        let number_of_shards = body.number("numberOfShards")?.unwrap_or(1);
-        if !(1..=MAX_SHARDS).contains(&number_of_shards) {
-            return Err(bad_request(format!("'numberOfShards' must be from 1 to {MAX_SHARDS}")));
-        }
+        let number_of_shards = number_of_shards(body, policy)?;
         let has_one_shard = factor == ReplicationFactor::SATELLITE || defaults.one_shard;
         if number_of_shards > 1 && has_one_shard {
             return Err(bad_request("'numberOfShards' must be 1 here"));
         }
         let like = body.string("distributeShardsLike")?.filter(|like| !like.is_empty());
         let is_smart = body.bool("isSmart")?.unwrap_or(false);
+        let mut avoid_servers = body.strings("avoidServers")?.unwrap_or_default();
+        if factor == ReplicationFactor::SATELLITE {
+            avoid_servers.clear();
+        }
         Ok(Self {
             name: name.to_owned(),
             number_of_shards,
             replication_factor: factor,
             write_concern,
-            wait_for_sync: body.bool("waitForSync")?.unwrap_or(false),
+            wait_for_sync: body.bool("waitForSync")?.unwrap_or(policy.wait_for_sync),
             distribute_shards_like: like.map(str::to_owned),
+            avoid_servers: avoid_servers.into_iter().map(str::to_owned).collect(),
             enforce_replication_factor: true,
+            wait_for_sync_replication: policy.wait_for_sync_replication,
             is_virtual: is_smart && collection_type == EDGE_COLLECTION,
             properties: properties(body, collection_type, is_system, is_smart)?,
         })
@@ -176,6 +200,19 @@ impl NewCollection {
     }
 }
 
+fn number_of_shards(body: &JsonBody, policy: &CreationPolicy) -> ApiResult<u64> {
+    let limit = policy.shard_limit();
+    match body.number("numberOfShards")?.unwrap_or(1) {
+        0 => Err(bad_request("'numberOfShards' must be at least 1")),
+        _ if policy.force_one_shard => Ok(1),
+        number if number <= limit => Ok(number),
+        _ => {
+            let detail = format!("'numberOfShards' must be at most {limit}");
+            Err(ApiError::standard_with_detail(StatusCode::BAD_REQUEST, 1450, &detail))
+        }
+    }
+}
+
 /// `writeConcern`, or its old name.
 pub(super) fn write_concern(body: &JsonBody) -> ApiResult<Option<u64>> {
     match body.number("writeConcern")? {
@@ -184,14 +221,57 @@ pub(super) fn write_concern(body: &JsonBody) -> ApiResult<Option<u64>> {
     }
 }
 
-pub(super) fn check_property(name: &str, value: &Json) -> ApiResult<()> {
+/// Validates a property, and adds the defaults of its attributes.
+pub(super) fn parse_property(name: &str, value: &Json) -> ApiResult<Json> {
     let (is_valid, expected) = match name {
         "cacheEnabled" => (value.is_boolean(), "a bool"),
         "schema" => (value.is_object() || value.is_null(), "an object or null"),
         "computedValues" => (value.is_array() || value.is_null(), "an array or null"),
         _ => (value.is_object(), "an object"),
     };
-    if is_valid { Ok(()) } else { Err(bad_request(format!("'{name}' must be {expected}"))) }
+    if !is_valid {
+        return Err(bad_request(format!("'{name}' must be {expected}")));
+    }
+
+    match (name, value) {
+        ("computedValues", Json::Array(values)) => values.iter().map(computed_value).collect(),
+        ("keyOptions", Json::Object(given)) => {
+            Ok(with_defaults(given, json!({ "type": "traditional", "allowUserKeys": true })))
+        }
+        ("schema", Json::Object(given)) if !given.is_empty() => {
+            Ok(with_defaults(given, json!({ "level": "strict" })))
+        }
+        _ => Ok(value.clone()),
+    }
+}
+
+/// Validates an element of `computedValues`, and adds its defaults.
+fn computed_value(value: &Json) -> ApiResult<Json> {
+    const OPERATIONS: [&str; 3] = ["insert", "update", "replace"];
+    let given = JsonBody(object(value.clone()));
+    given.required_string("name")?;
+    given.required_string("expression")?;
+    given.bool("overwrite")?.ok_or_else(|| bad_request("'overwrite' is missing"))?;
+    given.bool("keepNull")?;
+    given.bool("failOnWarning")?;
+
+    let operations = given.strings("computeOn")?.unwrap_or(OPERATIONS.into());
+    if operations.is_empty() || operations.iter().any(|name| !OPERATIONS.contains(name)) {
+        return Err(bad_request(format!("'computeOn' must have some of {OPERATIONS:?}")));
+    }
+
+    let defaults = json!({ "computeOn": OPERATIONS, "keepNull": true, "failOnWarning": false });
+    Ok(with_defaults(&given.0, defaults))
+}
+
+fn with_defaults(given: &Map<String, Json>, defaults: Json) -> Json {
+    let mut all = given.clone();
+    for (name, default) in object(defaults) {
+        if all.get(&name).is_none_or(Json::is_null) {
+            all.insert(name, default);
+        }
+    }
+    all.into()
 }
 
 /// All properties that the collection group does not have, with defaults.
@@ -219,8 +299,7 @@ fn properties(
     }));
     for name in ["cacheEnabled", "schema", "computedValues", "keyOptions"] {
         if let Some(value) = body.get(name) {
-            check_property(name, value)?;
-            properties.insert(name.to_owned(), value.clone());
+            properties.insert(name.to_owned(), parse_property(name, value)?);
         }
     }
     if let Some(keys) = body.strings("shardKeys")? {
@@ -242,7 +321,9 @@ mod tests {
     use super::*;
 
     fn parse(json: Json) -> Result<CreateCollection, ApiError> {
-        CreateCollection::parse(&JsonBody(object(json)), DatabaseDefaults::from_plan(None))
+        let policy = CreationPolicy::default();
+        let defaults = DatabaseDefaults::from_plan(None, &policy);
+        CreateCollection::parse(&JsonBody(object(json)), defaults, &policy)
     }
 
     #[test]
@@ -264,6 +345,22 @@ mod tests {
                 "shardKeys": ["_key"], "shardingStrategy": "hash",
                 "keyOptions": {"type": "traditional", "allowUserKeys": true},
             })
+        );
+    }
+
+    #[test]
+    fn nested_properties_get_their_defaults() {
+        let computed =
+            json!({"name": "x", "expression": "RETURN 1", "overwrite": true, "keepNull": false});
+        let body = json!({"name": "c", "computedValues": [computed], "keyOptions": {"allowUserKeys": false}});
+        let properties = parse(body).unwrap().properties;
+
+        let computed = json!({"name": "x", "expression": "RETURN 1", "overwrite": true, "keepNull": false,
+            "computeOn": ["insert", "update", "replace"], "failOnWarning": false});
+        assert_eq!(properties["computedValues"], json!([computed]));
+        assert_eq!(
+            properties["keyOptions"],
+            json!({"type": "traditional", "allowUserKeys": false})
         );
     }
 
@@ -297,7 +394,8 @@ mod tests {
             json!({"name": "c", "numberOfShards": 0}),
             json!({"name": "c", "numberOfShards": 1001}),
             json!({"name": "c", "numberOfShards": "3"}),
-            json!({"name": "c", "replicationFactor": 11}),
+            json!({"name": "c", "avoidServers": "PRMR-a"}),
+            json!({"name": "c", "computedValues": [{"name": "x"}]}),
             json!({"name": "c", "replicationFactor": "all"}),
             json!({"name": "c", "writeConcern": 2}),
             json!({"name": "c", "writeConcern": 0}),

@@ -5,10 +5,10 @@ use serde_json::{Map, Value as Json, json};
 use super::replication2::Group;
 use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, not_found, object, ok};
-use crate::coordinator::lookup::child_at;
+use crate::coordinator::lookup::{child_at, combined_result};
 use crate::web::{ApiRequest, ApiResult};
 use agencysh_agency::{Object, Value, from_value};
-use agencysh_model::{ServerId, Tree, child_str, paths};
+use agencysh_model::{ServerId, Shard, Tree, child_str, paths};
 
 /// A collection of the Plan.
 #[derive(Clone, Debug)]
@@ -17,7 +17,7 @@ pub(crate) struct PlannedCollection {
     pub(crate) name: String,
     /// Its properties in the Plan.
     pub(crate) entry: Object,
-    pub(super) database: String,
+    pub(crate) database: String,
 }
 
 impl PlannedCollection {
@@ -125,6 +125,31 @@ pub(crate) fn is_name_taken(tree: &Tree, database: &str, name: &str) -> bool {
         || entries(tree, database).any(|(_, entry)| child_str(entry, "name") == Some(name))
 }
 
+/// The result of the creation of collections, given by id: `None` until Current has all their shards, otherwise the
+/// message of the first error. With `with_followers`, it also waits until the planned servers are in sync.
+pub(crate) fn creation_result(
+    tree: &Tree,
+    database: &str,
+    ids: &[&str],
+    with_followers: bool,
+) -> Option<Result<(), String>> {
+    let mut shards = Vec::new();
+    for id in ids {
+        let Some(collection) = tree.collection(database, id) else {
+            return Some(Err("the collection was dropped during its creation".to_owned()));
+        };
+        shards.extend(collection.shards());
+    }
+
+    // a failed server is up to the supervision, which may have none to replace it with
+    let is_in_sync = |shard: &Shard<'_>| {
+        let in_sync = shard.in_sync();
+        shard.planned().iter().all(|id| in_sync.contains(id) || tree.server(id).is_failed())
+    };
+    let result = combined_result(shards.iter().map(|shard| shard.current().value()))?;
+    (result.is_err() || !with_followers || shards.iter().all(is_in_sync)).then_some(result)
+}
+
 /// Properties that are copied from the Plan.
 const PLAN_PROPERTIES: [&str; 14] = [
     "cacheEnabled",
@@ -154,7 +179,11 @@ impl Coordinator {
     }
 
     /// `GET /_api/collection/<name>`.
-    pub(super) fn show_collection(&self, request: &ApiRequest, name: &str) -> ApiResult {
+    pub(in crate::coordinator) fn show_collection(
+        &self,
+        request: &ApiRequest,
+        name: &str,
+    ) -> ApiResult {
         ok(summary(&find_collection(&self.view().tree(), &request.database, name)?))
     }
 
@@ -353,14 +382,12 @@ mod show_tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn c6_operations_on_documents_are_rejected_with_a_clear_message() {
+    async fn c6_missing_operations_are_rejected_with_a_clear_message() {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.set("/arango/Plan/Collections/d/7", json!({"name": "c"}));
         for (request, status, number) in [
-            ("GET /_db/d/_api/collection/c/count", 501, 9),
             ("GET /_db/d/_api/collection/c/figures", 501, 9),
-            ("PUT /_db/d/_api/collection/c/truncate", 501, 9),
             ("GET /_db/d/_api/collection/x/count", 404, 1203),
             ("GET /_db/d/_api/collection/x", 404, 1203),
             ("GET /_db/d/_api/collection/x/properties", 404, 1203),
@@ -368,14 +395,13 @@ mod show_tests {
             ("PUT /_db/d/_api/collection", 405, 405),
             ("PUT /_db/d/_api/collection/c", 405, 405),
             ("DELETE /_db/d/_api/collection/c/properties", 405, 405),
-            ("GET /_db/d/_api/document/c/1", 501, 9),
-            ("POST /_db/d/_api/cursor", 501, 9),
+            ("POST /_db/d/_api/explain", 501, 9),
             ("GET /_db/d/_api/foxx", 403, 403),
         ] {
             let (code, body) = coordinator.send(request, None).await;
             assert_eq!((code, &body["errorNum"]), (status, &json!(number)), "{request}");
             let text = body["errorMessage"].as_str().unwrap();
-            assert!(status != 501 || text.contains("stores no documents"), "{text}");
+            assert!(status != 501 || text.contains("only the basic operations"), "{text}");
         }
     }
 }

@@ -19,8 +19,8 @@ mod update;
 pub(super) use create::system::{FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR};
 pub(super) use create_request::ReplicationFactor;
 pub(super) use find::{
-    PlannedCollection, PlannedShard, all_collections, find_collection, is_name_taken, properties,
-    server_ids,
+    PlannedCollection, PlannedShard, all_collections, creation_result, find_collection,
+    is_name_taken, properties, server_ids,
 };
 
 use super::{Coordinator, documents_not_supported};

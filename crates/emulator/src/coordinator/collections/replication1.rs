@@ -5,10 +5,9 @@ use serde_json::{Map, Value as Json, json};
 
 use super::create_request::{CreateCollection, NewCollection, ReplicationFactor};
 use crate::coordinator::http_json::object;
-use crate::coordinator::lookup::{child_at, combined_result};
 use agencysh_agency::Value;
 use agencysh_model::collection::distribute;
-use agencysh_model::{ServerId, Transaction, Tree, paths};
+use agencysh_model::{ServerId, Transaction, paths};
 
 /// The entry of a collection in the Plan, with its id.
 pub(super) type PlanEntry = (String, Map<String, Json>);
@@ -107,21 +106,6 @@ pub(super) fn remove_from_plan<'a>(
         transaction.delete(paths::plan_collection(database, id))
     });
     deletions.increment(paths::PLAN_VERSION)
-}
-
-/// Returns `Ok` once Current has all shards, or the message of the first error in Current.
-pub(super) fn creation_result(
-    tree: &Tree,
-    database: &str,
-    entries: &[PlanEntry],
-) -> Option<Result<(), String>> {
-    let current = child_at(tree, "/arango/Current/Collections", database);
-    let reports = entries.iter().flat_map(|(id, entry)| {
-        let reported = current.and_then(|current| current.get(id));
-        let shards = entry.get("shards").and_then(Json::as_object).into_iter().flat_map(Map::keys);
-        shards.map(move |shard| reported?.get(shard))
-    });
-    combined_result(reports)
 }
 
 #[cfg(test)]

@@ -42,7 +42,7 @@ pub(super) fn create_group(
 ) -> Transaction {
     let members: Map<String, Json> =
         collections.iter().map(|collection| (collection.id.clone(), json!({}))).collect();
-    let target = json!({
+    let mut target = json!({
         "id": group,
         "leader": collections.first().map(|collection| &*collection.id).unwrap_or_default(),
         "version": 1,
@@ -56,6 +56,10 @@ pub(super) fn create_group(
             "immutable": { "numberOfShards": request.number_of_shards },
         },
     });
+    if !request.avoid_servers.is_empty() {
+        target["avoidServers"] = json!(request.avoid_servers);
+    }
+
     let path = paths::target_group(database, group);
     let transaction = Transaction::new().set(&*path, target).when_missing(path);
     add_collections(transaction, database, group, collections)

@@ -3,12 +3,13 @@
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 
-use super::create_request::{ReplicationFactor, check_property, write_concern};
+use super::create_request::{ReplicationFactor, parse_property, write_concern};
 use super::find::{PlannedCollection, all_collections, find_collection, properties};
 use super::{replication1, replication2};
-use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{JsonBody, bad_request, ok};
-use crate::coordinator::lookup::available_db_servers;
+use crate::coordinator::lookup::{available_db_servers, check_server_count};
+use crate::coordinator::{Coordinator, DROP_REPORT_TIMEOUT};
+use crate::member::CreationPolicy;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 use agencysh_model::{Transaction, Tree, paths};
 
@@ -29,8 +30,7 @@ impl UpdateProperties {
         let mut own_properties = Vec::new();
         for name in OWN_PROPERTIES.into_iter().filter(|name| body.has_field(name)) {
             let value = body.get(name).cloned().unwrap_or_default();
-            check_property(name, &value)?;
-            own_properties.push((name, value));
+            own_properties.push((name, parse_property(name, &value)?));
         }
         let factor = body.get("replicationFactor").map(ReplicationFactor::from_json).transpose()?;
         Ok(Self {
@@ -41,7 +41,12 @@ impl UpdateProperties {
         })
     }
 
-    fn check(&self, tree: &Tree, collection: &PlannedCollection) -> ApiResult<()> {
+    fn check(
+        &self,
+        tree: &Tree,
+        collection: &PlannedCollection,
+        policy: &CreationPolicy,
+    ) -> ApiResult<()> {
         if self.replication_factor.is_none() && self.write_concern.is_none() {
             return Ok(());
         }
@@ -59,9 +64,9 @@ impl UpdateProperties {
         if (requested == satellite) != (factor == satellite) {
             return Err(bad_request("'replicationFactor' cannot change from or to \"satellite\""));
         }
-        if requested != factor && requested.0 > available_db_servers(tree).len() as u64 {
-            let number = requested.0;
-            return Err(bad_request(format!("fewer than {number} DB-servers are available")));
+        if requested != factor {
+            requested.check_limits(policy)?;
+            check_server_count(requested.0, available_db_servers(tree).len())?;
         }
         let write_concern = current.get("writeConcern").and_then(Json::as_u64).unwrap_or(1);
         requested.check_write_concern(self.write_concern.unwrap_or(write_concern))
@@ -101,7 +106,7 @@ impl Coordinator {
         let database = &*request.database;
         let prepare = |tree: &Tree| {
             let collection = find_collection(tree, database, name)?;
-            update.check(tree, &collection)?;
+            update.check(tree, &collection, &self.policy)?;
             let mut ids = collection.shadow_collections();
             ids.push(&collection.id);
             let (transaction, group) = match collection.group(tree) {
@@ -157,11 +162,25 @@ impl Coordinator {
             Ok((removal, (collection.id, dropped)))
         };
         let (id, dropped) = self.read_and_write(prepare).await?;
-        let message = format!("timeout: '{name}' is still in Plan or Current");
+        let message = format!("timeout: '{name}' is still in the Plan");
         let is_gone =
-            |tree: &Tree| dropped.iter().all(|dropped| is_gone(tree, database, &dropped.id));
+            |tree: &Tree| dropped.iter().all(|one| tree.collection(database, &one.id).is_none());
         self.wait_until(message, is_gone).await?;
+
+        self.remove_reports(database, &dropped).await?;
         ok(json!({ "id": id }))
+    }
+
+    /// Returns when Current has no shard of dropped collections.
+    async fn remove_reports(&self, database: &str, dropped: &[PlannedCollection]) -> ApiResult<()> {
+        let reports = || dropped.iter().map(|one| paths::current_collection(database, &one.id));
+        let are_gone = |tree: &Tree| reports().all(|path| tree.children(&path).next().is_none());
+        if self.wait_for(DROP_REPORT_TIMEOUT, |tree| are_gone(tree).then_some(())).await.is_some() {
+            return Ok(());
+        }
+
+        let removal = reports().fold(Transaction::new(), Transaction::delete);
+        self.write(removal.increment(paths::CURRENT_VERSION)).await.map(drop)
     }
 }
 
@@ -178,12 +197,6 @@ fn check_unused(tree: &Tree, database: &str, dropped: &[PlannedCollection]) -> A
             Err(ApiError::standard_with_detail(StatusCode::FORBIDDEN, 1485, &other.name))
         }
     }
-}
-
-/// Returns whether neither the Plan nor Current has the collection.
-fn is_gone(tree: &Tree, database: &str, id: &str) -> bool {
-    !tree.has(&paths::plan_collection(database, id))
-        && tree.children(&paths::current_collection(database, id)).next().is_none()
 }
 
 #[cfg(test)]
@@ -204,7 +217,7 @@ mod tests {
         send(CREATE, json!({"name": "a"})).await;
         send(CREATE, json!({"name": "b", "distributeShardsLike": "a"})).await;
         let body = json!({"replicationFactor": 3, "writeConcern": 2, "waitForSync": true, "cacheEnabled": true,
-            "schema": {"rule": {}}});
+            "schema": {"rule": {}, "level": "new"}});
         let (status, response) = send(CHANGE, body.clone()).await;
         assert_eq!(status, 200, "{response}");
         for (name, value) in body.as_object().unwrap() {
@@ -260,7 +273,7 @@ mod tests {
             let before = cluster.json("/arango");
             for body in [
                 json!([]),
-                json!({"replicationFactor": 4}),
+                json!({"replicationFactor": 11}),
                 json!({"replicationFactor": "satellite"}),
                 json!({"replicationFactor": 0}),
                 json!({"replicationFactor": "2"}),
@@ -274,6 +287,9 @@ mod tests {
             ] {
                 assert_eq!(coordinator.status(CHANGE, Some(body.clone())).await, 400, "{body}");
             }
+            let (status, body) =
+                coordinator.send(CHANGE, Some(json!({"replicationFactor": 4}))).await;
+            assert_eq!((status, &body["errorNum"]), (500, &json!(1487)));
             assert_eq!(cluster.json("/arango"), before);
             let nope = "PUT /_db/d/_api/collection/nope/properties";
             assert_eq!(coordinator.status(nope, Some(json!({}))).await, 404);
@@ -340,12 +356,13 @@ mod drop_tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn c6_a_collection_that_does_not_go_times_out() {
+    async fn ds4_a_collection_is_dropped_without_its_db_servers() {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");
         let create = coordinator.send("POST /_db/d/_api/collection", Some(json!({"name": "a"})));
         cluster.simulating(db_servers, create).await;
         let coordinator = cluster.impatient_coordinator("CRDN-1");
-        assert_eq!(coordinator.status("DELETE /_db/d/_api/collection/a", None).await, 408);
+        assert_eq!(coordinator.status("DELETE /_db/d/_api/collection/a", None).await, 200);
+        assert_eq!(cluster.json("/arango/Current/Collections/d"), json!({}));
     }
 }

@@ -3,11 +3,14 @@
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
-use super::Coordinator;
-use super::lookup::{SYSTEM_DATABASE, complete_database, database};
+use super::lookup::{
+    SYSTEM_DATABASE, available_db_servers, check_server_count, complete_database, database,
+};
+use super::{Coordinator, DROP_REPORT_TIMEOUT};
 use crate::coordinator::collections::ReplicationFactor;
 use crate::coordinator::http_json::{JsonBody, bad_request, object, result, success};
 use crate::coordinator::lookup::{child_at, combined_result, is_valid_name, running_db_servers};
+use crate::member::CreationPolicy;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
 use agencysh_agency::Object;
 use agencysh_model::{Transaction, Tree, paths};
@@ -68,9 +71,8 @@ impl Coordinator {
         if !exists || !self.write(removal).await? {
             return Err(ApiError::DatabaseNotFound);
         }
-        let message = format!("timeout: not all DB-servers have dropped '{name}'");
-        let is_gone = |tree: &Tree| is_gone(tree, name);
-        self.wait_until(message, is_gone).await?;
+
+        self.wait_for(DROP_REPORT_TIMEOUT, |tree| is_gone(tree, name).then_some(())).await;
         // Servers that are not running have not removed their reports. Those of a new database with this name stay.
         let removal = CURRENT_KEYS.iter().fold(Transaction::new(), |removal, key| {
             removal.delete(format!("/arango/Current/{key}/{name}"))
@@ -82,8 +84,10 @@ impl Coordinator {
     /// `POST /_api/database`.
     async fn create_database(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
-        let entry = plan_entry(&body, self.unique_id().await?)?;
+        let entry = plan_entry(&body, self.unique_id().await?, &self.policy)?;
         let name = body.required_string("name")?;
+        self.check_capacity(name, &entry)?;
+
         let mut building = entry.clone();
         building.extend(self.building_attributes());
         let path = paths::plan_database(name);
@@ -102,6 +106,24 @@ impl Coordinator {
         }
         self.add_database_users(request, name, &body).await?;
         Ok(success(StatusCode::CREATED, json!({ "result": true })))
+    }
+
+    /// Checks whether the cluster has room for another database. A duplicate name is reported later instead.
+    fn check_capacity(&self, name: &str, entry: &Map<String, Json>) -> ApiResult<()> {
+        let tree = self.view().tree();
+        if database(&tree, name).is_some() {
+            return Ok(());
+        }
+
+        let limit = self.policy.max_databases;
+        if tree.children("/arango/Plan/Databases").count() as u64 >= limit {
+            let detail = format!("--database.max-databases is {limit}");
+            return Err(ApiError::standard_with_detail(StatusCode::BAD_REQUEST, 32, &detail));
+        }
+
+        // "satellite" needs one server
+        let replicas = entry.get("replicationFactor").and_then(Json::as_u64).unwrap_or(1);
+        check_server_count(replicas, available_db_servers(&tree).len())
     }
 
     /// Waits until all DB-servers have the database, creates its system collections, and marks it
@@ -168,7 +190,7 @@ fn names(tree: &Tree) -> Json {
 }
 
 /// Validates the body of `POST /_api/database`. Returns the entry for the Plan.
-fn plan_entry(body: &JsonBody, id: u64) -> ApiResult<Map<String, Json>> {
+fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy) -> ApiResult<Map<String, Json>> {
     let name = body.string("name")?.unwrap_or_default();
     if !is_valid_name(name, 128, false) {
         let message = format!("database name invalid: '{name}'");
@@ -181,15 +203,20 @@ fn plan_entry(body: &JsonBody, id: u64) -> ApiResult<Map<String, Json>> {
     }
     let options = body.object("options")?.unwrap_or_default();
     let sharding = match options.string("sharding")? {
+        None | Some("" | "flexible") if policy.force_one_shard => "single",
         None | Some("" | "flexible") => "",
         Some("single") => "single",
         Some(other) => return Err(bad_request(format!("invalid sharding '{other}'"))),
     };
     let factor = options.get("replicationFactor").map(ReplicationFactor::from_json);
-    let replication_factor = factor.transpose()?.unwrap_or(ReplicationFactor(1));
-    let write_concern = options.number("writeConcern")?.unwrap_or(1);
+    let replication_factor =
+        factor.transpose()?.unwrap_or(ReplicationFactor(policy.default_replication_factor));
+    replication_factor.check_limits(policy)?;
+    let default_write_concern = policy.write_concern.min(replication_factor.0).max(1);
+    let write_concern = options.number("writeConcern")?.unwrap_or(default_write_concern);
     replication_factor.check_write_concern(write_concern)?;
-    let version = options.string("replicationVersion")?.unwrap_or("1");
+    let default_version = if policy.default_to_replication2 { "2" } else { "1" };
+    let version = options.string("replicationVersion")?.unwrap_or(default_version);
     if !matches!(version, "1" | "2") {
         return Err(bad_request(format!("invalid replicationVersion '{version}'")));
     }
@@ -264,7 +291,7 @@ mod tests {
 mod create_tests {
     use super::*;
     use crate::coordinator::tests::TestCluster;
-    use crate::coordinator::tests::simulated_servers::{db_servers, supervision};
+    use crate::coordinator::tests::simulated_servers::supervision;
 
     const CREATE: &str = "POST /_api/database";
 
@@ -286,7 +313,7 @@ mod create_tests {
                 }
             }
         }
-        supervision(tree).or_else(|| db_servers(tree))
+        supervision(tree)
     }
 
     #[tokio::test(start_paused = true)]
@@ -396,6 +423,7 @@ mod create_tests {
             (json!({}), 400, 1229),
             (json!([]), 400, 10),
             (json!({"name": "e", "options": 1}), 400, 10),
+            (json!({"name": "e", "options": {"replicationFactor": 3}}), 500, 1487),
         ] {
             let (code, response) = coordinator.send(CREATE, Some(body.clone())).await;
             assert_eq!((code, &response["errorNum"]), (status, &json!(number)), "{body}");
@@ -430,8 +458,39 @@ mod create_tests {
         }
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn options_of_the_coordinator_are_defaults_and_limits_for_databases() {
+        let cluster = cluster();
+        let policy = CreationPolicy {
+            default_replication_factor: 2,
+            min_replication_factor: 2,
+            write_concern: 2,
+            force_one_shard: true,
+            default_to_replication2: true,
+            max_databases: 2,
+            ..CreationPolicy::default()
+        };
+        let coordinator = cluster.coordinator_with_policy("CRDN-1", policy);
+        let create = async |body: Json| {
+            let (_, body) =
+                cluster.simulating(other_servers, coordinator.send(CREATE, Some(body))).await;
+            body["errorNum"].as_u64()
+        };
+
+        assert_eq!(
+            create(json!({"name": "d", "options": {"replicationFactor": 1}})).await,
+            Some(10)
+        );
+        assert_eq!(create(json!({"name": "d"})).await, None);
+        assert_eq!(create(json!({"name": "e"})).await, Some(32));
+
+        let entry = cluster.json("/arango/Plan/Databases/d");
+        let keys = ["replicationFactor", "writeConcern", "sharding", "replicationVersion"];
+        assert_eq!(json!(keys.map(|key| &entry[key])), json!([2, 2, "single", "2"]));
+    }
+
     fn parse(json: Json) -> ApiResult<Map<String, Json>> {
-        plan_entry(&JsonBody(object(json)), 5)
+        plan_entry(&JsonBody(object(json)), 5, &CreationPolicy::default())
     }
 
     #[test]
@@ -540,12 +599,13 @@ mod drop_tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn c6_1_a_database_that_a_server_keeps_times_out() {
+    async fn ds4_a_database_is_dropped_without_a_server_that_does_not_respond() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         cluster.add_database("d", "2");
         cluster.set("/arango/Current/Databases/d/PRMR-a", json!({}));
         let status =
             cluster.impatient_coordinator("CRDN-1").status("DELETE /_api/database/d", None).await;
-        assert_eq!(status, 408);
+        assert_eq!(status, 200);
+        assert!(!cluster.has("/arango/Current/Databases/d"));
     }
 }

@@ -13,7 +13,7 @@ pub(crate) use self::test_cluster::{TestCluster, parse_request};
 use super::Coordinator;
 use crate::environment::{self, Environment, Simulation, simulate};
 use crate::in_process::{InProcessServer, test_agency};
-use crate::member::{Member, MemberRole, MemberTiming};
+use crate::member::{Member, MemberConfig, MemberRole};
 use crate::tasks::BackgroundTasks;
 use agencysh_client::http::Endpoint;
 use agencysh_client::{
@@ -27,8 +27,8 @@ async fn cluster(
 ) -> (InProcessServer, AsyncAgencyClient, Arc<Coordinator>) {
     let (agent, client) = test_agency(environment).await;
     let member = Arc::new(Member::for_test(MemberRole::Coordinator, client.clone()));
-    let timing = MemberTiming::default();
-    (agent, client, Coordinator::new(member.id.clone(), member, timing, JwtSecret::random()))
+    let config = MemberConfig::new(MemberRole::Coordinator, "", Vec::new());
+    (agent, client, Coordinator::new(member.id.clone(), member, &config, JwtSecret::random()))
 }
 
 /// Sets a key below `/arango`, and returns the log index.

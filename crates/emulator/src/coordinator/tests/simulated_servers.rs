@@ -17,11 +17,11 @@ fn object(tree: &Tree, path: &str) -> serde_json::Map<String, Json> {
     crate::coordinator::http_json::object(tree.get(path).map(Json::from).unwrap_or_default())
 }
 
-/// Copies collections from Target to Plan, and reports the versions of groups.
+/// Copies collections from Target to Plan, reports the versions of groups, and then the shards.
 pub(crate) fn supervision(tree: &Tree) -> Option<Transaction> {
     let databases: Vec<String> =
         tree.children("/arango/Plan/Databases").map(|(name, _)| name.to_owned()).collect();
-    databases.iter().find_map(|database| supervise(tree, database))
+    databases.iter().find_map(|database| supervise(tree, database)).or_else(|| db_servers(tree))
 }
 
 fn supervise(tree: &Tree, database: &str) -> Option<Transaction> {

@@ -13,7 +13,9 @@ use serde_json::{Value as Json, json};
 
 use crate::coordinator::Coordinator;
 use crate::coordinator::backend::{CoordinatorBackend, PeerResponse};
-use crate::member::{AgencyView, MemberTiming, PeerError};
+use crate::member::{
+    AgencyView, CreationPolicy, MemberConfig, MemberRole, MemberTiming, PeerError,
+};
 use crate::web::response::BodyFormat;
 use crate::web::{ApiError, ApiRequest, ApiResult, BoxFuture, response};
 use crate::{initial_tree, lock};
@@ -90,15 +92,29 @@ impl TestCluster {
 
     /// A coordinator that gives simulated servers enough time, and has short timeouts otherwise.
     pub(crate) fn coordinator(&self, id: &str) -> Arc<Coordinator> {
-        self.coordinator_with_timeout(id, Duration::from_secs(30))
+        self.coordinator_with_policy(id, CreationPolicy::default())
+    }
+
+    /// As [`Self::coordinator`], with other defaults and limits.
+    pub(crate) fn coordinator_with_policy(
+        &self,
+        id: &str,
+        policy: CreationPolicy,
+    ) -> Arc<Coordinator> {
+        self.new_coordinator(id, Duration::from_secs(30), policy)
     }
 
     /// A coordinator for requests that no server completes.
     pub(crate) fn impatient_coordinator(&self, id: &str) -> Arc<Coordinator> {
-        self.coordinator_with_timeout(id, Duration::from_millis(500))
+        self.new_coordinator(id, Duration::from_millis(500), CreationPolicy::default())
     }
 
-    fn coordinator_with_timeout(&self, id: &str, completion_timeout: Duration) -> Arc<Coordinator> {
+    fn new_coordinator(
+        &self,
+        id: &str,
+        completion_timeout: Duration,
+        creation: CreationPolicy,
+    ) -> Arc<Coordinator> {
         let timing = MemberTiming {
             removal_retry_delay: Duration::from_millis(2),
             max_removal_attempts: 5,
@@ -107,7 +123,9 @@ impl TestCluster {
             forward_timeout: Duration::from_millis(500),
             ..MemberTiming::default()
         };
-        Coordinator::new(id.into(), Arc::new(self.clone()), timing, JwtSecret::random())
+        let defaults = MemberConfig::new(MemberRole::Coordinator, "", Vec::new());
+        let config = MemberConfig { timing, creation, ..defaults };
+        Coordinator::new(id.into(), Arc::new(self.clone()), &config, JwtSecret::random())
     }
 
     fn publish(&self, agency: &Agency) {

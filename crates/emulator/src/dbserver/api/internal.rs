@@ -44,7 +44,7 @@ pub(super) async fn respond(server: &DbServer, request: &ApiRequest) -> ApiResul
     }
 }
 
-fn check_receiver(server: &DbServer, to: &ServerId) -> ApiResult<()> {
+pub(super) fn check_receiver(server: &DbServer, to: &ServerId) -> ApiResult<()> {
     if *to == server.member.id { Ok(()) } else { Err(ApiError::WrongRecipient) }
 }
 

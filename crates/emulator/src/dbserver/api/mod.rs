@@ -1,11 +1,13 @@
-//! HTTP API of replicated logs: `/_api/log` (§4.12).
+//! HTTP API of replicated logs, `/_api/log` (§4.12), and of shards.
 //!
 //! * `internal`: requests of other DB-servers
 //! * `read`: status and entries
+//! * `shards`: requests of coordinators and leaders, and the size of a copy
 //! * `write`: inserts, releases and compacts entries
 
 mod internal;
 mod read;
+mod shards;
 mod write;
 
 use std::sync::LazyLock;
@@ -16,10 +18,12 @@ use serde_json::{Value as Json, json};
 use super::DbServer;
 use super::engine::{CommitReceiver, ReplicatedLogError};
 use super::log::message::CommitState;
+use super::shards::MESSAGE_PATH;
+use crate::documents::REQUEST_PATH;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
 use agencysh_model::LogName;
 
-/// The endpoints below `/_api/log`.
+/// The endpoints of a DB-server.
 pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
     Routes::<DbServer>::new()
         .get("/_api/log/{log}", async |server, request| {
@@ -66,6 +70,14 @@ pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
         .get("/_api/log", async |server, request| read::all_statuses(&server, &request).await)
         .post("/_api/log/internal/{call}", async |server, request| {
             internal::respond(&server, &request).await
+        })
+        .post(REQUEST_PATH, async |server, request| shards::execute(&server, &request).await)
+        .post(MESSAGE_PATH, async |server, request| shards::follow(&server, &request).await)
+        .get("/_api/collection/{shard}/count", async |server, request| {
+            shards::count(&server, &request).await
+        })
+        .get("/_api/collection/{shard}/checksum", async |server, request| {
+            shards::checksum(&server, &request).await
         })
         .fallback(async |_, request| Err(ApiError::NotImplemented { path: request.path.text }))
 });

@@ -9,6 +9,7 @@ use super::{committed, internal, result};
 use crate::dbserver::DbServer;
 use crate::dbserver::engine::ReplicatedLogError;
 use crate::dbserver::log::message::{EntryContent, MetaPayload};
+use crate::documents::{MAX_DEPTH, is_deeper};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 use agencysh_agency::Value;
@@ -16,8 +17,6 @@ use agencysh_model::log::MAX_INSERT_BYTES;
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{LogName, ServerId};
 
-/// Maximum nesting of an entry. Messages between servers add some levels.
-const MAX_DEPTH: usize = 180;
 const COMPACT_TIMEOUT: Duration = Duration::from_secs(5);
 
 async fn body(request: &ApiRequest) -> ApiResult<Option<Value>> {
@@ -30,15 +29,6 @@ async fn body(request: &ApiRequest) -> ApiResult<Option<Value>> {
         return Err(ApiError::invalid_request(message));
     }
     Ok(value)
-}
-
-fn is_deeper(value: &Value, levels: usize) -> bool {
-    let is_child_deeper = |child: &Value| levels == 0 || is_deeper(child, levels - 1);
-    match value {
-        Value::Array(elements) => elements.iter().any(is_child_deeper),
-        Value::Object(object) => object.iter().any(|(_, child)| is_child_deeper(child)),
-        _ => false,
-    }
 }
 
 pub(super) async fn insert(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {

@@ -3,11 +3,13 @@
 //! The task follows the Plan, exchanges messages with other servers, and stores changes before it
 //! sends any message, report or reply that depends on them. Other tasks send it commands.
 //!
+//! * `documents`: the shards of a log
 //! * `peers`: requests to other servers
 //! * `plan`: starts, configures and drops logs as planned
 //! * `reports`: reports to Current
 //! * `running_log`: a running log
 
+mod documents;
 mod peers;
 mod plan;
 mod reports;
@@ -22,7 +24,7 @@ use tokio::task::JoinSet;
 
 use super::log::message::{AppendEntries, AppendResponse, AppendResult};
 use super::reports::ReportTracker;
-use super::store::{JournalRecord, LogStore, StoreError};
+use super::store::{LogRecord, LogStore, StoreError};
 use crate::member::{Member, MemberTiming};
 use agencysh_model::{LogName, ServerId, Tree};
 use peers::PeerQueue;
@@ -54,7 +56,7 @@ pub(super) struct LogEngine {
     tasks: JoinSet<EngineCommand>,
     reports: ReportTracker,
     /// Records to store, and whether they must be synced to disk.
-    records: Vec<JournalRecord>,
+    records: Vec<LogRecord>,
     sync: bool,
     /// Called after the records are stored.
     replies: Vec<Box<dyn FnOnce() + Send>>,
@@ -174,7 +176,7 @@ impl LogEngine {
         let (changes, sync) = running.participant.take_changes();
         self.sync |= sync;
         if !changes.is_empty() {
-            self.records.push(JournalRecord { log: name.clone(), changes: Some(changes) });
+            self.records.push(LogRecord { log: name.clone(), changes: Some(changes) });
         }
     }
 

@@ -5,7 +5,7 @@ use tokio::time::Instant;
 
 use super::{LogEngine, ReplicatedLogError, RunningLog};
 use crate::dbserver::log::participant::{Participant, PlannedConfig};
-use crate::dbserver::store::JournalRecord;
+use crate::dbserver::store::LogRecord;
 use agencysh_agency::{Value, from_value};
 use agencysh_model::tree::{changed_database_entries, changed_keys, reboot_ids};
 use agencysh_model::{LogName, LogPlan, ServerInstance};
@@ -95,7 +95,7 @@ impl LogEngine {
             None => {
                 let persisted = self.store.get(name);
                 if persisted.is_none() {
-                    let record = JournalRecord { log: name.clone(), changes: Some(Vec::new()) };
+                    let record = LogRecord { log: name.clone(), changes: Some(Vec::new()) };
                     self.records.push(record);
                 }
                 let persisted = persisted.unwrap_or_default();
@@ -120,7 +120,7 @@ impl LogEngine {
             return;
         }
         self.reports.mark_log(name);
-        self.records.push(JournalRecord { log: name.clone(), changes: None });
+        self.records.push(LogRecord { log: name.clone(), changes: None });
     }
 }
 

@@ -5,6 +5,7 @@ use tokio::time::Instant;
 
 use tokio::sync::oneshot;
 
+use super::documents::LogShards;
 use crate::dbserver::log::message::{CommitState, EntryContent};
 use crate::dbserver::log::participant::Participant;
 use agencysh_model::ServerId;
@@ -44,6 +45,9 @@ pub(crate) struct RunningLog {
     pub(super) next_check: Option<Instant>,
     /// The servers in sync at the last check.
     pub(super) in_sync: Option<Vec<ServerId>>,
+    /// Its shards as reads see them, and as writes do.
+    pub(super) committed_shards: LogShards,
+    pub(super) latest_shards: LogShards,
 }
 
 impl RunningLog {
@@ -56,6 +60,8 @@ impl RunningLog {
             is_reboot_unreported: false,
             next_check: None,
             in_sync: None,
+            committed_shards: LogShards::default(),
+            latest_shards: LogShards::default(),
         }
     }
 

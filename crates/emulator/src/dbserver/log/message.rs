@@ -32,7 +32,7 @@ pub(crate) struct AppendEntries {
     pub(crate) snapshot: Option<LogSnapshot>,
 }
 
-/// Stands for compacted entries. It has no content: the emulator keeps no state besides the log.
+/// Stands for compacted entries. It has no content: logs with documents are never compacted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct LogSnapshot {

@@ -1,29 +1,12 @@
-//! Reports to `Current/Collections`, by the leader of each shard.
+//! Reports to `Current/Collections`, by the leader of each log, and of dropped collections.
 
+use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::InSyncServers;
 use agencysh_agency::Value;
 use agencysh_model::paths::{self, CURRENT_VERSION};
 use agencysh_model::{LogName, Transaction, Tree, server_id};
-
-/// Replication of a shard.
-enum Replication<'a> {
-    /// By a replicated log.
-    Log(u64),
-    /// By the servers in the Plan, the leader first.
-    Servers(&'a Value),
-}
-
-/// The planned shards of a collection.
-fn shards<'a>(tree: &'a Tree, database: &str, id: &str) -> Vec<(&'a str, Replication<'a>)> {
-    if tree.uses_replication2(database) {
-        let shards = tree.shard_logs(database, id).into_iter();
-        return shards.map(|(name, log)| (name, Replication::Log(log))).collect();
-    }
-    let shards = format!("{}/shards", paths::plan_collection(database, id));
-    tree.children(&shards).map(|(name, servers)| (name, Replication::Servers(servers))).collect()
-}
 
 /// Returns the reports that are due, with their paths.
 pub(super) fn reports(
@@ -37,28 +20,13 @@ pub(super) fn reports(
     if !tree.has(&planned) {
         return removal(tree, database, id, me).into_iter().collect();
     }
-    let indexes = built_indexes(tree.get(&format!("{planned}/indexes")));
     let mut reports = Vec::new();
-    for (shard, replication) in shards(tree, database, id) {
-        let mut report = Transaction::new();
-        let servers = match replication {
-            Replication::Servers(servers) => {
-                let Some(servers) = servers_if_leader(servers, me) else { continue };
-                servers
-            }
-            Replication::Log(log) => {
-                let name = LogName { database: database.into(), log };
-                let Some((term, servers)) = in_sync(&name) else { continue };
-                let planned = paths::plan_log(database, log);
-                report = report.when_equal(format!("{planned}/currentTerm/term"), term);
-                servers.iter().map(|server| server.to_string()).collect()
-            }
-        };
-        let candidates = servers.iter().map(|server| server_id(server));
-        let entry = json!({
-            "error": false, "errorNum": 0, "errorMessage": "", "indexes": indexes,
-            "failoverCandidates": candidates.collect::<Vec<_>>(), "servers": servers,
-        });
+    for (shard, log) in tree.shard_logs(database, id) {
+        let name = LogName { database: database.into(), log };
+        let Some((term, servers)) = in_sync(&name) else { continue };
+        let mut report =
+            Transaction::new().when_equal(format!("{}/currentTerm/term", name.plan()), term);
+        let entry = shard_entry(tree, &planned, &servers, &servers);
         let path = format!("{}/{shard}", paths::current_collection(database, id));
         if tree.get(&path).map(Json::from).as_ref() == Some(&entry) {
             continue;
@@ -74,11 +42,18 @@ pub(super) fn reports(
     reports
 }
 
-/// The planned servers of a shard, if the first one is `me`.
-fn servers_if_leader(servers: &Value, me: &str) -> Option<Vec<String>> {
-    let servers = servers.as_array()?.iter().map(|s| s.as_str().map(str::to_owned));
-    let servers: Vec<String> = servers.collect::<Option<_>>()?;
-    (server_id(servers.first()?) == me).then_some(servers)
+/// The entry in Current for a shard of the collection at `planned`.
+pub(in crate::dbserver) fn shard_entry(
+    tree: &Tree,
+    planned: &str,
+    servers: &[impl Serialize],
+    candidates: &[impl Serialize],
+) -> Json {
+    let indexes = built_indexes(tree.get(&format!("{planned}/indexes")));
+    json!({
+        "error": false, "errorNum": 0, "errorMessage": "", "indexes": indexes,
+        "failoverCandidates": candidates, "servers": servers,
+    })
 }
 
 /// The planned indexes without `isBuilding`: the emulator builds them immediately.

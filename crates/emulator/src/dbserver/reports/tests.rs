@@ -153,24 +153,6 @@ fn c6_3_a_shard_of_a_collection_without_a_group_is_on_the_log_of_its_number() {
 }
 
 #[test]
-fn c6_5_without_logs_the_first_server_of_a_shard_writes_it() {
-    let mut agency = Agency::new(json!({
-        "Databases": {"old": {"id": "7"}},
-        "Collections": {"old": {"9": {"indexes": [],
-            "shards": {"s1": ["a", "b"], "s2": ["b", "a"], "s3": ["_a", "b"], "s4": [], "s5": [1]}}}},
-    }));
-    assert_eq!(agency.work("a", &[]), 3);
-    let servers = |shard: &str, key: &str| {
-        agency.json(&format!("/arango/Current/Collections/old/9/{shard}/{key}"))
-    };
-    assert_eq!(servers("s1", "servers"), json!(["a", "b"]));
-    assert_eq!(servers("s2", "servers"), Json::Null);
-    assert_eq!(servers("s3", "servers"), json!(["_a", "b"]));
-    assert_eq!(servers("s3", "failoverCandidates"), json!(["a", "b"]));
-    assert_eq!(agency.work("b", &[]), 2);
-}
-
-#[test]
 fn c6_5_a_dropped_collection_is_removed_from_current_by_its_servers() {
     let mut agency = replicated();
     agency.work("a", &[(21, 3, &["a", "b"])]);

@@ -6,43 +6,49 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::{JournalRecord, Logs};
+use super::{Contents, Stored};
 use crate::lock;
 
 /// Time after which the operating system has written data that nobody has synced.
 const WRITE_BACK_DELAY: Duration = Duration::from_secs(5);
 
-/// The replicated logs of a server. Clones share them.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct LogDisk(Arc<Mutex<Contents>>);
+/// The contents of one store. Clones share them.
+#[derive(Clone, Debug)]
+pub(crate) struct Disk<T: Stored>(Arc<Mutex<Written<T>>>);
 
-#[derive(Debug, Default)]
-struct Contents {
-    synced: Logs,
+#[derive(Debug)]
+struct Written<T: Stored> {
+    synced: Contents<T>,
     /// Later records, with the time at which they were written.
-    cached: VecDeque<(Instant, JournalRecord)>,
+    cached: VecDeque<(Instant, T::Record)>,
 }
 
-impl Contents {
+impl<T: Stored> Written<T> {
     /// Syncs the records that are at least this old.
     fn sync(&mut self, age: Duration) {
         while let Some((_, record)) =
             self.cached.pop_front_if(|(written, _)| written.elapsed() >= age)
         {
-            record.apply(&mut self.synced);
+            T::apply(&mut self.synced, record);
         }
     }
 }
 
-impl LogDisk {
-    /// Syncs and returns all logs, as a journal does when it is opened.
-    pub(super) fn open(&self) -> Logs {
+impl<T: Stored> Default for Disk<T> {
+    fn default() -> Self {
+        Self(Arc::new(Mutex::new(Written { synced: Contents::new(), cached: VecDeque::new() })))
+    }
+}
+
+impl<T: Stored> Disk<T> {
+    /// Syncs and returns everything, as a journal does when it is opened.
+    pub(super) fn open(&self) -> Contents<T> {
         let mut disk = lock(&self.0);
         disk.sync(Duration::ZERO);
         disk.synced.clone()
     }
 
-    pub(super) fn write(&self, records: &[JournalRecord], sync: bool) {
+    pub(super) fn write(&self, records: &[T::Record], sync: bool) {
         let (mut disk, now) = (lock(&self.0), Instant::now());
         disk.cached.extend(records.iter().map(|record| (now, record.clone())));
         disk.sync(if sync { Duration::ZERO } else { WRITE_BACK_DELAY });

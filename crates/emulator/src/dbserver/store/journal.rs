@@ -8,16 +8,14 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
-use super::{LogName, Logs, Result};
+use super::{Contents, Result, Stored};
 use crate::atomic_file;
-use crate::dbserver::log::persistent_state::LogChange;
 use crate::directory_lock::{DirectoryLock, LockError};
 use agencysh_agency::{from_value, json};
 
-const FILE_NAME: &str = "replicated-logs.journal";
-const LOCK_FILE: &str = "replicated-logs.lock";
 /// First bytes of the file: its type and version.
 const MAGIC: &[u8] = b"agencysh-log-1\n";
 const MIN_REWRITE_BYTES: u64 = 4 << 20;
@@ -38,17 +36,17 @@ fn rewrite_at(length: u64) -> u64 {
 }
 
 impl Journal {
-    /// Opens or creates the journal in a directory, and reads the logs.
-    pub(super) fn open(directory: &Path) -> Result<(Self, Logs)> {
+    /// Opens or creates the journal in a directory, and reads its contents.
+    pub(super) fn open<T: Stored>(directory: &Path) -> Result<(Self, Contents<T>)> {
         fs::create_dir_all(directory).map_err(io_error("create", directory))?;
-        let lock = DirectoryLock::acquire(directory, LOCK_FILE)?;
-        let path = directory.join(FILE_NAME);
+        let lock = DirectoryLock::acquire(directory, &format!("{}.lock", T::FILE_STEM))?;
+        let path = directory.join(format!("{}.journal", T::FILE_STEM));
         let bytes = match fs::read(&path) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
             Err(error) => return Err(io_error("read", &path)(error)),
         };
-        let (logs, end) = replay(&path, &bytes)?;
+        let (contents, end) = replay::<T>(&path, &bytes)?;
         let mut options = OpenOptions::new();
         let file =
             options.append(true).create(true).open(&path).map_err(io_error("open", &path))?;
@@ -67,7 +65,7 @@ impl Journal {
         // A killed process may have left unsynced records. With waitForSync, the leader sends these
         // entries again, and they are acknowledged without another write.
         journal.file.sync_data().map_err(io_error("sync", &journal.path))?;
-        Ok((journal, logs))
+        Ok((journal, contents))
     }
 
     fn append(&mut self, bytes: &[u8]) -> Result<()> {
@@ -77,7 +75,7 @@ impl Journal {
     }
 
     /// Appends records, and with `sync` waits until they are on disk.
-    pub(super) fn write(&mut self, records: &[JournalRecord], sync: bool) -> Result<()> {
+    pub(super) fn write(&mut self, records: &[impl Serialize], sync: bool) -> Result<()> {
         let bytes = encode(records).map_err(io_error("write", &self.path))?;
         self.append(&bytes)?;
         if sync {
@@ -92,7 +90,7 @@ impl Journal {
     }
 
     /// Replaces all records.
-    pub(super) fn rewrite(&mut self, records: &[JournalRecord]) -> Result<()> {
+    pub(super) fn rewrite(&mut self, records: &[impl Serialize]) -> Result<()> {
         let write = || -> io::Result<(File, u64)> {
             let mut bytes = MAGIC.to_vec();
             bytes.extend(encode(records)?);
@@ -105,7 +103,7 @@ impl Journal {
     }
 }
 
-fn encode(records: &[JournalRecord]) -> io::Result<Vec<u8>> {
+fn encode(records: &[impl Serialize]) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     for record in records {
         write(record, &mut bytes)?;
@@ -113,16 +111,16 @@ fn encode(records: &[JournalRecord]) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Returns the logs and the end of the last complete record.
-fn replay(path: &Path, bytes: &[u8]) -> Result<(Logs, u64)> {
+/// Returns the contents and the end of the last complete record.
+fn replay<T: Stored>(path: &Path, bytes: &[u8]) -> Result<(Contents<T>, u64)> {
     let damaged = |offset: usize, reason: String| StoreError::Damaged {
         path: path.to_owned(),
         offset: offset as u64,
         reason,
     };
-    let mut logs = Logs::new();
+    let mut contents = Contents::<T>::new();
     if MAGIC.starts_with(bytes) && bytes.len() < MAGIC.len() {
-        return Ok((logs, 0));
+        return Ok((contents, 0));
     }
     if !bytes.starts_with(MAGIC) {
         return Err(damaged(0, "not a journal of this version".to_owned()));
@@ -134,15 +132,15 @@ fn replay(path: &Path, bytes: &[u8]) -> Result<(Logs, u64)> {
             ReadRecord::Torn => break,
             ReadRecord::Damaged(reason) => return Err(damaged(offset, reason)),
         };
-        if !record.apply(&mut logs) {
+        if !T::apply(&mut contents, record) {
             return Err(damaged(offset, "a change does not fit".to_owned()));
         }
         offset += length;
     }
-    Ok((logs, offset as u64))
+    Ok((contents, offset as u64))
 }
 
-/// Error of a journal of replicated logs. Each message names the file and suggests a fix.
+/// Error of a journal. Each message names the file and suggests a fix.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum StoreError {
@@ -153,8 +151,8 @@ pub(crate) enum StoreError {
     /// The journal has content that no server has written.
     #[error(
         "{path} is damaged at byte {offset} ({reason}); restore the server's directory from a copy, \
-         or remove the file: the server then starts without entries and gets them from the \
-         leaders of its logs"
+         or wait until other servers lead all its logs and shards, and remove the file: the server \
+         then gets the contents from them"
     )]
     Damaged { path: PathBuf, offset: u64, reason: String },
     /// The thread that writes has panicked.
@@ -170,28 +168,8 @@ fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Stor
 
 const HEADER_BYTES: usize = 12;
 
-#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
-pub(crate) struct JournalRecord {
-    #[serde(flatten)]
-    pub(crate) log: LogName,
-    /// `None` if the log was deleted.
-    pub(crate) changes: Option<Vec<LogChange>>,
-}
-
-impl JournalRecord {
-    /// Returns false if a change does not fit.
-    pub(super) fn apply(self, logs: &mut Logs) -> bool {
-        let Some(changes) = self.changes else {
-            logs.remove(&self.log);
-            return true;
-        };
-        let state = logs.entry(self.log).or_default();
-        changes.iter().all(|change| state.apply(change))
-    }
-}
-
 /// Appends an encoded record to `bytes`.
-pub(super) fn write(record: &JournalRecord, bytes: &mut Vec<u8>) -> Result<(), serde_json::Error> {
+pub(super) fn write(record: &impl Serialize, bytes: &mut Vec<u8>) -> Result<(), serde_json::Error> {
     let start = bytes.len();
     bytes.extend([0; HEADER_BYTES]);
     serde_json::to_writer(&mut *bytes, record)?;
@@ -206,9 +184,9 @@ pub(super) fn write(record: &JournalRecord, bytes: &mut Vec<u8>) -> Result<(), s
 
 /// Result of [`read`].
 #[derive(Debug, PartialEq)]
-pub(super) enum ReadRecord {
+pub(super) enum ReadRecord<R> {
     /// A record and its length in bytes.
-    Complete(JournalRecord, usize),
+    Complete(R, usize),
     /// A record that was written incompletely.
     Torn,
     /// Invalid content, with the reason.
@@ -221,7 +199,7 @@ fn read_u32(bytes: &[u8], offset: usize) -> u32 {
 }
 
 /// Reads the first record. `bytes` must reach to the end of the file.
-pub(super) fn read(bytes: &[u8]) -> ReadRecord {
+pub(super) fn read<R: DeserializeOwned>(bytes: &[u8]) -> ReadRecord<R> {
     let damaged = |reason: &str| ReadRecord::Damaged(reason.to_owned());
     let Some((header, rest)) = bytes.split_at_checked(HEADER_BYTES) else {
         return ReadRecord::Torn;

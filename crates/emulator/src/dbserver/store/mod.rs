@@ -1,100 +1,123 @@
-//! Stores the persistent state of all logs of a server, in memory, on an emulated disk or in a journal.
+//! Stores the replicated logs or the shards of a server: in memory, on an emulated disk or in a journal.
 
+mod contents;
 mod emulated_disk;
 mod journal;
 
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use crate::tasks::run_blocking;
-use agencysh_model::LogName;
-pub(crate) use emulated_disk::LogDisk;
-use journal::Journal;
-pub(crate) use journal::{JournalRecord, StoreError};
-
 use super::log::persistent_state::PersistentState;
+use crate::documents::Replica;
+use crate::tasks::run_blocking;
 use crate::{environment, lock};
+use contents::{Contents, Stored};
+pub(crate) use contents::{LogRecord, ReplicaChange, ShardRecord};
+use emulated_disk::Disk;
+use journal::Journal;
+pub(crate) use journal::StoreError;
 
 /// Result of this module's functions, by default with [`StoreError`].
 type Result<T, E = StoreError> = std::result::Result<T, E>;
 
-type Logs = BTreeMap<LogName, PersistentState>;
+pub(crate) type LogStore = Store<PersistentState>;
+pub(crate) type ShardStore = Store<Replica>;
+pub(crate) type LogDisk = Disk<PersistentState>;
+pub(crate) type ShardDisk = Disk<Replica>;
 
-/// Clones share the logs.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct LogStore {
-    state: Arc<Mutex<LogStoreState>>,
-    emulated_disk: Option<LogDisk>,
+/// Clones share the contents.
+#[derive(Clone, Debug)]
+pub(crate) struct Store<T: Stored> {
+    contents: Arc<Mutex<Contents<T>>>,
+    medium: Medium<T>,
 }
 
-#[derive(Debug, Default)]
-struct LogStoreState {
-    logs: Logs,
-    journal: Option<Journal>,
+#[derive(Clone, Debug)]
+enum Medium<T: Stored> {
+    Memory,
+    Emulated(Disk<T>),
+    /// With a lock of its own, so that readers do not wait for the disk.
+    Journal(Arc<Mutex<Journal>>),
 }
 
-impl LogStore {
+impl<T: Stored> Default for Store<T> {
+    fn default() -> Self {
+        Self { contents: Arc::default(), medium: Medium::Memory }
+    }
+}
+
+impl<T: Stored> Store<T> {
     /// Opens the journal in a directory, or creates it.
     pub(crate) fn on_disk(directory: &Path) -> Result<Self> {
-        let (journal, logs) = Journal::open(directory)?;
-        let state = LogStoreState { logs, journal: Some(journal) };
-        Ok(Self { state: Arc::new(Mutex::new(state)), emulated_disk: None })
+        let (journal, contents) = Journal::open::<T>(directory)?;
+        let medium = Medium::Journal(Arc::new(Mutex::new(journal)));
+        Ok(Self { contents: Arc::new(Mutex::new(contents)), medium })
     }
 
-    /// Continues with the logs on an emulated disk.
-    pub(crate) fn emulated(disk: LogDisk) -> Self {
-        let state = LogStoreState { logs: disk.open(), journal: None };
-        Self { state: Arc::new(Mutex::new(state)), emulated_disk: Some(disk) }
+    /// Continues with the contents of an emulated disk.
+    pub(crate) fn emulated(disk: Disk<T>) -> Self {
+        Self { contents: Arc::new(Mutex::new(disk.open())), medium: Medium::Emulated(disk) }
     }
 
-    /// The names of all stored logs.
-    pub(crate) fn names(&self) -> Vec<LogName> {
-        lock(&self.state).logs.keys().cloned().collect()
+    pub(crate) fn names(&self) -> Vec<T::Name> {
+        lock(&self.contents).keys().cloned().collect()
     }
 
-    pub(crate) fn get(&self, log: &LogName) -> Option<PersistentState> {
-        lock(&self.state).logs.get(log).cloned()
+    pub(crate) fn get(&self, name: &T::Name) -> Option<T> {
+        lock(&self.contents).get(name).cloned()
     }
 
     /// Stores records. They survive a crash of the process; with `sync`, also one of the machine.
-    pub(crate) async fn write(&self, records: Vec<JournalRecord>, sync: bool) -> Result<()> {
+    pub(crate) async fn write(&self, records: Vec<T::Record>, sync: bool) -> Result<()> {
         if records.is_empty() {
             return Ok(());
         }
-        if let Some(disk) = &self.emulated_disk {
-            if sync {
-                environment::latency().await;
-            }
-            disk.write(&records, sync);
-        }
-        if lock(&self.state).journal.is_none() {
-            return lock(&self.state).write(records, sync);
-        }
-        let store = self.clone();
-        let writing = run_blocking(move || lock(&store.state).write(records, sync));
-        writing.await.unwrap_or(Err(StoreError::WriterStopped))
-    }
-}
 
-impl LogStoreState {
-    fn write(&mut self, records: Vec<JournalRecord>, sync: bool) -> Result<()> {
-        if let Some(journal) = &mut self.journal {
-            journal.write(&records, sync)?;
+        match &self.medium {
+            Medium::Memory => {}
+            Medium::Emulated(disk) => {
+                if sync {
+                    environment::latency().await;
+                }
+                disk.write(&records, sync);
+            }
+            Medium::Journal(journal) => {
+                let (store, journal) = (self.clone(), Arc::clone(journal));
+                let writing =
+                    run_blocking(move || store.write_journal(&mut lock(&journal), records, sync));
+                return writing.await.unwrap_or(Err(StoreError::WriterStopped));
+            }
         }
-        for record in records {
-            record.apply(&mut self.logs);
-        }
-        if let Some(journal) = self.journal.as_mut().filter(|journal| journal.needs_rewrite()) {
-            let records = self.logs.iter().map(|(log, state)| JournalRecord {
-                log: log.clone(),
-                changes: Some(state.changes()),
-            });
-            journal.rewrite(&records.collect::<Vec<_>>())?;
+        self.apply(records);
+        Ok(())
+    }
+
+    fn write_journal(
+        &self,
+        journal: &mut Journal,
+        records: Vec<T::Record>,
+        sync: bool,
+    ) -> Result<()> {
+        journal.write(&records, sync)?;
+        self.apply(records);
+
+        if journal.needs_rewrite() {
+            let records: Vec<_> = lock(&self.contents)
+                .iter()
+                .map(|(name, stored)| stored.record(name.clone()))
+                .collect();
+            journal.rewrite(&records)?;
         }
         Ok(())
+    }
+
+    fn apply(&self, records: Vec<T::Record>) {
+        let mut contents = lock(&self.contents);
+        for record in records {
+            T::apply(&mut contents, record);
+        }
     }
 }

@@ -83,7 +83,7 @@ impl DbServerCluster {
             member.adopt_reboot_id(reboot_id);
             environment::spawn(member.view.clone().poll_changes(client));
 
-            let server = DbServer::new(member, store, MemberTiming::default());
+            let server = DbServer::new(member, store, Default::default(), MemberTiming::default());
             let site = ListenerConfig {
                 handler: listener::handler(&server, serve),
                 is_peer: Arc::new(|_| true),

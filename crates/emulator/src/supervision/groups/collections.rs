@@ -143,6 +143,14 @@ pub(super) fn create_group(
         true => servers.known().cloned().collect(),
         false => servers.healthy().cloned().collect(),
     };
+    candidates.retain(|server| !target.avoid_servers.contains(server));
+
+    let is_available = |server: &ServerId| !servers.cleaned.contains(server);
+    let available = candidates.iter().filter(|server| is_available(server)).count();
+    if available >= replica_count(attributes, servers) {
+        candidates.retain(is_available);
+    }
+
     candidates.shuffle(random);
     let shards = usize::try_from(target.attributes.immutable.number_of_shards).ok()?;
     if candidates.is_empty() {

@@ -89,7 +89,17 @@ fn create_subjobs(
         if !is_cleanout && shard.servers.first() != Some(&server) {
             continue;
         }
-        let Some(replacements) = replacements(tree, &shard, server, is_cleanout) else { continue };
+        let Some(mut replacements) = replacements(tree, &shard, server, is_cleanout) else {
+            continue;
+        };
+
+        // a move to a former follower fails until the leader has dropped it from Current, which is soon
+        let (group, has_replacements) = (shard.group(), !replacements.is_empty());
+        replacements.retain(|id| shard.servers.contains(id) || !group.is_reported(id));
+        if has_replacements && replacements.is_empty() {
+            return Err(EarlyExit::Wait);
+        }
+
         let new = match choose_random(replacements.into_iter(), random) {
             Some(new) => new,
             None if is_cleanout => {

@@ -4,7 +4,7 @@ use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::eligibility::{choose_random, eligible_servers, prototype_shards};
+use super::eligibility::{choose_random, new_followers, prototype_shards};
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
 use agencysh_model::{HealthStatus, Job, JobState, paths};
@@ -96,7 +96,14 @@ pub(super) fn replace_leader(context: &JobContext<'_>, rng: &mut StdRng) -> Step
     let new = parameters.to_server.as_deref().ok_or("unreadable: missing field `toServer`")?;
     let is_leader =
         shard.group().shards().iter().all(|shard| shard.reported().first() == Some(&new));
-    if is_leader { Ok(vec![context.finish()]) } else { Err(EarlyExit::Wait) }
+    if is_leader {
+        Ok(vec![context.finish()])
+    } else if context.tree.server(new).is_failed() {
+        // releases the shard for the failover of that server
+        Err("the new leader has failed".into())
+    } else {
+        Err(EarlyExit::Wait)
+    }
 }
 
 fn start_replacement(
@@ -127,8 +134,7 @@ fn start_replacement(
     planned.push(from);
     let replication_factor = shard.collection.replication_factor().unwrap_or(0);
     if parameters.adds_follower && planned.len() as u64 <= replication_factor {
-        let others = eligible_servers(tree, |id| servers.contains(&id) || id == from);
-        planned.extend(choose_random(others, rng));
+        planned.extend(choose_random(new_followers(&group), rng));
     }
 
     // A leader that is only cut off from the agency's supervision may still drop followers.
@@ -136,7 +142,7 @@ fn start_replacement(
     let started = job
         .start(now, json!({ "toServer": new }))
         .lock_shard(shard.name, &job.id)
-        .when_complete(&group, new)
+        .when_reported_as_now(&group)
         .plan_servers(&group, &planned);
     Ok(vec![started])
 }
@@ -169,9 +175,10 @@ pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> St
     }
     context.wait_until(&parameters.not_before)?;
     context.wait_for_shard(&shard)?;
-    let new = choose_random(eligible_servers(tree, |id| shard.servers.contains(&id)), rng);
-    let new = new.ok_or(EarlyExit::Wait)?;
+
+    let group = shard.group();
+    let new = choose_random(new_followers(&group), rng).ok_or(EarlyExit::Wait)?;
     tracing::info!(shard = shard.name, job = job.id, follower = new, "replacing a failed follower");
     shard.servers[index] = new;
-    Ok(vec![context.finish().plan_servers(&shard.group(), &shard.servers)])
+    Ok(vec![context.finish().when_reported_as_now(&group).plan_servers(&group, &shard.servers)])
 }

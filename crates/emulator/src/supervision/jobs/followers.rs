@@ -7,7 +7,7 @@ use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::eligibility::{choose_random, eligible_servers, prototype_shards};
+use super::eligibility::{choose_random, eligible_servers, new_followers, prototype_shards};
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
 use crate::supervision::{IdPool, Round, RoundResult};
 use agencysh_model::{JobState, Transaction, Tree, child_str};
@@ -35,8 +35,7 @@ pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> Ste
         let mut servers = shard.servers.clone();
         let alive = servers.iter().filter(|server| is_alive(context.tree, server)).count() as u64;
         if alive < replication_factor {
-            let is_used = |id: &str| shard.servers.iter().any(|server| server_id(server) == id);
-            servers.push(choose_random(eligible_servers(context.tree, is_used), random)?);
+            servers.push(choose_random(new_followers(&shard.group()), random)?);
         }
         Some(servers)
     })
@@ -46,7 +45,7 @@ pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> Ste
 pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
     let parameters: ShardParameters = context.job.parameters()?;
     change(context, &parameters, |shard, replication_factor| {
-        let current = shard.complete_copies();
+        let current = shard.group().complete_copies();
         let is_alive = |server: &str| is_alive(context.tree, server);
         let is_in_sync = |server: &str| current.contains(&server);
         remaining(&shard.servers, replication_factor, is_alive, is_in_sync)
@@ -103,7 +102,9 @@ fn change<'a>(
     if servers == shard.servers {
         return Err(EarlyExit::Finish("the number of replicas is as requested"));
     }
-    Ok(vec![context.finish().plan_servers(&shard.group(), &servers)])
+
+    let group = shard.group();
+    Ok(vec![context.finish().when_reported_as_now(&group).plan_servers(&group, &servers)])
 }
 
 /// Maximum number of these jobs in `ToDo`.

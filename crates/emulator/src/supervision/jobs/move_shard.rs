@@ -21,6 +21,9 @@ pub(super) struct MoveShard {
     pub(super) is_leader: bool,
     /// True if the old leader keeps its replica.
     pub(super) remains_follower: bool,
+    /// True if `to_server` had a replica when the job started.
+    #[serde(default)]
+    pub(super) to_server_is_follower: bool,
     /// True if the leadership returns after a restart of `from_server`.
     #[serde(default)]
     try_undo: bool,

@@ -23,27 +23,45 @@ pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepRes
     if (index == 0) != parameters.is_leader {
         return Err("`isLeader` does not match the Plan".into());
     }
-    let started =
-        job.start(now, json!({})).lock_shard(shard.name, &job.id).lock_server_shared(to, &job.id);
+
+    let start = |added| {
+        job.start(now, added).lock_shard(shard.name, &job.id).lock_server_shared(to, &job.id)
+    };
     if shard.servers.contains(&to) {
-        return match parameters.is_leader {
-            true => Ok(vec![started]),
-            false => Err("the new server already has a replica".into()),
-        };
+        if !parameters.is_leader {
+            return Err("the new server already has a replica".into());
+        }
+        return Ok(vec![start(json!({ "toServerIsFollower": true }))]);
     }
+
+    let group = shard.group();
+    if group.is_reported(to) {
+        return Err("the new server is not planned, but still a failover candidate".into());
+    }
+    let started = start(json!({})).when_reported_as_now(&group);
     shard.servers.push(to);
-    Ok(vec![started.plan_servers(&shard.group(), &shard.servers)])
+    Ok(vec![started.plan_servers(&group, &shard.servers)])
 }
 
 /// Executes the next step of a running job.
 pub(super) fn advance(context: &JobContext<'_>, parameters: &MoveShard) -> StepResult {
     let tree = context.tree;
     let shard = parameters.shard.find(tree)?;
-    let current: Vec<_> = shard.group().shards().iter().map(Shard::reported).collect();
+    let group = shard.group();
+    // a collection that is created during the move may have missed a step
+    if group.shards().iter().any(|other| other.servers != shard.servers) {
+        return Ok(vec![Transaction::new().plan_servers(&group, &shard.servers)]);
+    }
+
+    let current: Vec<_> = group.shards().iter().map(Shard::reported).collect();
     let resigned = format!("_{}", parameters.from_server);
-    let next = next_servers(&shard.servers, &current, parameters, &resigned)?;
+    let has_failed = |server: &str| tree.server(server).is_failed();
+    let next = next_servers(&shard.servers, &current, has_failed, parameters, &resigned)?;
     Ok(vec![match next {
-        Some(servers) => Transaction::new().plan_servers(&shard.group(), &servers),
+        // the leader may drop a follower at any time
+        Some(servers) => {
+            Transaction::new().when_reported_as_now(&group).plan_servers(&group, &servers)
+        }
         None => {
             let from_server_has_replica = shard.servers.contains(&&*parameters.from_server);
             finish_move(context, parameters, from_server_has_replica)
@@ -56,6 +74,7 @@ pub(super) fn advance(context: &JobContext<'_>, parameters: &MoveShard) -> StepR
 fn next_servers<'a>(
     servers: &[&'a str],
     current: &[Vec<&str>],
+    has_failed: impl Fn(&str) -> bool,
     parameters: &'a MoveShard,
     resigned: &'a str,
 ) -> Result<Option<Vec<&'a str>>, EarlyExit> {
@@ -64,9 +83,9 @@ fn next_servers<'a>(
     let is_in_sync = |server: &str| current.iter().all(|current| current.contains(&server));
     let is_leader = |server: &str| current.iter().all(|current| current.first() == Some(&server));
     let without = |removed| servers.iter().copied().filter(move |server| *server != removed);
-    let all_in_sync = servers.iter().all(|server| is_in_sync(server));
-    let plan_is_executed =
-        all_in_sync && current.iter().all(|current| current.len() == servers.len());
+    // a failed follower is not replaced before this job has released the shard
+    let all_in_sync = servers.iter().all(|server| is_in_sync(server) || has_failed(server));
+    let plan_is_executed = all_in_sync && current.iter().flatten().all(|server| is_planned(server));
     let leader = servers.first().copied().unwrap_or_default();
     if !is_planned(to) || (parameters.is_leader && ![from, resigned, to].contains(&leader)) {
         return Err("the planned servers of the shard have been changed".into());
@@ -75,13 +94,18 @@ fn next_servers<'a>(
     if !parameters.is_leader {
         return match is_planned(from) {
             true if is_in_sync(to) => Ok(removes_old.then(|| without(from).collect())),
-            false if plan_is_executed => Ok(None),
+            // it is up to the leader when the old follower leaves Current
+            false if all_in_sync => Ok(None),
             _ => Err(EarlyExit::Wait),
         };
     }
-    if leader == from && is_in_sync(to) {
+
+    if leader == from && is_leader(from) && is_in_sync(to) {
         Ok(Some(once(resigned).chain(without(from)).collect()))
-    } else if leader == resigned && is_in_sync(to) && is_leader(resigned) {
+    } else if leader == resigned && is_leader(resigned) && !is_in_sync(to) {
+        // dropped by one of the last writes; it can only catch up with a leader
+        Ok(Some(once(from).chain(without(resigned)).collect()))
+    } else if leader == resigned && is_leader(resigned) {
         let others = without(to).filter(|server| *server != resigned);
         Ok(Some(once(to).chain(others).chain([from]).collect()))
     } else if leader == to && is_leader(to) && all_in_sync && (removes_old || plan_is_executed) {
@@ -101,17 +125,22 @@ pub(super) fn revert(
     let Ok(shard) = parameters.shard.find(context.tree) else { return transaction };
     let servers = &shard.servers;
     let has_old_leader = servers.first().is_some_and(|leader| server_id(leader) != to);
-    // The job adds its server at the end; one at another position was a follower before.
-    let is_added = servers.len() > 1 && servers.last() == Some(&to);
+    let group = shard.group();
+
+    // The job adds its server at the end. It stays if the failover of the leader may need it.
+    let is_added =
+        !parameters.to_server_is_follower && servers.len() > 1 && servers.last() == Some(&to);
+    let has_failed_leader = shard.leader().is_some_and(|id| context.tree.server(id).is_failed());
+    let is_removed = is_added && !(has_failed_leader && group.complete_copies().contains(&to));
     let before: Vec<&str> = servers
         .iter()
         .map(|server| if server_id(server) == from { from } else { *server })
-        .filter(|server| !(is_added && *server == to))
+        .filter(|server| !(is_removed && *server == to))
         .collect();
     if !has_old_leader || before == *servers || !before.contains(&from) {
         return transaction;
     }
-    transaction.plan_servers(&shard.group(), &before)
+    transaction.plan_servers(&group, &before)
 }
 
 #[cfg(test)]
@@ -141,7 +170,9 @@ mod tests {
         for (plan, current, step) in [
             (vec!["A", "B", "D"], vec!["A", "B"], WAIT),
             (vec!["A", "B", "D"], vec!["A", "B", "D"], planned(&["_A", "B", "D"])),
+            (vec!["A", "B", "D"], vec!["_A", "B", "D"], WAIT),
             (vec!["_A", "B", "D"], vec!["A", "B", "D"], WAIT),
+            (vec!["_A", "B", "D"], vec!["_A", "B"], planned(&["A", "B", "D"])),
             (vec!["_A", "B", "D"], vec!["_A", "B", "D"], planned(&["D", "B", "A"])),
             (vec!["D", "B", "A"], vec!["_A", "B", "D"], WAIT),
             (vec!["D", "B", "A"], vec!["D", "B"], WAIT),
@@ -153,11 +184,13 @@ mod tests {
             (vec![], vec![], changed()),
         ] {
             let parameters = parameters(true, false);
-            let next = next_servers(&plan, std::slice::from_ref(&current), &parameters, "_A");
+            let next =
+                next_servers(&plan, std::slice::from_ref(&current), |_| false, &parameters, "_A");
             assert_eq!(next, step, "{plan:?}");
         }
         let parameters = parameters(true, true);
-        let done = next_servers(&["D", "B", "A"], &[vec!["D", "A", "B"]], &parameters, "_A");
+        let done =
+            next_servers(&["D", "B", "A"], &[vec!["D", "A", "B"]], |_| false, &parameters, "_A");
         assert_eq!(done, FINISH);
     }
 
@@ -170,8 +203,9 @@ mod tests {
             (&plan[..], vec![in_sync.clone(), behind], WAIT),
             (&plan, vec![in_sync.clone(), in_sync], planned(&["B", "D"])),
             (&["B", "D"], vec![vec!["B", "D"]], FINISH),
+            (&["B", "D"], vec![vec!["B", "A", "D"]], FINISH),
         ] {
-            assert_eq!(next_servers(plan, &current, &parameters, "_A"), step);
+            assert_eq!(next_servers(plan, &current, |_| false, &parameters, "_A"), step);
         }
     }
 }

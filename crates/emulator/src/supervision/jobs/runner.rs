@@ -148,14 +148,13 @@ pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> 
 /// Minimum time since the end of a job.
 const MIN_FINISHED_JOB_AGE: Duration = Duration::from_secs(3600);
 
-/// Removes old jobs in a state if there are too many.
+/// Number of old jobs that are kept in `Finished`, and in `Failed`. Recent ones do not count.
+const MAX_OLD_JOBS: usize = 1000;
+
+/// Removes the oldest jobs in a state if there are too many.
 fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transaction> {
-    let (max_jobs, remaining_jobs) = match state {
-        JobState::Failed => (2000, 1000),
-        _ => (1000, 500),
-    };
     let jobs = tree.get(&state.path())?.as_object()?;
-    if jobs.len() <= max_jobs {
+    if jobs.len() <= MAX_OLD_JOBS {
         return None;
     }
     let pending: HashSet<&str> =
@@ -174,7 +173,7 @@ fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transacti
         .map(|(id, job)| (child_str(job, "timeCreated"), id))
         .collect();
     old.sort();
-    old.truncate(jobs.len() - remaining_jobs);
+    old.truncate(old.len().saturating_sub(MAX_OLD_JOBS));
     let removal = old
         .into_iter()
         .fold(Transaction::new(), |transaction, (_, id)| transaction.delete(paths::job(state, id)));
@@ -358,16 +357,15 @@ mod tests {
             removed.iter().flat_map(|t| t.operations().keys().cloned()).collect()
         };
         assert_eq!(run(JobState::Finished, 1000, 4000, json!({})).len(), 0);
-        let removed = run(JobState::Finished, 1001, 4000, json!({}));
-        assert_eq!(removed.len(), 501);
-        assert_eq!(removed[0], "/arango/Target/Finished/7-0");
-        assert_eq!(removed[500], "/arango/Target/Finished/10500");
-        // subjobs of a pending job and recent jobs remain
-        let removed = run(JobState::Finished, 1001, 4000, json!({"7": {}}));
-        assert_eq!((removed.len(), &*removed[0]), (501, "/arango/Target/Finished/10001"));
-        assert_eq!(run(JobState::Finished, 1001, 3600, json!({})).len(), 0);
-        assert_eq!(run(JobState::Failed, 2000, 4000, json!({})).len(), 0);
-        assert_eq!(run(JobState::Failed, 2001, 4000, json!({})).len(), 1001);
+        for state in [JobState::Finished, JobState::Failed] {
+            let oldest = ["7-0", "10001"].map(|id| paths::job(state, id));
+            assert_eq!(run(state, 1002, 4000, json!({})), oldest);
+        }
+
+        // subjobs of a pending job and recent jobs remain, and do not count
+        let removed = run(JobState::Finished, 1002, 4000, json!({"7": {}}));
+        assert_eq!(removed, ["/arango/Target/Finished/10001"]);
+        assert_eq!(run(JobState::Finished, 1500, 3600, json!({})).len(), 0);
     }
 }
 

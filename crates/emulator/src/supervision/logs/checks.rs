@@ -226,6 +226,15 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
         }
         return readmitted;
     }
+
+    // One that was about to leave, and is wanted again, was counted above. Without it no configuration might be committed.
+    let is_returning = |(id, flags): &&(&ServerId, ParticipantFlags)| {
+        !flags.allowed_in_quorum && target.get(*id).is_some_and(|wanted| wanted.allowed_in_quorum)
+    };
+    if let Some((participant, flags)) = staying.iter().find(is_returning) {
+        return Some(set_allowed_in_quorum(participant, *flags, true));
+    }
+
     if !log.is_committed() {
         return log.wait(StatusReport::WaitingForConfigCommitted);
     }

@@ -6,32 +6,41 @@ use axum::http::StatusCode;
 use rand::seq::SliceRandom;
 
 use self::system::FIRST_SYSTEM_COLLECTION;
-use super::create_request::{
-    CreateCollection, DatabaseDefaults, MAX_SHARDS, NewCollection, ReplicationFactor,
-};
-use super::find::{PlannedCollection, find_collection, is_name_taken, properties};
+use super::create_request::{CreateCollection, DatabaseDefaults, NewCollection, ReplicationFactor};
+use super::find::{PlannedCollection, creation_result, find_collection, is_name_taken, properties};
 use super::{replication1, replication2};
 use crate::coordinator::Coordinator;
-use crate::coordinator::http_json::{JsonBody, bad_request, ok};
-use crate::coordinator::lookup::{available_db_servers, database};
+use crate::coordinator::http_json::{JsonBody, ok};
+use crate::coordinator::lookup::{available_db_servers, check_server_count, database};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 use agencysh_model::{ServerId, Tree, paths};
+
+/// Ids that are reserved for the shards of a collection, unless it needs more.
+const SHARD_IDS: u64 = 1000;
 
 impl Coordinator {
     /// `POST /_api/collection`.
     pub(super) async fn create_collection(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
         let tree = self.view().tree();
-        let defaults = DatabaseDefaults::from_plan(database(&tree, &request.database));
-        let mut create = CreateCollection::parse(&body, defaults)?;
+        let defaults =
+            DatabaseDefaults::from_plan(database(&tree, &request.database), &self.policy);
+        let mut create = CreateCollection::parse(&body, defaults, &self.policy)?;
         create.enforce_replication_factor = request.flag("enforceReplicationFactor", true);
+        create.wait_for_sync_replication =
+            request.flag("waitForSyncReplication", create.wait_for_sync_replication);
+
         if defaults.one_shard
             && create.replication_factor != ReplicationFactor::SATELLITE
             && find_collection(&tree, &request.database, FIRST_SYSTEM_COLLECTION).is_ok()
         {
             create.distribute_shards_like.get_or_insert_with(|| FIRST_SYSTEM_COLLECTION.to_owned());
         }
+        if create.enforce_replication_factor && create.distribute_shards_like.is_none() {
+            create.replication_factor.check_limits(&self.policy)?;
+        }
+
         let count = create.collections(0).len() as u64;
         let collections = create.collections(self.unique_ids(count).await?);
         self.create_collections(&request.database, create, &collections).await?;
@@ -80,7 +89,22 @@ impl Coordinator {
             replication2::has_reached_version(tree, database, group, version)
                 && collections.iter().all(exists)
         };
-        self.wait_until(message, is_created).await
+        self.wait_until(message, is_created).await?;
+
+        self.wait_for_shards(database, create, collections).await
+    }
+
+    /// Waits until the DB-servers have reported the shards of new collections.
+    async fn wait_for_shards(
+        &self,
+        database: &str,
+        create: &CreateCollection,
+        collections: &[NewCollection],
+    ) -> ApiResult<()> {
+        let ids: Vec<&str> = collections.iter().map(|collection| &*collection.id).collect();
+        let result =
+            |tree: &Tree| creation_result(tree, database, &ids, create.wait_for_sync_replication);
+        self.wait_for_result("timeout: the DB-servers have not created all shards", result).await
     }
 
     /// Writes collections to the Plan, waits until the DB-servers have created the shards, and marks
@@ -91,7 +115,11 @@ impl Coordinator {
         create: &CreateCollection,
         collections: &[NewCollection],
     ) -> ApiResult<()> {
-        let first_shard = self.unique_ids(MAX_SHARDS * collections.len() as u64).await?;
+        let like = prototype(&self.view().tree(), database, create)?;
+        let shards = like.map_or(create.number_of_shards, |like| like.shards().len() as u64);
+        let shard_ids = shards.max(SHARD_IDS);
+        let first_shard = self.unique_ids(shard_ids * collections.len() as u64).await?;
+
         let building = self.building_attributes();
         let prepare = |tree: &Tree| {
             check_names(tree, database, collections)?;
@@ -104,12 +132,18 @@ impl Coordinator {
                     replication1::distribute_shards(create.number_of_shards, factor, &servers)
                 }
                 Some(like) => {
-                    let inherited = DatabaseDefaults::from_plan(Some(&like.entry));
+                    let inherited = DatabaseDefaults::from_plan(Some(&like.entry), &self.policy);
                     create.replication_factor = inherited.replication_factor;
                     create.write_concern = inherited.write_concern;
                     like.shards().into_iter().map(|shard| shard.servers).collect()
                 }
             };
+            if shard_servers.len() as u64 > shard_ids {
+                return Err(ApiError::internal(
+                    "the collection in distributeShardsLike was replaced",
+                ));
+            }
+
             let like = like.as_ref().map(|like| &*like.id);
             let entries =
                 replication1::plan_entries(&create, collections, like, &shard_servers, first_shard);
@@ -117,9 +151,8 @@ impl Coordinator {
             Ok((replication1::begin_creation(database, &entries, &building, version), entries))
         };
         let entries = self.read_and_write(prepare).await?;
-        let result = |tree: &Tree| replication1::creation_result(tree, database, &entries);
-        let message = "timeout: the DB-servers have not created all shards";
-        if let Err(error) = self.wait_for_result(message, result).await {
+
+        if let Err(error) = self.wait_for_shards(database, create, collections).await {
             let ids = collections.iter().map(|collection| &collection.id);
             self.write(replication1::remove_from_plan(database, ids)).await?;
             return Err(error);
@@ -141,23 +174,23 @@ fn check_names(tree: &Tree, database: &str, new: &[NewCollection]) -> ApiResult<
     }
 }
 
-/// Returns the available DB-servers in random order, if there are enough.
+/// Returns the available DB-servers that are not to be avoided, in random order, if there are enough.
 fn check_servers(tree: &Tree, create: &CreateCollection) -> ApiResult<Vec<ServerId>> {
     let mut servers = available_db_servers(tree);
+    servers.retain(|id| !create.avoid_servers.iter().any(|avoided| **avoided == **id));
+
     let required = match create.replication_factor {
         ReplicationFactor(number @ 1..) if create.enforce_replication_factor => number,
         _ => 1,
     };
-    if (servers.len() as u64) < required {
-        let message = format!("{required} DB-servers are required, {} available", servers.len());
-        return Err(bad_request(message));
-    }
+    check_server_count(required, servers.len())?;
+
     servers.shuffle(&mut environment::rng());
     Ok(servers)
 }
 
 fn invalid_prototype(name: &str) -> ApiError {
-    bad_request(format!("invalid distributeShardsLike '{name}'"))
+    ApiError::standard_with_detail(StatusCode::BAD_REQUEST, 1486, name)
 }
 
 /// Resolves `distributeShardsLike` to the collection that determines the distribution of shards.

@@ -10,6 +10,7 @@ use crate::coordinator::collections::find::is_name_taken;
 use crate::coordinator::collections::replication1;
 use crate::coordinator::http_json::{JsonBody, object};
 use crate::coordinator::lookup::{SYSTEM_DATABASE, available_db_servers, database};
+use crate::member::CreationPolicy;
 use crate::web::ApiResult;
 use agencysh_model::collection::system_collection_names;
 use agencysh_model::{ServerId, Transaction, Tree, paths};
@@ -24,15 +25,17 @@ impl Coordinator {
     /// Creates the system collections of a new database.
     pub(crate) async fn create_system_collections(&self, name: &str) -> ApiResult<()> {
         let tree = self.view().tree();
-        let mut defaults = DatabaseDefaults::from_plan(database(&tree, name));
+        let mut defaults = DatabaseDefaults::from_plan(database(&tree, name), &self.policy);
         if !defaults.one_shard {
-            let replicas = available_db_servers(&tree).len().clamp(1, SYSTEM_REPLICATION_FACTOR);
+            let requested = self.system_replication_factor.unwrap_or(SYSTEM_REPLICATION_FACTOR);
+            let replicas = available_db_servers(&tree).len().min(requested).max(1);
             defaults.replication_factor = ReplicationFactor(replicas as u64);
             defaults.write_concern = 1;
         }
 
         let mut create = parse(FIRST_SYSTEM_COLLECTION, defaults)?;
         create.enforce_replication_factor = false;
+        create.wait_for_sync_replication = self.policy.wait_for_sync_replication;
         let names = system_collection_names(name).collect();
         let collections = self.new_collections(names, defaults).await?;
         self.create_collections(name, create, &collections).await
@@ -78,5 +81,5 @@ impl Coordinator {
 
 fn parse(name: &str, defaults: DatabaseDefaults) -> ApiResult<CreateCollection> {
     let body = JsonBody(object(json!({ "name": name, "isSystem": true })));
-    CreateCollection::parse(&body, defaults)
+    CreateCollection::parse(&body, defaults, &CreationPolicy::default())
 }

@@ -4,6 +4,8 @@ use serde_json::{Value as Json, json};
 
 use super::*;
 use crate::coordinator::tests::simulated_servers::{cluster, db_servers, supervision};
+use crate::member::CreationPolicy;
+use agencysh_model::Transaction;
 
 const CREATE: &str = "POST /_db/d/_api/collection";
 
@@ -65,8 +67,8 @@ async fn s55_a_collection_that_is_distributed_like_another_joins_its_group() {
     }
     assert_eq!(second["distributeShardsLike"], "a");
     assert!(first.get("distributeShardsLike").is_none());
-    let (status, _) = create(json!({"name": "x", "distributeShardsLike": "nope"})).await;
-    assert_eq!(status, 400);
+    let (status, body) = create(json!({"name": "x", "distributeShardsLike": "nope"})).await;
+    assert_eq!((status, &body["errorNum"]), (400, &json!(1486)));
 }
 
 #[tokio::test(start_paused = true)]
@@ -158,7 +160,7 @@ async fn c6_2_a_collection_is_removed_if_a_server_cannot_create_its_shards() {
         let transaction = db_servers(tree)?;
         let path = transaction.operations().keys().next()?.clone();
         let report = json!({"error": true, "errorNum": 28, "errorMessage": "disk full"});
-        Some(agencysh_model::Transaction::new().set(path, report))
+        Some(Transaction::new().set(path, report))
     };
     let creating = coordinator.send(CREATE, Some(json!({"name": "c"})));
     let (status, response) = cluster.simulating(fails, creating).await;
@@ -188,7 +190,9 @@ async fn c6_invalid_and_existing_collections_are_not_created() {
         assert_eq!(create("", json!({})).await, (400, 1208));
         assert_eq!(create("", json!([])).await, (400, 10));
         let many = json!({"name": "m", "replicationFactor": 4});
-        assert_eq!(create("", many.clone()).await, (400, 10));
+        assert_eq!(create("", many.clone()).await, (500, 1487));
+        let avoiding = json!({"name": "m", "replicationFactor": 3, "avoidServers": ["PRMR-a"]});
+        assert_eq!(create("", avoiding).await, (500, 1487));
         assert_eq!(create("?enforceReplicationFactor=false", many).await, (200, 0));
         let satellite = json!({"name": "s", "replicationFactor": "satellite"});
         assert_eq!(create("", satellite).await, (200, 0));
@@ -207,5 +211,57 @@ async fn c6_two_coordinators_do_not_make_the_same_name_twice() {
         let both = async { tokio::join!(one.status(CREATE, body()), other.status(CREATE, body())) };
         let (a, b) = cluster.simulating(play, both).await;
         assert_eq!((a.min(b), a.max(b)), (200, 409), "{version}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn ds4_a_creation_waits_for_the_followers_unless_they_have_failed() {
+    let cluster = cluster("1");
+    let coordinator = cluster.impatient_coordinator("CRDN-1");
+    let never_in_sync = |tree: &Tree| {
+        let shard = tree.shards().find(|shard| !shard.current().exists())?;
+        let mut servers = shard.planned();
+        servers.retain(|id| *id != "PRMR-b");
+        Some(Transaction::new().set(shard.current().path(), json!({"servers": servers})))
+    };
+    let create = async |name: &str, query: &str| {
+        let (request, body) =
+            (format!("{CREATE}{query}"), json!({"name": name, "replicationFactor": 3}));
+        cluster.simulating(never_in_sync, coordinator.status(&request, Some(body))).await
+    };
+
+    assert_eq!(create("a", "").await, 408);
+    assert_eq!(create("a", "?waitForSyncReplication=0").await, 200);
+    cluster.set("/arango/Supervision/Health/PRMR-b/Status", json!("FAILED"));
+    assert_eq!(create("b", "").await, 200);
+}
+
+#[tokio::test(start_paused = true)]
+async fn options_of_the_coordinator_are_defaults_and_limits_for_collections() {
+    let cluster = cluster("1");
+    let policy = CreationPolicy {
+        default_replication_factor: 2,
+        min_replication_factor: 2,
+        max_replication_factor: 2,
+        max_number_of_shards: 3,
+        write_concern: 2,
+        wait_for_sync: true,
+        ..CreationPolicy::default()
+    };
+    let coordinator = cluster.coordinator_with_policy("CRDN-1", policy);
+    let create = async |query: &str, body: Json| {
+        let request = format!("POST /_api/collection{query}");
+        cluster.simulating(db_servers, coordinator.send(&request, Some(body))).await.1
+    };
+
+    let created = create("", json!({"name": "a", "numberOfShards": 3})).await;
+    let properties = ["replicationFactor", "writeConcern", "waitForSync"].map(|key| &created[key]);
+    assert_eq!(json!(properties), json!([2, 2, true]));
+
+    assert_eq!(create("", json!({"name": "b", "numberOfShards": 4})).await["errorNum"], 1450);
+    for factor in [1, 3] {
+        let body = json!({"name": format!("c{factor}"), "replicationFactor": factor});
+        assert_eq!(create("", body.clone()).await["errorNum"], 10);
+        assert_eq!(create("?enforceReplicationFactor=0", body).await["replicationFactor"], factor);
     }
 }

@@ -195,5 +195,5 @@ fn c7_1_old_jobs_are_removed_above_a_maximum_number() {
     cluster.step(60.0, 3500.0);
     assert_eq!(finished(&cluster), 1100);
     cluster.step(60.0, 200.0);
-    assert_eq!(finished(&cluster), 500);
+    assert_eq!(finished(&cluster), 1000);
 }

@@ -219,3 +219,80 @@ fn c7_4_a_failover_chooses_among_the_servers_that_hold_every_write_of_the_group(
     assert_eq!(leader_after_failover(&["PRMR-a", "PRMR-b"], &all), "PRMR-b");
     assert_eq!(leader_after_failover(&["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-c"]), "PRMR-a");
 }
+
+fn report(cluster: &mut SimulatedCluster, servers: &[&str], candidates: &[&str]) {
+    for shard in ["5/s6", "7/s8"] {
+        let report = json!({"servers": servers, "failoverCandidates": candidates});
+        cluster.agency.set(&format!("/arango/Current/Collections/_system/{shard}"), report);
+    }
+}
+
+#[test]
+fn ds51_a_shard_does_not_move_to_a_candidate_that_is_not_planned() {
+    let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
+    let candidates = json!(["PRMR-a", "PRMR-b", "PRMR-c"]);
+    cluster.agency.set("/arango/Current/Collections/_system/7/s8/failoverCandidates", candidates);
+
+    move_shard(&mut cluster, "PRMR-b", "PRMR-c", false);
+    cluster.run(0.5);
+
+    assert_eq!(cluster.job("1").0, "Failed");
+    assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b"]));
+}
+
+#[test]
+fn ds51_a_candidate_that_is_not_planned_is_not_added_as_a_follower() {
+    let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
+    report(&mut cluster, &["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"]);
+    cluster.agency.set("/arango/Plan/Collections/_system/5/replicationFactor", json!(3));
+    cluster.run(5.0);
+    assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b"]));
+
+    report(&mut cluster, &["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-b", "PRMR-c"]);
+    cluster.run(1.0);
+    assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b", "PRMR-d"]));
+}
+
+#[test]
+fn ds53_a_cancelled_change_of_the_leader_keeps_the_follower() {
+    let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
+    move_shard(&mut cluster, "PRMR-a", "PRMR-b", true);
+    cluster.run(1.0);
+    assert_eq!(planned(&cluster, 5, "s6"), json!(["_PRMR-a", "PRMR-b"]));
+
+    cluster.agency.set("/arango/Target/Pending/1/abort", json!(true));
+    cluster.run(1.0);
+
+    let (state, job) = cluster.job("1");
+    assert_eq!((state, job.get("abort")), ("Failed", None));
+    assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b"]));
+    assert!(cluster.jobs("addFollower").is_empty());
+}
+
+#[test]
+fn ds49_a_move_waits_for_its_new_server_but_not_for_a_failed_follower() {
+    let mut cluster = cluster(3, &["PRMR-a", "PRMR-b", "PRMR-c"]);
+    move_shard(&mut cluster, "PRMR-b", "PRMR-d", false);
+    cluster.suspend("PRMR-c");
+    cluster.until(|cluster| cluster.status("PRMR-c") == "FAILED");
+    assert_eq!(cluster.job("1").0, "Pending");
+
+    let in_sync = ["PRMR-a", "PRMR-b", "PRMR-d"];
+    report(&mut cluster, &in_sync, &in_sync);
+    cluster.run(2.0);
+    assert_eq!(cluster.job("1").0, "Finished");
+}
+
+#[test]
+fn ds52_a_new_leader_that_fails_before_it_takes_over_is_replaced() {
+    let mut cluster = cluster(3, &["PRMR-a", "PRMR-b", "PRMR-c"]);
+    let leader = |cluster: &SimulatedCluster| planned(cluster, 5, "s6")[0].clone();
+    cluster.suspend("PRMR-a");
+    cluster.until(|cluster| leader(cluster) != "PRMR-a");
+
+    let second = leader(&cluster);
+    cluster.suspend(second.as_str().unwrap());
+    cluster.until(|cluster| leader(cluster) != second);
+
+    assert_eq!(leader(&cluster), if second == "PRMR-b" { "PRMR-c" } else { "PRMR-b" });
+}

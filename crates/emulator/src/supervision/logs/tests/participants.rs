@@ -30,6 +30,14 @@ fn s32_a_participant_is_added_with_its_flags_whether_or_not_anything_is_committe
 }
 
 #[test]
+fn s33_a_participant_that_is_wanted_again_returns_to_the_quorum_before_another_leaves_it() {
+    let mut case = Case::settled(&["a", "b", "c"]);
+    case.planned_flags("b").allowed_in_quorum = false;
+    case.target.participants.remove("c");
+    assert_eq!(case.action(), flags("b", ParticipantFlags::default()));
+}
+
+#[test]
 fn s33_a_follower_leaves_the_quorum_before_it_leaves() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.participants.remove("c");

@@ -1,0 +1,62 @@
+//! Lists of what the emulator cannot create: graphs, views, analyzers, user functions, tasks and transactions.
+//!
+//! Drivers read them when they open a database. They are empty, except for the views of a loaded dump.
+
+use serde_json::{Value as Json, json};
+
+use super::http_json::{self, ok};
+use super::{Coordinator, fallback_error};
+use crate::web::{ApiRequest, ApiResult, Routes, response};
+
+type List = fn(&Coordinator, &ApiRequest) -> ApiResult;
+
+const LISTS: [(&str, List); 6] = [
+    ("/_api/analyzer", |_, _| http_json::result(json!([]))),
+    ("/_api/aqlfunction", |_, _| http_json::result(json!([]))),
+    ("/_api/gharial", |_, _| ok(json!({ "graphs": [] }))),
+    ("/_api/tasks", |_, _| Ok(response::ok(&json!([])))),
+    ("/_api/transaction", |_, _| ok(json!({ "transactions": [] }))),
+    ("/_api/view", views),
+];
+
+pub(super) fn routes() -> Routes<Coordinator> {
+    LISTS.into_iter().fold(Routes::new(), |routes, (path, list)| {
+        // a creation is valid but not implemented, so it must not get status 405
+        routes.any(path, move |this, request| async move {
+            if request.is_read() { list(&this, &request) } else { Err(fallback_error(&request)) }
+        })
+    })
+}
+
+fn views(coordinator: &Coordinator, request: &ApiRequest) -> ApiResult {
+    let tree = coordinator.view().tree();
+    let views = tree.node("Plan/Views").child(&*request.database).children();
+
+    let summaries = views.map(|(_, view)| {
+        let properties = ["id", "name", "type", "globallyUniqueId"].into_iter();
+        properties.filter_map(|key| Some((key, Json::from(view.at(key).value()?)))).collect()
+    });
+    http_json::result(summaries.collect::<Vec<Json>>())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::coordinator::tests::TestCluster;
+
+    #[tokio::test(start_paused = true)]
+    async fn what_cannot_be_created_can_be_listed() {
+        let cluster = TestCluster::bootstrapped();
+        let coordinator = cluster.coordinator("CRDN-1");
+        for (path, _) in LISTS {
+            assert_eq!(coordinator.status(&format!("GET {path}"), None).await, 200, "{path}");
+            assert_eq!(coordinator.status(&format!("POST {path}"), None).await, 501, "{path}");
+        }
+        assert_eq!(coordinator.send("GET /_api/gharial", None).await.1["graphs"], json!([]));
+
+        let view = json!({"id": "9", "name": "v", "type": "arangosearch", "links": {}});
+        cluster.set("/arango/Plan/Views/_system/9", view);
+        let listed = coordinator.send("GET /_api/view", None).await.1;
+        assert_eq!(listed["result"], json!([{"id": "9", "name": "v", "type": "arangosearch"}]));
+    }
+}

@@ -1,0 +1,244 @@
+//! `/_api/cursor`: starts queries, and hands out their results in batches.
+
+use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde::Deserialize;
+use serde_json::json;
+use tokio::time::Instant;
+
+use super::Coordinator;
+use super::documents::{not_emulated, reject_transaction};
+use super::http_json::{bad_request, success};
+use crate::environment;
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
+use agencysh_agency::{Object, Value, from_value};
+use agencysh_aql::QueryResult;
+
+const DEFAULT_BATCH_SIZE: usize = 1000;
+
+const DEFAULT_TTL: Duration = Duration::from_secs(30);
+
+pub(super) fn routes() -> Routes<Coordinator> {
+    Routes::<Coordinator>::new()
+        .post("/_api/cursor", async |this, request| this.create_cursor(&request).await)
+        .post("/_api/cursor/{id}", async |this, request| this.cursors.next_batch(&request))
+        .put("/_api/cursor/{id}", async |this, request| this.cursors.next_batch(&request))
+        .delete("/_api/cursor/{id}", async |this, request| this.cursors.delete(&request))
+}
+
+/// Body of `POST /_api/cursor` without `bindVars`, which may be large and is not copied.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct CreateCursor {
+    query: Option<String>,
+    count: Option<bool>,
+    batch_size: Option<NonZeroUsize>,
+    /// Seconds.
+    ttl: Option<f64>,
+    options: Option<QueryOptions>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct QueryOptions {
+    full_count: Option<bool>,
+    fail_on_warning: Option<bool>,
+    allow_retry: Option<bool>,
+}
+
+impl Coordinator {
+    async fn create_cursor(&self, request: &ApiRequest) -> ApiResult {
+        reject_transaction(request)?;
+        let (body, parameters) = read_body(request).await?;
+        let options = body.options.unwrap_or_default();
+
+        // Not ignored like other options: a client that repeats a request would silently miss a batch.
+        if options.allow_retry == Some(true) {
+            return Err(not_emulated("retries of a cursor's batches (allowRetry)"));
+        }
+
+        let start = Instant::now();
+        let (text, fail_on_warning) = (body.query.unwrap_or_default(), options.fail_on_warning);
+        let result =
+            self.run_query(request, text, parameters, fail_on_warning == Some(true)).await?;
+
+        let ttl = body.ttl.filter(|&seconds| seconds > 0.0);
+        let ttl = ttl.map(|seconds| Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX));
+        let cursor = Cursor {
+            batch_size: body.batch_size.map_or(DEFAULT_BATCH_SIZE, NonZeroUsize::get),
+            count: (body.count == Some(true)).then_some(result.rows.len()),
+            extra: extra(&result, start.elapsed(), options.full_count == Some(true)),
+            remaining: result.rows.into_iter(),
+            ttl: ttl.unwrap_or(DEFAULT_TTL),
+            last_use: Instant::now(),
+        };
+
+        // Not one of the cluster's unique ids, so that reading needs no write to the agency.
+        let key = CursorKey::new(request, &(environment::random() >> 1).to_string());
+        Ok(self.cursors.respond_with_batch(key, cursor, StatusCode::CREATED))
+    }
+}
+
+/// Returns the body of a creation and its bind parameters.
+async fn read_body(request: &ApiRequest) -> ApiResult<(CreateCursor, Object)> {
+    let Some(body @ Value::Object(_)) = request.value().await? else {
+        return Err(bad_request("the body must be an object"));
+    };
+    let parameters = match body.get("bindVars") {
+        None | Some(Value::Null) => Object::new(),
+        Some(Value::Object(parameters)) => parameters.clone(),
+        Some(_) => return Err(ApiError::standard(StatusCode::BAD_REQUEST, 1550)),
+    };
+
+    let body = from_value(&body).map_err(|error| bad_request(error.to_string()))?;
+    Ok((body, parameters))
+}
+
+/// The member `extra` of each batch.
+fn extra(result: &QueryResult, duration: Duration, has_full_count: bool) -> Value {
+    let statistics = result.statistics;
+    let mut stats = json!({
+        "writesExecuted": statistics.writes_executed,
+        "writesIgnored": statistics.writes_ignored,
+        "scannedFull": statistics.scanned,
+        "scannedIndex": 0,
+        "filtered": statistics.filtered,
+        "executionTime": duration.as_secs_f64(),
+    });
+    if has_full_count {
+        stats["fullCount"] = statistics.full_count.unwrap_or(result.rows.len()).into();
+    }
+
+    let warnings = result.warnings.iter();
+    let warnings =
+        warnings.map(|warning| json!({ "code": warning.number(), "message": warning.to_string() }));
+    json!({ "warnings": warnings.collect::<Vec<_>>(), "stats": stats }).into()
+}
+
+/// Only the user who has created a cursor finds it, and only in the same database.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CursorKey {
+    id: String,
+    database: String,
+    user: Option<Arc<str>>,
+}
+
+impl CursorKey {
+    fn new(request: &ApiRequest, id: &str) -> Self {
+        Self { id: id.to_owned(), database: request.database.clone(), user: request.user.clone() }
+    }
+}
+
+struct Cursor {
+    remaining: std::vec::IntoIter<Value>,
+    batch_size: usize,
+    /// The number of all rows, if the client has asked for it.
+    count: Option<usize>,
+    extra: Value,
+    ttl: Duration,
+    last_use: Instant,
+}
+
+/// The cursors of a coordinator that have more rows.
+#[derive(Default)]
+pub(super) struct Cursors(Mutex<BTreeMap<CursorKey, Cursor>>);
+
+impl Cursors {
+    fn next_batch(&self, request: &ApiRequest) -> ApiResult {
+        let (key, cursor) = self.take(request)?;
+        Ok(self.respond_with_batch(key, cursor, StatusCode::OK))
+    }
+
+    fn delete(&self, request: &ApiRequest) -> ApiResult {
+        let (key, _) = self.take(request)?;
+        Ok(success(StatusCode::ACCEPTED, json!({ "id": key.id })))
+    }
+
+    /// Removes the cursor that the path names.
+    fn take(&self, request: &ApiRequest) -> ApiResult<(CursorKey, Cursor)> {
+        reject_transaction(request)?;
+        let key = CursorKey::new(request, request.path_parameter("id"));
+        let entry = self.unexpired().remove_entry(&key);
+        entry.ok_or_else(|| ApiError::standard(StatusCode::NOT_FOUND, 1600))
+    }
+
+    /// Takes a batch from the cursor, and stores the cursor if it has more.
+    fn respond_with_batch(
+        &self,
+        key: CursorKey,
+        mut cursor: Cursor,
+        status: StatusCode,
+    ) -> Response {
+        let batch: Vec<Value> = cursor.remaining.by_ref().take(cursor.batch_size).collect();
+        let has_more = cursor.remaining.len() > 0;
+
+        let mut body = response::object([
+            ("error", Value::Bool(false)),
+            ("code", Value::Int(status.as_u16().into())),
+            ("result", batch.into()),
+            ("hasMore", Value::Bool(has_more)),
+            ("cached", Value::Bool(false)),
+            ("extra", cursor.extra.clone()),
+        ]);
+        if let Some(count) = cursor.count {
+            body.ensure_object().insert("count".into(), (count as u64).into());
+        }
+
+        let mut cursors = self.unexpired();
+        if has_more {
+            body.ensure_object().insert("id".into(), key.id.as_str().into());
+            cursors.insert(key, Cursor { last_use: Instant::now(), ..cursor });
+        }
+        response::value(status, &body)
+    }
+
+    /// Drops the expired cursors, and returns the others. Every request does this, so no timer is needed.
+    fn unexpired(&self) -> MutexGuard<'_, BTreeMap<CursorKey, Cursor>> {
+        let mut cursors = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        cursors.retain(|_, cursor| cursor.last_use.elapsed() < cursor.ttl);
+        cursors
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::http::HeaderValue;
+
+    use super::*;
+    use crate::coordinator::tests::{TestCluster, parse_request};
+
+    #[tokio::test]
+    async fn ds23_a_cursor_belongs_to_its_user() {
+        let coordinator = TestCluster::bootstrapped().coordinator("CRDN-1");
+        let body = json!({ "query": "FOR i IN 1..9 RETURN i", "batchSize": 1 });
+        let request = |user: &str, line: &str, body| ApiRequest {
+            user: Some(user.into()),
+            ..parse_request(line, body)
+        };
+        coordinator.respond(request("ann", "POST /_api/cursor", Some(body))).await.unwrap();
+        let id = coordinator.cursors.unexpired().keys().next().unwrap().id.clone();
+
+        for (method, status) in [("PUT", 200), ("DELETE", 202)] {
+            let line = format!("{method} /_api/cursor/{id}");
+            for (user, status) in [("bob", 404), ("ann", status)] {
+                let response = coordinator.respond(request(user, &line, None)).await.unwrap();
+                assert_eq!(response.status(), status, "{user}: {line}");
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn a_query_in_a_stream_transaction_is_not_implemented() {
+        let coordinator = TestCluster::bootstrapped().coordinator("CRDN-1");
+        let mut request = parse_request("POST /_api/cursor", Some(json!({ "query": "RETURN 1" })));
+        request.headers.insert("x-arango-trx-id", HeaderValue::from_static("1"));
+
+        let response = coordinator.respond(request).await.unwrap();
+        assert_eq!(response.status(), StatusCode::NOT_IMPLEMENTED);
+    }
+}

@@ -1,0 +1,297 @@
+//! `/_api/document`, and the routes of a collection that count or remove its documents.
+
+use std::collections::BTreeMap;
+
+use axum::http::{HeaderName, HeaderValue, StatusCode, header};
+use axum::response::Response;
+use serde_json::{Value as Json, json};
+
+use super::{Access, Sharding, not_emulated};
+use crate::coordinator::Coordinator;
+use crate::coordinator::collections::{PlannedCollection, properties};
+use crate::coordinator::http_json::{bad_request, ok};
+use crate::documents::{DocumentError, Operation, Outcome, WriteOptions};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
+use agencysh_agency::Value;
+use agencysh_aql::{OverwriteMode, WriteKind};
+
+pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
+    const LIST: &str = "/_api/document/{name}";
+    const SINGLE: &str = "/_api/document/{name}/{key}";
+
+    Routes::<Coordinator>::new()
+        .post("/_api/document", async |this, request| {
+            this.write_body(&request, WriteKind::Insert).await
+        })
+        .post(LIST, async |this, request| this.write_body(&request, WriteKind::Insert).await)
+        .put(LIST, async |this, request| {
+            if request.flag("onlyget", false) {
+                this.read_list(&request).await
+            } else {
+                this.write_body(&request, WriteKind::Replace).await
+            }
+        })
+        .patch(LIST, async |this, request| this.write_body(&request, WriteKind::Update).await)
+        .delete(LIST, async |this, request| this.write_body(&request, WriteKind::Remove).await)
+        .get(SINGLE, async |this, request| this.read_single(&request).await)
+        .put(SINGLE, async |this, request| this.write_single(&request, WriteKind::Replace).await)
+        .patch(SINGLE, async |this, request| this.write_single(&request, WriteKind::Update).await)
+        .delete(SINGLE, async |this, request| this.write_single(&request, WriteKind::Remove).await)
+        .get("/_api/collection/{name}/count", async |this, request| this.count(&request).await)
+        .put("/_api/collection/{name}/truncate", async |this, request| {
+            this.truncate(&request).await
+        })
+        .put("/_api/collection/{name}/responsibleShard", async |this, request| {
+            this.show_responsible_shard(&request).await
+        })
+}
+
+impl Coordinator {
+    /// The collection that the path names, or for an insert the parameter `collection`.
+    async fn addressed(
+        &self,
+        request: &ApiRequest,
+        access: Access,
+    ) -> ApiResult<PlannedCollection> {
+        let name = match request.path_parameter("name") {
+            "" => request.parameter("collection"),
+            name => Some(name.to_owned()),
+        };
+        let name = name.ok_or_else(|| ApiError::standard(StatusCode::BAD_REQUEST, 1204))?;
+        self.collection_for_documents(request, &name, access).await
+    }
+
+    /// `GET /_api/document/<name>/<key>`.
+    async fn read_single(&self, request: &ApiRequest) -> ApiResult {
+        let collection = self.addressed(request, Access::Read).await?;
+        let selector = with_key_and_revision(request, Value::Null);
+        let outcome = only(self.read_documents(&collection, &[selector], true).await?);
+
+        let is_unchanged = |document: &Value| {
+            let known = revision_header(request, header::IF_NONE_MATCH);
+            known.is_some() && known == document.get("_rev").and_then(Value::as_str)
+        };
+        Ok(match outcome {
+            Ok(document) if is_unchanged(&document) => {
+                with_etag(response::empty(StatusCode::NOT_MODIFIED), &document)
+            }
+            Ok(document) => with_etag(response::value(StatusCode::OK, &document), &document),
+            Err(error) => error_response(&error),
+        })
+    }
+
+    /// `PUT /_api/document/<name>?onlyget=true`.
+    async fn read_list(&self, request: &ApiRequest) -> ApiResult {
+        let collection = self.addressed(request, Access::Read).await?;
+        let body = body(request).await?;
+        let selectors = body.as_array().ok_or(DocumentError::NotAnObject)?;
+
+        let check_revisions = !request.flag("ignoreRevs", true);
+        let outcomes = self.read_documents(&collection, selectors, check_revisions).await?;
+        Ok(list_response(StatusCode::OK, outcomes, false))
+    }
+
+    /// `PUT`, `PATCH` or `DELETE /_api/document/<name>/<key>`.
+    async fn write_single(&self, request: &ApiRequest, kind: WriteKind) -> ApiResult {
+        let collection = self.addressed(request, Access::Write).await?;
+        let body = if kind == WriteKind::Remove { Value::Null } else { body(request).await? };
+        if kind != WriteKind::Remove && body.as_object().is_none() {
+            return Err(DocumentError::NotAnObject.into());
+        }
+
+        let mut options = write_options(request)?;
+        options.check_revisions |= revision_header(request, header::IF_MATCH).is_some();
+        self.write_one(request, &collection, kind, with_key_and_revision(request, body), options)
+            .await
+    }
+
+    /// A write whose body is a list, or one new document.
+    async fn write_body(&self, request: &ApiRequest, kind: WriteKind) -> ApiResult {
+        let collection = self.addressed(request, Access::Write).await?;
+        let (body, options) = (body(request).await?, write_options(request)?);
+
+        let Some(elements) = body.as_array() else {
+            if kind != WriteKind::Insert {
+                return Err(DocumentError::NotAnObject.into());
+            }
+            return self.write_one(request, &collection, kind, body, options).await;
+        };
+        let outcomes = self.write_documents(&collection, kind, elements, options).await?;
+        let status = self.write_status(&collection, kind, options);
+        Ok(list_response(status, outcomes, request.flag("silent", false)))
+    }
+
+    async fn write_one(
+        &self,
+        request: &ApiRequest,
+        collection: &PlannedCollection,
+        kind: WriteKind,
+        element: Value,
+        options: WriteOptions,
+    ) -> ApiResult {
+        let status = self.write_status(collection, kind, options);
+        Ok(match only(self.write_documents(collection, kind, &[element], options).await?) {
+            Ok(_) if request.flag("silent", false) => response::json(status, &json!({})),
+            Ok(written) => with_etag(response::value(status, &written), &written),
+            Err(error) => error_response(&error),
+        })
+    }
+
+    fn write_status(
+        &self,
+        collection: &PlannedCollection,
+        kind: WriteKind,
+        options: WriteOptions,
+    ) -> StatusCode {
+        match kind {
+            _ if !options.wait_for_sync && !self.always_syncs(collection) => StatusCode::ACCEPTED,
+            WriteKind::Remove => StatusCode::OK,
+            _ => StatusCode::CREATED,
+        }
+    }
+
+    /// `GET /_api/collection/<name>/count`.
+    async fn count(&self, request: &ApiRequest) -> ApiResult {
+        let collection = self.addressed(request, Access::Read).await?;
+        let counts = self.ask_all_shards(&collection, || Operation::Count).await?;
+        let counts = counts.into_iter().map(|outcomes| only(outcomes).map(Json::from));
+        let counts = counts.collect::<Result<Vec<_>, _>>()?;
+
+        let count = if request.flag("details", false) {
+            collection.shards().into_iter().map(|shard| shard.name).zip(counts).collect()
+        } else {
+            Json::from(counts.iter().filter_map(Json::as_u64).sum::<u64>())
+        };
+        let mut properties = properties(&self.view().tree(), &collection);
+        properties.insert("count".to_owned(), count);
+        ok(properties.into())
+    }
+
+    /// `PUT /_api/collection/<name>/truncate`.
+    async fn truncate(&self, request: &ApiRequest) -> ApiResult {
+        let collection = self.addressed(request, Access::Write).await?;
+        let wait_for_sync = request.flag("waitForSync", false) || self.always_syncs(&collection);
+        let write_id = self.unique_id().await?;
+
+        let truncate = || Operation::Truncate { write_id, wait_for_sync };
+        for outcomes in self.ask_all_shards(&collection, truncate).await? {
+            only(outcomes)?;
+        }
+        self.show_collection(request, &collection.name)
+    }
+
+    /// `PUT /_api/collection/<name>/responsibleShard`.
+    async fn show_responsible_shard(&self, request: &ApiRequest) -> ApiResult {
+        let collection = self.addressed(request, Access::Read).await?;
+        let document = body(request).await?;
+        if document.as_object().is_none() {
+            return Err(bad_request("the body must be an object"));
+        }
+
+        let sharding = Sharding::of(&collection)?;
+        if !sharding.has_all_keys(&document) {
+            return Err(ApiError::standard(StatusCode::BAD_REQUEST, 1468));
+        }
+        ok(json!({ "shardId": sharding.shard_of(&document) }))
+    }
+}
+
+async fn body(request: &ApiRequest) -> ApiResult<Value> {
+    let missing = || ApiError::numbered(StatusCode::BAD_REQUEST, 600, "the body is missing");
+    request.value().await?.ok_or_else(missing)
+}
+
+fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
+    if request.parameter("versionAttribute").is_some_and(|name| !name.is_empty()) {
+        return Err(not_emulated("external versioning (versionAttribute)"));
+    }
+    let overwrite_mode = match request.parameter("overwriteMode") {
+        Some(name) => OverwriteMode::named(&name).ok_or_else(|| {
+            bad_request(format!(
+                "'overwriteMode' must be conflict, ignore, replace or update, not '{name}'"
+            ))
+        })?,
+        None if request.flag("overwrite", false) => OverwriteMode::Replace,
+        None => OverwriteMode::Conflict,
+    };
+
+    Ok(WriteOptions {
+        overwrite_mode,
+        keep_null: request.flag("keepNull", true),
+        merge_objects: request.flag("mergeObjects", true),
+        check_revisions: !request.flag("ignoreRevs", true),
+        return_new: request.flag("returnNew", false),
+        return_old: request.flag("returnOld", false),
+        wait_for_sync: request.flag("waitForSync", false),
+        dry_run: false,
+    })
+}
+
+/// The revision in a header, without its quotes.
+fn revision_header(request: &ApiRequest, name: HeaderName) -> Option<&str> {
+    Some(request.headers.get(name)?.to_str().ok()?.trim().trim_matches('"'))
+}
+
+/// Makes a body an element of a list: adds the key of the path, and the revision of `If-Match`.
+fn with_key_and_revision(request: &ApiRequest, mut body: Value) -> Value {
+    let element = body.ensure_object();
+    element.insert("_key".into(), request.path_parameter("key").into());
+    if let Some(revision) = revision_header(request, header::IF_MATCH) {
+        element.insert("_rev".into(), revision.into());
+    }
+    body
+}
+
+/// The outcome of a request with one element.
+fn only(mut outcomes: Vec<Outcome>) -> Outcome {
+    outcomes.pop().unwrap_or(Err(DocumentError::NotFound))
+}
+
+fn with_etag(mut response: Response, document: &Value) -> Response {
+    if let Some(revision) = document.get("_rev").and_then(Value::as_str)
+        && let Ok(etag) = HeaderValue::try_from(format!("\"{revision}\""))
+    {
+        response.headers_mut().insert(header::ETAG, etag);
+    }
+    response
+}
+
+/// Unlike an [`ApiError`], this has the stored revision after a conflict.
+fn error_response(error: &DocumentError) -> Response {
+    let (status, mut body) = (error.status_and_number().0, error.to_value());
+    body.ensure_object().insert("code".into(), u64::from(status.as_u16()).into());
+
+    if let DocumentError::Conflict(Value::Object(meta)) = error {
+        for (name, value) in meta.iter() {
+            body.ensure_object().insert(name.clone(), value.clone());
+        }
+    }
+    with_etag(response::value(status, &body), &body)
+}
+
+/// An array with an element for each outcome; if `is_silent`, for the errors only.
+fn list_response(status: StatusCode, outcomes: Vec<Outcome>, is_silent: bool) -> Response {
+    let mut error_counts: BTreeMap<u32, usize> = BTreeMap::new();
+    let mut elements = Vec::new();
+    for outcome in outcomes {
+        match outcome {
+            Ok(_) if is_silent => {}
+            Ok(element) => elements.push(element),
+            Err(error) => {
+                *error_counts.entry(error.status_and_number().1).or_default() += 1;
+                elements.push(error.to_value());
+            }
+        }
+    }
+
+    if is_silent && elements.is_empty() {
+        return response::json(status, &json!({}));
+    }
+    let mut response = response::value(status, &elements.into());
+    if !error_counts.is_empty()
+        && let Ok(counts) = HeaderValue::try_from(json!(error_counts).to_string())
+    {
+        response.headers_mut().insert("x-arango-error-codes", counts);
+    }
+    response
+}

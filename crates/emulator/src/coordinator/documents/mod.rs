@@ -1,0 +1,252 @@
+//! Documents: a coordinator splits a request by shards, and sends each part to the leader of its shard.
+//!
+//! * `api`: `/_api/document`, and the routes of a collection that count or remove its documents
+//! * `routing`: one request to a shard, which is held while the shard gets a new leader
+//! * `sharding`: which shard has a document
+
+mod api;
+mod routing;
+mod sharding;
+
+use std::sync::Arc;
+
+use axum::http::StatusCode;
+
+use super::Coordinator;
+use super::collections::{PlannedCollection, find_collection, properties};
+use crate::documents::{
+    DocumentError, Item, MAX_DEPTH, Operation, Outcome, Write, WriteOptions, is_deeper,
+    is_valid_key,
+};
+use crate::web::{ApiError, ApiRequest, ApiResult};
+use agencysh_agency::Value;
+use agencysh_aql::WriteKind;
+pub(super) use api::routes;
+pub(super) use sharding::Sharding;
+
+/// What a request does with the documents of a collection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Access {
+    Read,
+    Write,
+}
+
+/// Status 501 for a feature of ArangoDB whose absence would give a wrong result.
+pub(super) fn not_emulated(feature: &str) -> ApiError {
+    let message = format!("not implemented: the emulator has no {feature}");
+    ApiError::numbered(StatusCode::NOT_IMPLEMENTED, 9, message)
+}
+
+/// Fails for a request that belongs to a stream transaction.
+pub(super) fn reject_transaction(request: &ApiRequest) -> ApiResult<()> {
+    if request.headers.contains_key("x-arango-trx-id") {
+        return Err(not_emulated("stream transactions"));
+    }
+    Ok(())
+}
+
+impl Coordinator {
+    /// Finds a collection, and checks that the request may use its documents.
+    pub(super) async fn collection_for_documents(
+        &self,
+        request: &ApiRequest,
+        name: &str,
+        access: Access,
+    ) -> ApiResult<PlannedCollection> {
+        reject_transaction(request)?;
+
+        // the agency is asked only for a new collection, so that documents stay available without it
+        let find = || find_collection(&self.view().tree(), &request.database, name);
+        if find().is_err() {
+            self.catch_up().await;
+        }
+        let collection = find()?;
+        self.authorize_documents(request, &collection.name, access)?;
+
+        let has = |property| match collection.entry.get(property) {
+            None | Some(Value::Null | Value::Bool(false)) => false,
+            Some(Value::Array(elements)) => !elements.is_empty(),
+            Some(Value::Object(members)) => !members.is_empty(),
+            Some(_) => true,
+        };
+        match access {
+            _ if has("isSmart") || has("smartJoinAttribute") => {
+                Err(not_emulated("documents in smart collections"))
+            }
+            Access::Read => Ok(collection),
+            Access::Write if self.view().tree().is_read_only() => {
+                Err(ApiError::standard(StatusCode::FORBIDDEN, 1004))
+            }
+            Access::Write if has("schema") => Err(not_emulated("schema validation")),
+            Access::Write if has("computedValues") => Err(not_emulated("computed values")),
+            Access::Write => Ok(collection),
+        }
+    }
+
+    /// All documents of a collection, in no defined order.
+    pub(super) async fn all_documents(
+        &self,
+        collection: &PlannedCollection,
+    ) -> ApiResult<Vec<Value>> {
+        let shards = self.ask_all_shards(collection, || Operation::All).await?;
+        shards.into_iter().flatten().map(|document| Ok(document?)).collect()
+    }
+
+    /// Reads documents; a selector is a key, an id, or an object with one. Returns an outcome for each.
+    async fn read_documents(
+        &self,
+        collection: &PlannedCollection,
+        selectors: &[Value],
+        check_revisions: bool,
+    ) -> ApiResult<Vec<Outcome>> {
+        let items =
+            selectors.iter().map(|selector| selected(collection, selector, check_revisions));
+        self.distribute(collection, items.collect(), false, Operation::Read).await
+    }
+
+    /// Writes documents, which for a removal are selectors. Returns an outcome for each.
+    pub(super) async fn write_documents(
+        &self,
+        collection: &PlannedCollection,
+        kind: WriteKind,
+        elements: &[Value],
+        mut options: WriteOptions,
+    ) -> ApiResult<Vec<Outcome>> {
+        let sharding = Sharding::of(collection)?;
+        options.wait_for_sync |= self.always_syncs(collection);
+
+        // the id of the write, and a key for each new document
+        let keys = if kind == WriteKind::Insert { elements.len() as u64 } else { 0 };
+        let id = self.unique_ids(1 + keys).await?;
+
+        let item = |(element, key): (&Value, u64)| match kind {
+            WriteKind::Remove => selected(collection, element, options.check_revisions),
+            _ if element.as_object().is_none() => Err(DocumentError::NotAnObject),
+            _ if is_deeper(element, MAX_DEPTH) => Err(DocumentError::TooDeep),
+            WriteKind::Insert => inserted(collection, &sharding, element, key),
+            WriteKind::Replace | WriteKind::Update => {
+                let item = selected(collection, element, options.check_revisions)?;
+                Ok(Item { body: element.clone(), ..item })
+            }
+        };
+        let items = elements.iter().zip(id + 1..).map(item).collect();
+
+        let write = |items| {
+            Operation::Write(Write {
+                id,
+                collection: collection.name.as_str().into(),
+                has_edges: collection.entry.get("type") == Some(&Value::Int(3)),
+                shard_keys: sharding.keys.clone(),
+                kind,
+                options,
+                items,
+            })
+        };
+        self.distribute(collection, items, kind == WriteKind::Insert, write).await
+    }
+
+    /// Returns whether a collection has the property `waitForSync`.
+    fn always_syncs(&self, collection: &PlannedCollection) -> bool {
+        properties(&self.view().tree(), collection).get("waitForSync") == Some(&true.into())
+    }
+
+    /// Sends each valid item to its shard, and returns the outcomes in the order of the items. `are_new` says that they
+    /// have all their shard keys.
+    async fn distribute(
+        &self,
+        collection: &PlannedCollection,
+        items: Vec<Result<Item, DocumentError>>,
+        are_new: bool,
+        operation: impl Fn(Vec<Item>) -> Operation,
+    ) -> ApiResult<Vec<Outcome>> {
+        let sharding = Sharding::of(collection)?;
+        let mut outcomes = vec![Err(DocumentError::NotFound); items.len()];
+        let mut parts = vec![(Vec::new(), Vec::new()); sharding.shards.len()];
+
+        for (position, item) in items.into_iter().enumerate() {
+            let item = match item {
+                Ok(item) => item,
+                Err(error) => {
+                    outcomes[position] = Err(error);
+                    continue;
+                }
+            };
+
+            // with other shard keys, a key says nothing about the shard
+            let shards = if are_new || sharding.is_by_key() {
+                let shard = sharding.position(Some(&item.key), &item.body);
+                shard..shard + 1
+            } else {
+                0..parts.len()
+            };
+            for (positions, items) in &mut parts[shards] {
+                positions.push(position);
+                items.push(item.clone());
+            }
+        }
+
+        let parts =
+            sharding.shards.into_iter().zip(parts).filter(|(_, (_, items))| !items.is_empty());
+        let (positions, requests): (Vec<_>, Vec<_>) =
+            parts.map(|(shard, (positions, items))| (positions, (shard, operation(items)))).unzip();
+        let responses = self.ask_shards(requests).await?;
+
+        for (position, outcome) in
+            positions.into_iter().flatten().zip(responses.into_iter().flatten())
+        {
+            if outcome != Err(DocumentError::NotFound) {
+                outcomes[position] = outcome;
+            }
+        }
+        Ok(outcomes)
+    }
+
+    /// Sends the same operation to all shards. Returns their outcomes in the order of the shards.
+    async fn ask_all_shards(
+        &self,
+        collection: &PlannedCollection,
+        operation: impl Fn() -> Operation,
+    ) -> ApiResult<Vec<Vec<Outcome>>> {
+        let shards = Sharding::of(collection)?.shards.into_iter();
+        self.ask_shards(shards.map(|shard| (shard, operation())).collect()).await
+    }
+}
+
+/// The item for a key, an id, or an object with one of them.
+fn selected(
+    collection: &PlannedCollection,
+    selector: &Value,
+    check_revision: bool,
+) -> Result<Item, DocumentError> {
+    let name = selector.get("_key").or_else(|| selector.get("_id")).unwrap_or(selector);
+    let name = name.as_str().ok_or(DocumentError::InvalidSelector)?;
+    let key = match name.split_once('/') {
+        Some((own, key)) if own == collection.name => key,
+        Some(_) => return Err(DocumentError::OtherCollection),
+        None => name,
+    };
+
+    let revision = selector.get("_rev").and_then(Value::as_str).filter(|_| check_revision);
+    Ok(Item { key: key.into(), revision: revision.map(Arc::from), body: Value::Null })
+}
+
+/// The item for a new document, which gets `generated` as its key unless it has one.
+fn inserted(
+    collection: &PlannedCollection,
+    sharding: &Sharding,
+    document: &Value,
+    generated: u64,
+) -> Result<Item, DocumentError> {
+    let allows_keys =
+        collection.entry.get("keyOptions").and_then(|options| options.get("allowUserKeys"));
+    let key = match document.get("_key") {
+        None => generated.to_string().into(),
+        Some(_) if !sharding.is_by_key() => return Err(DocumentError::KeyWithShardKeys),
+        Some(_) if allows_keys == Some(&Value::Bool(false)) => {
+            return Err(DocumentError::UnexpectedKey);
+        }
+        Some(Value::String(key)) if is_valid_key(key) => key.clone(),
+        Some(_) => return Err(DocumentError::InvalidKey),
+    };
+    Ok(Item { key, revision: None, body: document.clone() })
+}

@@ -1,0 +1,116 @@
+//! Requests to the leaders of shards. They are held, not failed, while a shard gets a new leader.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::http::{Method, StatusCode};
+use http_body_util::LengthLimitError;
+use tokio::task::JoinSet;
+
+use crate::coordinator::Coordinator;
+use crate::coordinator::backend::{CoordinatorBackend, PeerResponse};
+use crate::documents::{
+    Operation, Outcome, REQUEST_PATH, Refusal, ShardName, ShardRequest, ShardResponse, to_value,
+};
+use crate::environment;
+use crate::member::PeerError;
+use crate::web::{ApiError, ApiResult};
+use agencysh_agency::from_value;
+
+/// The delay between attempts doubles from the first to the last.
+const FIRST_RETRY_DELAY: Duration = Duration::from_millis(10);
+const LAST_RETRY_DELAY: Duration = Duration::from_millis(500);
+
+impl Coordinator {
+    /// Sends requests at the same time. Returns their outcomes in the same order, or the first error.
+    pub(super) async fn ask_shards(
+        &self,
+        requests: Vec<(ShardName, Operation)>,
+    ) -> ApiResult<Vec<Vec<Outcome>>> {
+        let mut responses = vec![Vec::new(); requests.len()];
+        let mut asking = JoinSet::new();
+        for (position, (shard, operation)) in requests.into_iter().enumerate() {
+            let (backend, timeout) = (Arc::clone(&self.backend), self.timing.forward_timeout);
+            environment::spawn_in(&mut asking, async move {
+                let request = ShardRequest { shard, operation };
+                let response =
+                    tokio::time::timeout(timeout, ask_leader(&*backend, &request, timeout));
+                (position, response.await.unwrap_or_else(|_| Err(no_leader(&request.shard))))
+            });
+        }
+
+        while let Some(response) = asking.join_next().await {
+            let (position, response) = response.map_err(|_| ApiError::ShuttingDown)?;
+            responses[position] = response?.map_err(|_| self.write_concern_error())?;
+        }
+        Ok(responses)
+    }
+
+    /// The error for a write while too few servers are in sync.
+    fn write_concern_error(&self) -> ApiError {
+        let detail = "fewer servers of a shard are in sync than its write concern";
+        match self.failed_write_concern_status {
+            503 => ApiError::standard_with_detail(StatusCode::SERVICE_UNAVAILABLE, 1429, detail),
+            _ => ApiError::standard_with_detail(StatusCode::FORBIDDEN, 1004, detail),
+        }
+    }
+}
+
+fn no_leader(shard: &ShardName) -> ApiError {
+    let detail = format!("no leader of shard {} has responded", shard.shard);
+    ApiError::standard_with_detail(StatusCode::SERVICE_UNAVAILABLE, 1478, &detail)
+}
+
+/// Sends a request until a leader of its shard has executed it, or has refused it for its write concern.
+async fn ask_leader(
+    backend: &dyn CoordinatorBackend,
+    request: &ShardRequest,
+    timeout: Duration,
+) -> ApiResult<ShardResponse> {
+    let (view, shard, body) = (backend.view(), &request.shard, to_value(request));
+    let mut delay = FIRST_RETRY_DELAY;
+
+    loop {
+        let (index, tree) = (view.index(), view.tree());
+        if !tree.has(&shard.planned_collection()) {
+            return Err(ApiError::standard(StatusCode::NOT_FOUND, 1203));
+        }
+
+        if let Some(leader) = shard.leader(&tree)
+            && let Some(endpoint) = tree.endpoint(leader)
+        {
+            let target = format!("{REQUEST_PATH}?to={leader}&index={index}");
+            let response = tokio::select! {
+                biased;
+                response = backend.send(endpoint, &Method::POST, &target, Some(&body), timeout) => response,
+                () = view.wait_until(|tree| shard.leader(tree) != Some(leader)) => continue,
+            };
+            match shard_response(response)? {
+                Err(Refusal::NotLeader) => {}
+                response => return Ok(response),
+            }
+        }
+
+        tokio::time::sleep(delay).await;
+        delay = (delay * 2).min(LAST_RETRY_DELAY);
+    }
+}
+
+/// Reads a response. A server that is down, starting or shutting down counts as no leader.
+fn shard_response(response: PeerResponse) -> ApiResult<ShardResponse> {
+    match response {
+        Ok((StatusCode::OK, body)) => {
+            from_value(&body).map_err(|error| ApiError::internal(error.to_string()))
+        }
+        // 403 and 404 come from another server on the leader's former port
+        Ok((status, body)) if !matches!(status.as_u16(), 403 | 404 | 503) => {
+            let message = agencysh_model::child_str(&body, "errorMessage").unwrap_or_default();
+            Err(ApiError::numbered(status, status.as_u16().into(), message))
+        }
+        Err(error @ PeerError::Codec { .. }) => Err(ApiError::internal(error.to_string())),
+        Err(PeerError::BodyUnreadable { source, .. }) if source.is::<LengthLimitError>() => {
+            Err(ApiError::internal("the response of a shard is too large"))
+        }
+        _ => Ok(Err(Refusal::NotLeader)),
+    }
+}

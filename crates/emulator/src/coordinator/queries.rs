@@ -1,0 +1,146 @@
+//! Runs AQL on the coordinator: reads the collections of a query, and does its writes.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::http::StatusCode;
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+
+use super::Coordinator;
+use super::collections::PlannedCollection;
+use super::documents::Access;
+use crate::documents::WriteOptions;
+use crate::web::{ApiError, ApiRequest, ApiResult};
+use crate::{environment, tasks};
+use agencysh_agency::{Object, Value};
+use agencysh_aql::{Collections, PendingWrite, Progress, Query, QueryError, QueryResult};
+
+/// A query with everything that it needs, so that it can run twice in the same way.
+struct PreparedQuery {
+    query: Arc<Query>,
+    documents: Arc<Collections>,
+    /// The collections that it writes to, by their names in the query.
+    targets: BTreeMap<String, PlannedCollection>,
+    random_seed: u64,
+}
+
+impl Coordinator {
+    /// Computes the whole result of a query.
+    pub(super) async fn run_query(
+        &self,
+        request: &ApiRequest,
+        text: String,
+        parameters: Object,
+        fail_on_warning: bool,
+    ) -> ApiResult<QueryResult> {
+        let query = compute(move || Query::parse(&text, &parameters)).await?;
+        let prepared = self.prepare_query(request, query).await?;
+
+        // There are no transactions to roll back, so errors have to show before the first write.
+        let trial = self.execute_query(&prepared, true).await?;
+        if fail_on_warning && let Some(warning) = trial.warnings.first() {
+            return Err(warning.clone().into());
+        }
+        if prepared.targets.is_empty() {
+            return Ok(trial);
+        }
+
+        drop(trial);
+        self.execute_query(&prepared, false).await
+    }
+
+    async fn prepare_query(&self, request: &ApiRequest, query: Query) -> ApiResult<PreparedQuery> {
+        let mut targets = BTreeMap::new();
+        for name in query.written_collections() {
+            let collection = self.collection_for_documents(request, name, Access::Write).await?;
+            targets.insert(name.clone(), collection);
+        }
+
+        // All names are checked first: a read may wait long for a leader.
+        let mut sources = Vec::new();
+        for name in query.read_collections() {
+            sources.push((name, self.collection_for_documents(request, name, Access::Read).await?));
+        }
+        let mut documents = Collections::new();
+        for (name, collection) in sources {
+            documents.insert(name.clone(), self.all_documents(&collection).await?);
+        }
+
+        Ok(PreparedQuery {
+            query: Arc::new(query),
+            documents: Arc::new(documents),
+            targets,
+            random_seed: environment::random(),
+        })
+    }
+
+    async fn execute_query(
+        &self,
+        prepared: &PreparedQuery,
+        dry_run: bool,
+    ) -> ApiResult<QueryResult> {
+        let (query, documents) = (Arc::clone(&prepared.query), Arc::clone(&prepared.documents));
+        let mut rng = StdRng::seed_from_u64(prepared.random_seed);
+        let random = Box::new(move || rng.random());
+
+        let mut progress = compute(move || query.execute(documents, random)).await?;
+        loop {
+            let write = match progress {
+                Progress::Done(result) => return Ok(result),
+                Progress::Write(write) => write,
+            };
+            let collection = &prepared.targets[&write.collection];
+            let results = self.write_for_query(collection, &write, dry_run).await?;
+            progress = compute(move || write.resume(results)).await?;
+        }
+    }
+
+    /// Returns a result for each element, or `None` for an error that the query ignores.
+    async fn write_for_query(
+        &self,
+        collection: &PlannedCollection,
+        write: &PendingWrite,
+        dry_run: bool,
+    ) -> ApiResult<Vec<Option<Value>>> {
+        let options = WriteOptions {
+            overwrite_mode: write.options.overwrite_mode,
+            keep_null: write.options.keep_null,
+            merge_objects: write.options.merge_objects,
+            check_revisions: !write.options.ignore_revisions,
+            return_new: write.needs_documents,
+            return_old: write.needs_documents,
+            wait_for_sync: write.options.wait_for_sync,
+            dry_run,
+        };
+
+        let outcomes =
+            self.write_documents(collection, write.kind, &write.elements, options).await?;
+        let results = outcomes.into_iter().map(|outcome| match outcome {
+            Ok(result) => Ok(Some(result)),
+            Err(_) if write.options.ignore_errors => Ok(None),
+            Err(error) => Err(error.into()),
+        });
+        results.collect()
+    }
+}
+
+/// Runs a step of a query where it does not delay heartbeats and other requests.
+async fn compute<T: Send + 'static>(
+    step: impl FnOnce() -> Result<T, QueryError> + Send + 'static,
+) -> ApiResult<T> {
+    let result = tasks::run_blocking(step).await;
+    Ok(result.map_err(|error| ApiError::internal(format!("the query has failed: {error}")))??)
+}
+
+impl From<QueryError> for ApiError {
+    fn from(error: QueryError) -> Self {
+        let status = match error {
+            QueryError::Unsupported(_) => StatusCode::NOT_IMPLEMENTED,
+            QueryError::ResourceLimit(_) => StatusCode::INTERNAL_SERVER_ERROR,
+            QueryError::IdAsKey(_) => StatusCode::NOT_FOUND,
+            _ => StatusCode::BAD_REQUEST,
+        };
+        Self::numbered(status, error.number(), error.to_string())
+    }
+}

@@ -1,0 +1,91 @@
+//! The shards of a replicated log (replication version 2). A write is an entry, and the documents are what the entries
+//! give. Such a log is never compacted, so a new participant gets everything from it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{CommitReceiver, RunningLog};
+use crate::dbserver::log::message::EntryContent;
+use crate::dbserver::log::persistent_state::PersistentState;
+use crate::documents::{Change, Operation, Outcome, Refusal, Replica, to_value};
+use agencysh_agency::from_value;
+use agencysh_model::TermIndex;
+
+/// The payload of an entry.
+#[derive(Deserialize, Serialize)]
+struct ShardEntry {
+    shard: Arc<str>,
+    change: Change,
+}
+
+/// The shards after some entries. It is brought up to date when it is used.
+#[derive(Debug, Default)]
+pub(super) struct LogShards {
+    applied: TermIndex,
+    shards: BTreeMap<Arc<str>, Replica>,
+}
+
+impl LogShards {
+    /// A shard after the entry with this index.
+    fn replica_at(&mut self, log: &PersistentState, index: u64, shard: &str) -> Replica {
+        if self.applied.index > index || log.term_at(self.applied.index) != Some(self.applied.term)
+        {
+            // the log has been truncated
+            *self = Self::default();
+        }
+
+        for entry in log.from(self.applied.index + 1).take_while(|entry| entry.index <= index) {
+            if let EntryContent::Payload(payload) = &entry.content
+                && let Ok(ShardEntry { shard, change }) = from_value(payload)
+            {
+                self.shards.entry(shard).or_default().apply(&change);
+            }
+            self.applied = entry.term_index();
+        }
+        self.shards.get(shard).cloned().unwrap_or_default()
+    }
+}
+
+impl RunningLog {
+    /// A shard with all writes that this participant knows to be committed.
+    pub(crate) fn committed_replica(&mut self, shard: &str) -> Replica {
+        self.committed_shards.replica_at(
+            &self.participant.persisted,
+            self.participant.commit_index,
+            shard,
+        )
+    }
+
+    /// Executes an operation as leader. The outcomes of a write are valid once the receiver has got the commit.
+    pub(crate) fn execute(
+        &mut self,
+        shard: Arc<str>,
+        operation: &Operation,
+        has_write_concern: bool,
+    ) -> Result<(Vec<Outcome>, Option<CommitReceiver>), Refusal> {
+        // only with an entry of its own term does a leader know what is committed
+        self.participant.commit_state().ok_or(Refusal::NotLeader)?;
+        let Some(write_id) = operation.write_id() else {
+            return Ok((operation.evaluate(&self.committed_replica(&shard)).0, None));
+        };
+
+        let last = self.participant.persisted.last().index;
+        let replica = self.latest_shards.replica_at(&self.participant.persisted, last, &shard);
+        if !has_write_concern && !replica.has_applied(write_id) {
+            return Err(Refusal::WriteConcern);
+        }
+
+        let (outcomes, change) = operation.evaluate(&replica);
+        let commit = match change {
+            Some(change) => {
+                let entry = EntryContent::Payload(to_value(&ShardEntry { shard, change }));
+                self.insert(vec![entry], operation.waits_for_sync()).map(|(_, commit)| commit)
+            }
+            // the outcomes may depend on writes that are not committed yet
+            None => self.wait_for_commit(last),
+        };
+        Ok((outcomes, Some(commit.map_err(|_| Refusal::NotLeader)?)))
+    }
+}

@@ -1,0 +1,98 @@
+//! The messages of a leader, and what a follower does with them.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::shard::{Role, Shard};
+use crate::dbserver::store::ReplicaChange;
+use crate::documents::{Change, ShardName};
+use agencysh_model::ServerId;
+
+pub(in crate::dbserver) const MESSAGE_PATH: &str = "/_api/shard/internal/replicate";
+
+/// Message of a leader to a follower. The response says whether it was accepted.
+#[derive(Debug, Deserialize, Serialize)]
+pub(in crate::dbserver) struct LeaderMessage {
+    /// The receiver. Another server may reuse its port.
+    pub(in crate::dbserver) to: ServerId,
+    pub(in crate::dbserver) shard: ShardName,
+    /// Index of the leader's copy of the agency.
+    pub(in crate::dbserver) index: u64,
+    pub(in crate::dbserver) leader: ServerId,
+    /// Names one catch-up and the writes after it, so that messages from before it have no effect.
+    pub(super) session: u64,
+    pub(super) step: Step,
+}
+
+impl LeaderMessage {
+    pub(in crate::dbserver) fn is_catch_up(&self) -> bool {
+        matches!(self.step, Step::Copy { .. } | Step::Join(_))
+    }
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub(super) enum Step {
+    /// A part of the leader's documents, which the follower keeps aside.
+    Copy { is_first: bool, part: Change },
+    /// What has changed since the copy began. With it, the copy replaces the follower's documents.
+    Join(Change),
+    /// A write, with the failure point of its operation.
+    Write { change: Arc<Change>, failure_point: Option<Arc<str>>, wait_for_sync: bool },
+}
+
+#[derive(Default)]
+pub(super) struct Following {
+    /// The session of the last complete catch-up.
+    session: Option<u64>,
+    /// The catch-up in progress. Until its end the old documents stay, as this server may be a candidate.
+    staged: Option<(u64, Change)>,
+}
+
+impl Shard {
+    /// Handles a message of a leader; `None` refuses it.
+    pub(in crate::dbserver) async fn follow(&self, message: LeaderMessage) -> Option<()> {
+        let mut role = self.role.lock().await;
+        let placement = self.placement(&self.tree());
+        if !placement.is_led_by(&message.leader) || !placement.has(self.me()) {
+            return None;
+        }
+
+        // with an older Plan, this server could still decide to delete the copy that it is about to confirm
+        if message.is_catch_up() && self.context.member.view.index() < message.index {
+            return None;
+        }
+        if matches!(*role, Role::Leader(_)) {
+            *role = Role::default();
+        }
+
+        let Role::Follower(following) = &mut *role else { return None };
+        let failure_points = &self.context.member.failure_points;
+        match message.step {
+            Step::Copy { .. } if failure_points.is_set("SynchronizeShard::disable") => None,
+            Step::Copy { is_first: true, part } => {
+                following.staged = Some((message.session, part));
+                Some(())
+            }
+            Step::Copy { part, .. } => {
+                let (_, staged) =
+                    following.staged.as_mut().filter(|(own, _)| *own == message.session)?;
+                staged.documents.extend(part.documents);
+                Some(())
+            }
+            Step::Join(rest) => {
+                let (_, mut copy) = following.staged.take_if(|(own, _)| *own == message.session)?;
+                copy.documents.extend(rest.documents);
+                following.session = Some(message.session);
+                self.store(ReplicaChange::Replace(Arc::new(copy)), true).await.ok()
+            }
+            Step::Write { change, failure_point, wait_for_sync } => {
+                let fails = failure_point.is_some_and(|name| failure_points.is_set(&name));
+                if fails || following.session != Some(message.session) {
+                    return None;
+                }
+                self.store(ReplicaChange::Apply(change), wait_for_sync).await.ok()
+            }
+        }
+    }
+}

@@ -1,0 +1,354 @@
+//! The leader of a shard: writes, dropping followers, and copying the shard to them.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::http::{Method, StatusCode};
+use serde_json::Value as Json;
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+
+use super::follower::{LeaderMessage, MESSAGE_PATH, Step};
+use super::shard::{Placement, Role, Shard};
+use crate::dbserver::reports::shard_entry;
+use crate::dbserver::store::ReplicaChange;
+use crate::documents::{Change, Operation, Outcome, Refusal, ShardResponse};
+use crate::environment;
+use agencysh_agency::{Object, json};
+use agencysh_client::Outcome as AgencyOutcome;
+use agencysh_model::paths::CURRENT_VERSION;
+use agencysh_model::{ServerId, Transaction, Tree};
+
+/// Time for a silent follower that does not become FAILED, as in arangod.
+const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+
+/// Delay after a report that was not applied.
+const REPORT_RETRY_DELAY: Duration = Duration::from_millis(50);
+
+/// Time for which a new leader holds writes, rather than refusing them, while the former followers catch up.
+const RETURN_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// One message of a copy ends after so many documents or bytes.
+const COPY_PART_DOCUMENTS: usize = 10_000;
+const COPY_PART_BYTES: usize = 8 << 20;
+
+/// Tests expect to see a large shard move.
+const COPY_TIME_PER_DOCUMENT: Duration = Duration::from_micros(25);
+
+/// The time from one appointment of this server as leader until it loses the shard or restarts.
+pub(super) struct Leadership {
+    /// Index of the agency's log at which it began.
+    since: u64,
+    began_at: Instant,
+    /// The followers in sync, which get each write.
+    followers: BTreeMap<ServerId, Follower>,
+    /// The candidates under the former leader. They have all writes until this one takes its first.
+    former_candidates: Vec<ServerId>,
+    /// Index of its last report; `None` while the lists in Current are not certain to be its own.
+    reported_at: Option<u64>,
+}
+
+#[derive(Clone, Copy)]
+struct Follower {
+    session: u64,
+    /// At the start of its catch-up.
+    reboot_id: Option<u64>,
+}
+
+impl Follower {
+    /// Returns whether the server has been restarted, or declared FAILED, since its catch-up.
+    fn is_lost(self, tree: &Tree, id: &str) -> bool {
+        tree.server(id).is_failed() || tree.server(id).reboot_id() != self.reboot_id
+    }
+}
+
+impl Shard {
+    /// Executes the request of a coordinator whose copy of the agency had this index. A write must not be cancelled.
+    pub(in crate::dbserver) async fn execute(
+        self: &Arc<Self>,
+        operation: &Operation,
+        index: u64,
+    ) -> ShardResponse {
+        if operation.write_id().is_none() {
+            return Ok(self.evaluate(operation)?.0);
+        }
+
+        let mut role = self.role.lock().await;
+        let leadership = self.leadership(&mut role).ok_or(Refusal::NotLeader)?;
+
+        // an attempt that was meant for an earlier leadership has been abandoned, and may have succeeded elsewhere
+        if index < leadership.since.min(self.context.member.view.index()) {
+            return Err(Refusal::NotLeader);
+        }
+        self.check_write_concern(leadership, operation)?;
+
+        let (outcomes, change) = self.evaluate(operation)?;
+        let written = self.write(leadership, operation, change).await;
+        if written.is_err() {
+            // some followers may have the write
+            *role = Role::default();
+            self.wake();
+        }
+        written.map(|()| outcomes)
+    }
+
+    fn evaluate(&self, operation: &Operation) -> Result<(Vec<Outcome>, Option<Change>), Refusal> {
+        if !self.placement(&self.tree()).is_served_by(self.me()) {
+            return Err(Refusal::NotLeader);
+        }
+        if operation
+            .failure_point()
+            .is_some_and(|name| self.context.member.failure_points.is_set(name))
+        {
+            return Ok((operation.failed(), None));
+        }
+        Ok(operation.evaluate(&self.replica()))
+    }
+
+    /// The leadership of this server, which begins and ends here.
+    fn leadership<'a>(&self, role: &'a mut Role) -> Option<&'a mut Leadership> {
+        let (index, tree) = (self.context.member.view.index(), self.tree());
+        if !self.placement(&tree).is_led_by(self.me()) {
+            if matches!(role, Role::Leader(_)) {
+                *role = Role::default();
+            }
+            return None;
+        }
+
+        // Current has the last word: another server may have led unnoticed, or a repair has removed a follower
+        let in_sync = self.listed(&tree, "servers");
+        match role {
+            Role::Leader(own) if own.reported_at.is_none_or(|reported| reported > index) => {}
+            Role::Leader(own) if in_sync.first() == Some(self.me()) => {
+                own.followers.retain(|id, _| in_sync.contains(id));
+            }
+            _ => {
+                let former_candidates = self.listed(&tree, "failoverCandidates");
+                let followers = BTreeMap::new();
+                *role = Role::Leader(Leadership {
+                    since: index,
+                    began_at: Instant::now(),
+                    followers,
+                    former_candidates,
+                    reported_at: None,
+                });
+            }
+        }
+
+        match role {
+            Role::Leader(leadership) => Some(leadership),
+            Role::Follower(_) => None,
+        }
+    }
+
+    fn check_write_concern(
+        &self,
+        leadership: &Leadership,
+        operation: &Operation,
+    ) -> Result<(), Refusal> {
+        let (tree, collection) = (self.tree(), self.name.planned_collection());
+        let property = |name| tree.number(&format!("{collection}/{name}"));
+        let required =
+            property("writeConcern").or_else(|| property("minReplicationFactor")).unwrap_or(1);
+        let in_sync = 1 + leadership.followers.len() as u64;
+        if in_sync >= required {
+            return Ok(());
+        }
+
+        // the followers of a new leader are about to return, so that a move causes no error
+        let placement = self.placement(&tree);
+        let returning = leadership.former_candidates.iter().filter(|id| {
+            let is_new = *id != self.me() && !leadership.followers.contains_key(*id);
+            is_new && placement.has(id) && !tree.server(id).is_failed()
+        });
+        let is_recovering = leadership.began_at.elapsed() < RETURN_TIMEOUT
+            && in_sync + returning.count() as u64 >= required;
+        if is_recovering || !placement.is_served_by(self.me()) {
+            return Err(Refusal::NotLeader);
+        }
+
+        // the write that has caused a drop succeeds, also when its response was lost
+        let is_repeated = operation.write_id().is_some_and(|id| self.replica().has_applied(id));
+        if is_repeated { Ok(()) } else { Err(Refusal::WriteConcern) }
+    }
+
+    /// Replicates a change, drops the servers that lack it from Current, and applies it. In this order, this leader shows a
+    /// write to readers only when all its successors have it.
+    async fn write(
+        self: &Arc<Self>,
+        leadership: &mut Leadership,
+        operation: &Operation,
+        change: Option<Change>,
+    ) -> Result<(), Refusal> {
+        let (change, wait_for_sync) = (change.map(Arc::new), operation.waits_for_sync());
+
+        let mut confirmations = JoinSet::new();
+        for (change, (id, &follower)) in change.iter().cycle().zip(&leadership.followers) {
+            let failure_point = operation.failure_point().map(Arc::from);
+            let step = Step::Write { change: Arc::clone(change), failure_point, wait_for_sync };
+            let (shard, id) = (Arc::clone(self), id.clone());
+            environment::spawn_in(&mut confirmations, async move {
+                (shard.send(&id, follower, step).await, id)
+            });
+        }
+        while let Some(confirmation) = confirmations.join_next().await {
+            if let (None, id) = confirmation.map_err(|_| Refusal::NotLeader)? {
+                tracing::warn!(shard = %self.name.shard, "dropping the follower {id}: it has not confirmed a write");
+                leadership.followers.remove(&id);
+                self.wake();
+            }
+        }
+
+        // also without a change: it may be a repeated write, which only some of the former candidates have
+        leadership.former_candidates.clear();
+        self.report(leadership).await.ok_or(Refusal::NotLeader)?;
+
+        match change {
+            Some(change) => self.store(ReplicaChange::Apply(change), wait_for_sync).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Sends a message; `None` unless the follower accepts it. A silent one is waited for until it is lost or no longer
+    /// planned, or this server is no longer the leader.
+    async fn send(&self, id: &ServerId, follower: Follower, step: Step) -> Option<()> {
+        let member = &self.context.member;
+        let (index, tree) = (member.view.index(), self.tree());
+        let (to, shard, leader) = (id.clone(), self.name.clone(), self.me().clone());
+        let message = LeaderMessage { to, shard, index, leader, session: follower.session, step };
+
+        let endpoint = tree.endpoint(id)?;
+        let response = member.peers.send_json(
+            endpoint,
+            Method::POST,
+            MESSAGE_PATH,
+            Some(&message),
+            FOLLOWER_TIMEOUT,
+        );
+        let is_pointless = |tree: &Tree| {
+            let placement = self.placement(tree);
+            follower.is_lost(tree, id) || !placement.has(id) || !placement.is_led_by(self.me())
+        };
+        tokio::select! {
+            biased;
+            () = member.view.wait_until(is_pointless) => None,
+            response = response => matches!(response, Ok((StatusCode::OK, Json::Bool(true)))).then_some(()),
+        }
+    }
+
+    /// Makes the lists in Current those of this leadership; `None` if the Plan names another leader.
+    async fn report(&self, leadership: &mut Leadership) -> Option<()> {
+        let member = &self.context.member;
+        loop {
+            let (index, tree) = (member.view.index(), self.tree());
+            let placement = self.placement(&tree);
+            if !placement.is_led_by(self.me()) {
+                return None;
+            }
+
+            let (entry, path) = (self.entry(leadership, &placement, &tree), self.name.current());
+            let is_certain = leadership.reported_at.is_some_and(|reported| reported <= index);
+            if is_certain && tree.get(&path).map(Json::from).as_ref() == Some(&entry) {
+                return Some(());
+            }
+
+            // a delayed report applies only if the entry is as it was; `check_followers` then corrects it
+            let planned = self.name.planned_servers();
+            let report = Transaction::new().set(&*path, entry).increment(CURRENT_VERSION);
+            let report = report
+                .when_equal(&*planned, tree.get(&planned))
+                .when_unchanged(&*path, tree.get(&path));
+            leadership.reported_at = None;
+            if let Ok(AgencyOutcome::Applied { index }) = member.agency.write(report).await {
+                leadership.reported_at = Some(index);
+                member.view.catch_up(index).await;
+                return Some(());
+            }
+            tokio::time::sleep(REPORT_RETRY_DELAY).await;
+        }
+    }
+
+    /// The entry for Current, with the servers in their planned order.
+    fn entry(&self, leadership: &Leadership, placement: &Placement, tree: &Tree) -> Json {
+        let is_in_sync =
+            |id: &&ServerId| *id == self.me() || leadership.followers.contains_key(*id);
+        let is_candidate =
+            |id: &&ServerId| is_in_sync(id) || leadership.former_candidates.contains(id);
+        let unplanned = leadership.followers.keys().filter(|id| !placement.has(id));
+        let all = placement.servers.iter().chain(unplanned);
+
+        let mut servers: Vec<String> =
+            all.clone().filter(is_in_sync).map(ToString::to_string).collect();
+        if placement.is_resigning {
+            servers[0].insert(0, '_');
+        }
+        let candidates: Vec<String> = all.filter(is_candidate).map(ToString::to_string).collect();
+        shard_entry(tree, &self.name.planned_collection(), &servers, &candidates)
+    }
+
+    /// As leader, drops the followers that are lost or not planned, and reports. Returns those that should catch up.
+    pub(super) async fn check_followers(&self) -> Vec<ServerId> {
+        let mut role = self.role.lock().await;
+        let Some(leadership) = self.leadership(&mut role) else { return Vec::new() };
+        let tree = self.tree();
+        let placement = self.placement(&tree);
+
+        let keeps_unplanned =
+            self.context.member.failure_points.is_set("Maintenance::doNotRemoveUnPlannedFollowers");
+        leadership.followers.retain(|id, follower| {
+            !follower.is_lost(&tree, id) && (placement.has(id) || keeps_unplanned)
+        });
+        leadership.former_candidates.retain(|id| placement.has(id));
+        if self.report(leadership).await.is_none() {
+            return Vec::new();
+        }
+
+        let missing = placement
+            .servers
+            .into_iter()
+            .filter(|id| id != self.me() && !leadership.followers.contains_key(id));
+        missing.filter(|id| !tree.server(id).is_failed()).collect()
+    }
+
+    /// Gives a follower all documents, and lists it as in sync. Writes wait only for the last step.
+    pub(super) async fn catch_up(&self, id: &ServerId) -> Option<()> {
+        let follower = Follower {
+            session: environment::random(),
+            reboot_id: self.tree().server(id).reboot_id(),
+        };
+        let copied = self.replica().documents;
+
+        for (number, part) in copy_parts(&copied).into_iter().enumerate() {
+            let duration = COPY_TIME_PER_DOCUMENT * part.documents.len() as u32;
+            self.send(id, follower, Step::Copy { is_first: number == 0, part }).await?;
+            tokio::time::sleep(duration).await;
+        }
+
+        let mut role = self.role.lock().await;
+        let leadership = self.leadership(&mut role)?;
+        let rest = Change::between(&copied, &self.replica().documents);
+        self.send(id, follower, Step::Join(rest)).await?;
+
+        // it is no longer a candidate for what it had before
+        leadership.former_candidates.retain(|former| former != id);
+        leadership.followers.insert(id.clone(), follower);
+        self.report(leadership).await
+    }
+}
+
+/// Cuts the documents of a shard into messages. An empty shard has one, too.
+fn copy_parts(documents: &Object) -> Vec<Change> {
+    let (mut parts, mut part, mut text) = (Vec::new(), Change::default(), Vec::new());
+    for (key, document) in documents.iter() {
+        if part.documents.len() >= COPY_PART_DOCUMENTS || text.len() >= COPY_PART_BYTES {
+            parts.push(std::mem::take(&mut part));
+            text.clear();
+        }
+        json::write(document, &mut text);
+        part.documents.push((key.clone(), Some(document.clone())));
+    }
+
+    parts.push(part);
+    parts
+}

@@ -1,0 +1,183 @@
+//! One shard on this server, and its task.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{Mutex, Notify, mpsc};
+use tokio::task::JoinSet;
+
+use super::follower::Following;
+use super::leader::Leadership;
+use crate::dbserver::store::{ReplicaChange, ShardRecord, ShardStore, StoreError};
+use crate::documents::{Refusal, Replica, ShardName};
+use crate::environment;
+use crate::member::{Member, MemberTiming};
+use agencysh_model::{ServerId, Tree, server_id};
+
+/// Delay after a follower has failed to catch up.
+const CATCH_UP_RETRY_DELAY: Duration = Duration::from_millis(500);
+
+/// What all shards of a server share.
+pub(super) struct Context {
+    pub(super) member: Arc<Member>,
+    pub(super) store: ShardStore,
+    pub(super) timing: MemberTiming,
+    /// An error of the store ends the server.
+    pub(super) failures: mpsc::UnboundedSender<StoreError>,
+}
+
+/// The planned servers of a shard.
+pub(super) struct Placement {
+    /// The leader first; empty if the shard is not planned, or has a replicated log.
+    pub(super) servers: Vec<ServerId>,
+    /// True if the leader has to resign.
+    pub(super) is_resigning: bool,
+}
+
+impl Placement {
+    pub(super) fn read(tree: &Tree, name: &ShardName) -> Self {
+        let planned = tree.strings(&name.planned_servers());
+        let planned: Vec<&str> =
+            planned.filter(|_| !tree.uses_replication2(&name.database)).collect();
+        Self {
+            is_resigning: planned.first().is_some_and(|leader| leader.starts_with('_')),
+            servers: planned.into_iter().map(|server| server_id(server).into()).collect(),
+        }
+    }
+
+    pub(super) fn has(&self, server: &ServerId) -> bool {
+        self.servers.contains(server)
+    }
+
+    pub(super) fn is_led_by(&self, server: &ServerId) -> bool {
+        self.servers.first() == Some(server)
+    }
+
+    /// Returns whether a server takes the requests of coordinators.
+    pub(super) fn is_served_by(&self, server: &ServerId) -> bool {
+        self.is_led_by(server) && !self.is_resigning
+    }
+}
+
+/// What this server is to a shard. It is lost in a restart, after which all followers catch up.
+pub(super) enum Role {
+    Leader(Leadership),
+    Follower(Following),
+}
+
+impl Default for Role {
+    fn default() -> Self {
+        Self::Follower(Following::default())
+    }
+}
+
+/// A shard on this server.
+pub(in crate::dbserver) struct Shard {
+    pub(super) name: ShardName,
+    pub(super) context: Arc<Context>,
+    /// Held during every change of the copy or of the lists in Current. Reads do not wait for it.
+    pub(super) role: Mutex<Role>,
+    changed: Notify,
+}
+
+impl Shard {
+    pub(super) fn new(name: ShardName, context: Arc<Context>) -> Self {
+        Self { name, context, role: Mutex::default(), changed: Notify::new() }
+    }
+
+    pub(super) fn me(&self) -> &ServerId {
+        &self.context.member.id
+    }
+
+    pub(super) fn tree(&self) -> Tree {
+        self.context.member.view.tree()
+    }
+
+    pub(super) fn placement(&self, tree: &Tree) -> Placement {
+        Placement::read(tree, &self.name)
+    }
+
+    /// The servers in one of the lists of its entry in Current.
+    pub(super) fn listed(&self, tree: &Tree, list: &str) -> Vec<ServerId> {
+        let listed = tree.strings(&format!("{}/{list}", self.name.current()));
+        listed.map(|server| server_id(server).into()).collect()
+    }
+
+    /// The stored copy; one that was never written is empty.
+    pub(super) fn replica(&self) -> Replica {
+        self.context.store.get(&self.name).unwrap_or_default()
+    }
+
+    /// The copy, unless this server neither has one nor should have one.
+    pub(in crate::dbserver) fn copy(&self) -> Option<Replica> {
+        let is_planned = || self.placement(&self.tree()).has(self.me());
+        self.context.store.get(&self.name).or_else(|| is_planned().then(Replica::default))
+    }
+
+    /// Changes the copy. The caller holds the role.
+    pub(super) async fn store(&self, change: ReplicaChange, sync: bool) -> Result<(), Refusal> {
+        let record = ShardRecord { shard: self.name.clone(), change };
+        self.context.store.write(vec![record], sync).await.map_err(|error| {
+            let _ = self.context.failures.send(error);
+            Refusal::NotLeader
+        })
+    }
+
+    /// Makes the task check the shard.
+    pub(super) fn wake(&self) {
+        self.changed.notify_one();
+    }
+
+    /// Keeps the shard as planned, until its collection has been dropped.
+    pub(super) async fn run(self: Arc<Self>) {
+        let (mut copies, mut catching_up) = (JoinSet::new(), BTreeSet::new());
+        loop {
+            let exists = self.tree().has(&self.name.planned_collection());
+            self.delete_unneeded_copy().await;
+            if !exists {
+                return;
+            }
+
+            for follower in self.check_followers().await {
+                if catching_up.insert(follower.clone()) {
+                    environment::spawn_in(
+                        &mut copies,
+                        Arc::clone(&self).attempt_catch_up(follower),
+                    );
+                }
+            }
+
+            tokio::select! {
+                biased;
+                Some(Ok(follower)) = copies.join_next() => drop(catching_up.remove(&follower)),
+                () = self.changed.notified() => {}
+            }
+        }
+    }
+
+    async fn attempt_catch_up(self: Arc<Self>, follower: ServerId) -> ServerId {
+        if self.catch_up(&follower).await.is_none() {
+            tracing::debug!(shard = %self.name.shard, "the follower {follower} has not caught up");
+            tokio::time::sleep(CATCH_UP_RETRY_DELAY).await;
+        }
+        follower
+    }
+
+    /// Deletes the copy of a shard that is not planned here, but not while Current promises that it exists.
+    async fn delete_unneeded_copy(&self) {
+        let mut role = self.role.lock().await;
+        let tree = self.tree();
+        let is_listed = |list| self.listed(&tree, list).contains(self.me());
+        let is_promised = tree.has(&self.name.planned_collection())
+            && (is_listed("servers") || is_listed("failoverCandidates"));
+        if is_promised || self.placement(&tree).has(self.me()) {
+            return;
+        }
+
+        *role = Role::default();
+        if self.context.store.get(&self.name).is_some() {
+            let _ = self.store(ReplicaChange::Delete, false).await;
+        }
+    }
+}

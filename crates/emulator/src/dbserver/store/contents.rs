@@ -1,0 +1,95 @@
+//! What a DB-server stores: its replicated logs, and its copies of shards.
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::sync::Arc;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::dbserver::log::persistent_state::{LogChange, PersistentState};
+use crate::documents::{Change, Replica, ShardName};
+use agencysh_agency::Object;
+use agencysh_model::LogName;
+
+/// Something of which a store has many, by name, and which changes by records.
+pub(crate) trait Stored: Clone + Debug + Send + 'static {
+    type Name: Clone + Debug + Ord + Send;
+    type Record: Clone + Debug + DeserializeOwned + Serialize + Send;
+
+    /// Name of the journal and of its lock, without their extensions.
+    const FILE_STEM: &str;
+
+    /// Returns false if the record does not fit.
+    fn apply(contents: &mut Contents<Self>, record: Self::Record) -> bool;
+
+    /// The record that creates this from nothing.
+    fn record(&self, name: Self::Name) -> Self::Record;
+}
+
+pub(crate) type Contents<T> = BTreeMap<<T as Stored>::Name, T>;
+
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+pub(crate) struct LogRecord {
+    #[serde(flatten)]
+    pub(crate) log: LogName,
+    /// `None` if the log was deleted.
+    pub(crate) changes: Option<Vec<LogChange>>,
+}
+
+impl Stored for PersistentState {
+    type Name = LogName;
+    type Record = LogRecord;
+
+    const FILE_STEM: &str = "replicated-logs";
+
+    fn apply(logs: &mut Contents<Self>, record: LogRecord) -> bool {
+        let Some(changes) = record.changes else {
+            logs.remove(&record.log);
+            return true;
+        };
+        let state = logs.entry(record.log).or_default();
+        changes.iter().all(|change| state.apply(change))
+    }
+
+    fn record(&self, log: LogName) -> LogRecord {
+        LogRecord { log, changes: Some(self.changes()) }
+    }
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct ShardRecord {
+    pub(crate) shard: ShardName,
+    pub(crate) change: ReplicaChange,
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum ReplicaChange {
+    Apply(Arc<Change>),
+    /// As `Apply`, to an empty replica.
+    Replace(Arc<Change>),
+    Delete,
+}
+
+impl Stored for Replica {
+    type Name = ShardName;
+    type Record = ShardRecord;
+
+    const FILE_STEM: &str = "shards";
+
+    fn apply(shards: &mut Contents<Self>, ShardRecord { shard, change }: ShardRecord) -> bool {
+        if !matches!(change, ReplicaChange::Apply(_)) {
+            shards.remove(&shard);
+        }
+        if let ReplicaChange::Apply(change) | ReplicaChange::Replace(change) = change {
+            shards.entry(shard).or_default().apply(&change);
+        }
+        true
+    }
+
+    fn record(&self, shard: ShardName) -> ShardRecord {
+        let all = Change::between(&Object::new(), &self.documents);
+        ShardRecord { shard, change: ReplicaChange::Replace(Arc::new(all)) }
+    }
+}

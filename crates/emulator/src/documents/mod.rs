@@ -1,0 +1,113 @@
+//! Documents in a shard, and what coordinators ask the leader of a shard; without I/O.
+//!
+//! The emulator has documents so that a failover has something to lose. Both replication versions share this model: the
+//! leader evaluates an [`Operation`] on its [`Replica`], and the resulting [`Change`] is what gets replicated.
+//!
+//! * `error`: why an operation on one document fails
+//! * `operation`: reads and writes, and their evaluation
+//! * `replica`: one server's copy of a shard
+
+mod error;
+mod operation;
+mod replica;
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use agencysh_agency::Value;
+use agencysh_model::{LogName, Tree, paths, server_id};
+pub(crate) use error::DocumentError;
+pub(crate) use operation::{Item, Operation, Write, WriteOptions, shard_key};
+pub(crate) use replica::{Change, Replica};
+
+/// Where a DB-server takes a [`ShardRequest`]. The parameter `to` names the server, as another one may reuse its port;
+/// `index` is that of the coordinator's copy of the agency.
+pub(crate) const REQUEST_PATH: &str = "/_api/shard/internal/request";
+
+/// The result for one document.
+pub(crate) type Outcome = Result<Value, DocumentError>;
+
+/// The response to a [`ShardRequest`].
+pub(crate) type ShardResponse = Result<Vec<Outcome>, Refusal>;
+
+/// Request of a coordinator to the leader of a shard.
+#[derive(Debug, Deserialize, Serialize)]
+pub(crate) struct ShardRequest {
+    pub(crate) shard: ShardName,
+    pub(crate) operation: Operation,
+}
+
+/// Why a server does not execute a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+pub(crate) enum Refusal {
+    /// It is not, not yet or no longer the leader. A write may have taken effect; sending it again is safe.
+    NotLeader,
+    /// Fewer servers are in sync than the write concern.
+    WriteConcern,
+}
+
+/// A shard, with the database and the id of its collection.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
+pub(crate) struct ShardName {
+    pub(crate) database: Arc<str>,
+    pub(crate) collection: Arc<str>,
+    pub(crate) shard: Arc<str>,
+}
+
+impl ShardName {
+    /// Path of its collection in the Plan.
+    pub(crate) fn planned_collection(&self) -> String {
+        paths::plan_collection(&self.database, &self.collection)
+    }
+
+    /// Path of its planned servers.
+    pub(crate) fn planned_servers(&self) -> String {
+        format!("{}/shards/{}", self.planned_collection(), self.shard)
+    }
+
+    /// Path of its entry in Current.
+    pub(crate) fn current(&self) -> String {
+        format!("{}/{}", paths::current_collection(&self.database, &self.collection), self.shard)
+    }
+
+    /// Its replicated log; `None` with replication version 1.
+    pub(crate) fn log(&self, tree: &Tree) -> Option<LogName> {
+        let mut logs = tree.shard_logs(&self.database, &self.collection).into_iter();
+        let (_, log) = logs.find(|(shard, _)| **shard == *self.shard)?;
+        Some(LogName { database: self.database.clone(), log })
+    }
+
+    /// Its planned leader, even one that has to resign.
+    pub(crate) fn leader<'a>(&self, tree: &'a Tree) -> Option<&'a str> {
+        if tree.uses_replication2(&self.database) {
+            return tree.planned_leader(&self.database, self.log(tree)?.log);
+        }
+        tree.strings(&self.planned_servers()).next().map(server_id)
+    }
+}
+
+/// Converts a message to a value.
+pub(crate) fn to_value(message: &impl Serialize) -> Value {
+    // cannot fail: all keys of the messages are strings
+    serde_json::to_value(message).unwrap_or_default().into()
+}
+
+/// Maximum nesting of a document or of an entry of a log. Messages and journals add some levels.
+pub(crate) const MAX_DEPTH: usize = 180;
+
+/// Returns whether arrays and objects are nested more than `levels` deep.
+pub(crate) fn is_deeper(value: &Value, levels: usize) -> bool {
+    let is_child_deeper = |child: &Value| levels == 0 || is_deeper(child, levels - 1);
+    match value {
+        Value::Array(elements) => elements.iter().any(is_child_deeper),
+        Value::Object(object) => object.iter().any(|(_, child)| is_child_deeper(child)),
+        _ => false,
+    }
+}
+
+/// Returns whether a string may be the key of a document.
+pub(crate) fn is_valid_key(key: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_-:.@()+,=;$!*'%".contains(&byte);
+    (1..=254).contains(&key.len()) && key.bytes().all(is_allowed)
+}

@@ -1,0 +1,328 @@
+//! Reads and writes of a shard, and their evaluation.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::replica::NewVersions;
+use super::{Change, DocumentError, Outcome, Replica, is_valid_key};
+use agencysh_agency::{Object, Value};
+use agencysh_aql::{OverwriteMode, WriteKind};
+
+/// The attributes that the server sets.
+const META: [&str; 3] = ["_id", "_key", "_rev"];
+
+/// What a coordinator asks of a shard.
+#[derive(Debug, Deserialize, Serialize)]
+pub(crate) enum Operation {
+    /// Gives one outcome, the number of documents.
+    Count,
+    /// Gives each document.
+    All,
+    /// Gives an outcome for each item.
+    Read(Vec<Item>),
+    /// Gives an outcome for each item.
+    Write(Write),
+    /// Gives one outcome, which has no content.
+    Truncate { write_id: u64, wait_for_sync: bool },
+}
+
+/// One document of a request.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct Item {
+    pub(crate) key: Arc<str>,
+    /// The revision that the stored document must have.
+    pub(crate) revision: Option<Arc<str>>,
+    /// The new document or the patch; null for a read or a removal.
+    pub(crate) body: Value,
+}
+
+/// A write of some documents. Its result depends only on itself and on the stored documents.
+#[derive(Debug, Deserialize, Serialize)]
+pub(crate) struct Write {
+    /// Unique in the cluster, and the same for each attempt. The new revisions are derived from it.
+    pub(crate) id: u64,
+    /// Name of the collection.
+    pub(crate) collection: Arc<str>,
+    pub(crate) has_edges: bool,
+    pub(crate) shard_keys: Vec<Arc<str>>,
+    pub(crate) kind: WriteKind,
+    pub(crate) options: WriteOptions,
+    pub(crate) items: Vec<Item>,
+}
+
+/// The options of the HTTP API, with its defaults.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+pub(crate) struct WriteOptions {
+    pub(crate) overwrite_mode: OverwriteMode,
+    pub(crate) keep_null: bool,
+    pub(crate) merge_objects: bool,
+    /// True if the `_rev` of an element is a precondition.
+    pub(crate) check_revisions: bool,
+    pub(crate) return_new: bool,
+    pub(crate) return_old: bool,
+    pub(crate) wait_for_sync: bool,
+    /// True to get the outcomes without a change.
+    pub(crate) dry_run: bool,
+}
+
+impl Default for WriteOptions {
+    fn default() -> Self {
+        Self {
+            overwrite_mode: OverwriteMode::Conflict,
+            keep_null: true,
+            merge_objects: true,
+            check_revisions: false,
+            return_new: false,
+            return_old: false,
+            wait_for_sync: false,
+            dry_run: false,
+        }
+    }
+}
+
+impl Operation {
+    /// The id of a write; `None` for a read.
+    pub(crate) fn write_id(&self) -> Option<u64> {
+        match self {
+            Self::Write(write) => Some(write.id),
+            Self::Truncate { write_id, .. } => Some(*write_id),
+            Self::Count | Self::All | Self::Read(_) => None,
+        }
+    }
+
+    /// Returns whether its change has to be on disk before the response.
+    pub(crate) fn waits_for_sync(&self) -> bool {
+        match self {
+            Self::Write(write) => write.options.wait_for_sync,
+            Self::Truncate { wait_for_sync, .. } => *wait_for_sync,
+            Self::Count | Self::All | Self::Read(_) => false,
+        }
+    }
+
+    /// The name of the failure point that makes it fail.
+    pub(crate) fn failure_point(&self) -> Option<&'static str> {
+        match self {
+            Self::Count | Self::All => None,
+            Self::Read(_) => Some("LogicalCollection::read"),
+            Self::Truncate { .. } => Some("LogicalCollection::truncate"),
+            Self::Write(write) => Some(match write.kind {
+                WriteKind::Insert => "LogicalCollection::insert",
+                WriteKind::Replace => "LogicalCollection::replace",
+                WriteKind::Update => "LogicalCollection::update",
+                WriteKind::Remove => "LogicalCollection::remove",
+            }),
+        }
+    }
+
+    /// The outcomes if its failure point is set.
+    pub(crate) fn failed(&self) -> Vec<Outcome> {
+        let count = match self {
+            Self::Read(items) | Self::Write(Write { items, .. }) => items.len(),
+            Self::Count | Self::All | Self::Truncate { .. } => 1,
+        };
+        vec![Err(DocumentError::FailurePoint); count]
+    }
+
+    /// Returns the outcomes, and the change to replicate if there is one. A write that the replica has applied gets its
+    /// former outcomes.
+    pub(crate) fn evaluate(&self, replica: &Replica) -> (Vec<Outcome>, Option<Change>) {
+        let documents = &replica.documents;
+        let (outcomes, changed) = match self {
+            Self::Count => return (vec![Ok((documents.len() as u64).into())], None),
+            Self::All => {
+                return (documents.iter().map(|(_, stored)| Ok(stored.clone())).collect(), None);
+            }
+            Self::Read(items) => {
+                return (items.iter().map(|item| item.find(documents).cloned()).collect(), None);
+            }
+            Self::Truncate { .. } => {
+                (vec![Ok(Value::Null)], documents.keys().map(|key| (key.clone(), None)).collect())
+            }
+            Self::Write(write) => write.evaluate(replica.documents_before(write.id)),
+        };
+
+        let write_id = self.write_id();
+        let is_new = !changed.is_empty() && !write_id.is_some_and(|id| replica.has_applied(id));
+        (outcomes, is_new.then_some(Change { write_id, documents: changed }))
+    }
+}
+
+impl Item {
+    /// The stored document, if it has the expected revision.
+    fn find<'a>(&self, documents: &'a Object) -> Result<&'a Value, DocumentError> {
+        let stored = documents.get(&self.key).ok_or(DocumentError::NotFound)?;
+        match &self.revision {
+            Some(expected) if stored.get("_rev").and_then(Value::as_str) != Some(expected) => {
+                Err(DocumentError::Conflict(meta(stored)))
+            }
+            _ => Ok(stored),
+        }
+    }
+}
+
+/// A document before and after a write.
+struct Versions {
+    old: Option<Value>,
+    new: Option<Value>,
+}
+
+impl Write {
+    fn evaluate(&self, mut documents: Object) -> (Vec<Outcome>, NewVersions) {
+        let ignores_existing =
+            self.kind == WriteKind::Insert && self.options.overwrite_mode == OverwriteMode::Ignore;
+        let (mut outcomes, mut has_effect) = (Vec::new(), false);
+
+        for (position, item) in self.items.iter().enumerate() {
+            if ignores_existing && let Some(stored) = documents.get(&item.key) {
+                outcomes.push(Ok(meta(stored)));
+                continue;
+            }
+
+            let versions = self.versions(item, position, &documents);
+            if let Ok(Versions { new, .. }) = &versions {
+                // a later item may have the same key
+                match new {
+                    Some(new) => documents.insert(item.key.clone(), new.clone()),
+                    None => documents.remove(&item.key),
+                };
+                has_effect = true;
+            }
+            outcomes.push(versions.map(|versions| self.response(versions)));
+        }
+
+        if self.options.dry_run || !has_effect {
+            return (outcomes, Vec::new());
+        }
+
+        // also the keys of the items that have failed: a repeated write must find them as the first attempt did
+        let keys = self.items.iter().map(|item| &item.key);
+        (outcomes, keys.map(|key| (key.clone(), documents.get(key).cloned())).collect())
+    }
+
+    fn versions(
+        &self,
+        item: &Item,
+        position: usize,
+        documents: &Object,
+    ) -> Result<Versions, DocumentError> {
+        let (kind, old) = match (self.kind, documents.get(&item.key), self.options.overwrite_mode) {
+            (WriteKind::Insert, None, _) => (WriteKind::Insert, None),
+            (WriteKind::Insert, old, OverwriteMode::Replace) => (WriteKind::Replace, old),
+            (WriteKind::Insert, old, OverwriteMode::Update) => (WriteKind::Update, old),
+            (WriteKind::Insert, ..) => return Err(DocumentError::KeyExists(item.key.clone())),
+            (kind, ..) => (kind, Some(item.find(documents)?)),
+        };
+
+        let mut new = match (kind, old) {
+            (WriteKind::Remove, _) => return Ok(Versions { old: old.cloned(), new: None }),
+            (WriteKind::Update, Some(old)) => self.merged(old, &item.body),
+            _ => item.body.clone(),
+        };
+        let id = format!("{}/{}", self.collection, item.key);
+        let revision = format!("_{:x}-{position:x}", self.id);
+        let meta = [id.as_str().into(), Value::String(item.key.clone()), revision.as_str().into()];
+        for (name, value) in META.into_iter().zip(meta) {
+            new.ensure_object().insert(name.into(), value);
+        }
+
+        self.check(old, &new)?;
+        Ok(Versions { old: old.cloned(), new: Some(new) })
+    }
+
+    /// Applies the patch of an update.
+    fn merged(&self, stored: &Value, patch: &Value) -> Value {
+        let Value::Object(patch) = patch else { return patch.clone() };
+        let mut merged = stored.as_object().cloned().unwrap_or_default();
+
+        for (name, value) in patch.iter() {
+            if *value == Value::Null && !self.options.keep_null {
+                merged.remove(name);
+            } else {
+                let stored = merged.get(name).filter(|_| self.options.merge_objects);
+                merged.insert(name.clone(), self.merged(stored.unwrap_or(&Value::Null), value));
+            }
+        }
+        Value::Object(merged)
+    }
+
+    fn check(&self, old: Option<&Value>, new: &Value) -> Result<(), DocumentError> {
+        let is_id = |name| {
+            let parts = new.get(name).and_then(Value::as_str).and_then(|id| id.split_once('/'));
+            parts.is_some_and(|(collection, key)| !collection.is_empty() && is_valid_key(key))
+        };
+        if self.has_edges && !(is_id("_from") && is_id("_to")) {
+            return Err(DocumentError::InvalidEdge);
+        }
+
+        let moves =
+            |old| self.shard_keys.iter().any(|name| shard_key(old, name) != shard_key(new, name));
+        if old.is_some_and(moves) { Err(DocumentError::ShardKeyChanged) } else { Ok(()) }
+    }
+
+    /// What the HTTP API gives for a written document.
+    fn response(&self, Versions { old, new }: Versions) -> Value {
+        let mut response = new.as_ref().or(old.as_ref()).map(meta).unwrap_or_default();
+        let old_revision = new.as_ref().and(old.as_ref()).and_then(|old| old.get("_rev")).cloned();
+
+        let old = old.filter(|_| self.options.return_old);
+        let new = new.filter(|_| self.options.return_new);
+        for (name, value) in [("_oldRev", old_revision), ("old", old), ("new", new)] {
+            if let Some(value) = value {
+                response.ensure_object().insert(name.into(), value);
+            }
+        }
+        response
+    }
+}
+
+/// The value of a shard key; null if it is missing.
+pub(crate) fn shard_key<'a>(document: &'a Value, name: &str) -> &'a Value {
+    document.get(name).unwrap_or(&Value::Null)
+}
+
+/// `{_id, _key, _rev}` of a document.
+fn meta(document: &Value) -> Value {
+    let attributes = document.as_object().into_iter().flat_map(Object::iter);
+    let meta = attributes.filter(|(name, _)| META.contains(&&***name));
+    Value::Object(meta.map(|(name, value)| (name.clone(), value.clone())).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn write(id: u64, kind: WriteKind, keys: &[&str]) -> Operation {
+        let item = |key: &&str| Item {
+            key: (*key).into(),
+            revision: None,
+            body: Value::Object(Object::new()),
+        };
+        Operation::Write(Write {
+            id,
+            collection: "c".into(),
+            has_edges: false,
+            shard_keys: Vec::new(),
+            kind,
+            options: WriteOptions::default(),
+            items: keys.iter().map(item).collect(),
+        })
+    }
+
+    #[test]
+    fn ds46_a_repeated_list_has_its_first_outcomes_whatever_was_written_since() {
+        let mut replica = Replica::default();
+        let mut execute = |operation: &Operation| {
+            let (outcomes, change) = operation.evaluate(&replica);
+            change.inspect(|change| replica.apply(change));
+            outcomes
+        };
+        execute(&write(1, WriteKind::Insert, &["a"]));
+        let list = write(2, WriteKind::Insert, &["a", "b"]);
+        let first = execute(&list);
+        assert_eq!(first[0], Err(DocumentError::KeyExists("a".into())));
+
+        execute(&write(3, WriteKind::Remove, &["a"]));
+        assert_eq!(execute(&list), first);
+    }
+}

@@ -1,0 +1,81 @@
+//! One server's copy of a shard.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use agencysh_agency::{Object, Value};
+
+/// Number of writes that a replica recognizes when they are sent again.
+const REMEMBERED_WRITES: usize = 256;
+
+/// Keys with their documents, in the order in which they are written; `None` removes one.
+pub(crate) type NewVersions = Vec<(Arc<str>, Option<Value>)>;
+
+/// New versions of documents. Applying it to equal replicas gives equal replicas.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Change {
+    /// Id of the write that has caused it; `None` for a part of a copy.
+    pub(crate) write_id: Option<u64>,
+    pub(crate) documents: NewVersions,
+}
+
+impl Change {
+    /// The change from one set of documents to another; quick if one is a modified clone of the other.
+    pub(crate) fn between(before: &Object, after: &Object) -> Self {
+        let documents = before.diff(after).map(|(key, _, new)| (key.clone(), new.cloned()));
+        Self { write_id: None, documents: documents.collect() }
+    }
+
+    /// Returns the change that undoes this one.
+    fn apply_to(&self, documents: &mut Object) -> Self {
+        let undo = self.documents.iter().map(|(key, document)| match document {
+            Some(document) => (key.clone(), documents.insert(key.clone(), document.clone())),
+            None => (key.clone(), documents.remove(key)),
+        });
+
+        let mut undo: Vec<_> = undo.collect();
+        undo.reverse();
+        Self { write_id: self.write_id, documents: undo }
+    }
+}
+
+/// The documents of a shard on one server.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Replica {
+    /// By key.
+    pub(crate) documents: Object,
+    /// What would undo each of the latest writes. A coordinator that got no response sends a write again, perhaps to
+    /// another leader; from these, it gets the same result without a second effect.
+    recent: VecDeque<Arc<Change>>,
+}
+
+impl Replica {
+    pub(crate) fn apply(&mut self, change: &Change) {
+        let undo = change.apply_to(&mut self.documents);
+        if change.write_id.is_some() {
+            self.recent.push_front(Arc::new(undo));
+            self.recent.truncate(REMEMBERED_WRITES);
+        }
+    }
+
+    fn undo_of(&self, write_id: u64) -> Option<&Arc<Change>> {
+        self.recent.iter().find(|undo| undo.write_id == Some(write_id))
+    }
+
+    /// Returns whether a write is one of the latest.
+    pub(crate) fn has_applied(&self, write_id: u64) -> bool {
+        self.undo_of(write_id).is_some()
+    }
+
+    /// The documents as a write finds them, or as it found them if it has been applied.
+    pub(super) fn documents_before(&self, write_id: u64) -> Object {
+        let mut documents = self.documents.clone();
+        if let Some(undo) = self.undo_of(write_id) {
+            undo.apply_to(&mut documents);
+        }
+        documents
+    }
+}

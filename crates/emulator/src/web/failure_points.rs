@@ -1,0 +1,95 @@
+//! Failure points, with which tests make a server misbehave: the endpoints below `/_admin/debug`.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+
+use axum::http::StatusCode;
+use percent_encoding::percent_decode_str;
+use serde_json::json;
+
+use super::server_info::Server;
+use super::{ApiError, ApiRequest, ApiResult, Routes, response};
+use crate::{environment, lock};
+
+/// The failure points that have an effect, all of them on DB-servers.
+const DB_SERVER_POINTS: [&str; 8] = [
+    "LogicalCollection::insert",
+    "LogicalCollection::update",
+    "LogicalCollection::replace",
+    "LogicalCollection::remove",
+    "LogicalCollection::truncate",
+    "LogicalCollection::read",
+    "SynchronizeShard::disable",
+    "Maintenance::doNotRemoveUnPlannedFollowers",
+];
+
+/// The failure points that are set on one server. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FailurePoints(Arc<Mutex<BTreeSet<String>>>);
+
+impl FailurePoints {
+    pub(crate) fn is_set(&self, name: &str) -> bool {
+        lock(&self.0).contains(name)
+    }
+
+    pub(crate) fn set(&self, name: &str) {
+        lock(&self.0).insert(name.to_owned());
+    }
+
+    pub(crate) fn remove(&self, name: &str) {
+        lock(&self.0).remove(name);
+    }
+}
+
+pub(super) fn routes<S: Server>() -> Routes<S> {
+    Routes::<S>::new()
+        .get("/_admin/debug/failat", async |_, _| confirmed())
+        .delete("/_admin/debug/failat", async |server, _| {
+            lock(&server.info().failure_points.0).clear();
+            confirmed()
+        })
+        .get("/_admin/debug/failat/{name}", async |server, request| list(&*server, &request))
+        .put("/_admin/debug/failat/{name}", async |server, request| set(&*server, &request))
+        .delete("/_admin/debug/failat/{name}", async |server, request| {
+            server.info().failure_points.remove(&name(&request));
+            confirmed()
+        })
+        // the emulator has no race control, so there is none to reset
+        .delete("/_admin/debug/raceControl", async |_, _| confirmed())
+        .put("/_admin/debug/crash", async |server, _| {
+            tracing::warn!("{} crashes, as a client has requested", server.info().id);
+            environment::crash().await;
+
+            let message =
+                "this server cannot crash without ending the program that it is a part of";
+            Err(ApiError::numbered(StatusCode::NOT_IMPLEMENTED, 9, message))
+        })
+}
+
+fn list(server: &impl Server, request: &ApiRequest) -> ApiResult {
+    if name(request) != "all" {
+        return Err(ApiError::NotFound);
+    }
+    Ok(response::ok(&json!(*lock(&server.info().failure_points.0))))
+}
+
+fn set(server: &impl Server, request: &ApiRequest) -> ApiResult {
+    let (info, name) = (server.info(), name(request));
+    if info.role != "PRIMARY" || !DB_SERVER_POINTS.contains(&name.as_str()) {
+        tracing::warn!(
+            "the failure point {name:?} has no effect on the emulated server {}",
+            info.id
+        );
+    }
+
+    info.failure_points.set(&name);
+    confirmed()
+}
+
+fn name(request: &ApiRequest) -> String {
+    percent_decode_str(request.path_parameter("name")).decode_utf8_lossy().into_owned()
+}
+
+fn confirmed() -> ApiResult {
+    Ok(response::ok(&json!(true)))
+}

@@ -1,0 +1,221 @@
+//! DS22 to DS31 and DS47: cursors, and queries on the documents of a cluster.
+//! The language has its tests in `crates/aql`.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use crate::cluster::support::{DATABASE, JsonResponse, TestCluster};
+use crate::simulated::sleep;
+
+/// A cluster with the collections `c` and `other` in `_system`.
+fn cluster() -> TestCluster {
+    let cluster = TestCluster::with_members(3, 1);
+    for name in ["c", "other"] {
+        let body = json!({ "name": name, "numberOfShards": 3, "replicationFactor": 2 });
+        let created = cluster.send_to_coordinator("POST", "/_api/collection", Some(body));
+        assert_eq!(created.status, 200, "{created:?}");
+    }
+    cluster
+}
+
+fn create_cursor(cluster: &TestCluster, body: Value) -> JsonResponse {
+    cluster.send_to_coordinator("POST", "/_api/cursor", Some(body))
+}
+
+fn query(cluster: &TestCluster, text: &str) -> JsonResponse {
+    create_cursor(cluster, json!({ "query": text }))
+}
+
+#[track_caller]
+fn rows(cluster: &TestCluster, text: &str) -> Value {
+    query(cluster, text).result().clone()
+}
+
+#[track_caller]
+fn cursor_path(response: &JsonResponse) -> String {
+    format!("/_api/cursor/{}", response.body["id"].as_str().unwrap())
+}
+
+#[test]
+fn ds22_ds23_a_cursor_returns_batches_and_ends_with_the_last() {
+    let cluster = TestCluster::with_members(1, 1);
+    let body = json!({
+        "query": "FOR i IN 1..@last RETURN i", "bindVars": { "last": 6 }, "batchSize": 2, "count": true,
+        "cache": false, "options": { "stream": true },
+    });
+    let first = create_cursor(&cluster, body);
+    let path = cursor_path(&first);
+    let second = cluster.send_to_coordinator("PUT", &path, None);
+    let last = cluster.send_to_coordinator("POST", &path, None);
+
+    for (response, status, result, id) in [
+        (&first, 201, [1, 2], first.body.get("id")),
+        (&second, 200, [3, 4], first.body.get("id")),
+        (&last, 200, [5, 6], None),
+    ] {
+        let mut expected = json!({
+            "error": false, "code": status, "result": result, "hasMore": id.is_some(), "cached": false,
+            "count": 6, "extra": first.body["extra"],
+        });
+        if let Some(id) = id {
+            expected["id"] = id.clone();
+        }
+        assert_eq!((response.status, &response.body), (status, &expected));
+    }
+    cluster.send_to_coordinator("POST", &path, None).assert_error(404, 1600);
+
+    let defaults = query(&cluster, "FOR i IN 1..1001 RETURN i");
+    assert_eq!(defaults.result().as_array().unwrap().len(), 1000);
+    assert_eq!((&defaults.body["hasMore"], defaults.body.get("count")), (&json!(true), None));
+}
+
+#[test]
+fn ds23_a_cursor_expires_after_its_last_use_or_is_deleted() {
+    let cluster = TestCluster::with_members(1, 1);
+    let create = |ttl: Value| {
+        let body = json!({ "query": "FOR i IN 1..9 RETURN i", "batchSize": 1, "ttl": ttl });
+        cursor_path(&create_cursor(&cluster, body))
+    };
+    let next = |path: &str| cluster.send_to_coordinator("POST", path, None);
+    let endless = create(json!(1e300));
+
+    for (ttl, seconds) in [(json!(2.5), 2.5), (Value::Null, 30.0)] {
+        let path = create(ttl);
+        for row in [2, 3] {
+            sleep(Duration::from_secs_f64(seconds - 0.1));
+            assert_eq!(next(&path).result(), &json!([row]));
+        }
+        sleep(Duration::from_secs_f64(seconds));
+        next(&path).assert_error(404, 1600);
+    }
+
+    next(&format!("/_db/{DATABASE}{endless}")).assert_error(404, 1600);
+    assert_eq!(cluster.send_to_coordinator("DELETE", &endless, None).status, 202);
+    cluster.send_to_coordinator("DELETE", &endless, None).assert_error(404, 1600);
+}
+
+#[test]
+fn ds24_ds25_a_query_reads_all_shards_and_reports_what_it_did() {
+    let cluster = cluster();
+    let documents: Vec<Value> = (0..30).map(|n| json!({ "n": n })).collect();
+    let inserted = cluster.send_to_coordinator("POST", "/_api/document/c", Some(json!(documents)));
+    assert_eq!(inserted.status, 202);
+
+    let body = json!({
+        "query": "FOR d IN @@c FILTER d.@name > 9 SORT d.n DESC LIMIT 1, 2 RETURN d.n / (d.n - 27)",
+        "bindVars": { "@c": "c", "name": "n" }, "options": { "fullCount": true },
+    });
+    let mut response = create_cursor(&cluster, body);
+    assert_eq!(response.result(), &json!([28, null]));
+    assert!(response.body["extra"]["stats"]["executionTime"].take().as_f64().unwrap() > 0.0);
+    let stats = json!({
+        "writesExecuted": 0, "writesIgnored": 0, "scannedFull": 30, "scannedIndex": 0, "filtered": 10,
+        "fullCount": 20, "executionTime": null,
+    });
+    let warnings = json!([{ "code": 1562, "message": "division by zero" }]);
+    assert_eq!(response.body["extra"], json!({ "stats": stats, "warnings": warnings }));
+
+    let any = |_| rows(&cluster, "FOR d IN c SORT RAND() LIMIT 1 RETURN d._id").to_string();
+    assert!((0..10).map(any).collect::<BTreeSet<_>>().len() > 3);
+}
+
+#[test]
+fn ds30_queries_write_documents() {
+    let cluster = cluster();
+    let inserted =
+        query(&cluster, "FOR i IN 1..4 INSERT {_key: CONCAT('k', i), i, o: {a: 1}} INTO c");
+    assert_eq!(inserted.result(), &json!([]));
+    assert_eq!(inserted.body["extra"]["stats"]["writesExecuted"], 4);
+
+    for (text, expected) in [
+        (
+            "UPDATE 'k1' WITH {o: {b: 2}} IN c RETURN [OLD.o, NEW.o]",
+            json!([{"a": 1}, {"a": 1, "b": 2}]),
+        ),
+        (
+            "UPDATE {_key: 'k2', i: null, o: {}} IN c OPTIONS {keepNull: false, mergeObjects: false} \
+             RETURN [LENGTH(NEW), NEW.o]",
+            json!([4, {}]),
+        ),
+        ("REPLACE 'k3' WITH {i: 30} IN c RETURN [NEW.i, NEW.o]", json!([30, null])),
+        (
+            "INSERT {_key: 'k1', i: 10} INTO c OPTIONS {overwriteMode: 'update'} RETURN OLD.i",
+            json!(1),
+        ),
+        ("INSERT {_key: 'k1'} INTO c OPTIONS {overwriteMode: 'ignore'} RETURN NEW", Value::Null),
+        ("REMOVE 'k4' IN c INSERT OLD INTO other RETURN NEW._id", json!("other/k4")),
+    ] {
+        assert_eq!(rows(&cluster, text), json!([expected]), "{text}");
+    }
+    assert_eq!(rows(&cluster, "FOR d IN c SORT d._key RETURN d.i"), json!([10, null, 30]));
+
+    // The loop does not see the new documents, and NEW is what was stored, not the result of the trial.
+    let copies = rows(&cluster, "FOR d IN c INSERT {r: RAND()} INTO c SORT NEW._key RETURN NEW");
+    assert_eq!(copies.as_array().unwrap().len(), 3);
+    assert_eq!(rows(&cluster, "FOR d IN c FILTER d.r != null SORT d._key RETURN d"), copies);
+}
+
+#[test]
+fn ds30_an_error_leaves_no_writes_unless_it_is_ignored() {
+    let cluster = cluster();
+    rows(&cluster, "INSERT {_key: 'old'} INTO c");
+
+    let insert = "FOR _key IN ['a', 'b', 'old', 'c'] INSERT {_key} INTO c";
+    for (text, status, number) in [
+        (insert, 409, 1210),
+        ("FOR _key IN ['a', 'a'] INSERT {_key} INTO c", 409, 1210),
+        ("FOR key IN ['old', 'missing'] REMOVE key IN c", 404, 1202),
+        ("REMOVE 'c/old' IN c", 404, 1202),
+        ("REMOVE {_key: 'old', _rev: 'stale'} IN c OPTIONS {ignoreRevs: false}", 412, 1200),
+        ("INSERT {} INTO c INSERT {_key: ''} INTO other", 400, 1221),
+        ("INSERT {} INTO c FOR x IN NEW RETURN x", 400, 1563),
+        ("INSERT {} INTO c INSERT {} INTO missing", 404, 1203),
+    ] {
+        query(&cluster, text).assert_error(status, number);
+    }
+    let strict =
+        json!({ "query": "INSERT {n: 1 / 0} INTO c", "options": { "failOnWarning": true } });
+    create_cursor(&cluster, strict).assert_error(400, 1562);
+    assert_eq!(rows(&cluster, "FOR d IN c RETURN d._key"), json!(["old"]));
+
+    let ignored = query(&cluster, &format!("{insert} OPTIONS {{ignoreErrors: true}} RETURN _key"));
+    assert_eq!(ignored.result(), &json!(["a", "b", "c"]));
+    let stats = &ignored.body["extra"]["stats"];
+    assert_eq!((&stats["writesExecuted"], &stats["writesIgnored"]), (&json!(3), &json!(1)));
+    assert_eq!(rows(&cluster, "RETURN LENGTH(c)"), json!([4]));
+}
+
+#[test]
+fn ds31_invalid_requests_have_their_status_and_number() {
+    let cluster = cluster();
+    for (body, status, number) in [
+        (json!({}), 400, 1502),
+        (json!({ "query": "RETURN" }), 400, 1501),
+        (json!({ "query": "FOR d IN missing RETURN d" }), 404, 1203),
+        (json!({ "query": "RETURN missing" }), 404, 1203),
+        (json!({ "query": "RETURN c" }), 400, 1568),
+        (json!({ "query": "FOR d IN missing RETURN SUM(d)" }), 501, 9),
+        (json!({ "query": "FOR i IN 1..1e9 RETURN i" }), 500, 32),
+        (json!({ "query": "RETURN @a", "bindVars": null }), 400, 1551),
+        (json!({ "query": "RETURN 1", "bindVars": [] }), 400, 1550),
+        (json!({ "query": "RETURN 1", "batchSize": 0 }), 400, 10),
+        (json!(["RETURN 1"]), 400, 10),
+    ] {
+        create_cursor(&cluster, body).assert_error(status, number);
+    }
+}
+
+#[test]
+fn ds47_a_query_waits_for_a_new_leader() {
+    let cluster = cluster();
+    rows(&cluster, "FOR i IN 1..30 INSERT {i} INTO c");
+    let path = "/_api/collection/c/shards?details=true";
+    let shards = cluster.send_to_coordinator("GET", path, None).body["shards"].take();
+    let leader = shards.as_object().unwrap().values().next().unwrap()[0].as_str().unwrap();
+
+    cluster.control.suspend(leader).unwrap();
+    assert_eq!(rows(&cluster, "FOR d IN c SORT d.i RETURN d.i"), json!(Vec::from_iter(1..=30)));
+    assert_eq!(cluster.status(leader), "FAILED");
+}

@@ -1,0 +1,374 @@
+//! Documents survive failovers and moves: DS32 to DS56, DS62 to DS64.
+
+use std::time::Duration;
+
+use agencysh::cluster::Fault;
+use serde_json::{Value, json};
+
+use crate::cluster::documents::{Collection, with_both_versions};
+use crate::cluster::support::TestCluster;
+use crate::simulated::{self, timed, wait_until};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+fn replicated(cluster: &TestCluster, factor: u64, write_concern: u64) -> Collection<'_> {
+    Collection::create(
+        cluster,
+        "_system",
+        json!({ "replicationFactor": factor, "writeConcern": write_concern }),
+    )
+}
+
+/// For a collection with one shard.
+impl Collection<'_> {
+    fn read(&self, part: &str) -> Value {
+        self.cluster
+            .client
+            .get(&format!("{part}/Collections/{}/{}", self.database, self.id))
+            .unwrap()
+            .unwrap()
+    }
+
+    fn shard(&self) -> String {
+        self.read("Plan")["shards"].as_object().unwrap().keys().next().unwrap().clone()
+    }
+
+    fn planned(&self) -> Vec<String> {
+        serde_json::from_value(self.read("Plan")["shards"][self.shard()].take()).unwrap()
+    }
+
+    /// `servers` or `failoverCandidates`.
+    fn listed(&self, list: &str) -> Vec<String> {
+        serde_json::from_value(self.read("Current")[self.shard()][list].take()).unwrap()
+    }
+
+    fn spare_server(&self) -> String {
+        let planned = self.planned();
+        self.cluster.dbservers().into_iter().find(|id| !planned.contains(id)).unwrap()
+    }
+
+    #[track_caller]
+    fn insert(&self, key: &str) {
+        let response = self.send("POST", "", json!({ "_key": key }));
+        assert_eq!(response.status, 202, "{response:?}");
+    }
+
+    /// `count` or `checksum` of a server's own copy; null if it has none.
+    fn of_copy(&self, server: &str, what: &str) -> Value {
+        let path = format!(
+            "/_db/{}/_api/collection/{}/{what}?withRevisions=true",
+            self.database,
+            self.shard()
+        );
+        self.cluster.send_to(server, "GET", &path, None).body[what].take()
+    }
+
+    /// Waits until all planned servers are in sync, and checks that they have the same `count` documents.
+    #[track_caller]
+    fn assert_replicated(&self, count: u64) {
+        wait_until("all planned servers are in sync", || {
+            let (mut planned, mut in_sync) = (self.planned(), self.listed("servers"));
+            planned[1..].sort();
+            in_sync[1..].sort();
+            planned == in_sync
+        });
+
+        // the followers of a log learn of a commit with the next message
+        simulated::sleep(SECOND);
+        let servers = self.planned();
+        for server in &servers {
+            assert_eq!(self.of_copy(server, "count"), count, "{server}");
+            assert_eq!(self.of_copy(server, "checksum"), self.of_copy(&servers[0], "checksum"));
+        }
+    }
+
+    /// Returns the id of the job.
+    fn start_move(&self, from: &str, to: &str) -> String {
+        let body = json!({
+            "database": self.database, "collection": self.id, "shard": self.shard(),
+            "fromServer": from, "toServer": to, "remainsFollower": false,
+        });
+        let response =
+            self.cluster.send_to_coordinator("POST", "/_admin/cluster/moveShard", Some(body));
+        response.body["id"].as_str().unwrap().to_owned()
+    }
+
+    fn job_is(&self, job: &str, state: &str) -> bool {
+        self.cluster.client.get(&format!("Target/{state}/{job}")).unwrap().is_some()
+    }
+
+    fn failure_point(&self, method: &str, server: &str, name: &str) {
+        assert_eq!(
+            self.cluster
+                .send_to(server, method, &format!("/_admin/debug/failat/{name}"), None)
+                .status,
+            200
+        );
+    }
+}
+
+#[test]
+fn ds33_a_write_is_on_all_followers_when_it_is_acknowledged() {
+    let cluster = TestCluster::with_members(4, 1);
+    let c = replicated(&cluster, 3, 1);
+    let servers = c.planned();
+    cluster.control.inject(Fault::Delay { server: servers[2].clone(), delay: SECOND }).unwrap();
+
+    assert!(timed(|| c.insert("a")).1 > SECOND);
+    for server in &servers {
+        assert_eq!(c.of_copy(server, "count"), 1);
+    }
+    assert_eq!(c.of_copy(&c.spare_server(), "count"), Value::Null);
+}
+
+#[test]
+fn ds34_a_short_suspension_delays_a_write_but_no_read_and_drops_nobody() {
+    let cluster = TestCluster::with_members(2, 1);
+    let c = replicated(&cluster, 2, 1);
+    let servers = c.planned();
+    cluster.control.suspend(&servers[1]).unwrap();
+
+    let write = cluster.spawn_request("POST", &c.path(""), json!({}), None);
+    simulated::sleep(3 * SECOND);
+    write.assert_pending();
+    assert_eq!(c.count(), 0);
+
+    cluster.control.resume(&servers[1]).unwrap();
+    assert_eq!(write.join().unwrap().status, 202);
+    assert_eq!(c.listed("servers"), servers);
+}
+
+#[test]
+fn ds35_a_failed_follower_is_dropped_before_the_response_and_catches_up() {
+    let cluster = TestCluster::with_members(2, 1);
+    let c = replicated(&cluster, 2, 1);
+    let servers = c.planned();
+    c.insert("removed");
+    cluster.control.suspend(&servers[1]).unwrap();
+
+    c.insert("a");
+    assert_eq!(
+        (c.listed("servers"), c.listed("failoverCandidates")),
+        (servers[..1].to_vec(), servers[..1].to_vec())
+    );
+    c.send("DELETE", "/removed", Value::Null);
+    c.insert("b");
+
+    cluster.control.resume(&servers[1]).unwrap();
+    c.assert_replicated(2);
+}
+
+#[test]
+fn ds35_without_the_agency_a_write_that_must_drop_a_follower_waits() {
+    let cluster = TestCluster::with_members(2, 1);
+    let c = replicated(&cluster, 2, 1);
+    let servers = c.planned();
+    cluster.control.suspend("agent1").unwrap();
+    c.insert("a");
+
+    cluster.control.kill(&servers[1]).unwrap();
+    let write = cluster.spawn_request("POST", &c.path(""), json!({}), None);
+    simulated::sleep(60 * SECOND);
+    write.assert_pending();
+
+    cluster.control.resume("agent1").unwrap();
+    assert_eq!(write.join().unwrap().status, 202);
+    assert_eq!(c.listed("failoverCandidates"), servers[..1]);
+}
+
+#[test]
+fn ds39_writes_are_refused_below_the_write_concern() {
+    for database in ["_system", crate::cluster::support::DATABASE] {
+        let cluster = TestCluster::with_members(2, 1);
+        let c = Collection::create(
+            &cluster,
+            database,
+            json!({ "replicationFactor": 2, "writeConcern": 2 }),
+        );
+        let follower = c.planned().remove(1);
+        c.insert("a");
+        cluster.control.kill(&follower).unwrap();
+        cluster.wait_status(&follower, "FAILED");
+
+        c.send("POST", "", json!([{ "_key": "a" }])).assert_error(403, 1004);
+        assert_eq!(c.send("GET", "/a", Value::Null).status, 200);
+
+        cluster.control.restart(&follower).unwrap();
+        cluster.wait_status(&follower, "GOOD");
+        c.assert_replicated(1);
+        c.insert("b");
+    }
+}
+
+#[test]
+fn ds39_a_new_leader_does_not_wait_for_ever_for_its_followers() {
+    let cluster = TestCluster::with_members(3, 1);
+    let c = replicated(&cluster, 3, 2);
+    let servers = c.planned();
+    servers.iter().for_each(|server| c.failure_point("PUT", server, "SynchronizeShard::disable"));
+    cluster.control.suspend(&servers[0]).unwrap();
+    wait_until("another server leads", || c.listed("servers")[0] != servers[0]);
+
+    simulated::sleep(25 * SECOND);
+    c.send("POST", "", json!({})).assert_error(403, 1004);
+}
+
+#[test]
+fn ds40_former_candidates_stay_until_the_first_write() {
+    let cluster = TestCluster::with_members(3, 1);
+    let c = replicated(&cluster, 3, 1);
+    let servers = c.planned();
+    servers.iter().for_each(|server| c.failure_point("PUT", server, "SynchronizeShard::disable"));
+    cluster.control.suspend(&servers[0]).unwrap();
+    wait_until("another server leads", || c.listed("servers")[0] != servers[0]);
+
+    assert_eq!(c.listed("servers").len(), 1);
+    assert!(servers[1..].iter().all(|server| c.listed("failoverCandidates").contains(server)));
+    c.insert("a");
+    assert_eq!(c.listed("failoverCandidates"), c.listed("servers"));
+}
+
+#[test]
+fn ds42_a_write_is_held_during_a_failover_and_the_old_leader_cannot_repeat_it() {
+    with_both_versions(&json!({ "replicationFactor": 3 }), |c| {
+        let leader = c.planned().remove(0);
+        c.insert("before");
+        c.cluster.control.suspend(&leader).unwrap();
+
+        assert!(timed(|| c.insert("held")).1 > 9 * SECOND);
+        assert_eq!(c.send("DELETE", "/held", Value::Null).status, 202);
+
+        c.cluster.control.resume(&leader).unwrap();
+        c.cluster.wait_status(&leader, "GOOD");
+        simulated::sleep(30 * SECOND);
+        c.assert_replicated(1);
+    });
+}
+
+#[test]
+fn ds43_killed_servers_keep_their_documents() {
+    with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
+        c.insert("a");
+        let servers = c.planned();
+        servers.iter().for_each(|server| c.cluster.control.kill(server).unwrap());
+        servers.iter().for_each(|server| c.cluster.control.restart(server).unwrap());
+
+        c.insert("b");
+        c.assert_replicated(2);
+    });
+}
+
+#[test]
+fn a_power_failure_loses_only_writes_without_wait_for_sync() {
+    let cluster = TestCluster::with_members(1, 1);
+    let c = replicated(&cluster, 1, 1);
+    c.send("POST", "?waitForSync=true", json!({}));
+    c.insert("unsynced");
+
+    cluster.control.power_off("dbserver1").unwrap();
+    cluster.control.restart("dbserver1").unwrap();
+    assert_eq!(c.count(), 1);
+}
+
+#[test]
+fn ds46_a_write_whose_response_is_lost_takes_effect_once() {
+    with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
+        let server = c.planned().remove(0);
+        c.cluster.control.inject(Fault::LoseResponses { server, probability: 0.5 }).unwrap();
+
+        for _ in 0..20 {
+            c.insert("a");
+            let updated = c.send("PATCH", "/a?returnOld=true", json!({ "n": 1 }));
+            assert_eq!(updated.body["old"]["n"], Value::Null, "{updated:?}");
+            assert_eq!(c.send("DELETE", "/a", Value::Null).status, 202);
+        }
+    });
+}
+
+#[test]
+fn ds48_without_a_leader_a_request_ends_with_an_error() {
+    let cluster = TestCluster::with_members(1, 1);
+    let c = replicated(&cluster, 1, 1);
+    cluster.control.suspend("dbserver1").unwrap();
+
+    simulated::responds_after(300 * SECOND, || c.send("GET", "/a", Value::Null))
+        .assert_error(503, 1478);
+}
+
+#[test]
+fn ds45_documents_follow_a_moved_leader_without_an_error() {
+    with_both_versions(&json!({ "replicationFactor": 2, "writeConcern": 2 }), |c| {
+        let (from, to) = (c.planned().remove(0), c.spare_server());
+        let job = c.start_move(&from, &to);
+
+        let mut count = 0;
+        while !c.job_is(&job, "Finished") {
+            c.insert(&format!("k{count}"));
+            count += 1;
+            assert!(count < 5000, "the job does not finish");
+        }
+        c.assert_replicated(count);
+        assert_eq!(c.planned()[0], to);
+        wait_until("the old leader has deleted its copy", || c.of_copy(&from, "count").is_null());
+    });
+}
+
+#[test]
+fn ds49_a_move_waits_until_the_new_server_has_the_documents() {
+    let cluster = TestCluster::with_members(2, 1);
+    let c = replicated(&cluster, 1, 1);
+    c.send("POST", "?silent=true", json!(vec![json!({}); 20_000]));
+    let (from, to) = (c.planned().remove(0), c.spare_server());
+    c.failure_point("PUT", &to, "SynchronizeShard::disable");
+
+    let job = c.start_move(&from, &to);
+    simulated::sleep(30 * SECOND);
+    assert!(c.job_is(&job, "Pending"));
+
+    c.failure_point("DELETE", &to, "SynchronizeShard::disable");
+    let copy = timed(|| wait_until("it is in sync", || c.listed("servers").contains(&to))).1;
+    assert!(copy >= SECOND / 2, "{copy:?}");
+    wait_until("the job has finished", || c.job_is(&job, "Finished"));
+    c.assert_replicated(20_000);
+}
+
+#[test]
+fn ds63_a_failure_point_fails_a_write_on_a_leader_and_drops_a_follower() {
+    let cluster = TestCluster::with_members(2, 1);
+    let c = replicated(&cluster, 2, 1);
+    let servers = c.planned();
+
+    c.failure_point("PUT", &servers[1], "LogicalCollection::insert");
+    c.failure_point("PUT", &servers[1], "SynchronizeShard::disable");
+    c.insert("a");
+    assert_eq!(c.listed("servers"), servers[..1]);
+    c.failure_point("DELETE", &servers[1], "SynchronizeShard::disable");
+    c.assert_replicated(1);
+
+    for (point, method) in
+        [("update", "PATCH"), ("replace", "PUT"), ("remove", "DELETE"), ("read", "GET")]
+    {
+        c.failure_point("PUT", &servers[0], &format!("LogicalCollection::{point}"));
+        c.send(method, "/a", json!({})).assert_error(500, 22);
+    }
+    c.assert_replicated(1);
+}
+
+#[test]
+fn ds64_a_failure_point_keeps_a_follower_that_is_not_planned() {
+    let cluster = TestCluster::with_members(3, 1);
+    let c = replicated(&cluster, 2, 1);
+    let (servers, point) = (c.planned(), "Maintenance::doNotRemoveUnPlannedFollowers");
+    c.insert("a");
+    c.failure_point("PUT", &servers[0], point);
+
+    let job = c.start_move(&servers[1], &c.spare_server());
+    wait_until("the job has finished", || c.job_is(&job, "Finished"));
+    simulated::sleep(10 * SECOND);
+    assert!(c.listed("failoverCandidates").contains(&servers[1]));
+    assert_eq!(c.of_copy(&servers[1], "count"), 1);
+
+    c.failure_point("DELETE", &servers[0], point);
+    c.assert_replicated(1);
+    assert_eq!(c.of_copy(&servers[1], "count"), Value::Null);
+}
