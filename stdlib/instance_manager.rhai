@@ -15,6 +15,8 @@ import "jobs" as jobs;
 import "options" as options;
 import "wait" as wait;
 
+const FAIL_POINTS_PATH = "/_admin/debug/failat";
+
 /// Suspends a DB-server or coordinator, waits until its status is FAILED, and returns it.
 ///
 /// `instance_manager::suspend_and_wait_failed(c: Cluster | map, server: Instance | string, options?: map) -> Instance`
@@ -200,23 +202,21 @@ fn set_maintenance(c, on) {
 /// `instance_manager::fail_at(c: Cluster | map, point: string, selection?: map) -> array`
 ///
 /// `selection` restricts the servers: `role`, `server`. Returns the names of the instances.
-/// Errors: `cluster.nobody_selected` when no running instance is selected; `cluster.unsupported` when servers have no failure points, like those of the
-/// emulator; `cluster.refused`.
+/// Errors: `cluster.nobody_selected` when no running instance is selected; `cluster.unsupported` when servers have no
+/// failure points, like release builds of arangod; `cluster.refused`.
 /// arangosh equivalent: `instanceManager.debugSetFailAt(point, role, url)`.
 ///
 /// ```rhai
-/// import "assert" as assert;
 /// import "instance_manager" as im;
-/// let c = cluster::current();
-/// assert::throws(|| im::fail_at(c, "here", #{ role: "dbserver" }), "cluster.nobody_selected");
-/// assert::throws(|| im::fail_at(c, "here"), "cluster.unsupported");
+/// let c = cluster::launch(#{ agents: 1, dbservers: 2 });
+/// assert_eq(im::fail_at(c, "LogicalCollection::insert", #{ role: "dbserver" }), ["dbserver1", "dbserver2"]);
 /// ```
 fn fail_at(c, point) {
     fail_at(c, point, #{})
 }
 
 fn fail_at(c, point, selection) {
-    request_selected(c, selection, "PUT", `/_admin/debug/failat/${point}`)
+    request_selected(c, selection, "PUT", fail_point_path(point))
 }
 
 /// Deactivates a failure point, or all of them.
@@ -228,9 +228,11 @@ fn fail_at(c, point, selection) {
 /// arangosh equivalent: `instanceManager.debugClearFailAt(point, role, url)`.
 ///
 /// ```rhai
-/// import "assert" as assert;
 /// import "instance_manager" as im;
-/// assert::throws(|| im::clear_fail_at(cluster::current()), "cluster.unsupported");
+/// let c = cluster::launch(#{ agents: 1, dbservers: 1 });
+/// im::fail_at(c, "LogicalCollection::insert", #{ server: "dbserver1" });
+/// im::clear_fail_at(c);
+/// assert_eq(im::fail_points(c, "dbserver1"), []);
 /// ```
 fn clear_fail_at(c) {
     clear_fail_at(c, (), #{})
@@ -241,8 +243,40 @@ fn clear_fail_at(c, point) {
 }
 
 fn clear_fail_at(c, point, selection) {
-    let path = "/_admin/debug/failat" + if point == () { "" } else { "/" + point };
-    request_selected(c, selection, "DELETE", path)
+    request_selected(c, selection, "DELETE", if point == () { global::FAIL_POINTS_PATH } else { fail_point_path(point) })
+}
+
+/// Returns whether a server has failure points; release builds of arangod have none.
+///
+/// `instance_manager::has_fail_points(c: Cluster | map, server: Instance | string) -> boolean`
+///
+/// Errors: `cluster.unknown_server`; those of `instance.request`.
+/// arangosh equivalent: `instanceManager.debugCanUseFailAt()`.
+///
+/// ```rhai
+/// import "instance_manager" as im;
+/// assert(im::has_fail_points(cluster::current(), "agent1"));
+/// ```
+fn has_fail_points(c, server) {
+    let response = instance_of(cluster_of(c), server).request("GET", global::FAIL_POINTS_PATH);
+    response.code == 200 && response.body == "true"
+}
+
+/// Lists the failure points that are active on a server.
+///
+/// `instance_manager::fail_points(c: Cluster | map, server: Instance | string) -> array`
+///
+/// Errors: `cluster.unknown_server`; `cluster.unsupported` and `cluster.refused` as for `fail_at`.
+/// arangosh equivalent: `instance.debugGetFailurePoints()`.
+///
+/// ```rhai
+/// import "instance_manager" as im;
+/// let c = cluster::launch(#{ agents: 1, dbservers: 1 });
+/// im::fail_at(c, "SynchronizeShard::disable", #{ server: "dbserver1" });
+/// assert_eq(im::fail_points(c, "dbserver1"), ["SynchronizeShard::disable"]);
+/// ```
+fn fail_points(c, server) {
+    json::parse(debug_request(instance_of(cluster_of(c), server), "GET", global::FAIL_POINTS_PATH + "/all"))
 }
 
 /// Waits until the agency is ready, also when DB-servers or coordinators are running.
@@ -434,17 +468,34 @@ private fn selected_instances(cluster, selection) {
     selected
 }
 
+private fn fail_point_path(point) {
+    // without a name, the path would mean all points
+    if type_of(point) != "string" || point == "" {
+        throw errors::of_kind("argument.invalid", `a failure point needs a name, not ${term::compact(point)}`);
+    }
+    `${global::FAIL_POINTS_PATH}/${js::encode_uri_component(point)}`
+}
+
 private fn request_selected(c, selection, method, path) {
     selected_instances(cluster_of(c), selection).map(|instance| {
-        let response = instance.request(method, path);
-        if response.code in [404, 405, 501] {
-            throw errors::of_kind("cluster.unsupported", `${instance.name} does not support failure points`, #{ instance: instance.name, code: response.code });
-        }
-        if response.code != 200 {
-            throw errors::of_kind("cluster.refused", `${method} ${path} failed on ${instance.name} with status ${response.code}`, #{ instance: instance.name, code: response.code, body: response.body });
-        }
+        debug_request(instance, method, path);
         instance.name
     })
+}
+
+/// Sends a request about failure points, and returns the body of the response.
+private fn debug_request(instance, method, path) {
+    let response = instance.request(method, path);
+    let context = #{ instance: instance.name, code: response.code };
+
+    if response.code in [404, 405, 501] {
+        throw errors::of_kind("cluster.unsupported", `${instance.name} does not support failure points`, context);
+    }
+    if response.code != 200 {
+        let message = `${method} ${path} failed on ${instance.name} with status ${response.code}`;
+        throw errors::of_kind("cluster.refused", message, context + #{ body: response.body });
+    }
+    response.body
 }
 
 /// Stops an arangod and runs it with the upgrade option until it exits.

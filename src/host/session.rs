@@ -16,10 +16,14 @@ use agencysh_client::lock;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
+use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 
 /// Global variables of arangosh; each is the module of its name in `arangosh/`.
 const ARANGOSH_GLOBALS: [&str; 2] = ["db", "arango"];
+
+/// The module of the standard library that inputs can use without an import.
+const DB_MODULE: &str = "db";
 
 /// A REPL session.
 pub struct Session {
@@ -83,17 +87,30 @@ impl Session {
     }
 
     /// Returns the inputs that declare the variables of arangosh, `db` and `arango`, that `text` uses without a
-    /// declaration.
+    /// declaration, and the one that imports the module `db`.
     pub fn missing_declarations(&self, text: &str) -> Vec<String> {
         let (globals, _) = self.parse(text).unwrap_or((Vec::new(), Ok(())));
-        globals
-            .iter()
-            .map(|name| format!("let {name} = js::require(\"arangosh/{name}\");"))
-            .collect()
+        let variables =
+            globals.iter().map(|name| format!("let {name} = js::require(\"arangosh/{name}\");"));
+        let import =
+            self.lacks_db_module(text).then(|| format!("import \"{DB_MODULE}\" as {DB_MODULE};"));
+        variables.chain(import).collect()
+    }
+
+    /// Returns whether an input has `db::`, although neither it nor an earlier one imports a module of that name.
+    fn lacks_db_module(&self, text: &str) -> bool {
+        let index = ScriptIndex::new(text.to_owned());
+        index.has_tokens(&[DB_MODULE, "::"])
+            && !index.has_tokens(&["as", DB_MODULE])
+            && !self.modules.contains_key(DB_MODULE)
     }
 
     /// Parses an input as if the variables of arangosh were declared, and returns those that it needs.
     fn parse(&self, text: &str) -> Result<(Vec<&'static str>, Result<(), ParseError>), HostError> {
+        if self.lacks_db_module(text) {
+            self.host.interpreter.resolver.parser.declare_module(DB_MODULE);
+        }
+
         self.host.start_run(None, self.host.timeout);
         let (scope, input) = (Arc::clone(&self.scope), text.to_owned());
 

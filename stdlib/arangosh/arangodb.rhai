@@ -6,6 +6,7 @@
 //! ```
 
 export const ArangoError = js::builtin("ArangoError");
+export const aql = js::require("arangosh/aql");
 export const arango = js::require("arangosh/arango");
 export const db = js::require("arangosh/db");
 export const errors = js::builtin("errors");
@@ -17,6 +18,21 @@ export const print_ = js::builtin("print");
 ///
 /// `arangodb::member(name: string) -> integer | ()`
 fn member(name) { if name.starts_with("ERROR_") { errors::number_of(name) } else { () } }
+
+/// The class of collections.
+///
+/// `arangodb::get_ArangoCollection() -> function`
+fn get_ArangoCollection() { js::require("arangosh/arango_collection").ArangoCollection }
+
+/// The class of statements.
+///
+/// `arangodb::get_ArangoStatement() -> function`
+fn get_ArangoStatement() { js::require("arangosh/arango_statement").ArangoStatement }
+
+/// Runs the query that `aql` makes of a template.
+///
+/// `arangodb::query(strings: List, rest: List) -> cursor`
+fn query(strings, rest) { global::db._query(js::apply(global::aql, (), js::chain([strings], rest))) }
 
 /// Returns the current time in Unix seconds.
 ///

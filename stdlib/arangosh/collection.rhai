@@ -1,16 +1,19 @@
-//! The methods of a collection that `arangosh/db` returns. Documents and indexes are not supported.
+//! The methods of a collection that `arangosh/db` returns.
 //!
 //! A handle has the member `_id`, and stays bound to the database in which it was obtained. Its requests throw an
-//! ArangoError with the server's `errorNum` if they fail.
+//! ArangoError with the server's `errorNum` if they fail. A *selector* is a key, `NAME/KEY`, or an object with `_id`
+//! or else `_key`; if it has `_rev`, the document must have that revision (1200).
 //!
 //! ```rhai
 //! import "arangosh/db" as db;
 //! let orders = db::_create("orders", #{ numberOfShards: 2 });
-//! assert_eq(orders.properties().numberOfShards, 2);
-//! orders.drop();
+//! orders.update(orders.insert(#{ _key: "17", coins: 3 }), #{ paid: true });
+//! assert_eq(orders.document("17").paid, true);
 //! ```
 
-import "arangosh/support/requests" as requests;
+import "arangosh/support/api" as api;
+import "arangosh/support/documents" as documents;
+import "arangosh/support/queries" as queries;
 import "arangosh/support/values" as values;
 
 export const isArangoCollection = true;
@@ -18,6 +21,8 @@ export const isArangoCollection = true;
 // Each handle has its own.
 export const _id = ();
 export const _dbName = ();
+
+const STATUS_DELETED = 5;
 
 const CHANGEABLE_PROPERTIES = [
     "cacheEnabled", "computedValues", "minReplicationFactor", "replicationFactor", "schema", "waitForSync",
@@ -37,17 +42,17 @@ fn name() { this._name }
 /// Returns the id in the Plan, which on a coordinator is `_id`.
 ///
 /// `collection.planId() -> string`
-fn planId() { send(this, "GET", "/properties").planId ?? this._id }
+fn planId() { send(this, "GET", "/properties", #{}).planId ?? this._id }
 
 /// Returns 2 for a document collection, 3 for an edge collection.
 ///
 /// `collection.type() -> integer`
-fn type() { this._type }
+fn type() { this._type ?? send(this, "GET", "", #{}).type }
 
-/// Returns 3, which means loaded.
+/// Returns 3, which means loaded; 5 after `drop`.
 ///
 /// `collection.status() -> integer`
-fn status() { this._status }
+fn status() { this._status ?? send(this, "GET", "", #{}).status }
 
 /// Describes the collection.
 ///
@@ -62,12 +67,11 @@ fn toString() {
 /// `collection.properties(changes?: Object) -> Object`
 ///
 /// As in arangosh, only the properties that can change are sent, so an earlier result may be passed.
-fn properties() { this.properties(()) }
 fn properties(changes) {
-    let all = if !js::is_nil(changes) {
-        send(this, "PUT", "/properties", js::pick(changes, global::CHANGEABLE_PROPERTIES))
+    let all = if js::is_nil(changes) {
+        send(this, "GET", "/properties", #{})
     } else {
-        send(this, "GET", "/properties")
+        send(this, "PUT", "/properties", #{ body: js::pick(changes, global::CHANGEABLE_PROPERTIES) })
     };
     js::pick(all, global::CHANGEABLE_PROPERTIES + global::FIXED_PROPERTIES)
 }
@@ -75,98 +79,272 @@ fn properties(changes) {
 /// Lists the names of the shards, or returns the servers by shard.
 ///
 /// `collection.shards(details?: boolean) -> List | Object`
-fn shards() { this.shards(()) }
-fn shards(details) { send(this, "GET", `/shards?details=${js::truthy(details)}`).shards }
+fn shards(details) { send(this, "GET", "/shards", flags(#{ details: details })).shards }
 
 /// Returns the shard of a document or a key.
 ///
 /// `collection.getResponsibleShard(document: any) -> string`
 fn getResponsibleShard(document) {
-    let body = if js::typeof(document) == "object" { document } else { #{ _key: js::text(document) } };
-    send(this, "PUT", "/responsibleShard", body).shardId
+    let is_key = js::is_string(document) || js::is_number(document);
+    let body = if is_key { #{ _key: js::text(document) } } else { values::given_or(document, #{}) };
+    send(this, "PUT", "/responsibleShard", #{ body: body }).shardId
 }
 
 /// Returns the number of documents, or the numbers by shard.
 ///
 /// `collection.count(details?: boolean) -> integer | Object`
-fn count() { this.count(()) }
-fn count(details) { send(this, "GET", `/count?details=${js::truthy(details)}`).count }
+fn count(details) { send(this, "GET", "/count", flags(#{ details: details })).count }
 
 /// Makes the server count the documents anew.
 ///
 /// `collection.recalculateCount() -> any`
-fn recalculateCount() { send(this, "PUT", "/recalculateCount").result }
+fn recalculateCount() { send(this, "PUT", "/recalculateCount", #{}).result }
 
 /// Returns the statistics of the collection.
 ///
 /// `collection.figures(details?: boolean) -> Object`
-fn figures() { this.figures(()) }
-fn figures(details) { send(this, "GET", `/figures?details=${js::truthy(details)}`).figures }
+fn figures(details) { send(this, "GET", "/figures", flags(#{ details: details })).figures }
 
 /// Returns `checksum` and `revision`.
 ///
 /// `collection.checksum(withRevisions?: boolean, withData?: boolean) -> Object`
-fn checksum() { this.checksum((), ()) }
-fn checksum(withRevisions) { this.checksum(withRevisions, ()) }
 fn checksum(withRevisions, withData) {
-    let query = values::query(#{ withRevisions: js::truthy(withRevisions), withData: js::truthy(withData) });
-    js::pick(send(this, "GET", "/checksum" + query), ["checksum", "revision"])
+    let parts = flags(#{ withRevisions: withRevisions, withData: withData });
+    js::pick(send(this, "GET", "/checksum", parts), ["checksum", "revision"])
 }
 
 /// Returns the revision of the collection.
 ///
 /// `collection.revision() -> string`
-fn revision() { send(this, "GET", "/revision").revision }
+fn revision() { send(this, "GET", "/revision", #{}).revision }
 
 /// Removes all documents; options: `waitForSync`, `compact`.
 ///
 /// `collection.truncate(options?: Object) -> ()`
-fn truncate() { this.truncate(()) }
 fn truncate(options) {
-    send(this, "PUT", "/truncate" + values::query(values::options(options, ["waitForSync", "compact"])));
+    let query = js::pick(options_or(options, #{ waitForSync: options }), ["waitForSync", "compact"]);
+    send(this, "PUT", "/truncate", #{ query: query });
+    ()
 }
 
 /// Renames the collection.
 ///
 /// `collection.rename(name: string) -> ()`
 fn rename(name) {
-    send(this, "PUT", "/rename", #{ name: name });
+    send(this, "PUT", "/rename", #{ fields: #{ name: name } });
     this._name = name;
 }
 
 /// Asks the server to load the collection.
 ///
 /// `collection.load() -> ()`
-fn load() { send(this, "PUT", "/load"); }
+fn load() { send(this, "PUT", "/load", #{}); () }
 
 /// Asks the server to unload the collection.
 ///
 /// `collection.unload() -> ()`
-fn unload() { send(this, "PUT", "/unload"); }
+fn unload() { send(this, "PUT", "/unload", #{}); () }
 
 /// Asks the server to fill the caches of the indexes.
 ///
 /// `collection.loadIndexesIntoMemory() -> Object`
-fn loadIndexesIntoMemory() { js::pick(send(this, "PUT", "/loadIndexesIntoMemory"), ["result"]) }
+fn loadIndexesIntoMemory() { js::pick(send(this, "PUT", "/loadIndexesIntoMemory", #{}), ["result"]) }
 
 /// Compacts the data of the collection.
 ///
 /// `collection.compact() -> ()`
-fn compact() { send(this, "PUT", "/compact"); }
+fn compact() { send(this, "PUT", "/compact", #{}); () }
 
 /// Drops the collection, which may be gone already; a system collection needs the option `isSystem`.
 ///
 /// `collection.drop(options?: Object) -> ()`
-fn drop() { this.drop(()) }
 fn drop(options) {
-    let options = if type_of(options) == "bool" { #{ isSystem: options } } else { options };
-    let query = values::query(values::options(options, ["isSystem"]));
-    requests::send_unless(errors::ARANGO_DATA_SOURCE_NOT_FOUND, "DELETE", path_of(this) + query);
+    let query = js::pick(options_or(options, #{ isSystem: options }), ["isSystem"]);
+    send(this, "DELETE", "", #{ query: query, unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] });
+    this._status = global::STATUS_DELETED;
 }
 
-private fn path_of(collection) {
-    `${requests::database_path(collection._dbName)}/_api/collection/${values::encoded(collection._name)}`
+/// Inserts a document and returns `_id`, `_key` and `_rev`; for a list, that or an error for each element.
+///
+/// `collection.insert(data: any, options?: Object) -> any`
+///
+/// An edge can also be given as `insert(from, to, data, options)`. With the option `silent` the result is true.
+fn insert(first, second, third, fourth) {
+    if js::is_nil(third) || this._type == 2 {
+        return documents::insert(this, first, second);
+    }
+    if !js::is_object(third) || js::is_list(third) {
+        throw api::error(errors::ARANGO_DOCUMENT_TYPE_INVALID);
+    }
+    documents::insert(this, js::assign(js::clone(third), #{ _from: vertex_id(first), _to: vertex_id(second) }), fourth)
 }
 
-private fn send(collection, method, path) { send(collection, method, path, ()) }
-private fn send(collection, method, path, body) { requests::send(method, path_of(collection) + path, body) }
+/// Another name of `insert`.
+///
+/// `collection.save(data: any, options?: Object) -> any`
+fn save(first, second, third, fourth) { this.insert(first, second, third, fourth) }
+
+/// Returns the document of a selector; for a list of selectors, a document or an error for each.
+///
+/// `collection.document(selector: any, options?: Object) -> any`
+fn document(selector, options) { documents::read(this, selector, options, []) }
+
+/// Returns `_id`, `_key` and `_rev` of a document; false if there is none.
+///
+/// `collection.exists(selector: any, options?: Object) -> Object | boolean`
+fn exists(selector, options) {
+    if js::is_list(selector) {
+        throw api::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
+    }
+    let found = documents::read(this, selector, options, [errors::ARANGO_DOCUMENT_NOT_FOUND]);
+    if found == () { false } else { js::pick(found, ["_id", "_key", "_rev"]) }
+}
+
+/// Replaces a document, or those of a list; the option `overwrite` turns off the check of revisions.
+///
+/// `collection.replace(selector: any, data: any, options?: Object) -> any`
+///
+/// In place of `options`, the older arguments `overwrite, waitForSync` are accepted.
+fn replace(selector, data, options, waitForSync) {
+    let options = options_or(options, #{ overwrite: options, waitForSync: waitForSync });
+    documents::change(this, "PUT", selector, data, options)
+}
+
+/// Changes attributes of a document, or of those of a list; the option `overwrite` turns off the check of revisions.
+///
+/// `collection.update(selector: any, patch: any, options?: Object) -> any`
+///
+/// In place of `options`, the older arguments `overwrite, keepNull, waitForSync` are accepted.
+fn update(selector, patch, options, keepNull, waitForSync) {
+    let options = options_or(options, #{ overwrite: options, keepNull: keepNull, waitForSync: waitForSync });
+    documents::change(this, "PATCH", selector, patch, options)
+}
+
+/// Removes a document, or those of a list; the option `overwrite` turns off the check of revisions.
+///
+/// `collection.remove(selector: any, options?: Object) -> any`
+///
+/// In place of `options`, the older arguments `overwrite, waitForSync` are accepted.
+fn remove(selector, options, waitForSync) {
+    let options = options_or(options, #{ overwrite: options, waitForSync: waitForSync });
+    documents::change(this, "DELETE", selector, (), options)
+}
+
+/// Lists all documents.
+///
+/// `collection.toArray() -> List`
+fn toArray() { js::apply_method(this.all(), "toArray", []) }
+
+/// Returns a cursor over all documents.
+///
+/// `collection.all() -> example_cursor`
+fn all() { matching(this, #{}) }
+
+/// Returns a cursor over the documents that match an example: an object, or names and values in turn.
+///
+/// `collection.byExample(rest: List) -> example_cursor`
+fn byExample(rest) { matching(this, documents::example_of(rest)) }
+
+/// Returns a document that matches an example, as for `byExample`; null if there is none.
+///
+/// `collection.firstExample(rest: List) -> Object`
+fn firstExample(rest) { first_row(this, documents::example_of(rest), "LIMIT 1 RETURN doc") }
+
+/// Returns a random document; null if there is none.
+///
+/// `collection.any() -> Object`
+fn any() { first_row(this, #{}, "SORT RAND() LIMIT 1 RETURN doc") }
+
+/// Removes the documents that match an example, and returns their number; options: `limit`, `waitForSync`.
+///
+/// `collection.removeByExample(example: Object, options?: Object) -> integer`
+fn removeByExample(example, options) { write_matching(this, example, "REMOVE doc", #{}, options) }
+
+/// Replaces the documents that match an example, and returns their number; options as for `removeByExample`.
+///
+/// `collection.replaceByExample(example: Object, data: Object, options?: Object) -> integer`
+fn replaceByExample(example, data, options) {
+    write_matching(this, example, "REPLACE doc WITH @data", #{ data: data }, options)
+}
+
+/// Updates the documents that match an example, and returns their number; also has `keepNull` and `mergeObjects`.
+///
+/// `collection.updateByExample(example: Object, patch: Object, options?: Object) -> integer`
+fn updateByExample(example, patch, options) {
+    write_matching(this, example, "UPDATE doc WITH @data", #{ data: patch }, options)
+}
+
+/// Creates an index unless it exists, and returns its description with `isNewlyCreated`.
+///
+/// `collection.ensureIndex(description: Object) -> Object`
+fn ensureIndex(description) { api::send(this, "POST /_api/index?collection={_name}", #{ body: description }) }
+
+/// Lists the indexes.
+///
+/// `collection.indexes(withStats?: boolean, withHidden?: boolean) -> List`
+fn indexes(withStats, withHidden) {
+    let query = flags(#{ withStats: withStats, withHidden: withHidden }).query + #{ collection: this._name };
+    api::send(this, "GET /_api/index", #{ query: query }).indexes
+}
+
+/// Another name of `indexes`.
+///
+/// `collection.getIndexes(withStats?: boolean, withHidden?: boolean) -> List`
+fn getIndexes(withStats, withHidden) { this.indexes(withStats, withHidden) }
+
+/// Describes an index, given as `NAME/ID`, by its id or name, or as an object with `id` or `name`.
+///
+/// `collection.index(index: any) -> Object`
+fn index(index) { api::send(index_target(this, index), "GET /_api/index/{_name}/{index}") }
+
+/// Drops an index, given as for `index`.
+///
+/// `collection.dropIndex(index: any) -> boolean`
+fn dropIndex(index) {
+    api::send(index_target(this, index), "DELETE /_api/index/{_name}/{index}");
+    true
+}
+
+private fn send(collection, method, path, parts) {
+    api::send(collection, method + " /_api/collection/{_name}" + path, parts)
+}
+
+/// The parts of a request whose query has the arguments that are truthy.
+private fn flags(arguments) { #{ query: values::members(js::map_values(js::pick_by(arguments), || true)) } }
+
+/// Many methods take either an object of options, or some of these as single arguments.
+private fn options_or(options, positional) { if js::is_object(options) { options } else { positional } }
+
+private fn vertex_id(vertex) { if js::is_object(vertex) { vertex._id } else { vertex } }
+
+private fn matching(collection, example) {
+    api::handle("example_cursor", #{ _collection: collection, _example: example, _skip: 0 })
+}
+
+private fn first_row(collection, example, ending) {
+    let cursor = queries::execute(collection, documents::example_query(collection, example, ending, #{}));
+    if cursor.hasNext() { cursor.next() } else { js::NULL }
+}
+
+private fn write_matching(collection, example, operation, bind_vars, options) {
+    if !js::is_nil(options) && !js::is_object(options) {
+        throw api::error(errors::BAD_PARAMETER, "the options of a write by example must be an object");
+    }
+
+    let options = values::options(options, ["keepNull", "limit", "mergeObjects", "waitForSync"]);
+    let limit = if js::truthy(options.limit) { `LIMIT ${js::number(options.limit)} ` } else { "" };
+    let ending = `${limit}${operation} IN @@collection OPTIONS ${js::stringify(js::omit(options, ["limit"]))}`;
+    let cursor = queries::execute(collection, documents::example_query(collection, example, ending, bind_vars));
+    cursor.getExtra().stats.writesExecuted
+}
+
+private fn index_target(collection, index) {
+    let segments = js::text(if js::is_object(index) { index.id ?? index.name } else { index }).split("/");
+    if segments.len() > 2 || segments[-1] == "" {
+        throw api::error(errors::ARANGO_INDEX_HANDLE_BAD);
+    }
+    if segments.len() == 2 && segments[0] != collection._name {
+        throw api::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
+    }
+    #{ _dbName: collection._dbName, _name: collection._name, index: segments[-1] }
+}

@@ -1,4 +1,4 @@
-//! arangosh's `db`: databases, collections and replicated logs. Documents, queries and indexes are not supported.
+//! arangosh's `db`: databases, collections, documents, queries, transactions, views and replicated logs.
 //!
 //! All functions send requests to the current server, and throw an ArangoError with the server's `errorNum` if one
 //! fails, or if the server does not respond.
@@ -9,13 +9,18 @@
 //! assert(db::_version().starts_with("3."));
 //! ```
 
-import "arangosh/support/requests" as requests;
+import "arangosh/support/api" as api;
+import "arangosh/support/documents" as documents;
+import "arangosh/support/queries" as queries;
+import "arangosh/support/transactions" as transactions;
 import "arangosh/support/values" as values;
 
 export const _connection = js::require("arangosh/arango");
 
 const DOCUMENT_TYPE = 2;
 const EDGE_TYPE = 3;
+
+const MAY_BE_MISSING = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
 
 /// Returns the name of the current database.
 ///
@@ -28,7 +33,7 @@ fn _name() { arango::database() }
 ///
 /// Errors: 1228 if it does not exist; nothing has changed then.
 fn _useDatabase(name) {
-    requests::send("GET", requests::database_path(name) + "/_api/database/current");
+    api::send(#{ _dbName: js::text(name) }, "GET /_api/database/current");
     arango::set_database(name)
 }
 
@@ -38,24 +43,23 @@ fn _useDatabase(name) {
 fn _createDatabase(name) { _createDatabase(name, (), ()) }
 fn _createDatabase(name, options) { _createDatabase(name, options, ()) }
 fn _createDatabase(name, options, users) {
-    let body = js::object(#{ name: name, options: values::given_or(options, #{}), users: values::given_or(users, []) });
-    requests::send("POST", "/_api/database", body).result
+    api::send(#{}, "POST /_api/database", #{ fields: #{ name: name, options: options, users: users } }).result
 }
 
 /// Drops a database.
 ///
 /// `db::_dropDatabase(name: string) -> boolean`
-fn _dropDatabase(name) { requests::send("DELETE", "/_api/database/" + values::encoded(name)).result }
+fn _dropDatabase(name) { api::send(#{ name: name }, "DELETE /_api/database/{name}").result }
 
 /// Lists the names of the databases, whichever is the current one.
 ///
 /// `db::_databases() -> List`
-fn _databases() { requests::send("GET", "/_db/_system/_api/database").result }
+fn _databases() { api::send(#{ _dbName: "_system" }, "GET /_api/database").result }
 
 /// Returns the properties of the current database.
 ///
 /// `db::_properties() -> Object`
-fn _properties() { requests::send("GET", "/_api/database/current").result }
+fn _properties() { api::send(#{}, "GET /_api/database/current").result }
 
 /// Returns the id of the current database.
 ///
@@ -78,32 +82,32 @@ fn _isSystem() { _properties().isSystem }
 fn _version() { _version(()) }
 fn _version(details) {
     if js::truthy(details) {
-        requests::send("GET", "/_api/version?details=true")
+        api::send(#{}, "GET /_api/version?details=true")
     } else {
-        requests::send("GET", "/_api/version").version
+        api::send(#{}, "GET /_api/version").version
     }
 }
 
 /// Describes the storage engine.
 ///
 /// `db::_engine() -> Object`
-fn _engine() { requests::send("GET", "/_api/engine") }
+fn _engine() { api::send(#{}, "GET /_api/engine") }
 
 /// Returns the figures of the storage engine.
 ///
 /// `db::_engineStats() -> Object`
-fn _engineStats() { requests::send("GET", "/_api/engine/stats") }
+fn _engineStats() { api::send(#{}, "GET /_api/engine/stats") }
 
 /// Describes the licence of the server.
 ///
 /// `db::_getLicense() -> Object`
-fn _getLicense() { requests::send("GET", "/_admin/license") }
+fn _getLicense() { api::send(#{}, "GET /_admin/license") }
 
 /// Compacts all data of the server.
 ///
 /// `db::_compact(options?: Object) -> Object`
 fn _compact() { _compact(()) }
-fn _compact(options) { requests::send("PUT", "/_admin/compact", values::given_or(options, #{})) }
+fn _compact(options) { api::send(#{}, "PUT /_admin/compact", #{ body: values::given_or(options, #{}) }) }
 
 /// Makes sure that later calls see the server's current state; they always do, since nothing is cached.
 ///
@@ -132,7 +136,7 @@ fn _create(name, properties, type, options) {
     for flag in flags.keys() {
         flags[flag] = if js::truthy(flags[flag]) { 1 } else { 0 };
     }
-    collection_handle(requests::send("POST", "/_api/collection" + values::query(flags), body))
+    collection_handle(api::send(#{}, "POST /_api/collection", #{ query: flags, body: body }))
 }
 
 /// Creates a document collection.
@@ -150,48 +154,156 @@ fn _createEdgeCollection(name, properties) { _create(name, properties, global::E
 /// Returns the collection with a name or an id; null if there is none.
 ///
 /// `db::_collection(name: string) -> collection`
-fn _collection(name) { member(name) ?? js::NULL }
+fn _collection(name) {
+    let found = api::send(#{ name: name_of(name) }, "GET /_api/collection/{name}", global::MAY_BE_MISSING);
+    if found == () { js::NULL } else { collection_handle(found) }
+}
 
-/// Returns the collection `db.NAME`; undefined if there is none.
+/// Returns the collection or view `db.NAME`; undefined if there is none.
 ///
 /// `db::member(name: string) -> collection`
 fn member(name) {
-    let path = "/_api/collection/" + values::encoded(name);
-    let found = requests::send_unless(errors::ARANGO_DATA_SOURCE_NOT_FOUND, "GET", path);
-    if found == () { () } else { collection_handle(found) }
+    let without_view = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND, errors::NOT_IMPLEMENTED] };
+    js::defined(_collection(name)) ?? view_handle(api::send(#{ name: name }, "GET /_api/view/{name}", without_view))
 }
 
 /// Lists the collections of the current database, sorted by name.
 ///
 /// `db::_collections() -> [collection]`
-fn _collections() {
-    let sorted = js::sort_by(requests::send("GET", "/_api/collection").result, |found| found.name.to_lower());
-    js::map(sorted, |found| collection_handle(found))
-}
+fn _collections() { js::map(by_name(api::send(#{}, "GET /_api/collection").result), |found| collection_handle(found)) }
 
 /// Drops a collection, given by name, id or handle; a missing one is no error.
 ///
 /// `db::_drop(collection: any, options?: Object) -> ()`
 fn _drop(collection) { _drop(collection, ()) }
-fn _drop(collection, options) { js::apply_method(handle_for(collection), "drop", [options]); }
+fn _drop(collection, options) { js::apply_method(handle_for(collection), "drop", [options]) }
 
 /// Removes all documents of a collection, given by name, id or handle.
 ///
 /// `db::_truncate(collection: any) -> ()`
-fn _truncate(collection) { js::apply_method(handle_for(collection), "truncate", []); }
+fn _truncate(collection) { js::apply_method(handle_for(collection), "truncate", []) }
+
+/// Returns the document with an id: `NAME/KEY`, or an object with `_id`.
+///
+/// `db::_document(id: any) -> Object`
+fn _document(id) { collection_of(id).document(id) }
+
+/// Returns whether there is a document with an id.
+///
+/// `db::_exists(id: any) -> boolean`
+fn _exists(id) {
+    let missing = [errors::ARANGO_DOCUMENT_NOT_FOUND, errors::ARANGO_DATA_SOURCE_NOT_FOUND];
+    documents::read(collection_of(id), id, (), missing) != ()
+}
+
+/// Replaces the document with an id; the other arguments are those of a collection's `replace`.
+///
+/// `db::_replace(id: any, rest: List) -> Object`
+fn _replace(id, rest) { js::apply_method(collection_of(id), "replace", js::chain([id], rest)) }
+
+/// Updates the document with an id; the other arguments are those of a collection's `update`.
+///
+/// `db::_update(id: any, rest: List) -> Object`
+fn _update(id, rest) { js::apply_method(collection_of(id), "update", js::chain([id], rest)) }
+
+/// Removes the document with an id; the other arguments are those of a collection's `remove`.
+///
+/// `db::_remove(id: any, rest: List) -> Object`
+fn _remove(id, rest) { js::apply_method(collection_of(id), "remove", js::chain([id], rest)) }
+
+/// Describes an index, given as `NAME/ID` or as an object with such an `id`.
+///
+/// `db::_index(index: any) -> Object`
+fn _index(index) { collection_of_index(index).index(index) }
+
+/// Drops an index, given as for `_index`.
+///
+/// `db::_dropIndex(index: any) -> boolean`
+fn _dropIndex(index) { collection_of_index(index).dropIndex(index) }
+
+/// Runs a query.
+///
+/// `db::_query(query: any, bindVars?: Object, cursorOptions?: Object, options?: Object) -> cursor`
+///
+/// `cursorOptions` are `count`, `batchSize` and `ttl`; a single object of options serves as both kinds. An object with
+/// `query` and `bindVars`, such as a result of `aql`, takes the place of the first two arguments.
+fn _query(query) { _query(query, (), (), ()) }
+fn _query(query, bindVars) { _query(query, bindVars, (), ()) }
+fn _query(query, bindVars, cursorOptions) { _query(query, bindVars, cursorOptions, ()) }
+fn _query(query, bindVars, cursorOptions, options) {
+    queries::execute(#{}, queries::body_of(query, bindVars, cursorOptions, options))
+}
+
+/// Returns a statement for the text of a query, or for an object with `query`; it sends no request.
+///
+/// `db::_createStatement(query: any) -> statement`
+fn _createStatement(query) { api::handle("statement", #{ _body: queries::body_of(query, (), (), ()) }) }
+
+/// Checks the syntax of a query, and returns `bindVars`, `collections` and `ast`.
+///
+/// `db::_parse(query: any) -> Object`
+fn _parse(query) { api::send(#{}, "POST /_api/query", #{ fields: #{ query: _createStatement(query).getQuery() } }) }
+
+/// Begins a stream transaction on `spec.collections`; for an id, returns a handle without a request.
+///
+/// `db::_createTransaction(spec: any) -> transaction`
+fn _createTransaction(spec) { transactions::open(spec) }
+
+/// Lists `id` and `state` of the stream transactions.
+///
+/// `db::_transactions() -> List`
+fn _transactions() { api::send(#{}, "GET /_api/transaction").transactions }
+
+/// Runs `spec.action`, the text of a JavaScript function, as a transaction in the server, and returns its result.
+///
+/// `db::_executeTransaction(spec: Object) -> any`
+///
+/// `port` keeps the text of a function that is written there.
+/// Errors: 10 without `collections` or `action`.
+fn _executeTransaction(spec) {
+    let body = transactions::body_of(spec);
+    if !js::is_string(api::source_text(body.action)) {
+        throw api::error(errors::BAD_PARAMETER, "a transaction needs an 'action'");
+    }
+    api::send(#{}, "POST /_api/transaction", #{ body: body }).result
+}
+
+/// Creates a view.
+///
+/// `db::_createView(name: string, type: string, properties?: Object) -> view`
+fn _createView(name, type) { _createView(name, type, ()) }
+fn _createView(name, type, properties) {
+    let body = js::assign(js::object(#{}), properties, #{ name: name, type: type });
+    view_handle(api::send(#{}, "POST /_api/view", #{ body: body }))
+}
+
+/// Returns the view with a name or an id; null if there is none.
+///
+/// `db::_view(name: string) -> view`
+fn _view(name) { view_handle(api::send(#{ name: name }, "GET /_api/view/{name}", global::MAY_BE_MISSING)) ?? js::NULL }
+
+/// Lists the views of the current database, sorted by name.
+///
+/// `db::_views() -> [view]`
+fn _views() { js::map(by_name(api::send(#{}, "GET /_api/view").result), |found| view_handle(found)) }
+
+/// Drops a view, given by name, id or handle; a missing one is no error.
+///
+/// `db::_dropView(view: any) -> ()`
+fn _dropView(view) { js::apply_method(view_handle(#{ name: name_of(view) }), "drop", []) }
 
 /// Returns the replicated log with an id; null if there is none.
 ///
 /// `db::_replicatedLog(id: any) -> replicated_log`
 fn _replicatedLog(id) {
-    let found = requests::send_unless(errors::ARANGO_DATA_SOURCE_NOT_FOUND, "GET", "/_api/log/" + values::encoded(id));
+    let found = api::send(#{ id: id }, "GET /_api/log/{id}", global::MAY_BE_MISSING);
     if found == () { js::NULL } else { log_handle(id) }
 }
 
 /// Creates a replicated log.
 ///
 /// `db::_createReplicatedLog(spec: Object) -> replicated_log`
-fn _createReplicatedLog(spec) { log_handle(requests::send("POST", "/_api/log", spec).result.id) }
+fn _createReplicatedLog(spec) { log_handle(api::send(#{}, "POST /_api/log", #{ body: spec }).result.id) }
 
 private fn type_number(type) {
     switch js::text(type) {
@@ -201,17 +313,31 @@ private fn type_number(type) {
     }
 }
 
-/// A handle stays bound to the database that is current now.
+private fn name_of(source) { if js::is_object(source) { source._name } else { source } }
+
+private fn by_name(sources) { js::sort_by(sources, |source| source.name.to_lower()) }
+
 private fn collection_handle(found) {
-    let members = #{ _dbName: _name(), _id: found.id, _name: found.name, _status: found.status, _type: found.type };
-    js::assign(js::create(js::require("arangosh/collection")), members)
+    api::handle("collection", #{ _id: found.id, _name: found.name, _status: found.status, _type: found.type })
 }
 
 /// A handle for a collection that need not exist.
 private fn handle_for(collection) {
-    if js::typeof(collection) == "object" { collection } else { collection_handle(#{ name: collection }) }
+    if js::is_object(collection) { collection } else { collection_handle(#{ name: collection }) }
 }
 
-private fn log_handle(id) {
-    js::assign(js::create(js::require("arangosh/replicated_log")), #{ _dbName: _name(), _id: id })
+private fn collection_of(id) { handle_for(documents::collection_name(id)) }
+
+private fn collection_of_index(index) {
+    let id = js::text(if js::is_object(index) { index.id } else { index });
+    if !id.contains("/") {
+        throw api::error(errors::ARANGO_INDEX_HANDLE_BAD);
+    }
+    handle_for(id.split("/")[0])
 }
+
+private fn view_handle(found) {
+    if found == () { () } else { api::handle("view", #{ _id: found.id, _name: found.name, _type: found.type }) }
+}
+
+private fn log_handle(id) { api::handle("replicated_log", #{ _id: id }) }

@@ -116,7 +116,9 @@ fn continueServerWaitOk() { continueServerWaitOk(()) }
 fn continueServerWaitOk(server) {
     let instance = if js::is_nil(server) { () } else { servers::instance_of(server) };
     if instance?.state != "running" {
-        instances::resume_and_wait_healthy(servers::current(), instance);
+        for resumed in instances::resume_and_wait_healthy(servers::current(), instance) {
+            fail_points::clear_postponed(resumed);
+        }
     }
 }
 
@@ -175,17 +177,38 @@ fn debugSetFailAt(point) { debugSetFailAt(point, (), ()) }
 fn debugSetFailAt(point, role) { debugSetFailAt(point, role, ()) }
 fn debugSetFailAt(point, role, server) { fail_points::set_on(point, role, server); }
 
-/// Removes a failure point from all running servers, or those that match.
+/// Removes a failure point from all servers, or those that match; from a suspended one when it is resumed.
 ///
 /// `instance_manager::debugRemoveFailAt(point: string, role?: string, server?: any) -> ()`
 fn debugRemoveFailAt(point) { debugRemoveFailAt(point, (), ()) }
 fn debugRemoveFailAt(point, role) { debugRemoveFailAt(point, role, ()) }
 fn debugRemoveFailAt(point, role, server) { fail_points::clear_on(point, role, server); }
 
-/// Removes a failure point, or all, from all running servers, or those that match.
+/// Like `debugRemoveFailAt`, but removes all failure points if none is named.
 ///
 /// `instance_manager::debugClearFailAt(point?: string, role?: string, server?: any) -> ()`
 fn debugClearFailAt() { debugClearFailAt((), (), ()) }
 fn debugClearFailAt(point) { debugClearFailAt(point, (), ()) }
 fn debugClearFailAt(point, role) { debugClearFailAt(point, role, ()) }
 fn debugClearFailAt(point, role, server) { fail_points::clear_on(point, role, server); }
+
+/// Resets the race control of all running servers, or those that match; the responses are not checked.
+///
+/// `instance_manager::debugResetRaceControl(role?: string, server?: any) -> ()`
+fn debugResetRaceControl() { debugResetRaceControl((), ()) }
+fn debugResetRaceControl(role) { debugResetRaceControl(role, ()) }
+fn debugResetRaceControl(role, server) {
+    for instance in servers::matching(role, server).filter(|instance| instance.state == "running") {
+        instance.request("DELETE", "/_admin/debug/raceControl");
+    }
+}
+
+/// Ends all servers at once, as a crash would, and waits until they have ended.
+///
+/// `instance_manager::debugTerminate() -> ()`
+fn debugTerminate() {
+    for server in servers::with_role() {
+        // `server.debugTerminate()` would mean this function
+        js::apply_method(server, "debugTerminate", []);
+    }
+}

@@ -8,6 +8,7 @@
 
 import "arangosh/support/downloads" as downloads;
 import "arangosh/support/environment" as environment;
+import "arangosh/support/fail_points" as fail_points;
 import "arangosh/support/requests" as requests;
 import "arangosh/support/servers" as servers;
 import "arangosh/support/values" as values;
@@ -289,6 +290,41 @@ fn continueExternal(pid) {
     let instance = servers::instance_with_pid(pid_of(pid));
     if instance == () { process::resume(pid_of(pid)) } else { servers::handle_of(instance).resume() }
 }
+
+/// Same as `instanceManager.debugCanUseFailAt`.
+///
+/// `internal::debugCanUseFailAt() -> boolean`
+fn debugCanUseFailAt() { call_instance_manager("debugCanUseFailAt") }
+
+/// Sets a failure point on all running servers.
+///
+/// `internal::debugSetFailAt(point: string) -> ()`
+///
+/// Errors: `cluster.unsupported` for servers without failure points.
+fn debugSetFailAt(point) { fail_points::set_on(point, (), ()); }
+
+/// Removes a failure point from all servers.
+///
+/// `internal::debugRemoveFailAt(point: string) -> ()`
+fn debugRemoveFailAt(point) { fail_points::clear_on(point, (), ()); }
+
+/// Removes a failure point, or all, from all servers.
+///
+/// `internal::debugClearFailAt(point?: string) -> ()`
+fn debugClearFailAt() { debugClearFailAt(()) }
+fn debugClearFailAt(point) { fail_points::clear_on(point, (), ()); }
+
+/// Logs a message, and does what `instanceManager.debugTerminate` does.
+///
+/// `internal::debugTerminate(message?: string) -> ()`
+fn debugTerminate() { call_instance_manager("debugTerminate"); }
+fn debugTerminate(message) {
+    js::console_log(message);
+    debugTerminate();
+}
+
+/// A method call would mean the function of this file with the same name.
+private fn call_instance_manager(name) { js::apply_method(js::require("arangosh/instance_manager"), name, []) }
 
 /// Scripts pass a number, or the result of `executeExternal`.
 private fn pid_of(process) {

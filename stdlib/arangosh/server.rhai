@@ -9,7 +9,7 @@
 //! assert(agent.isAgent() && agent.isRunning());
 //! ```
 
-import "arangosh/support/requests" as requests;
+import "arangosh/support/fail_points" as fail_points;
 import "arangosh/support/servers" as servers;
 import "arangosh/support/values" as values;
 
@@ -135,6 +135,7 @@ fn resume() {
     let instance = servers::instance_of(this);
     if instance.state != "running" {
         instance::resume(instance);
+        fail_points::clear_postponed(instance);
     }
     true
 }
@@ -193,9 +194,16 @@ fn debugClearFailAt(point) { js::require("arangosh/test_helper_common").debugRem
 /// Lists the failure points that are set; none for a server without failure points.
 ///
 /// `server.debugGetFailurePoints() -> List`
-fn debugGetFailurePoints() {
-    let response = requests::on_server(this.endpoint, || requests::raw("GET", "/_admin/debug/failat/all", (), ()));
-    if response.code in [404, 501] { js::list() } else { requests::checked(response).parsedBody }
+fn debugGetFailurePoints() { fail_points::list_on(this) }
+
+/// Ends the server at once, as a crash would, unless it has ended.
+///
+/// `server.debugTerminate() -> ()`
+fn debugTerminate() {
+    let instance = servers::instance_of(this);
+    if is_running(instance) {
+        fail_points::crash(instance);
+    }
 }
 
 private fn is_running(instance) { instance.state in ["running", "suspended"] }

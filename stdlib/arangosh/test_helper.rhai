@@ -9,6 +9,7 @@
 import "arangosh/test_helper_common" as common;
 
 export const agency = js::require("arangosh/test_helper_agency");
+export const helper = js::require("arangosh/test_helper_wal");
 
 /// Returns the URL, not the endpoint, of the server with an id or a short name.
 ///
@@ -210,3 +211,53 @@ fn debugRemoveFailAt(server, point) { common::debugRemoveFailAt(server, point) }
 ///
 /// `test_helper::debugClearFailAt(server: string) -> boolean`
 fn debugClearFailAt(server) { common::debugClearFailAt(server) }
+
+/// Same as `test_helper_common::AQL_EXPLAIN`.
+///
+/// `test_helper::AQL_EXPLAIN(text: string, bindVars?: Object, options?: Object) -> Object`
+fn AQL_EXPLAIN(text) { AQL_EXPLAIN(text, (), ()) }
+fn AQL_EXPLAIN(text, bindVars) { AQL_EXPLAIN(text, bindVars, ()) }
+fn AQL_EXPLAIN(text, bindVars, options) { common::AQL_EXPLAIN(text, bindVars, options) }
+
+/// Same as `test_helper_common::isEqual`.
+///
+/// `test_helper::isEqual(a: any, b: any) -> boolean`
+fn isEqual(a, b) { common::isEqual(a, b) }
+
+/// Same as `test_helper_common::compareStringIds`.
+///
+/// `test_helper::compareStringIds(a: string, b: string) -> integer`
+fn compareStringIds(a, b) { common::compareStringIds(a, b) }
+
+/// Same as `test_helper_common::endpointToURL`.
+///
+/// `test_helper::endpointToURL(endpoint: string) -> string`
+fn endpointToURL(endpoint) { common::endpointToURL(endpoint) }
+
+/// Same as `test_helper_common::insertManyDocumentsIntoCollection`.
+///
+/// `test_helper::insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort?) -> ()`
+fn insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize) {
+    insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, ())
+}
+fn insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort) {
+    common::insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort)
+}
+
+/// Same as `test_helper_common::transactionFailure`.
+///
+/// `test_helper::transactionFailure(spec: Object, errorNum: integer, message?, crash?) -> integer`
+fn transactionFailure(spec, errorNum) { transactionFailure(spec, errorNum, (), ()) }
+fn transactionFailure(spec, errorNum, message) { transactionFailure(spec, errorNum, message, ()) }
+fn transactionFailure(spec, errorNum, message, crash) { common::transactionFailure(spec, errorNum, message, crash) }
+
+/// Same as `test_helper_common::executeExternalAndWaitWithSanitizer`.
+///
+/// `test_helper::executeExternalAndWaitWithSanitizer(program, words: List, name?, options?) -> Object`
+fn executeExternalAndWaitWithSanitizer(program, words) { executeExternalAndWaitWithSanitizer(program, words, (), ()) }
+fn executeExternalAndWaitWithSanitizer(program, words, name) {
+    executeExternalAndWaitWithSanitizer(program, words, name, ())
+}
+fn executeExternalAndWaitWithSanitizer(program, words, name, options) {
+    common::executeExternalAndWaitWithSanitizer(program, words, name, options)
+}

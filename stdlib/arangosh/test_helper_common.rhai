@@ -15,15 +15,20 @@ import "arangosh/support/fail_points" as fail_points;
 import "arangosh/support/requests" as requests;
 import "arangosh/support/servers" as servers;
 import "arangosh/support/values" as values;
+import "instance_manager" as instances;
 import "recovery" as recovery;
 import "wait" as wait;
 
 export const agency = js::require("arangosh/test_helper_agency");
+export const helper = js::require("arangosh/test_helper_wal");
 
 // The members of a suite that are not tests.
 const SUITE_HOOKS = ["internal", "setUp", "setUpAll", "tearDown", "tearDownAll"];
 
 const RECONNECT_TRIES = 6;
+
+// The digits of revision ids, in the order of their values.
+const REVISION_DIGITS = "-_ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
 /// Returns `instanceManager`.
 ///
@@ -285,7 +290,7 @@ fn reconnectRetry(endpoint, database, user, password) {
 /// Returns whether a server has failure points.
 ///
 /// `test_helper_common::debugCanUseFailAt(server: string) -> boolean`
-fn debugCanUseFailAt(server) { servers::instance_of(server).request("GET", "/_admin/debug/failat").body == "true" }
+fn debugCanUseFailAt(server) { instances::has_fail_points(servers::current(), servers::instance_of(server)) }
 
 /// Sets a failure point on a server.
 ///
@@ -309,6 +314,116 @@ fn debugRemoveFailAt(server, point) {
 ///
 /// `test_helper_common::debugClearFailAt(server: string) -> boolean`
 fn debugClearFailAt(server) { debugRemoveFailAt(server, ()) }
+
+/// Returns the plans of a query, like `explain` of a statement.
+///
+/// `test_helper_common::AQL_EXPLAIN(text: string, bindVars?: Object, options?: Object) -> Object`
+fn AQL_EXPLAIN(text) { AQL_EXPLAIN(text, (), ()) }
+fn AQL_EXPLAIN(text, bindVars) { AQL_EXPLAIN(text, bindVars, ()) }
+fn AQL_EXPLAIN(text, bindVars, options) {
+    let query = js::object(#{ query: text, bindVars: bindVars });
+    js::require("arangosh/db")._createStatement(query).explain(options)
+}
+
+/// Returns whether two values have the same contents; numbers are compared to ten decimal places.
+///
+/// `test_helper_common::isEqual(a: any, b: any) -> boolean`
+fn isEqual(a, b) {
+    if js::is_number(a) && js::is_number(b) {
+        return a.toFixed(10) == b.toFixed(10);
+    }
+    if !js::is_object(a) || !js::is_object(b) {
+        return js::identical(a, b);
+    }
+
+    js::is_list(a) == js::is_list(b)
+        && js::size(js::keys(a)) == js::size(js::keys(b))
+        && js::every(js::keys(a), |key| isEqual(js::property(a, key), js::property(b, key)))
+}
+
+/// Compares two revision ids by their age: -1, 0 or 1.
+///
+/// `test_helper_common::compareStringIds(a: string, b: string) -> integer`
+fn compareStringIds(a, b) {
+    let left = sortable_revision(a);
+    let right = sortable_revision(b);
+    if left == right { 0 } else if js::less(left, right) { -1 } else { 1 }
+}
+
+/// Converts an endpoint such as `tcp://127.0.0.1:8529` to a URL.
+///
+/// `test_helper_common::endpointToURL(endpoint: string) -> string`
+fn endpointToURL(endpoint) { http::endpoint_to_url(endpoint) }
+
+/// Inserts in batches what `maker(0)`, `maker(1)` … return, documents or lists, up to `limit` or a falsy result.
+///
+/// `test_helper_common::insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort?) -> ()`
+fn insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize) {
+    insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, ())
+}
+fn insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort) {
+    let path = `${requests::database_path(database)}/_api/document/${values::encoded(name)}`;
+    let batch = js::list();
+    let total = 0;
+    let round = 0;
+
+    loop {
+        let made = js::invoke(maker, round);
+        let documents = if js::truthy(made) { js::flatten([made]) } else { js::list() };
+        js::apply_method(batch, "push", documents);
+        total += js::size(documents);
+        round += 1;
+
+        let is_done = !js::truthy(made) || js::at_least(total, limit);
+        if is_done || js::at_least(js::size(batch), batchSize) {
+            if !js::is_empty(batch) {
+                requests::send("POST", path, batch.splice(0));
+            }
+            if is_done || !js::is_nil(abort) && js::truthy(js::invoke(abort)) {
+                return;
+            }
+        }
+    }
+}
+
+/// Runs a transaction; returns 0 if it fails with this error, after crashing all servers if asked to, and else 1.
+///
+/// `test_helper_common::transactionFailure(spec: Object, errorNum: integer, message?, crash?) -> integer`
+fn transactionFailure(spec, errorNum) { transactionFailure(spec, errorNum, (), ()) }
+fn transactionFailure(spec, errorNum, message) { transactionFailure(spec, errorNum, message, ()) }
+fn transactionFailure(spec, errorNum, message, crash) {
+    try {
+        js::require("arangosh/db")._executeTransaction(spec);
+    } catch (error) {
+        let error = js::caught(error);
+        if error.errorNum == errorNum && (!js::truthy(message) || error.message == message) {
+            if js::truthy(crash) {
+                internal::debugTerminate();
+            }
+            return 0;
+        }
+        js::console_log(error);
+    }
+    1
+}
+
+/// Like `internal.executeExternalAndWait`; reports of sanitizers stay where the program writes them.
+///
+/// `test_helper_common::executeExternalAndWaitWithSanitizer(program, words: List, name?, options?) -> Object`
+fn executeExternalAndWaitWithSanitizer(program, words) { executeExternalAndWaitWithSanitizer(program, words, (), ()) }
+fn executeExternalAndWaitWithSanitizer(program, words, name) {
+    executeExternalAndWaitWithSanitizer(program, words, name, ())
+}
+fn executeExternalAndWaitWithSanitizer(program, words, name, options) {
+    internal::executeExternalAndWait(program, words)
+}
+
+/// A text that sorts like the number that a revision id encodes, which has at most 11 digits.
+private fn sortable_revision(id) {
+    let digits = if id == "0" { [] } else { id.to_chars() };
+    let text = digits.map(|digit| js::text(global::REVISION_DIGITS.index_of(digit)).padStart(2, "0")).join("");
+    text.padStart(22, "0")
+}
 
 private fn sum_of_samples(texts, name) {
     let samples = [];

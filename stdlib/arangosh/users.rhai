@@ -10,8 +10,10 @@
 //! assert_eq(users::permission("clerk", "_system"), "ro");
 //! ```
 
-import "arangosh/support/requests" as requests;
+import "arangosh/support/api" as api;
 import "arangosh/support/values" as values;
+
+const MAY_BE_MISSING = #{ unless: [errors::USER_NOT_FOUND] };
 
 /// Creates a user.
 ///
@@ -22,7 +24,7 @@ fn save(user) { save(user, (), (), ()) }
 fn save(user, passwd) { save(user, passwd, (), ()) }
 fn save(user, passwd, active) { save(user, passwd, active, ()) }
 fn save(user, passwd, active, extra) {
-    requests::send("POST", "/_api/user", js::object(#{ user: user, passwd: passwd, active: active, extra: extra }))
+    api::send(#{}, "POST /_api/user", #{ fields: #{ user: user, passwd: passwd, active: active, extra: extra } })
 }
 
 /// Changes the given attributes of a user.
@@ -32,7 +34,7 @@ fn update(user) { update(user, (), (), ()) }
 fn update(user, passwd) { update(user, passwd, (), ()) }
 fn update(user, passwd, active) { update(user, passwd, active, ()) }
 fn update(user, passwd, active, extra) {
-    requests::send("PATCH", path_of(user), js::object(#{ passwd: passwd, active: active, extra: extra }))
+    send(user, "PATCH", #{ fields: #{ passwd: passwd, active: active, extra: extra } })
 }
 
 /// Replaces all attributes of a user.
@@ -42,7 +44,7 @@ fn replace(user) { replace(user, (), (), ()) }
 fn replace(user, passwd) { replace(user, passwd, (), ()) }
 fn replace(user, passwd, active) { replace(user, passwd, active, ()) }
 fn replace(user, passwd, active, extra) {
-    requests::send("PUT", path_of(user), js::object(#{ passwd: passwd, active: active, extra: extra }))
+    send(user, "PUT", #{ fields: #{ passwd: passwd, active: active, extra: extra } })
 }
 
 /// Removes a user.
@@ -50,30 +52,30 @@ fn replace(user, passwd, active, extra) {
 /// `users::remove(user: string) -> ()`
 ///
 /// Errors: 1703 if there is no such user.
-fn remove(user) { requests::send("DELETE", path_of(user)); }
+fn remove(user) { send(user, "DELETE", #{}); () }
 
 /// Returns `user`, `active` and `extra` of a user.
 ///
 /// `users::document(user: string) -> Object`
 ///
 /// Errors: 1703 if there is no such user.
-fn document(user) { requests::send("GET", path_of(user)) }
+fn document(user) { send(user, "GET", #{}) }
 
 /// Returns whether a user exists.
 ///
 /// `users::exists(user: string) -> boolean`
-fn exists(user) { requests::send_unless(errors::USER_NOT_FOUND, "GET", path_of(user)) != () }
+fn exists(user) { send(user, "GET", global::MAY_BE_MISSING) != () }
 
 /// Lists the users, like `document`.
 ///
 /// `users::all() -> List`
-fn all() { requests::send("GET", "/_api/user").result }
+fn all() { api::send(#{}, "GET /_api/user").result }
 
 /// Returns whether a user exists and has this password.
 ///
 /// `users::isValid(user: string, passwd: string) -> boolean`
 fn isValid(user, passwd) {
-    requests::send_unless(errors::USER_NOT_FOUND, "POST", path_of(user), #{ passwd: passwd })?.result == true
+    send(user, "POST", global::MAY_BE_MISSING + #{ fields: #{ passwd: passwd } })?.result == true
 }
 
 /// Returns the name of the user of the connection.
@@ -84,19 +86,19 @@ fn currentUser() { arango::user() }
 /// Makes the server read its users anew.
 ///
 /// `users::reload() -> ()`
-fn reload() { requests::send("POST", "/_admin/auth/reload"); }
+fn reload() { api::send(#{}, "POST /_admin/auth/reload"); () }
 
 /// Returns the level of a user for a database or a collection; without a database, the levels by database.
 ///
 /// `users::permission(user: string, database?: string, collection?: string) -> string | Object`
 fn permission(user) { permission(user, (), ()) }
 fn permission(user, database) { permission(user, database, ()) }
-fn permission(user, database, collection) { requests::send("GET", grant_path(user, database, collection)).result }
+fn permission(user, database, collection) { send_grant("GET", user, database, collection, #{}) }
 
 /// Returns `permission` and `collections` of a user by database.
 ///
 /// `users::permissionFull(user: string) -> Object`
-fn permissionFull(user) { requests::send("GET", grant_path(user, (), ()) + "?full=true").result }
+fn permissionFull(user) { send_grant("GET", user, (), (), #{ query: #{ full: true } }) }
 
 /// Sets the level of a user for a database, "rw" by default.
 ///
@@ -109,7 +111,7 @@ fn grantDatabase(user, database, level) { grantCollection(user, database, (), le
 /// `users::grantCollection(user: string, database: string, collection: string, level?: string) -> any`
 fn grantCollection(user, database, collection) { grantCollection(user, database, collection, ()) }
 fn grantCollection(user, database, collection, level) {
-    requests::send("PUT", grant_path(user, database, collection), #{ grant: values::given_or(level, "rw") }).result
+    send_grant("PUT", user, database, collection, #{ fields: #{ grant: values::given_or(level, "rw") } })
 }
 
 /// Removes the level of a user for a database.
@@ -120,19 +122,12 @@ fn revokeDatabase(user, database) { revokeCollection(user, database, ()) }
 /// Removes the level of a user for a collection.
 ///
 /// `users::revokeCollection(user: string, database: string, collection: string) -> any`
-fn revokeCollection(user, database, collection) {
-    requests::send("DELETE", grant_path(user, database, collection)).result
-}
+fn revokeCollection(user, database, collection) { send_grant("DELETE", user, database, collection, #{}) }
 
-private fn path_of(user) { "/_api/user/" + values::encoded(user) }
+private fn send(user, method, parts) { api::send(#{ user: user }, method + " /_api/user/{user}", parts) }
 
-private fn grant_path(user, database, collection) {
-    let path = path_of(user) + "/database";
-    for name in [database, collection] {
-        if js::is_nil(name) {
-            break;
-        }
-        path += "/" + values::encoded(name);
-    }
-    path
+private fn send_grant(method, user, database, collection, parts) {
+    let path = if js::is_nil(database) { "" } else if js::is_nil(collection) { "/{db}" } else { "/{db}/{collection}" };
+    let target = #{ user: user, db: database, collection: collection };
+    api::send(target, method + " /_api/user/{user}/database" + path, parts).result
 }

@@ -16,4 +16,5 @@ fn flush(waitForSync) { flush(waitForSync, ()) }
 fn flush(waitForSync, waitForCollector) {
     let flags = #{ waitForSync: js::truthy(waitForSync), waitForCollector: js::truthy(waitForCollector) };
     requests::raw("PUT", "/_admin/wal/flush" + values::query(flags), (), ());
+    ()
 }

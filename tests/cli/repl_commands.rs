@@ -243,6 +243,16 @@ fn s9_ctrl_c_aborts_a_hanging_request() {
 }
 
 #[test]
+fn the_module_db_is_imported_on_first_use() {
+    let mut repl = Repl::start_with(&["--embedded=1,1,1"]);
+
+    repl.run("let orders = db::create(\"orders\");");
+    assert!(repl.run("orders.insert(#{ _key: \"a\" })._id").contains("\"orders/a\""));
+    assert!(repl.run("db::query(\"RETURN 6 * 7\")").contains("42"));
+    leave(repl);
+}
+
+#[test]
 fn the_variables_of_arangosh_are_declared_on_first_use() {
     let folder = Folder::new();
     let saved = folder.path().join("saved.rhai");

@@ -72,6 +72,9 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
     let (agents, dbservers, coordinators) = match &*doc.namespace {
         "cluster" | "instance" => (3, 1, 1),
         "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => (1, 3, 1),
+        "arangosh/cursor" | "arangosh/example_cursor" | "arangosh/statement" => (1, 1, 1),
+        "arangosh/cluster_info" => (1, 1, 1),
+        "db" | "db/collection" | "db/cursor" => (1, 2, 1),
         _ => (1, 0, 0),
     };
     let target = match needs_real_time(doc) {
@@ -102,7 +105,7 @@ fn every_function_has_all_parts_of_its_documentation() {
             ("summary", doc.summary.is_empty()),
             ("signature", doc.signature.is_empty()),
             ("errors", can_fail && doc.errors.is_empty()),
-            ("example", doc.example.is_empty() && !is_arangosh_module(&doc.namespace)),
+            ("example", doc.example.is_empty() && !is_thin_module(&doc.namespace)),
         ];
         let absent = parts.iter().filter(|(_, is_missing)| *is_missing);
         missing.extend(absent.map(|(part, _)| format!("{}: {part}", doc.full_name())));
@@ -171,8 +174,8 @@ fn everything() -> Vec<NativeDoc> {
 }
 
 /// The functions of these modules are thin, so each module has one example, in its head.
-fn is_arangosh_module(name: &str) -> bool {
-    name.starts_with("arangosh/")
+fn is_thin_module(name: &str) -> bool {
+    name.starts_with("arangosh/") || name.split('/').next() == Some("db")
 }
 
 /// Returns the comment at the head of a module of the standard library.
@@ -190,7 +193,7 @@ fn every_example_runs() {
     let mut docs = everything();
     docs.retain(|doc| !doc.example.is_empty());
     let modules = stdlib::module_names();
-    docs.extend(modules.iter().filter(|name| is_arangosh_module(name)).map(|name| head_of(name)));
+    docs.extend(modules.iter().filter(|name| is_thin_module(name)).map(|name| head_of(name)));
     // those that wait in real time first
     docs.sort_by_key(|doc| !needs_real_time(doc));
     let failures = Mutex::new(Vec::new());

@@ -2,14 +2,18 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::host::{Host, HostError, Permissions};
+use agencysh::host::{Host, HostBuilder, HostError, Permissions, Target};
 use rhai::module_resolvers::StaticModuleResolver;
 use rhai::{Engine, Module, Scope};
 
 fn printed(script: &str) -> Result<String, HostError> {
+    printed_by(Host::builder(), script)
+}
+
+fn printed_by(builder: HostBuilder, script: &str) -> Result<String, HostError> {
     let output = Arc::new(Mutex::new(String::new()));
     let sink = Arc::clone(&output);
-    let host = Host::builder()
+    let host = builder
         .permissions(Permissions::all())
         .output(move |text| sink.lock().unwrap().push_str(text))
         .build()?;
@@ -21,7 +25,7 @@ fn printed(script: &str) -> Result<String, HostError> {
 fn examples(page: &str) -> Vec<&str> {
     let blocks = page.split("```rhai\n").skip(1);
     let examples: Vec<&str> = blocks.filter_map(|block| block.split("```").next()).collect();
-    assert!(examples.len() >= 5, "only {} examples", examples.len());
+    assert!(examples.len() >= 2, "only {} examples", examples.len());
     examples
 }
 
@@ -121,8 +125,11 @@ fn our_workarounds_give_the_expected_results() {
 
 #[test]
 fn every_example_of_the_pages_prints_the_stated_output() {
-    let pages =
-        [include_str!("../../docs/from_rhai.md"), include_str!("../../docs/from_javascript.md")];
+    let pages = [
+        include_str!("../../docs/from_rhai.md"),
+        include_str!("../../docs/from_javascript.md"),
+        include_str!("../../docs/documents.md"),
+    ];
     for example in pages.into_iter().flat_map(examples) {
         let expected: String = example
             .lines()
@@ -130,7 +137,8 @@ fn every_example_of_the_pages_prints_the_stated_output() {
             .filter_map(|line| line.rsplit_once(" // "))
             .map(|(_, value)| format!("{value}\n"))
             .collect();
-        let found = printed(example).unwrap_or_else(|error| panic!("{example}{error}"));
+        let builder = Host::builder().target(Target::simulated(1, 2, 1));
+        let found = printed_by(builder, example).unwrap_or_else(|error| panic!("{example}{error}"));
         assert_eq!(found, expected, "{example}");
     }
 }

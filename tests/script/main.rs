@@ -6,6 +6,7 @@
 #[cfg(feature = "emulator")]
 mod bundled_tests;
 mod cluster;
+mod db_requests;
 mod deadlines;
 mod dump;
 mod examples;
@@ -18,6 +19,7 @@ mod modules;
 mod natives;
 #[cfg(feature = "emulator")]
 mod porting_page;
+mod release_builds;
 mod require;
 mod restrictions;
 mod simulation;

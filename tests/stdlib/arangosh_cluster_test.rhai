@@ -97,13 +97,8 @@ fn test_settings_of_the_connection() {
     }
 }
 
-/// The emulator stores no documents; its error names the request.
-fn test_requests_about_documents() {
+fn test_a_collection_as_text() {
     let orders = db::_create("stock");
-    for name in ["count", "recalculateCount", "figures", "checksum", "revision", "truncate", "rename", "compact"] {
-        let error = error_of(|| js::apply_method(orders, name, if name == "rename" { ["other"] } else { [] }));
-        assert::is_true(`/_api/collection/stock/${name}` in error.errorMessage, `${name}: ${error}`);
-    }
     same(`${orders}`, `[ArangoCollection ${orders._id}, "stock" (type document, status loaded)]`);
     orders.drop();
 }
@@ -220,18 +215,6 @@ fn test_servers_are_suspended_by_pid_and_restarted() {
     server.restartOneInstance();
     assert::is_true(server.checkArangoAlive() && js::is_null(server.exitStatus));
     assert::is_true(instanceManager::checkClusterAlive());
-}
-
-fn test_failure_points_can_be_cleared_but_not_set() {
-    let server = helper::getDBServers()[0];
-    assert::is_false(instanceManager::debugCanUseFailAt() || helper::debugCanUseFailAt(server.url));
-    instanceManager::debugClearFailAt();
-    instanceManager::debugRemoveFailAt("point", "dbserver", server.id);
-    assert::is_true(helper::debugClearFailAt(server.url) && server.debugClearFailAt());
-    same(server.debugGetFailurePoints(), []);
-
-    same(error_of(|| instanceManager::debugSetFailAt("point")).kind, "cluster.unsupported");
-    same(error_of(|| server.debugSetFailAt("point")).kind, "cluster.unsupported");
 }
 
 fn test_metrics() {

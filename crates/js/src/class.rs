@@ -323,6 +323,37 @@ pub mod natives {
         Ok(JsObject::with_content(Content { prototype: object, ..Content::default() }).into())
     }
 
+    /// Makes an object inherit the properties of another one, and returns it.
+    ///
+    /// `js::set_prototype(object: Object, prototype: any) -> Object`
+    ///
+    /// Errors: `TypeError` unless `prototype` is an object or `js::NULL`, for a frozen object, and for a cycle.
+    /// arangosh equivalent: `Object.setPrototypeOf(object, prototype)`.
+    ///
+    /// ```rhai
+    /// let base = js::object(#{ n: 1 });
+    /// let derived = js::set_prototype(js::object(), base);
+    /// assert_eq(derived.n, 1);
+    /// js::assert_exception(|| js::set_prototype(base, derived));
+    /// ```
+    fn set_prototype(ctx: &Call, object: Dynamic, prototype: Dynamic) -> Result {
+        let Some(object) = to_object(&object) else {
+            return Err(error::type_error(ctx, "only an object can be given a prototype"));
+        };
+        let parent = to_object(&prototype);
+        if parent.is_none() && !is_null(&prototype) {
+            return Err(error::type_error(ctx, "a prototype must be an object or null"));
+        }
+        crate::properties::check_not_frozen(ctx, &object)?;
+
+        let mut ancestors = std::iter::successors(parent.clone(), JsObject::prototype);
+        if ancestors.any(|ancestor| ancestor == object) {
+            return Err(error::type_error(ctx, "an object cannot inherit from itself"));
+        }
+        object.with(|content| std::mem::replace(&mut content.prototype, parent));
+        Ok(object.into())
+    }
+
     /// Returns the class of a value in brackets.
     ///
     /// `js::class_text(value: any) -> string`

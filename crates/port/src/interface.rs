@@ -117,7 +117,7 @@ impl Interface {
                 (Member::Function(function), None) if name == "member" => {
                     // other functions of this name know a few names only, and would hide the missing ones
                     interface.other_members =
-                        Some(function).filter(|function| function.result == "collection");
+                        Some(function).filter(|function| function.result.ends_with("collection"));
                     continue;
                 }
                 (Member::Function(function), None) if path.rsplit('/').next() == Some(&name) => {

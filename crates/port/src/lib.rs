@@ -3,13 +3,15 @@
 //! A file passes through these steps:
 //!
 //! 1. `parser` reads it into the tree of `syntax`; `project` follows its `requires` to the other files.
-//! 2. `wrapper`, `exports` and `suites` bring it into the shape of a Rhai file: declarations at the top level.
+//!    `function_text` keeps the source of functions that run in the server.
+//! 2. `wrapper`, `specs`, `exports` and `suites` bring it into the shape of a Rhai file: declarations at the top level.
 //! 3. `scopes`, `paths`, `types` and `plan` find out what each name is, and what is certain about it. `interface`
 //!    tells what other modules offer, those of arangosh included.
 //! 4. `emit` builds the tree of `rhai`, which prints it.
 
 mod emit;
 mod exports;
+mod function_text;
 mod interface;
 mod names;
 mod numbers;
@@ -21,6 +23,7 @@ mod requires;
 mod rhai;
 mod scopes;
 mod source;
+mod specs;
 mod suites;
 mod syntax;
 #[cfg(test)]

@@ -59,7 +59,7 @@ impl Path {
         match name {
             "global" | "GLOBAL" | "globalThis" => Some(Self::Global),
             "require" => Some(Self::Require),
-            "arango" | "db" | "fs" | "internal" | "jsunity" | "process" => library(name),
+            "aql" | "arango" | "db" | "fs" | "internal" | "jsunity" | "process" => library(name),
             "instanceManager" | "theInstanceManager" => library("instance_manager"),
             "ARGUMENTS" => library("internal")?.member(name),
             "_" => Some(Self::Builtin("lodash".to_owned())),
@@ -78,10 +78,9 @@ impl Path {
             "lodash" | "underscore" => return Some(Self::Builtin("lodash".to_owned())),
             "console" => return Some(Self::Builtin(name.to_owned())),
             "@arangodb" | "org/arangodb" => "arangodb",
-            "assert" | "fs" | "internal" | "jsunity" | "path" | "process" | "semver" | "util" => {
-                name
-            }
-            _ => name.strip_prefix("@arangodb/")?,
+            "assert" | "chai" | "fs" | "internal" | "jsunity" | "mocha" | "path" | "process"
+            | "semver" | "util" => name,
+            _ => name.strip_prefix("@arangodb/").or_else(|| name.strip_prefix("org/arangodb/"))?,
         };
         Module::library(&module.replace('-', "_")).map(Self::Module)
     }
@@ -106,6 +105,12 @@ impl Path {
                 _ => Self::Member(module.clone(), name.to_owned()),
             }),
             Self::Member(module, member) if is_missing(module, member) => Some(self.clone()),
+            // `it.skip` is `xit`
+            Self::Member(module, function) if module.path == "arangosh/mocha" => match name {
+                "skip" => Some(Self::Member(module.clone(), format!("x{function}"))),
+                _ if is_inherited(name) => None,
+                _ => Some(Self::Member(module.clone(), format!("{function}.{name}"))),
+            },
             Self::Require => Some(Self::Missing(Missing::Builtin(format!("require.{name}")))),
             Self::Missing(_) => Some(self.clone()),
             Self::Member(..) | Self::Load => None,

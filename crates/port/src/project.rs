@@ -12,6 +12,7 @@ use crate::plan::Plan;
 use crate::requires::{Finder, Request, Required, Target, normalized};
 use crate::scopes::Scopes;
 use crate::source::Source;
+use crate::specs;
 use crate::suites::{self, Suite};
 use crate::types::Types;
 use crate::{Files, Finding, Search, TranslateError, TranslatedFile, Translation};
@@ -151,8 +152,11 @@ struct Unit {
 
 impl Unit {
     fn new(source: Source, id: FileId, graph: &Graph) -> Result<Self, TranslateError> {
-        let source =
-            if graph.loaded.contains(&id) { exports::as_function(&source.text)? } else { source };
+        let source = if graph.loaded.contains(&id) {
+            exports::as_function(&source.text)?
+        } else {
+            specs::complete(source, &graph.paths[id])?
+        };
         let (mut source, exports) = exports::rewrite(source, graph.cycle(id))?;
         let suite = if exports.is_module() { None } else { suites::flatten(&mut source.program) };
 
@@ -222,6 +226,7 @@ impl Project<'_> {
                 let text = self.finder.files.read(file).ok();
                 (text.and_then(|text| Interface::of_script(&text)).map(Arc::new), import_path)
             }
+            Target::Library(module) => return Required::Module(module.clone()),
             Target::AnyOf(_) => return Required::Computed,
             Target::Unknown => return Required::Unknown,
             Target::Missing(name) => return Required::Missing(name.clone()),

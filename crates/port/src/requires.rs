@@ -45,6 +45,8 @@ pub(crate) enum Target {
         file: PathBuf,
         import_path: String,
     },
+    /// A module of arangosh, named by the path of its file.
+    Library(Module),
     /// One of these files; the name is computed.
     AnyOf(Vec<PathBuf>),
     Unknown,
@@ -122,6 +124,9 @@ impl Finder<'_> {
                     && file.extension().is_none_or(|extension| extension != "json")
             };
             if let Some(file) = sources.iter().find(is_source) {
+                if let Some(module) = self.library_at(file).filter(|_| !is_load) {
+                    return Target::Library(module);
+                }
                 return Target::File { import_path: import_path(file), file: file.clone() };
             }
             if self.files.is_file(&script_path(&path)) {
@@ -132,6 +137,17 @@ impl Finder<'_> {
             }
         }
         Target::Missing(name.to_owned())
+    }
+
+    /// The module of the standard library that replaces a file of the module path.
+    fn library_at(&self, file: &FilePath) -> Option<Module> {
+        let file = without_js(file);
+        self.module_folders().find_map(|folder| {
+            match Path::library(file.strip_prefix(folder).ok()?.to_str()?)? {
+                Path::Module(module) => Some(module),
+                _ => None,
+            }
+        })
     }
 
     fn module_folders(&self) -> impl Iterator<Item = PathBuf> {

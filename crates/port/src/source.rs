@@ -1,7 +1,7 @@
 //! A JavaScript file: its text with its syntax tree.
 
 use crate::syntax::{Program, Span};
-use crate::{Line, TranslateError, parser, wrapper};
+use crate::{Line, TranslateError, function_text, parser, wrapper};
 
 pub(crate) struct Source {
     pub(crate) text: String,
@@ -21,6 +21,7 @@ impl Source {
         match parser::parse(&text) {
             Ok(mut program) => {
                 wrapper::unwrap(&mut program);
+                function_text::keep(&mut program, &text);
                 Ok(Self { text, program, line_starts })
             }
             Err(error) => Err(TranslateError::Syntax {

@@ -101,6 +101,11 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
             "for (const server of instanceManager.arangods) { print(server.colour); }",
             "server.colour",
         ),
+        ("require('chai').expect(1).to.be.a('number').and.frozen;", "expectation.frozen"),
+        (
+            "new (require('@arangodb/testutils/instance-manager').instanceManager)();",
+            "instance_manager.instanceManager",
+        ),
         ("print(Math.noSuchFunction(1));", "Math.noSuchFunction"),
         ("print(undeclared);", "the name undeclared"),
     ] {
@@ -117,6 +122,35 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
             translation.text
         );
         assert!(translation.text.contains("js::unsupported("), "{}", translation.text);
+    }
+}
+
+#[test]
+fn only_specs_have_the_globals_of_mocha() {
+    let translation = |name, source| translate_tree(&[(name, source)]).remove(0).result.unwrap();
+    let constructs = |name, source| -> Vec<String> {
+        translation(name, source).findings.into_iter().map(|found| found.construct).collect()
+    };
+
+    assert_eq!(constructs("main.js", "it('works');"), ["the name it"]);
+    assert_eq!(constructs("main-spec.js", "it.only('works');"), ["mocha.it.only"]);
+    assert_eq!(
+        translation("main-spec.js", "it.skip('works')").text,
+        "import \"arangosh/mocha\" as mocha;\n\nmocha::xit(\"works\");\nmocha::run();\n"
+    );
+}
+
+#[test]
+fn a_module_of_arangosh_is_the_same_under_all_its_names() {
+    for name in ["@arangodb/users", "org/arangodb/users", "./modules/@arangodb/users.js"] {
+        let main = format!("const users = require('{name}');\nusers.all();");
+        let files = translate_tree(&[("main.js", &main), ("modules/@arangodb/users.js", "")]);
+
+        assert_eq!(files.len(), 1, "{name}");
+        assert_eq!(
+            files[0].result.as_ref().unwrap().text,
+            "import \"arangosh/users\" as users;\n\nusers::all();\n"
+        );
     }
 }
 

@@ -91,12 +91,9 @@ pub(super) fn remaining_objects(
     }
 }
 
-/// Active failure points; only real servers have them.
+/// Active failure points; `None` for a server that is built without them.
 fn failure_points(cluster: &Cluster, server: &str) -> Option<Vec<String>> {
-    if !cluster.backend().capabilities().real_servers {
-        return None;
-    }
-    let path = "/_admin/debug/failat";
+    let path = "/_admin/debug/failat/all";
     let response = cluster.request(server, "GET", path, None, PROBE_TIMEOUT).ok()?;
     (response.status == 200).then(|| serde_json::from_slice(&response.body).ok()).flatten()
 }

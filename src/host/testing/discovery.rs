@@ -13,6 +13,9 @@ const TEST_SUFFIX: &str = "_test.rhai";
 /// The module for ported suites.
 const JSUNITY_MODULE: &str = "arangosh/jsunity";
 
+/// The module for ported specs.
+const MOCHA_MODULE: &str = "arangosh/mocha";
+
 /// Folders of built and installed files.
 const SKIPPED_FOLDERS: [&str; 2] = ["target", "node_modules"];
 
@@ -76,7 +79,7 @@ fn is_suite_to_run(path: &Path) -> bool {
     !is_left_out && is_ported_suite(path)
 }
 
-/// Returns whether a file is a suite of jsunity, or the translation of one. Their names follow no rule.
+/// Returns whether a file is a suite of jsunity or mocha, or the translation of one. Their names follow no rule.
 pub(crate) fn is_ported_suite(path: &Path) -> bool {
     let is_script = has_extension(path, "rhai");
     if !is_script && !has_extension(path, "js") {
@@ -86,7 +89,7 @@ pub(crate) fn is_ported_suite(path: &Path) -> bool {
     // a part that suites load, `NAME.inc`, may run tests too, but not by itself
     let is_loaded_part = is_script && has_extension(&path.with_extension(""), "inc");
     match text_of(&path.with_extension("js")) {
-        Some(source) if is_javascript_suite(&source) => true,
+        Some(source) if is_javascript_suite(&source) || is_mocha_spec(path, &source) => true,
         _ => is_script && !is_loaded_part && text_of(path).is_some_and(is_rhai_suite),
     }
 }
@@ -116,9 +119,16 @@ fn is_javascript_suite(source: &str) -> bool {
         && (is_done_at_top_level || !has_exports && (has(".run(") || has("jsunity.done(")))
 }
 
-/// A suite imports jsunity, and has tests or runs some while it is loaded.
+/// A spec has `-spec` in its name, and takes `describe` from its runner.
+fn is_mocha_spec(path: &Path, source: &str) -> bool {
+    path.file_stem().is_some_and(|name| name.to_string_lossy().contains("-spec"))
+        && source.lines().any(|line| line.trim_start().starts_with("describe("))
+}
+
+/// A suite imports jsunity or mocha, and has tests or runs some while it is loaded.
 fn is_rhai_suite(text: String) -> bool {
-    if !text.contains(JSUNITY_MODULE) {
+    let frameworks = [JSUNITY_MODULE, MOCHA_MODULE];
+    if !frameworks.iter().any(|path| text.contains(path)) {
         return false;
     }
     let index = ScriptIndex::new(text);
@@ -128,10 +138,10 @@ fn is_rhai_suite(text: String) -> bool {
         let offset = index.token_range(at).start;
         index.token(at + 1) == "::"
             && ["run", "run_tests", "done"].contains(&index.token(at + 2))
-            && index.import_path(index.token(at)) == Some(JSUNITY_MODULE)
+            && index.import_path(index.token(at)).is_some_and(|path| frameworks.contains(&path))
             && !index.functions().any(|function| function.full_range.contains(&offset))
     };
-    index.imports().any(|(path, _)| path == JSUNITY_MODULE)
+    index.imports().any(|(path, _)| frameworks.contains(&path))
         && (has_tests || (0..index.code.len()).any(runs_tests))
 }
 
@@ -159,5 +169,20 @@ mod tests {
         assert_eq!(found, [at("b/other.rhai"), at("b/a_test.rhai"), at("b/z_test.rhai")]);
         let missing = find_files(&[at("c")]).unwrap_err();
         assert_eq!((missing.path, missing.source.kind()), (at("c"), io::ErrorKind::NotFound));
+    }
+
+    #[test]
+    fn specs_of_mocha_and_their_translations_are_suites() {
+        let folder = tempfile::tempdir().unwrap();
+        for (name, text, is_suite) in [
+            ("shards-spec.js", "describe('shards', () => {});", true),
+            ("shards.js", "describe('shards', () => {});", false),
+            ("data-spec.js", "exports.sizes = [1];", false),
+            ("logs-spec.rhai", "import \"arangosh/mocha\" as mocha;\nmocha::run();", true),
+        ] {
+            let file = folder.path().join(name);
+            std::fs::write(&file, text).unwrap();
+            assert_eq!(is_ported_suite(&file), is_suite, "{name}");
+        }
     }
 }

@@ -6,8 +6,11 @@
 //! ```
 
 import "arangosh/support/servers" as servers;
-import "arangosh/support/values" as values;
 import "instance_manager" as instance_manager;
+import "wait" as wait;
+
+// `name` of the server and `point` for each request to clear that a suspended server could not get.
+const POSTPONED = js::list();
 
 /// Sets a failure point on the running servers that match a role and a server, both optional.
 ///
@@ -15,28 +18,93 @@ import "instance_manager" as instance_manager;
 ///
 /// Errors: `cluster.nobody_selected`; `cluster.unsupported` for servers without failure points.
 fn set_on(point, role, server) {
-    instance_manager::fail_at(servers::current(), values::encoded(point), selection(role, server));
+    let selection = #{
+        role: if js::truthy(role) { role } else { () },
+        server: if js::truthy(server) { servers::instance_of(server) } else { () },
+    };
+    instance_manager::fail_at(servers::current(), point, selection);
 }
 
-/// Removes a failure point, or all, from the running servers that match.
+/// Removes a failure point, or all, from the servers that match; from a suspended one when a script resumes it.
 ///
 /// `fail_points::clear_on(point: any, role: any, server: any) -> ()`
 ///
 /// It is no error if there are none, or if they have no failure points: tests clear whether or not they have set one.
 fn clear_on(point, role, server) {
-    let point = if js::truthy(point) { values::encoded(point) } else { () };
+    let point = if js::truthy(point) { point } else { () };
+    for instance in servers::matching(role, server) {
+        if instance.state == "running" {
+            clear_now(instance, point);
+        } else if instance.state == "suspended" {
+            js::handle(global::POSTPONED).push(#{ name: instance.name, point: point });
+        }
+    }
+}
+
+/// Removes the failure points that were cleared while a server was suspended.
+///
+/// `fail_points::clear_postponed(instance: Instance) -> ()`
+fn clear_postponed(instance) {
+    let postponed = global::POSTPONED;
+    for entry in js::filter(postponed, #{ name: instance.name }) {
+        postponed.splice(postponed.indexOf(entry), 1);
+        clear_now(instance, entry.point);
+    }
+}
+
+/// Lists the failure points that are set on a server; none for a server without failure points.
+///
+/// `fail_points::list_on(server: any) -> List`
+fn list_on(server) {
+    let instance = servers::instance_of(server);
+    js::list(if_supported(|| instance_manager::fail_points(servers::current(), instance)) ?? [])
+}
+
+/// Ends a server at once, and waits until it has ended.
+///
+/// `fail_points::crash(instance: Instance) -> ()`
+///
+/// Errors: `cluster.unsupported` for a server of another process that has no failure points; `wait.timeout`.
+fn crash(instance) {
+    // the cluster would take an end that it does not know of for a failure of the run
     try {
-        instance_manager::clear_fail_at(servers::current(), point, selection(role, server));
+        instance.kill();
+        return;
     } catch (error) {
-        if !(errors::normalize(error).kind in ["cluster.nobody_selected", "cluster.unsupported"]) {
+        if errors::normalize(error).kind != "cluster.not_ours" {
+            throw error;
+        }
+    }
+
+    if !instance_manager::has_fail_points(servers::current(), instance) {
+        throw errors::of_kind("cluster.unsupported", `${instance.name} has no failure points, and is not ours to kill`);
+    }
+    responds(instance, "PUT", "/_admin/debug/crash");
+    wait::wait_for(|| !responds(instance, "GET", "/_api/version"), #{ label: `${instance.name} has ended` });
+}
+
+private fn clear_now(instance, point) {
+    if_supported(|| instance_manager::clear_fail_at(servers::current(), point, #{ server: instance }));
+}
+
+private fn if_supported(action) {
+    try {
+        return action.call();
+    } catch (error) {
+        if errors::normalize(error).kind != "cluster.unsupported" {
             throw error;
         }
     }
 }
 
-private fn selection(role, server) {
-    #{
-        role: if js::truthy(role) { role } else { () },
-        server: if js::truthy(server) { servers::instance_of(server) } else { () },
+private fn responds(instance, method, path) {
+    try {
+        instance.request(method, path);
+        return true;
+    } catch (error) {
+        if !errors::normalize(error).kind.starts_with("http.") {
+            throw error;
+        }
     }
+    false
 }

@@ -61,6 +61,23 @@ fn with_role(role) {
 /// Errors: `cluster.unknown_server`.
 fn instance_of(server) { current().find(if type_of(server) == "string" { server } else { server.name }) }
 
+/// Finds the instance that `arango` is connected to.
+///
+/// `servers::current_instance() -> Instance`
+///
+/// Errors: `cluster.unknown_server`.
+fn current_instance() { current().find(http::endpoint_to_url(arango::endpoint())) }
+
+/// Lists the instances that match a role and a server, both optional.
+///
+/// `servers::matching(role: any, server: any) -> array`
+///
+/// Errors: `cluster.unknown_server`.
+fn matching(role, server) {
+    let instances = if js::truthy(server) { [instance_of(server)] } else { current().instances() };
+    instances.filter(|instance| !js::truthy(role) || instance.role == role)
+}
+
 /// Finds the instance with a process id, which is a stand-in for servers inside this process.
 ///
 /// `servers::instance_with_pid(pid: integer) -> Instance | ()`

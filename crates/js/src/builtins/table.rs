@@ -105,6 +105,7 @@ pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("Object.keys", "keys"),
     ("Object.prototype.hasOwnProperty.call", "has_own"),
     ("Object.prototype.toString.call", "class_text"),
+    ("Object.setPrototypeOf", "set_prototype"),
     ("Object.values", "values"),
     ("String.fromCharCode", "char_code"),
     ("assertions.assertEqual", "assert_equal"),

@@ -1,4 +1,4 @@
-//! Checks the members of arangosh's objects: collections, replicated logs and servers.
+//! Checks the members of arangosh's objects, such as collections, servers and chai's expectations.
 //!
 //! Each kind is a module of the standard library, and the signature of a function says which kind it returns. Where
 //! the kind of a value is not known, a method that is missing ends the run when it is called.
@@ -80,10 +80,26 @@ impl<'a> Emitter<'a> {
                 },
                 (_, Some((list, "filter" | "slice"))) => self.kind_of(list, variables),
                 (_, Some((list, "find"))) => self.element_of(list, variables),
+                (_, Some((object, name))) => match self.member_of(object, name, variables)? {
+                    Member::Function(function) | Member::Getter(function) => result_of(&function),
+                    _ => None,
+                },
                 _ => None,
             },
+            ExprKind::Member { object, name, .. } => {
+                match self.member_of(object, name, variables)? {
+                    Member::Getter(getter) => result_of(&getter),
+                    _ => None,
+                }
+            }
             _ => self.kind_of_variable(expr, variables.checked_sub(1)?),
         }
+    }
+
+    /// The declaration of a member of a handle.
+    fn member_of(&self, object: &Expr, name: &str, variables: usize) -> Option<Member> {
+        let Kind::Handle(module) = self.kind_of(object, variables)? else { return None };
+        module.member(name).cloned()
     }
 
     /// The kind that all values of a variable have.

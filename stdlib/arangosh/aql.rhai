@@ -1,0 +1,67 @@
+//! arangosh's template tag `aql`, which turns the values in a query into bind parameters. It sends no requests.
+//!
+//! ```rhai
+//! import "arangosh/aql" as aql;
+//! let built = aql::aql(["RETURN ", " + ", ""], [7, 7]);
+//! assert_eq(built.query, "RETURN @value0 + @value0");
+//! assert_eq(built.bindVars.value0, 7);
+//! ```
+
+/// Returns `query` and `bindVars` for the strings of a template and the values between them.
+///
+/// `aql::aql(strings: List, rest: List) -> Object`
+///
+/// A collection or a view becomes `@@valueN`, a result of `aql` or `literal` its text, and undefined nothing. Any
+/// other value becomes `@valueN`; identical values share one parameter.
+fn aql(strings, rest) {
+    let template = js::object(#{ strings: strings, values: rest });
+    let built = js::object(#{ query: "", bindVars: #{} });
+    append_template(built, js::map_of(), template);
+
+    // not enumerable; the parameters are numbered anew when this is part of another query
+    js::define_property(built, "_template", #{ value: template })
+}
+
+/// Returns a value that `aql` inserts as text.
+///
+/// `aql::literal(text: any) -> Object`
+fn literal(text) {
+    let text = if text == () { "" } else { js::text(text) };
+    js::object(#{ toAQL: || text })
+}
+
+/// Returns the result of `aql` for values with a separator between them, by default a space.
+///
+/// `aql::join(values: List, separator?: string) -> Object`
+fn join(values) { join(values, ()) }
+fn join(values, separator) {
+    let strings = [""];
+    strings.pad(values.len, separator ?? " ");
+    aql(strings + [""], values)
+}
+
+/// `names` maps the values that are bound already to their parameters.
+private fn append_template(built, names, template) {
+    built.query += template.strings[0];
+    for position in 0..template.values.len {
+        append_value(built, names, template.values[position]);
+        built.query += template.strings[position + 1];
+    }
+}
+
+private fn append_value(built, names, value) {
+    let is_object = js::is_object(value);
+    if is_object && value._template != () {
+        append_template(built, names, value._template);
+    } else if is_object && js::is_function(value.toAQL) {
+        built.query += js::text(value.toAQL());
+    } else if !js::is_undefined(value) {
+        let is_source = is_object && (value.isArangoCollection == true || value.isArangoView == true);
+        if !names.has(value) {
+            let name = `${if is_source { "@" } else { "" }}value${names.size}`;
+            names.set(value, name);
+            built.bindVars[name] = if is_source { value._name } else { value };
+        }
+        built.query += "@" + names.get(value);
+    }
+}

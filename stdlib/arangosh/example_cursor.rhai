@@ -1,0 +1,79 @@
+//! The methods of the result of a collection's `all` and `byExample`: a cursor whose query runs on first use.
+//!
+//! ```rhai
+//! import "arangosh/db" as db;
+//! let orders = db::_create("orders");
+//! orders.insert([#{ paid: true }, #{ paid: true }, #{ paid: false }]);
+//! assert_eq(orders.byExample(#{ paid: true }).skip(1).toArray().len, 1);
+//! ```
+
+import "arangosh/support/api" as api;
+import "arangosh/support/documents" as documents;
+import "arangosh/support/queries" as queries;
+
+// AQL has no offset without a count; this is the largest integer of JavaScript.
+const NO_LIMIT = 9007199254740991;
+
+/// Returns a cursor over the first documents of this one.
+///
+/// `example_cursor.limit(count: integer) -> example_cursor`
+fn limit(count) { narrowed(this, this._skip, min(checked(count), this._limit ?? global::NO_LIMIT)) }
+
+/// Returns a cursor without the first documents of this one.
+///
+/// `example_cursor.skip(count: integer) -> example_cursor`
+fn skip(count) {
+    let count = checked(count ?? 0);
+    narrowed(this, this._skip + count, if this._limit == () { () } else { max(this._limit - count, 0) })
+}
+
+/// Returns the documents that have not been read yet.
+///
+/// `example_cursor.toArray() -> List`
+fn toArray() { forward(this, "toArray") }
+
+/// Returns whether there is another document.
+///
+/// `example_cursor.hasNext() -> boolean`
+fn hasNext() { forward(this, "hasNext") }
+
+/// Returns the next document.
+///
+/// `example_cursor.next() -> Object`
+fn next() { forward(this, "next") }
+
+/// Returns the number of documents.
+///
+/// `example_cursor.count() -> integer`
+fn count() { forward(this, "count") }
+
+/// Deletes the cursor in the server, if there is one.
+///
+/// `example_cursor.dispose() -> ()`
+fn dispose() {
+    if this._cursor != () {
+        forward(this, "dispose")
+    }
+}
+
+private fn checked(count) {
+    if !js::is_integer(count) || count < 0 {
+        throw api::error(errors::BAD_PARAMETER, "limit and skip must be integers that are not negative");
+    }
+    count
+}
+
+private fn narrowed(cursor, skip, limit) {
+    let members = #{ _collection: cursor._collection, _example: cursor._example, _skip: skip, _limit: limit };
+    api::handle("example_cursor", members)
+}
+
+private fn forward(cursor, method) {
+    if cursor._cursor == () {
+        let is_whole = cursor._skip == 0 && cursor._limit == ();
+        let range = if is_whole { "" } else { `LIMIT ${cursor._skip}, ${cursor._limit ?? global::NO_LIMIT} ` };
+        let body = documents::example_query(cursor._collection, cursor._example, range + "RETURN doc", #{});
+        cursor._cursor = queries::execute(cursor._collection, js::assign(body, #{ count: true }));
+    }
+    js::apply_method(cursor._cursor, method, [])
+}

@@ -1,0 +1,443 @@
+//! The members of a result of `chai::expect`: words that mean nothing, flags, and assertions.
+//!
+//! An assertion throws an `AssertionError` of the kind `assert.expect` if it fails. The methods take a message as one
+//! more argument. Any other member ends the run, because an assertion that is missing would pass unnoticed.
+//!
+//! ```rhai
+//! import "arangosh/chai" as chai;
+//! chai::expect(#{ shards: [1, 2] }).to.have.property("shards").that.deep.equals([1, 2]);
+//! chai::expect("leader").to.not.have.length.above(6);
+//! ```
+
+import "arangosh/support/expectations" as expectations;
+
+/// Has no meaning.
+///
+/// `expectation.get_to() -> expectation`
+fn get_to() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_be() -> expectation`
+fn get_be() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_been() -> expectation`
+fn get_been() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_is() -> expectation`
+fn get_is() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_that() -> expectation`
+fn get_that() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_which() -> expectation`
+fn get_which() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_and() -> expectation`
+fn get_and() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_has() -> expectation`
+fn get_has() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_have() -> expectation`
+fn get_have() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_with() -> expectation`
+fn get_with() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_at() -> expectation`
+fn get_at() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_of() -> expectation`
+fn get_of() { link(this) }
+
+/// Has no meaning.
+///
+/// `expectation.get_same() -> expectation`
+fn get_same() { link(this) }
+
+/// Negates the assertions that follow.
+///
+/// `expectation.get_not() -> expectation`
+fn get_not() { expectations::changed(this, #{ is_negated: true }) }
+
+/// Makes `equal` compare contents, and `property` take a path.
+///
+/// `expectation.get_deep() -> expectation`
+fn get_deep() { expectations::changed(this, #{ is_deep: true }) }
+
+/// Makes `keys` require one of the keys.
+///
+/// `expectation.get_any() -> expectation`
+fn get_any() { expectations::changed(this, #{ needs_any: true }) }
+
+/// Makes `keys` require all of the keys.
+///
+/// `expectation.get_all() -> expectation`
+fn get_all() { expectations::changed(this, #{ needs_any: false }) }
+
+/// Makes comparisons apply to the length; called, it is `lengthOf`.
+///
+/// `expectation.get_length() -> expectation`
+fn get_length() {
+    callable(expectations::changed(this, #{ is_about_length: true }), |n, message| this.lengthOf(n, message))
+}
+
+/// Has no meaning; called with the name of a type, such as "array", it asserts that type.
+///
+/// `expectation.get_a() -> expectation`
+fn get_a() { callable(link(this), |type, message| has_type(noted(this, message), type)) }
+
+/// Same as `a`.
+///
+/// `expectation.get_an() -> expectation`
+fn get_an() { this.a }
+
+/// Makes `keys` allow other keys; called, it asserts an element, a substring, or members of an object.
+///
+/// `expectation.get_include() -> expectation`
+fn get_include() {
+    let flagged = expectations::changed(this, #{ allows_others: true });
+    callable(flagged, |part, message| has_part(noted(this, message), part))
+}
+
+/// Same as `include`.
+///
+/// `expectation.get_includes() -> expectation`
+fn get_includes() { this.include }
+
+/// Same as `include`.
+///
+/// `expectation.get_contain() -> expectation`
+fn get_contain() { this.include }
+
+/// Same as `include`.
+///
+/// `expectation.get_contains() -> expectation`
+fn get_contains() { this.include }
+
+/// Asserts a truthy value.
+///
+/// `expectation.get_ok() -> expectation`
+fn get_ok() { expectations::verify(this, js::truthy(this._state.subject), "be truthy", []) }
+
+/// Asserts the value `true`.
+///
+/// `expectation.get_true() -> expectation`
+fn get_true() { expectations::verify(this, js::identical(this._state.subject, true), "be true", []) }
+
+/// Asserts the value `false`.
+///
+/// `expectation.get_false() -> expectation`
+fn get_false() { expectations::verify(this, js::identical(this._state.subject, false), "be false", []) }
+
+/// Asserts the value `null`.
+///
+/// `expectation.get_null() -> expectation`
+fn get_null() { expectations::verify(this, js::identical(this._state.subject, js::NULL), "be null", []) }
+
+/// Asserts the value `undefined`.
+///
+/// `expectation.get_undefined() -> expectation`
+fn get_undefined() { expectations::verify(this, js::identical(this._state.subject, ()), "be undefined", []) }
+
+/// Asserts a value other than `null` and `undefined`.
+///
+/// `expectation.get_exist() -> expectation`
+fn get_exist() { expectations::verify(this, !js::is_nil(this._state.subject), "exist", []) }
+
+/// Asserts a list or string without elements, or an object without keys.
+///
+/// `expectation.get_empty() -> expectation`
+fn get_empty() { expectations::verify(this, js::is_empty(js::keys(this._state.subject)), "be empty", []) }
+
+/// Asserts the same value; after `deep`, the same contents.
+///
+/// `expectation.equal(value: any, message?: any) -> expectation`
+fn equal(value, message) {
+    expectations::verify(noted(this, message), is_same(this._state, this._state.subject, value), "equal", [value])
+}
+
+/// Same as `equal`.
+///
+/// `expectation.equals(value: any, message?: any) -> expectation`
+fn equals(value, message) { this.equal(value, message) }
+
+/// Same as `equal`.
+///
+/// `expectation.eq(value: any, message?: any) -> expectation`
+fn eq(value, message) { this.equal(value, message) }
+
+/// Asserts the same contents.
+///
+/// `expectation.eql(value: any, message?: any) -> expectation`
+fn eql(value, message) { this.deep.equal(value, message) }
+
+/// Asserts that the value, or its length, is above a limit.
+///
+/// `expectation.above(limit: any, message?: any) -> expectation`
+fn above(limit, message) { compared(noted(this, message), js::greater(measure(this._state), limit), "above", [limit]) }
+
+/// Same as `above`.
+///
+/// `expectation.greaterThan(limit: any, message?: any) -> expectation`
+fn greaterThan(limit, message) { this.above(limit, message) }
+
+/// Same as `above`.
+///
+/// `expectation.gt(limit: any, message?: any) -> expectation`
+fn gt(limit, message) { this.above(limit, message) }
+
+/// Asserts that the value, or its length, is below a limit.
+///
+/// `expectation.below(limit: any, message?: any) -> expectation`
+fn below(limit, message) { compared(noted(this, message), js::less(measure(this._state), limit), "below", [limit]) }
+
+/// Same as `below`.
+///
+/// `expectation.lessThan(limit: any, message?: any) -> expectation`
+fn lessThan(limit, message) { this.below(limit, message) }
+
+/// Same as `below`.
+///
+/// `expectation.lt(limit: any, message?: any) -> expectation`
+fn lt(limit, message) { this.below(limit, message) }
+
+/// Asserts that the value, or its length, is at least a limit.
+///
+/// `expectation.least(limit: any, message?: any) -> expectation`
+fn least(limit, message) {
+    compared(noted(this, message), js::at_least(measure(this._state), limit), "at least", [limit])
+}
+
+/// Same as `least`.
+///
+/// `expectation.gte(limit: any, message?: any) -> expectation`
+fn gte(limit, message) { this.least(limit, message) }
+
+/// Asserts that the value, or its length, is at most a limit.
+///
+/// `expectation.most(limit: any, message?: any) -> expectation`
+fn most(limit, message) { compared(noted(this, message), js::at_most(measure(this._state), limit), "at most", [limit]) }
+
+/// Same as `most`.
+///
+/// `expectation.lte(limit: any, message?: any) -> expectation`
+fn lte(limit, message) { this.most(limit, message) }
+
+/// Asserts that the value, or its length, is in a range with both ends.
+///
+/// `expectation.within(low: any, high: any, message?: any) -> expectation`
+fn within(low, high, message) {
+    let value = measure(this._state);
+    compared(noted(this, message), js::at_least(value, low) && js::at_most(value, high), "within", [[low, high]])
+}
+
+/// Asserts a length.
+///
+/// `expectation.lengthOf(length: integer, message?: any) -> expectation`
+fn lengthOf(length, message) {
+    expectations::verify(noted(this, message), js::same(length_of(this._state), length), "have a length of", [length])
+}
+
+/// Asserts an object of a class.
+///
+/// `expectation.instanceof(class: any, message?: any) -> expectation`
+fn instanceof(class, message) {
+    let holds = js::instance_of(this._state.subject, class);
+    expectations::verify(noted(this, message), holds, "be an instance of", [class])
+}
+
+/// Same as `instanceof`.
+///
+/// `expectation.instanceOf(class: any, message?: any) -> expectation`
+fn instanceOf(class, message) { this.instanceof(class, message) }
+
+/// Asserts one of the elements of a list.
+///
+/// `expectation.oneOf(list: List, message?: any) -> expectation`
+fn oneOf(list, message) {
+    expectations::verify(noted(this, message), js::includes(list, this._state.subject), "be one of", [list])
+}
+
+/// Asserts that a regular expression matches.
+///
+/// `expectation.match_(pattern: RegExp, message?: any) -> expectation`
+fn match_(pattern, message) {
+    expectations::verify(noted(this, message), js::truthy(pattern.exec(this._state.subject)), "match", [pattern])
+}
+
+/// Asserts a string with a substring.
+///
+/// `expectation.string(part: string, message?: any) -> expectation`
+fn string(part, message) {
+    has_type(precondition(noted(this, message)), "string");
+    has_part(noted(this, message), part)
+}
+
+/// Asserts an own member.
+///
+/// `expectation.ownProperty(name: string, message?: any) -> expectation`
+fn ownProperty(name, message) {
+    expectations::verify(noted(this, message), js::has_own(this._state.subject, name), "have the own property", [name])
+}
+
+/// Same as `ownProperty`.
+///
+/// `expectation.haveOwnProperty(name: string, message?: any) -> expectation`
+fn haveOwnProperty(name, message) { this.ownProperty(name, message) }
+
+/// Asserts a member, and its value if a second argument is given; the chain goes on with that member.
+///
+/// `expectation.property(name: string, rest: List) -> expectation`
+fn property(name, rest) {
+    let expectation = noted(this, rest[1]);
+    let state = this._state;
+    let path = if state.is_deep == true { name } else { [name] };
+    let value = js::get(state.subject, path);
+    let exists = value != () || js::has(state.subject, path);
+
+    if js::is_empty(rest) {
+        expectations::verify(expectation, exists, "have the property", [name]);
+    } else {
+        // `not` is about the value only
+        expectations::verify(precondition(expectation), exists, "have the property", [name]);
+        expectations::verify(expectation, js::identical(value, rest[0]), `have the property '${name}' of`, [rest[0]]);
+    }
+    expectations::changed(expectation, #{ subject: value })
+}
+
+/// Asserts exactly these keys, given as arguments, as a list, or as the keys of an object.
+///
+/// `expectation.keys(rest: List) -> expectation`
+fn keys(rest) {
+    let first = rest[0];
+    let names = if js::is_list(first) { first } else if js::is_object(first) { js::keys(first) } else { rest };
+    if js::is_empty(names) {
+        throw js::error("keys required");
+    }
+
+    let state = this._state;
+    let actual = js::keys(state.subject);
+    let found = js::size(js::filter(names, |name| js::includes(actual, name)));
+    let holds = if state.needs_any == true {
+        found > 0
+    } else {
+        found == js::size(names) && (state.allows_others == true || found == js::size(actual))
+    };
+    expectations::verify(this, holds, "have the keys", [names])
+}
+
+/// Asserts a function that throws: anything, a class, an error, or a message with a substring or pattern.
+///
+/// `expectation.throw_(expected?: any, text?: any, message?: any) -> expectation`
+fn throw_(expected, text, message) {
+    let expectation = noted(this, message);
+    has_type(precondition(expectation), "function");
+
+    try {
+        js::invoke(this._state.subject);
+    } catch (error) {
+        let error = js::caught(error);
+        let holds = fits(error, expected) && fits(error, text);
+        let wanted = [expected, text].filter(|operand| operand != ());
+        expectations::verify(expectation, holds, `throw (it threw ${js::text(error)})`, wanted);
+        return expectations::changed(expectation, #{ subject: error });
+    }
+    expectations::verify(expectation, false, "throw", [])
+}
+
+/// Ends the run.
+///
+/// `expectation.member(name: string) -> never`
+fn member(name) { js::unsupported(`chai's '${name}' has no translation`) }
+
+/// What a word without a meaning gives. After `length` and its kin it stays callable, as in `length.of(2)`.
+private fn link(expectation) {
+    if js::is_function(expectation) { expectation } else { expectations::changed(expectation, #{}) }
+}
+
+/// A function that also has the members of an expectation.
+private fn callable(expectation, function) { js::set_prototype(js::bind(function, expectation), expectation) }
+
+private fn noted(expectation, message) {
+    if js::truthy(message) { expectations::changed(expectation, #{ message: message }) } else { expectation }
+}
+
+/// The expectation for what an assertion needs with or without `not`.
+private fn precondition(expectation) { expectations::changed(expectation, #{ is_negated: false }) }
+
+private fn is_same(state, a, b) { if state.is_deep == true { js::is_equal(a, b) } else { js::identical(a, b) } }
+
+private fn length_of(state) {
+    let length = js::optional(state.subject, "length");
+    expectations::verify(expectations::about(state.subject, state.message), length != (), "have a length", []);
+    length
+}
+
+private fn measure(state) { if state.is_about_length == true { length_of(state) } else { state.subject } }
+
+private fn compared(expectation, holds, relation, operands) {
+    let verb = if expectation._state.is_about_length == true { "have a length" } else { "be" };
+    expectations::verify(expectation, holds, `${verb} ${relation}`, operands)
+}
+
+private fn has_type(expectation, type) {
+    let actual = js::class_text(expectation._state.subject).to_lower();
+    expectations::verify(expectation, actual == `[object ${type.to_lower()}]`, "be of the type", [type])
+}
+
+private fn has_part(expectation, part) {
+    let whole = expectation._state.subject;
+    let is_container = js::is_string(whole) || js::typeof(whole) == "object" && !js::is_null(whole);
+    expectations::verify(precondition(expectation), is_container, "be a list, an object or a string", []);
+
+    if js::is_plain_object(part) && !js::is_list(whole) {
+        for name in js::keys(part) {
+            js::apply_method(expectation, "property", [name, part[name]]);
+        }
+        return link(expectation);
+    }
+
+    let holds = if js::is_plain_object(part) {
+        js::some(whole, |element| js::is_equal(element, part))
+    } else {
+        js::apply_method(whole, "indexOf", [part]) >= 0
+    };
+    expectations::verify(expectation, holds, "include", [part])
+}
+
+/// Returns whether a thrown value is what an argument of `throw` describes.
+private fn fits(error, expected) {
+    if js::is_nil(expected) {
+        return true;
+    }
+
+    let text = js::text(js::optional(error, "message") ?? error);
+    switch js::class_text(expected) {
+        "[object Function]" => js::instance_of(error, expected),
+        "[object RegExp]" => js::truthy(expected.exec(text)),
+        "[object String]" => expected in text,
+        _ => js::identical(error, expected),
+    }
+}

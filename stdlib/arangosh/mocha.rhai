@@ -1,0 +1,204 @@
+//! The globals of mocha, which files named `NAME-spec.js` have. Their translation ends with a call of `run`.
+//!
+//! A hook applies to the `describe` around it and to those inside. A test is named `test: ` and the titles of its
+//! groups and its own.
+//!
+//! ```rhai
+//! import "arangosh/mocha" as mocha;
+//! mocha::describe("a sum", || mocha::it("is computed", || js::assert_equal(2, 1 + 1)));
+//! assert(mocha::run().status);
+//! ```
+
+import "arangosh/jsunity" as jsunity;
+
+// The groups around the declaration that is being read, and those whose `before` has run; outermost first.
+const OPEN_GROUPS = js::list();
+const ENTERED_GROUPS = js::list();
+
+// `groups` and `body` of each test by name; a skipped test has neither.
+const TESTS = js::object();
+
+/// Declares a group: calls a function that declares its tests, hooks and groups.
+///
+/// `mocha::describe(title: string, body: function) -> ()`
+fn describe(title, body) { declare_group(title, body, false); }
+
+/// Declares a group whose tests are skipped: `describe.skip`.
+///
+/// `mocha::xdescribe(title: string, body: function) -> ()`
+fn xdescribe(title, body) { declare_group(title, body, true); }
+
+/// Declares a test; one without a function is skipped.
+///
+/// `mocha::it(title: string, body?: function) -> ()`
+fn it(title) { it(title, ()) }
+fn it(title, body) {
+    let group = innermost_group();
+    let groups = js::clone(global::OPEN_GROUPS);
+    let titles = js::concat(js::compact(js::map(groups, "title")), [title]);
+
+    // mocha allows a title twice
+    let tests = global::TESTS;
+    let first_name = "test: " + js::join(titles, " ");
+    let name = first_name;
+    let number = 1;
+    while name in tests {
+        number += 1;
+        name = `${first_name} (${number})`;
+    }
+
+    let is_skipped = group.is_skipped || js::is_nil(body);
+    tests[name] = if is_skipped { #{ groups: [] } } else { #{ groups: groups, body: body } };
+    group.tests.push(name);
+}
+
+/// Declares a test that is skipped: `it.skip`.
+///
+/// `mocha::xit(title: string, body?: function) -> ()`
+fn xit(title) { it(title) }
+fn xit(title, body) { it(title) }
+
+/// Declares a function that runs before the first test of the group; if it throws, all of them fail.
+///
+/// `mocha::before(description?: string, hook: function) -> ()`
+fn before(hook) { add_hook("before", hook); }
+fn before(description, hook) { add_hook("before", hook); }
+
+/// Declares a function that runs after the last test of the group.
+///
+/// `mocha::after(description?: string, hook: function) -> ()`
+fn after(hook) { add_hook("after", hook); }
+fn after(description, hook) { add_hook("after", hook); }
+
+/// Declares a function that runs before each test of the group.
+///
+/// `mocha::beforeEach(description?: string, hook: function) -> ()`
+fn beforeEach(hook) { add_hook("beforeEach", hook); }
+fn beforeEach(description, hook) { add_hook("beforeEach", hook); }
+
+/// Declares a function that runs after each test of the group.
+///
+/// `mocha::afterEach(description?: string, hook: function) -> ()`
+fn afterEach(hook) { add_hook("afterEach", hook); }
+fn afterEach(description, hook) { add_hook("afterEach", hook); }
+
+/// Runs the declared tests like `jsunity::run`, and returns the result of `jsunity::done`.
+///
+/// `mocha::run() -> Object`
+fn run() {
+    let tests = global::TESTS;
+    let suite = js::object(#{
+        setUp: |name| start_test(name),
+        tearDown: |name| finish_test(name),
+        tearDownAll: || leave_groups(|group| true),
+    });
+
+    for name in names_in_order(innermost_group()) {
+        let test = tests[name];
+        for group in test.groups {
+            js::set_member(group, "last_test", name);
+        }
+
+        if test.body != () {
+            suite[name] = || js::call_on(js::last(test.groups).context, test.body);
+        } else if test::is_loading() {
+            suite[name] = || test::skip("the spec skips it");
+        } else {
+            print(`SKIPPED ${name}`);
+        }
+    }
+
+    jsunity::run(|| suite);
+    jsunity::done()
+}
+
+private fn new_group(title, context, is_skipped) {
+    let hooks = #{ before: [], after: [], beforeEach: [], afterEach: [] };
+    js::object(#{ title: title, context: context, hooks: hooks, is_skipped: is_skipped, tests: [], inner: [] })
+}
+
+/// mocha runs the tests of a group before the groups inside it.
+private fn names_in_order(group) { js::concat(group.tests, js::flat_map(group.inner, |inner| names_in_order(inner))) }
+
+/// The group that is being declared; outside of `describe`, that of the file.
+private fn innermost_group() {
+    let open = global::OPEN_GROUPS;
+    if js::is_empty(open) {
+        open.push(new_group("", js::object(), false));
+    }
+    js::last(open)
+}
+
+private fn declare_group(title, body, is_skipped) {
+    let parent = innermost_group();
+    let open = global::OPEN_GROUPS;
+
+    // the `this` of its hooks and tests inherits from that of the groups around it
+    let group = new_group(title, js::create(parent.context), is_skipped || parent.is_skipped);
+    parent.inner.push(group);
+
+    open.push(group);
+    js::finally(|| js::invoke(body), || open.pop());
+}
+
+private fn add_hook(kind, hook) { innermost_group().hooks[kind].push(hook); }
+
+private fn run_hooks(group, kind) {
+    for hook in group.hooks[kind] {
+        js::call_on(group.context, hook);
+    }
+}
+
+private fn start_test(name) {
+    let groups = global::TESTS[name].groups;
+    if js::is_empty(groups) {
+        return;
+    }
+
+    // a filter may have left out the last test of a group
+    leave_groups(|group| !js::includes(groups, group));
+    for group in groups {
+        enter_group(group);
+    }
+
+    for group in groups {
+        run_hooks(group, "beforeEach");
+    }
+}
+
+private fn finish_test(name) {
+    let groups = js::reverse(js::clone(global::TESTS[name].groups));
+    let run_after_each = || {
+        // without its `before`, a test has not begun
+        if js::every(groups, |group| group.failure == ()) {
+            for group in groups {
+                run_hooks(group, "afterEach");
+            }
+        }
+    };
+    js::finally(run_after_each, || leave_groups(|group| group.last_test == name));
+}
+
+private fn enter_group(group) {
+    let entered = global::ENTERED_GROUPS;
+    if !js::includes(entered, group) {
+        entered.push(group);
+        try {
+            run_hooks(group, "before");
+        } catch (error) {
+            group.failure = js::caught(error);
+        }
+    }
+    if group.failure != () {
+        throw group.failure;
+    }
+}
+
+/// Runs `after` of the innermost entered groups, for as long as they are done.
+private fn leave_groups(is_done) {
+    let entered = global::ENTERED_GROUPS;
+    if !js::is_empty(entered) && is_done.call(js::last(entered)) {
+        let group = entered.pop();
+        js::finally(|| run_hooks(group, "after"), || leave_groups(is_done));
+    }
+}

@@ -1,0 +1,46 @@
+//! arangosh's module `@arangodb/satellite-graph`: `arangosh/general_graph`, but it creates SatelliteGraphs.
+//!
+//! ```rhai
+//! import "arangosh/satellite_graph" as graphs;
+//! assert_eq(graphs::_relation("knows", "people", "people").from, ["people"]);
+//! ```
+
+import "arangosh/general_graph" as common;
+import "arangosh/support/graphs" as graphs;
+
+/// Creates a SatelliteGraph, and its collections.
+///
+/// `satellite_graph::_create(name: string, edgeDefinitions?: List, orphans?: List, options?: Object) -> graph`
+fn _create(name) { _create(name, (), (), ()) }
+fn _create(name, edgeDefinitions) { _create(name, edgeDefinitions, (), ()) }
+fn _create(name, edgeDefinitions, orphans) { _create(name, edgeDefinitions, orphans, ()) }
+fn _create(name, edgeDefinitions, orphans, options) {
+    let all_options = js::assign(js::object(), options, #{ replicationFactor: "satellite" });
+    graphs::create(name, edgeDefinitions, orphans, all_options, #{})
+}
+
+/// Same as `general_graph::_graph`.
+///
+/// `satellite_graph::_graph(name: string) -> graph`
+fn _graph(name) { common::_graph(name) }
+
+/// Same as `general_graph::_exists`.
+///
+/// `satellite_graph::_exists(name: string) -> boolean`
+fn _exists(name) { common::_exists(name) }
+
+/// Same as `general_graph::_drop`.
+///
+/// `satellite_graph::_drop(name: string, dropCollections?: boolean) -> ()`
+fn _drop(name) { _drop(name, ()) }
+fn _drop(name, dropCollections) { common::_drop(name, dropCollections) }
+
+/// Same as `general_graph::_relation`.
+///
+/// `satellite_graph::_relation(name: string, from: any, to: any) -> Object`
+fn _relation(name, from, to) { common::_relation(name, from, to) }
+
+/// Lists the names of all graphs.
+///
+/// `satellite_graph::_list() -> List`
+fn _list() { common::_list() }

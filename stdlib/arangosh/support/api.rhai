@@ -1,0 +1,96 @@
+//! Declares the functions of arangosh that are one request each, and creates the handles that they return.
+//!
+//! ```rhai
+//! import "arangosh/support/api" as api;
+//! assert_eq(api::send(#{ route: "version" }, "GET /_api/{route}", #{ query: #{ details: true } }).server, "arango");
+//! ```
+
+import "arangosh/support/requests" as requests;
+import "arangosh/support/values" as values;
+
+/// Sends a request to the current server, and returns the body of the response without its member `error`.
+///
+/// `api::send(target: any, route: string, parts?: map) -> any`
+///
+/// `route` is a method and a path, such as `GET /_api/view/{_name}`. Each name in braces stands for that member of
+/// `target`, a handle or a map. If `target` has `_dbName` or `_transaction`, the request belongs to that database and
+/// transaction. The other parts of the request are optional:
+///
+/// * `query`, `headers`: maps or objects, whose undefined and null members are left out.
+/// * `body`: any value. `fields`: a map to use as the body, without its undefined and null members.
+/// * `unless`: error numbers for which the result is `()`.
+/// * `verbatim`: true if the response is data of the user, in which `error` has no special meaning.
+///
+/// Errors: an ArangoError with the server's `errorNum`; 1650 if the transaction has ended; those of `requests::raw`.
+fn send(target, route) { send(target, route, #{}) }
+fn send(target, route, parts) {
+    let words = route.split(" ");
+    let path = path_of(target, words[1]) + values::query(parts.query);
+    let body = if "fields" in parts { values::members(parts.fields) } else { parts.body };
+    let headers = transaction_header(target._transaction) + values::members(parts.headers);
+
+    let response = requests::raw(words[0], path, body, headers);
+    if response.error {
+        if response.errorNum in (parts.unless ?? []) {
+            return ();
+        }
+        requests::checked(response);
+    }
+    if parts.verbatim == true { requests::body_of(response) } else { requests::checked(requests::body_of(response)) }
+}
+
+/// Creates a handle whose methods are those of a module; it is bound to the current database unless `_dbName` is given.
+///
+/// `api::handle(kind: string, members: map) -> Object`
+fn handle(kind, members) {
+    js::assign(js::create(js::require("arangosh/" + kind)), #{ _dbName: arango::database() }, members)
+}
+
+/// Returns a class for `new` and `instanceof`, whose objects are the handles of a module.
+///
+/// `api::class_of(name: string, kind: string, create: function) -> function`
+///
+/// `create` gets the two arguments of `new`, and returns a handle.
+fn class_of(name, kind, create) {
+    let class = js::constructor(name, |database, data| { js::assign(this, create.call(database, data)); });
+    class.prototype = js::require("arangosh/" + kind);
+    class
+}
+
+/// Creates the ArangoError for a mistake that needs no request; the message is the standard one by default.
+///
+/// `api::error(number: integer, message?: string) -> Error`
+fn error(number) { error(number, errors::message_of(number)) }
+fn error(number, message) { js::arango_error(#{ errorNum: number, errorMessage: message }) }
+
+/// Returns the text of JavaScript that is to run in the server.
+///
+/// `api::source_text(code: any) -> any`
+///
+/// Errors: `port.unsupported` for a function, which has lost its text in the translation.
+fn source_text(code) {
+    if js::is_function(code) {
+        js::unsupported("code for the server must be JavaScript: give it as a string, not as a function");
+    }
+    code
+}
+
+private fn path_of(target, template) {
+    let pieces = template.split("{");
+    let path = pieces.shift();
+    for piece in pieces {
+        let name_and_rest = piece.split("}");
+        path += values::encoded(target[name_and_rest[0]]) + name_and_rest[1];
+    }
+    if target._dbName == () { path } else { requests::database_path(target._dbName) + path }
+}
+
+private fn transaction_header(transaction) {
+    if transaction == () {
+        return #{};
+    }
+    if transaction._done {
+        throw error(errors::TRANSACTION_INTERNAL, `transaction ${transaction._id} has ended`);
+    }
+    #{ "x-arango-trx-id": transaction._id }
+}

@@ -1,0 +1,161 @@
+//! The requests for documents, and the queries that stand for arangosh's searches by example.
+//!
+//! A *selector* is a key, `NAME/KEY`, or an object with `_id` or else `_key`, and perhaps `_rev`.
+//!
+//! ```rhai
+//! import "arangosh/support/documents" as documents;
+//! assert_eq(documents::collection_name(#{ _id: "orders/17" }), "orders");
+//! ```
+
+import "arangosh/support/api" as api;
+import "arangosh/support/values" as values;
+
+const KEY = js::regex(`^[a-zA-Z0-9_:.@()+,=;$!*'%-]{1,254}$`);
+
+const WRITE_OPTIONS = [
+    "keepNull", "mergeObjects", "refillIndexCaches", "returnNew", "returnOld", "silent", "skipDocumentValidation",
+    "versionAttribute", "waitForSync",
+];
+const INSERT_OPTIONS = ["isRestore", "overwrite", "overwriteMode"];
+
+/// Inserts a document, or a list of them.
+///
+/// `documents::insert(collection: Object, data: any, options: any) -> any`
+fn insert(collection, data, options) {
+    if !js::is_object(data) {
+        throw api::error(errors::ARANGO_DOCUMENT_TYPE_INVALID);
+    }
+
+    let options = if js::is_object(options) { options } else { #{} };
+    let query = js::pick(options, global::WRITE_OPTIONS + global::INSERT_OPTIONS);
+    let parts = #{ query: query, headers: headers_of(options), body: data };
+    unless_silent(api::send(collection, "POST /_api/document/{_name}", parts), options)
+}
+
+/// Reads the document of a selector, or those of a list; the result is `()` for the error numbers in `unless`.
+///
+/// `documents::read(collection: Object, selector: any, options: any, unless: array) -> any`
+fn read(collection, selector, options, unless) {
+    let parts = #{ headers: headers_of(values::given_or(options, #{})), unless: unless, verbatim: true };
+    if js::is_list(selector) {
+        parts += #{ query: #{ onlyget: true, ignoreRevs: false }, body: selector };
+        return api::send(collection, "PUT /_api/document/{_name}", parts);
+    }
+
+    parts.headers += precondition(selector);
+    api::send(target_of(collection, selector), "GET /_api/document/{_name}/{key}", parts)
+}
+
+/// Replaces (PUT), updates (PATCH) or removes (DELETE) the document of a selector, or those of a list.
+///
+/// `documents::change(collection: Object, method: string, selector: any, data: any, options: any) -> any`
+fn change(collection, method, selector, data, options) {
+    let ignores_revisions = js::truthy(options.overwrite);
+    let query = values::members(js::pick(options, global::WRITE_OPTIONS)) + #{ ignoreRevs: ignores_revisions };
+    let parts = #{ query: query, headers: headers_of(options) };
+    if js::is_list(selector) {
+        parts.body = if method == "DELETE" { selector } else { with_identities(selector, data) };
+        return unless_silent(api::send(collection, method + " /_api/document/{_name}", parts), options);
+    }
+
+    let target = target_of(collection, selector);
+    if method != "DELETE" {
+        // `requests::raw` would take a string for JSON text
+        parts.body = js::stringify(data);
+    }
+    if !ignores_revisions {
+        parts.headers += precondition(selector);
+    }
+    unless_silent(api::send(target, method + " /_api/document/{_name}/{key}", parts), options)
+}
+
+/// Returns the collection in `NAME/KEY`, or in the `_id` of an object.
+///
+/// `documents::collection_name(selector: any) -> string`
+///
+/// Errors: 1205 if there is none.
+fn collection_name(selector) {
+    let id = id_of(selector);
+    if !js::is_string(id) || !id.contains("/") {
+        throw api::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
+    }
+    id.split("/")[0]
+}
+
+/// Returns the example for arguments that are either one object, or names and values in turn.
+///
+/// `documents::example_of(arguments: List) -> Object`
+fn example_of(arguments) {
+    if arguments.len == 1 { arguments[0] } else { js::from_entries(js::chunk(arguments, 2)) }
+}
+
+/// Returns `query` and `bindVars` for the documents that match an example; `ending` follows, and calls them `doc`.
+///
+/// `documents::example_query(collection: Object, example: Object, ending: string, bind_vars: map) -> Object`
+///
+/// A dot in the name of an attribute leads into an object.
+/// Errors: 10 if the example is not an object.
+fn example_query(collection, example, ending, bind_vars) {
+    if js::typeof(example) != "object" || js::is_nil(example) || js::is_list(example) {
+        throw api::error(errors::BAD_PARAMETER, "an example must be an object");
+    }
+
+    let text = "FOR doc IN @@collection";
+    bind_vars["@collection"] = collection._name;
+    for (attribute, position) in js::plain(js::keys(example)) {
+        text += " FILTER doc";
+        for (name, depth) in attribute.split(".") {
+            text += `.@name${position}_${depth}`;
+            bind_vars[`name${position}_${depth}`] = name;
+        }
+        text += ` == @value${position}`;
+        bind_vars[`value${position}`] = example[attribute] ?? js::NULL;
+    }
+    js::object(#{ query: `${text} ${ending}`, bindVars: bind_vars })
+}
+
+private fn id_of(selector) { if js::is_object(selector) { selector._id ?? selector._key } else { selector } }
+
+/// The collection and the key of a selector, for `api::send`.
+private fn target_of(collection, selector) {
+    let id = id_of(selector);
+    let segments = if js::is_string(id) { id.split("/") } else { [] };
+    if segments.len() !in [1, 2] || !global::KEY.test(segments[-1]) {
+        throw api::error(errors::ARANGO_DOCUMENT_HANDLE_BAD);
+    }
+    if segments.len() == 2 && segments[0] != collection._name {
+        throw api::error(errors::ARANGO_CROSS_COLLECTION_REQUEST);
+    }
+    js::assign(js::create(collection), #{ key: segments[-1] })
+}
+
+private fn precondition(selector) {
+    let has_revision = js::is_object(selector) && !js::is_nil(selector._rev);
+    if has_revision { #{ "if-match": js::stringify(selector._rev) } } else { #{} }
+}
+
+private fn headers_of(options) {
+    let allows_dirty_reads = if js::truthy(options.allowDirtyReads) { true } else { () };
+    #{ "x-arango-allow-dirty-read": allows_dirty_reads, "x-arango-trx-id": options.transactionId }
+}
+
+private fn unless_silent(response, options) { if js::truthy(options.silent) { true } else { response } }
+
+private fn with_identities(selectors, documents) {
+    if !js::is_list(documents) || documents.len != selectors.len {
+        throw api::error(errors::ARANGO_DOCUMENT_TYPE_INVALID, "there must be one document for each selector");
+    }
+    js::zip_with(selectors, documents, |selector, document| with_identity(selector, document))
+}
+
+/// The server reports invalid elements one by one, so they are not refused here.
+private fn with_identity(selector, document) {
+    if !js::is_object(document) || js::is_list(document) {
+        return document;
+    }
+
+    let id = id_of(selector);
+    let key = if js::is_string(id) { id.split("/")[-1] } else { () };
+    let revision = if js::is_object(selector) { selector._rev ?? document._rev } else { () };
+    js::assign(js::clone(document), #{ _id: (), _key: key, _rev: revision })
+}

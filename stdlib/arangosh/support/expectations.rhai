@@ -1,0 +1,44 @@
+//! The state behind the handles of `arangosh/expectation`.
+//!
+//! ```rhai
+//! import "arangosh/support/expectations" as expectations;
+//! let negated = expectations::changed(expectations::about(1, ()), #{ is_negated: true });
+//! expectations::verify(negated, false, "be even", []);
+//! ```
+
+/// Returns an expectation without flags.
+///
+/// `expectations::about(subject: any, message: any) -> expectation`
+fn about(subject, message) { handle_of(js::object(#{ subject: subject, message: message })) }
+
+/// Returns a copy of an expectation with another `subject`, or with more flags.
+///
+/// `expectations::changed(expectation: expectation, changes: map) -> expectation`
+///
+/// It is never the same object: Rhai writes the links of a chain back, which would make the object contain itself.
+fn changed(expectation, changes) { handle_of(js::assign(js::object(), expectation._state, changes)) }
+
+/// Throws unless a claim about the subject is true, or false after `not`; returns an expectation to go on with.
+///
+/// `expectations::verify(expectation: expectation, holds: boolean, claim: string, operands: array) -> expectation`
+///
+/// Values are formatted only for the error.
+/// Errors: an `AssertionError` of the kind `assert.expect`.
+fn verify(expectation, holds, claim, operands) {
+    let state = expectation._state;
+    let is_negated = state.is_negated == true;
+    if holds != is_negated {
+        return handle_of(state);
+    }
+
+    let text = `expected ${term::compact(state.subject)} ${if is_negated { "not to" } else { "to" }} ${claim}`;
+    for operand in operands {
+        text += " " + term::compact(operand);
+    }
+    if js::truthy(state.message) {
+        text = `${js::text(state.message)}: ${text}`;
+    }
+    throw js::assign(js::error(text), #{ kind: "assert.expect", name: "AssertionError" });
+}
+
+private fn handle_of(state) { js::assign(js::create(js::require("arangosh/expectation")), #{ _state: state }) }

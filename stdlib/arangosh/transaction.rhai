@@ -1,0 +1,62 @@
+//! The methods of a stream transaction, which stays bound to the database in which it was obtained.
+//!
+//! After `commit` or `abort`, its queries and the methods of its collections throw 1650 without a request.
+//!
+//! ```rhai
+//! import "arangosh/db" as db;
+//! let begun_elsewhere = db::_createTransaction("4711");
+//! assert_eq(begun_elsewhere.collection("orders").name(), "orders");
+//! ```
+
+import "arangosh/support/api" as api;
+import "arangosh/support/queries" as queries;
+
+// Each handle has its own.
+export const _id = ();
+
+/// Returns the id.
+///
+/// `transaction.id() -> string`
+fn id() { this._id }
+
+/// Returns false after `commit` or `abort` of this handle.
+///
+/// `transaction.running() -> boolean`
+fn running() { !this._done }
+
+/// Requests `id` and `status`.
+///
+/// `transaction.status() -> Object`
+fn status() { api::send(this, "GET /_api/transaction/{_id}").result }
+
+/// Commits the transaction, and returns `id` and `status`.
+///
+/// `transaction.commit() -> Object`
+fn commit() { ended(this, api::send(this, "PUT /_api/transaction/{_id}").result) }
+
+/// Aborts the transaction, and returns `id` and `status`.
+///
+/// `transaction.abort() -> Object`
+fn abort() { ended(this, api::send(this, "DELETE /_api/transaction/{_id}").result) }
+
+/// Runs a query in the transaction; the arguments are those of `db._query`.
+///
+/// `transaction.query(query: any, bindVars?: Object, cursorOptions?: Object, options?: Object) -> cursor`
+fn query(query, bindVars, cursorOptions, options) {
+    queries::execute(scope_of(this), queries::body_of(query, bindVars, cursorOptions, options))
+}
+
+/// Returns a collection, given by name or handle, whose operations belong to the transaction.
+///
+/// `transaction.collection(collection: any) -> collection`
+fn collection(collection) {
+    let members = if js::is_object(collection) { collection } else { #{ _name: collection } };
+    js::assign(api::handle("collection", #{}), members, scope_of(this))
+}
+
+private fn scope_of(transaction) { #{ _dbName: transaction._dbName, _transaction: transaction } }
+
+private fn ended(transaction, result) {
+    transaction._done = true;
+    result
+}

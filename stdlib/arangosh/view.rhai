@@ -1,0 +1,45 @@
+//! The methods of a view that `arangosh/db` returns. It stays bound to the database in which it was obtained.
+//!
+//! ```rhai
+//! import "arangosh/db" as db;
+//! fn add_to_search(links) { db::_view("search").properties(#{ links: links }) }
+//! ```
+
+import "arangosh/support/api" as api;
+
+export const isArangoView = true;
+
+// Each handle has its own.
+export const _id = ();
+
+/// Returns the name.
+///
+/// `view.name() -> string`
+fn name() { this._name }
+
+/// Returns the type, such as `arangosearch`.
+///
+/// `view.type() -> string`
+fn type() { this._type }
+
+/// Returns the properties, after changing some of them; with `partial` false, the others are reset.
+///
+/// `view.properties(changes?: Object, partial?: boolean) -> Object`
+fn properties(changes, partial) {
+    let method = if js::is_nil(changes) { "GET" } else if partial == false { "PUT" } else { "PATCH" };
+    let all = api::send(this, method + " /_api/view/{_name}/properties", #{ body: js::defined(changes) });
+    js::omit(all, ["code", "globallyUniqueId", "id", "name", "type"])
+}
+
+/// Renames the view.
+///
+/// `view.rename(name: string) -> ()`
+fn rename(name) {
+    api::send(this, "PUT /_api/view/{_name}/rename", #{ fields: #{ name: name } });
+    this._name = name;
+}
+
+/// Drops the view, which may be gone already.
+///
+/// `view.drop() -> ()`
+fn drop() { api::send(this, "DELETE /_api/view/{_name}", #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] }); () }

@@ -1,0 +1,46 @@
+//! Calls the modules of `arangosh`, which declare the requests, with Rhai's values, options and errors.
+//!
+//! ```rhai
+//! import "db/adapter" as adapter;
+//! assert_eq(adapter::options(#{ return_new: true }, ["return_new"]), #{ returnNew: true });
+//! ```
+
+/// Calls a method of an object of arangosh, and returns the result as maps and arrays.
+///
+/// `adapter::value(object: Object, method: string, arguments: array) -> any`
+///
+/// Errors: those of the method, as maps; `arango.error` for the errors of a server.
+fn value(object, method, arguments) { js::plain(handle(object, method, take(arguments))) }
+
+/// Like `value`, for a method whose result is an object with methods of its own.
+///
+/// `adapter::handle(object: Object, method: string, arguments: array) -> any`
+fn handle(object, method, arguments) {
+    try {
+        return js::defined(js::apply_method(object, method, js::value(take(arguments))));
+    } catch (error) {
+        throw if type_of(error) == "Object" && error.errorNum != () { arango_error(error) } else { error };
+    }
+}
+
+/// Returns a map of options with the names that ArangoDB has for them: `returnNew` for `return_new`.
+///
+/// `adapter::options(given: map, known: array) -> map`
+///
+/// Errors: `argument.invalid` for an option that is not in `known`.
+fn options(given, known) {
+    errors::check_options(given, known);
+
+    let renamed = #{};
+    for name in given.keys() {
+        let words = name.split("_").map(|word, position| if position == 0 { word } else { capitalized(word) });
+        renamed[words.join("")] = given[name];
+    }
+    renamed
+}
+
+private fn arango_error(error) {
+    errors::make(error.errorNum, error.errorMessage) + #{ kind: "arango.error", code: error.code }
+}
+
+private fn capitalized(word) { word.sub_string(0, 1).to_upper() + word.sub_string(1) }

@@ -1,0 +1,173 @@
+//! The methods of the collections that `db` returns.
+//!
+//! A collection is a map with `name`, `id`, `database` and these methods. It stays bound to its database. A *selector*
+//! is a key, `NAME/KEY`, or a map with `_id` or `_key`; with `_rev`, the document must have this revision (1200).
+//! For an array of documents or selectors, the result is an array in the same order, in which a failed element is a map
+//! with `error`, `errorNum` and `errorMessage`.
+//!
+//! All writes have the options `wait_for_sync`, `return_old`, `silent` and `refill_index_caches`; all but `remove`
+//! also `return_new`, `skip_document_validation` and `version_attribute`.
+//!
+//! ```rhai
+//! import "db" as db;
+//! let orders = db::create("orders");
+//! let order = orders.insert(#{ coins: 3 });
+//! assert_eq(orders.update(order, #{ paid: true }, #{ return_new: true })["new"].coins, 3);
+//! ```
+
+import "db/adapter" as adapter;
+
+const REMOVE_OPTIONS = ["refill_index_caches", "return_old", "silent", "wait_for_sync"];
+const STORE_OPTIONS = REMOVE_OPTIONS + ["return_new", "skip_document_validation", "version_attribute"];
+const MERGE_OPTIONS = STORE_OPTIONS + ["keep_null", "merge_objects"];
+
+/// Returns the collection for one of `arangosh/db`.
+///
+/// `collection::of(handle: Object) -> map`
+fn of(handle) {
+    #{
+        name: handle._name,
+        id: handle._id,
+        database: handle._dbName,
+        _handle: handle,
+        insert: Fn("insert"),
+        get: Fn("get"),
+        exists: Fn("exists"),
+        replace: Fn("replace"),
+        update: Fn("update"),
+        remove: Fn("remove"),
+        all: Fn("all"),
+        find: Fn("find"),
+        count: Fn("count"),
+        truncate: Fn("truncate"),
+        properties: Fn("properties"),
+        shards: Fn("shards"),
+        shard_of: Fn("shard_of"),
+        figures: Fn("figures"),
+        checksum: Fn("checksum"),
+        indexes: Fn("indexes"),
+        ensure_index: Fn("ensure_index"),
+        drop_index: Fn("drop_index"),
+        drop: Fn("drop"),
+    }
+}
+
+/// Inserts a document or an array of them, and returns `_id`, `_key` and `_rev`.
+///
+/// `collection.insert(data: map | array, options?: map) -> map | array`
+///
+/// The option `overwrite_mode` says what happens if the key exists: "conflict" (1210), "ignore", "replace", or "update"
+/// with the options of `update`.
+fn insert(data) { this.insert(data, #{}) }
+fn insert(data, options) {
+    let options = adapter::options(options, global::MERGE_OPTIONS + ["overwrite_mode"]);
+    adapter::value(this._handle, "insert", [take(data), options])
+}
+
+/// Returns the document of a selector, or those of an array.
+///
+/// `collection.get(selector: any) -> map | array`
+///
+/// Errors: 1202 if there is none.
+fn get(selector) { adapter::value(this._handle, "document", [take(selector)]) }
+
+/// Returns whether a document exists.
+///
+/// `collection.exists(selector: any) -> boolean`
+fn exists(selector) { adapter::value(this._handle, "exists", [selector]) != false }
+
+/// Replaces a document, or one for each selector of an array; the option `overwrite` ignores `_rev`.
+///
+/// `collection.replace(selector: any, data: map | array, options?: map) -> map | array`
+fn replace(selector, data) { this.replace(selector, data, #{}) }
+fn replace(selector, data, options) {
+    let options = adapter::options(options, global::STORE_OPTIONS + ["overwrite"]);
+    adapter::value(this._handle, "replace", [take(selector), take(data), options])
+}
+
+/// Like `replace`, but keeps the attributes that the patch lacks; further options: `keep_null`, `merge_objects`.
+///
+/// `collection.update(selector: any, patch: map | array, options?: map) -> map | array`
+fn update(selector, patch) { this.update(selector, patch, #{}) }
+fn update(selector, patch, options) {
+    let options = adapter::options(options, global::MERGE_OPTIONS + ["overwrite"]);
+    adapter::value(this._handle, "update", [take(selector), take(patch), options])
+}
+
+/// Removes the document of a selector, or those of an array; the option `overwrite` ignores `_rev`.
+///
+/// `collection.remove(selector: any, options?: map) -> map | array`
+fn remove(selector) { this.remove(selector, #{}) }
+fn remove(selector, options) {
+    let options = adapter::options(options, global::REMOVE_OPTIONS + ["overwrite"]);
+    adapter::value(this._handle, "remove", [take(selector), options])
+}
+
+/// Returns all documents, in no defined order.
+///
+/// `collection.all() -> array`
+fn all() { adapter::value(this._handle, "toArray", []) }
+
+/// Returns the documents whose attributes equal those of an example; a dot in a name leads into a map.
+///
+/// `collection.find(example: map) -> array`
+fn find(example) { adapter::value(adapter::handle(this._handle, "byExample", [example]), "toArray", []) }
+
+/// Returns the number of documents; with `by_shard`, a map of numbers.
+///
+/// `collection.count(by_shard?: boolean) -> integer | map`
+fn count() { this.count(false) }
+fn count(by_shard) { adapter::value(this._handle, "count", [by_shard]) }
+
+/// Removes all documents.
+///
+/// `collection.truncate() -> ()`
+fn truncate() { adapter::value(this._handle, "truncate", []) }
+
+/// Returns the properties, after changing some of them; they have ArangoDB's names, such as `writeConcern`.
+///
+/// `collection.properties(changes?: map) -> map`
+///
+/// Properties that cannot change, such as `numberOfShards`, are not sent.
+fn properties() { this.properties(()) }
+fn properties(changes) { adapter::value(this._handle, "properties", [changes]) }
+
+/// Returns the planned servers by shard, the leader first.
+///
+/// `collection.shards() -> map`
+fn shards() { adapter::value(this._handle, "shards", [true]) }
+
+/// Returns the shard that a document or a key belongs to.
+///
+/// `collection.shard_of(document: map | string) -> string`
+fn shard_of(document) { adapter::value(this._handle, "getResponsibleShard", [document]) }
+
+/// Returns the statistics of the collection.
+///
+/// `collection.figures() -> map`
+fn figures() { adapter::value(this._handle, "figures", []) }
+
+/// Returns a checksum of the keys, revisions and contents of all documents.
+///
+/// `collection.checksum() -> string`
+fn checksum() { adapter::value(this._handle, "checksum", [true, true]).checksum }
+
+/// Lists the indexes.
+///
+/// `collection.indexes() -> array`
+fn indexes() { adapter::value(this._handle, "indexes", []) }
+
+/// Creates an index unless it exists, and returns its description with `isNewlyCreated`.
+///
+/// `collection.ensure_index(description: map) -> map`
+fn ensure_index(description) { adapter::value(this._handle, "ensureIndex", [description]) }
+
+/// Drops an index, given by its id, name or description.
+///
+/// `collection.drop_index(index: string | map) -> ()`
+fn drop_index(index) { adapter::value(this._handle, "dropIndex", [index]); () }
+
+/// Drops the collection, which may be gone already.
+///
+/// `collection.drop() -> ()`
+fn drop() { adapter::value(this._handle, "drop", []) }

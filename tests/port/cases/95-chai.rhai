@@ -1,0 +1,97 @@
+import "arangosh/chai" as chai;
+import "arangosh/chai/assert" as assert;
+
+fn check(name, action) {
+    try {
+        js::invoke(action);
+        print(name, "holds");
+    } catch (error) {
+        let error = js::caught(error);
+        js::print_line(name, "fails with", error.name);
+    }
+}
+
+const shard = js::object(#{ leader: "a", followers: ["b", "c"], progress: js::NULL, plan: #{ term: 3 } });
+
+for value in [0, 1, "1", true, false, js::NULL, ()] {
+    let value = value;
+    let name = js::or(js::stringify(value), "undefined");
+    check(`${name} equal`, || chai::expect(value).to.equal(1));
+    check(`${name} true`, || { chai::expect(value).to.be["true"]; () });
+    check(`${name} not null`, || { chai::expect(value).to.not.be["null"]; () });
+    check(`${name} exist`, || { chai::expect(value).to.exist; () });
+    check(`${name} ok`, || { chai::expect(value).to.be.ok; () });
+    check(`${name} number`, || chai::expect(value).to.be.a("number"));
+}
+
+for n in [1, 2, 3] {
+    let n = n;
+    check(`${n} above`, || chai::expect(n).to.be.above(2));
+    check(`${n} below`, || chai::expect(n).to.be.lessThan(2));
+    check(`${n} least`, || chai::expect(n).to.be.at.least(2));
+    check(`${n} most`, || chai::expect(n).to.be.at.most(2));
+    check(`${n} within`, || chai::expect(n).to.be.within(2, 3));
+    check(`${n} oneOf`, || chai::expect(n).to.be.oneOf([1, 3]));
+    check(`${n} length.of`, || js::apply_method(chai::expect(shard.followers).to.have.length, "of", [n]));
+    check(`${n} length`, || chai::expect("ab").to.have.length(n));
+    check(`${n} not lengthOf`, || chai::expect(shard.followers).not.to.have.lengthOf(n));
+    check(`${n} length least`, || js::property(chai::expect(shard.followers).to.have.length, "of").at.least(n));
+}
+check("no length", || chai::expect(5).not.to.have.lengthOf(1));
+
+check("same object", || chai::expect(shard.plan).to.equal(#{ term: 3 }));
+check("deep", || chai::expect(shard.plan).to.deep.equal(#{ term: 3 }));
+check("eql", || chai::expect(shard.plan).to.eql(#{ term: "3" }));
+check("array", || chai::expect(js::list()).to.be.an("array").that["is"].empty);
+check("not an object", || chai::expect(js::list()).to.be.an("object"));
+check("instance", || chai::expect(js::error("x", "TypeError")).to.be.an.instanceof(js::builtin("Error")));
+
+check("all keys", || chai::expect(shard.plan).to.have.all.keys(#{ term: 0 }));
+check("too few keys", || chai::expect(shard).to.have.all.keys(["leader", "plan"]));
+check("some keys", || chai::expect(shard).to.contain.all.keys("leader", "plan"));
+check("any key", || chai::expect(shard).to.have.any.keys("leader", "other"));
+check("no key", || chai::expect(shard).to.have.any.keys("other"));
+
+check("property", || chai::expect(shard).to.have.property("progress"));
+check("missing property", || chai::expect(shard).to.have.property("other"));
+check("its value", || chai::expect(shard).to.have.property("leader", "b"));
+check("not its value", || chai::expect(shard).to.not.have.property("leader", "b"));
+check("path", || chai::expect(shard).to.have.deep.property("plan.term", 3));
+check("property of a string", || chai::expect("ab").to.have.property("length", 2));
+check("inherited property", || chai::expect(js::create(shard)).to.have.property("leader"));
+check("chain", || chai::expect(shard).to.have.property("followers").that.has.lengthOf(2).and.includes("c"));
+
+check("element", || chai::expect(shard.followers).to.include("a"));
+check("object element", || chai::expect(js::list([#{ a: 1 }])).to.include(#{ a: 1 }));
+check("members", || chai::expect(shard).to.include(#{ leader: "a" }));
+check("substring", || chai::expect("leader").to.contain("lea").and.have.string("der"));
+check("match", || js::matches(chai::expect("s100").to, js::regex(#"^s\d+$"#)));
+check("no match", || js::matches(chai::expect("x").to, js::regex("^s")));
+
+fn refuse() {
+    throw js::error("too many shards", "RangeError");
+}
+
+check("throw", || js::apply_method(chai::expect(refuse).to, "throw", []));
+check(
+    "throw class",
+    || js::apply_method(chai::expect(refuse).to, "throw", [js::builtin("RangeError"), js::regex("many")])
+);
+check("throw other class", || js::apply_method(chai::expect(refuse).to, "throw", [js::builtin("TypeError")]));
+check("throw other text", || js::apply_method(chai::expect(refuse).to, "throw", ["few"]));
+check("not throw", || js::apply_method(chai::expect(refuse).not.to, "throw", []));
+check("nothing thrown", || js::apply_method(chai::expect(|| 1).to, "throw", []));
+
+for value in js::list([#{}, [], js::NULL]) {
+    let value = value;
+    check("isObject", || assert::isObject(value, "a message"));
+    check("isArray", || assert::isArray(value));
+    check("assert", || assert::assert(value));
+}
+
+try {
+    chai::expect(1, "the term").to.equal(2);
+} catch (error) {
+    let error = js::caught(error);
+    js::print_line(error.message);
+}

@@ -1,0 +1,17 @@
+// Code for the server keeps its text.
+const transaction = {
+  collections: { write: "orders" },
+  action: function (params) {
+    // only the server has this
+    return require("@arangodb/only-in-the-server").count(params.name);
+  },
+};
+print(String(transaction.action));
+
+function twice(n) { return 2 * n; }
+print(`(${twice})(4)`, twice.toString() === String(twice), twice(4));
+print(String((a, b) => a + b));
+
+// any other action is an ordinary function
+const step = { name: "greet", action: () => "hello" };
+print(step.action());

@@ -1,0 +1,383 @@
+//! The requests of `db` and its kin, above all those that the emulator does not serve.
+//!
+//! Methods, paths and the shapes of bodies are those in ArangoDB's manual for 3.12; the data are ours. Each test names
+//! its page below <https://docs.arangodb.com/3.12/develop/http-api/>.
+
+use std::time::Duration;
+
+use serde_json::{Value, json as value};
+
+use crate::mock_network::{MockNetwork, VirtualServer};
+use crate::server::{MockResponse, ReceivedRequest, json};
+
+/// Gives each script the objects of arangosh, and the module `db` for Rhai as `plain`.
+const PRELUDE: &str = r#"
+    import "assert" as assert;
+    import "db" as plain;
+    let db = js::require("arangosh/db");
+    let analyzers = js::require("arangosh/analyzers");
+    let queries = js::require("arangosh/aql/queries");
+    let tasks = js::require("arangosh/tasks");
+    fn error_num(action) { try { action.call(); } catch (error) { return js::caught(error).errorNum; } }
+"#;
+
+/// An expression; method and target of its last request, without the database; the body, or null for none; and the
+/// value of the expression.
+type Row = (&'static str, &'static str, Value, Value);
+
+/// Runs a script against a server, and returns its value as JSON.
+fn run(network: &MockNetwork, server: &VirtualServer, script: &str) -> Value {
+    // in Rhai, a last statement has a value even with a semicolon
+    let ending = if script.ends_with(';') { "()" } else { "" };
+    let script = format!(
+        "{PRELUDE} arango::reconnect({:?}, #{{ database: \"shop\" }});
+         let result = {{ {script} {ending} }};
+         js::stringify(result) ?? \"null\"",
+        server.url
+    );
+    let outcome = network.host().build().unwrap().eval(&script);
+    let outcome = outcome.unwrap_or_else(|error| panic!("{script}: {error}"));
+    serde_json::from_str(&outcome.value.into_string().unwrap()).unwrap()
+}
+
+/// A server that accepts connections, and leaves all other requests to `handler`.
+fn serve(
+    network: &MockNetwork,
+    handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync + 'static,
+) -> VirtualServer {
+    network.serve(move |request| {
+        if request.target.ends_with("/_open/auth") {
+            return json(200, r#"{"jwt": "token"}"#);
+        }
+        if request.target.contains("/_api/version") {
+            return json(200, r#"{"server": "arango", "version": "3.12.0"}"#);
+        }
+        handler(request)
+    })
+}
+
+/// Checks rows against a server that gives one response to all requests, and returns the last request of each.
+fn check(response: &Value, rows: &[Row]) -> Vec<ReceivedRequest> {
+    let network = MockNetwork::new();
+    let response = response.to_string();
+    let server = serve(&network, move |_| json(200, &response));
+
+    let mut requests = Vec::new();
+    for (script, line, body, result) in rows {
+        assert_eq!(run(&network, &server, script), *result, "{script}");
+
+        let request = server.requests().pop().unwrap();
+        let target = request.target.strip_prefix("/_db/shop").unwrap();
+        assert_eq!(format!("{} {target}", request.method), *line, "{script}");
+        let sent = if request.body.is_empty() { "null" } else { &request.body };
+        assert_eq!(serde_json::from_str::<Value>(sent).unwrap(), *body, "{script}");
+        requests.push(request);
+    }
+    requests
+}
+
+const NONE: Value = Value::Null;
+
+/// `transactions/stream-transactions/`
+#[test]
+#[rustfmt::skip]
+fn stream_transactions() {
+    let status = value!({"id": "71", "status": "running"});
+    let listed = value!([{"id": "71", "state": "running"}]);
+
+    check(&value!({"error": false, "result": status, "transactions": listed, "name": "stock"}), &[
+        (r#"db._createTransaction(#{ collections: #{ write: "orders", read: [db.stock] }, lockTimeout: 3 }).id()"#,
+            "POST /_api/transaction/begin",
+            value!({"collections": {"write": ["orders"], "read": ["stock"]}, "lockTimeout": 3}), value!("71")),
+        (r#"plain::begin(#{ exclusive: "orders" }, #{ wait_for_sync: true }).id"#, "POST /_api/transaction/begin",
+            value!({"collections": {"exclusive": ["orders"]}, "waitForSync": true}), value!("71")),
+        ("db._createTransaction(71).status()", "GET /_api/transaction/71", NONE, status.clone()),
+        ("db._createTransaction(71).commit()", "PUT /_api/transaction/71", NONE, status.clone()),
+        ("db._createTransaction(71).abort()", "DELETE /_api/transaction/71", NONE, status.clone()),
+        ("plain::begin(#{}).status()", "GET /_api/transaction/71", NONE, value!("running")),
+        ("plain::begin(#{}).commit()", "PUT /_api/transaction/71", NONE, NONE),
+        ("plain::begin(#{}).abort()", "DELETE /_api/transaction/71", NONE, NONE),
+        ("db._transactions()", "GET /_api/transaction", NONE, listed.clone()),
+        ("plain::transactions()", "GET /_api/transaction", NONE, listed.clone()),
+    ]);
+}
+
+/// `transactions/stream-transactions/`
+#[test]
+#[rustfmt::skip]
+fn operations_in_a_transaction_carry_its_id_until_it_ends() {
+    let requests = check(&value!({"result": [5], "count": 2}), &[
+        (r#"db._createTransaction(71).collection("orders").count()"#,
+            "GET /_api/collection/orders/count", NONE, value!(2)),
+        (r#"db._createTransaction(71).collection("orders").remove("a", #{ silent: true })"#,
+            "DELETE /_api/document/orders/a?ignoreRevs=false&silent=true", NONE, value!(true)),
+        (r#"db._createTransaction(71).query("RETURN 5").toArray()"#,
+            "POST /_api/cursor", value!({"query": "RETURN 5"}), value!([5])),
+    ]);
+    assert!(requests.iter().all(|request| request.header("x-arango-trx-id") == Some("71")));
+
+    check(&value!({"result": {"id": "71"}}), &[
+        (r#"let t = db._createTransaction(71); let c = t.collection("orders"); t.commit();
+            [t.running(), error_num(|| c.insert(#{})), error_num(|| t.query("RETURN 1"))]"#,
+            "PUT /_api/transaction/71", NONE, value!([false, 1650, 1650])),
+        (r#"let t = plain::begin(#{}); let c = t.collection("orders"); t.abort();
+            [error_num(|| c.insert(#{})), error_num(|| t.query("RETURN 1"))]"#,
+            "DELETE /_api/transaction/71", NONE, value!([1650, 1650])),
+    ]);
+}
+
+/// `transactions/javascript-transactions/`
+#[test]
+#[rustfmt::skip]
+fn javascript_transactions() {
+    let body = value!({"collections": {"write": ["orders"]}, "action": "n => n + 1", "params": 2});
+
+    check(&value!({"error": false, "result": 3}), &[
+        (r#"db._executeTransaction(#{ collections: #{ write: "orders" }, action: "n => n + 1", params: 2 })"#,
+            "POST /_api/transaction", body.clone(), value!(3)),
+        (r#"plain::execute_transaction(#{ write: "orders" }, "n => n + 1", #{ params: 2 })"#,
+            "POST /_api/transaction", body, value!(3)),
+    ]);
+}
+
+/// `views/arangosearch-views/`
+#[test]
+#[rustfmt::skip]
+fn views() {
+    let view = value!({
+        "id": "9", "name": "search", "type": "arangosearch", "links": {}, "globallyUniqueId": "h1/9", "code": 200,
+    });
+    let created = value!({"name": "search", "type": "arangosearch", "links": {}});
+    let (changes, properties) = (value!({"commitIntervalMsec": 5}), value!({"links": {}}));
+
+    check(&view, &[
+        (r#"db._createView("search", "arangosearch", #{ links: #{} }).type()"#,
+            "POST /_api/view", created.clone(), value!("arangosearch")),
+        (r#"plain::create_view("search", "arangosearch", #{ links: #{} })"#, "POST /_api/view", created, NONE),
+        (r#"db._view("9").name()"#, "GET /_api/view/9", NONE, value!("search")),
+        (r#"db._view("9").properties()"#, "GET /_api/view/search/properties", NONE, properties.clone()),
+        (r#"plain::view_properties("9")"#, "GET /_api/view/search/properties", NONE, properties.clone()),
+        (r#"db._view("9").properties(#{ commitIntervalMsec: 5 })"#,
+            "PATCH /_api/view/search/properties", changes.clone(), properties.clone()),
+        (r#"db._view("9").properties(#{ commitIntervalMsec: 5 }, false)"#,
+            "PUT /_api/view/search/properties", changes, properties),
+        (r#"let view = db._view("9"); view.rename("find"); view.name()"#,
+            "PUT /_api/view/search/rename", value!({"name": "find"}), value!("find")),
+        (r#"db._dropView("search")"#, "DELETE /_api/view/search", NONE, NONE),
+        (r#"plain::drop_view("search")"#, "DELETE /_api/view/search", NONE, NONE),
+    ]);
+    check(&value!({"result": [{"name": "B"}, {"name": "a"}]}), &[
+        ("db._views().map(|view| view.name())", "GET /_api/view", NONE, value!(["a", "B"])),
+        ("plain::views()", "GET /_api/view", NONE, value!(["a", "B"])),
+    ]);
+}
+
+/// `analyzers/`
+#[test]
+#[rustfmt::skip]
+fn analyzers() {
+    let words = value!({"name": "words", "type": "delimiter", "properties": {"delimiter": " "}, "features": ["norm"]});
+
+    check(&words, &[
+        (r#"analyzers.save("words", "delimiter", #{ delimiter: " " }, ["norm"])"#,
+            "POST /_api/analyzer", words.clone(), words.clone()),
+        (r#"plain::create_analyzer("same", "identity")"#,
+            "POST /_api/analyzer", value!({"name": "same", "type": "identity"}), words.clone()),
+        (r#"let a = analyzers.analyzer("shop::words"); [a.name(), a.type(), a.properties(), a.features()]"#,
+            "GET /_api/analyzer/shop%3A%3Awords", NONE, value!(["words", "delimiter", {"delimiter": " "}, ["norm"]])),
+        (r#"analyzers.remove("words", true)"#, "DELETE /_api/analyzer/words?force=true", NONE, NONE),
+        (r#"plain::drop_analyzer("words")"#, "DELETE /_api/analyzer/words", NONE, NONE),
+    ]);
+    check(&value!({"result": [words]}), &[
+        ("analyzers.toArray()[0].name()", "GET /_api/analyzer", NONE, value!("words")),
+        ("plain::analyzers()", "GET /_api/analyzer", NONE, value!([words])),
+    ]);
+}
+
+/// `tasks/`
+#[test]
+#[rustfmt::skip]
+fn tasks() {
+    let task = value!({"id": "tick"});
+
+    check(&task, &[
+        (r#"tasks.register(#{ command: "1;", period: 2 })"#,
+            "POST /_api/tasks", value!({"command": "1;", "period": 2}), task.clone()),
+        (r#"plain::create_task(#{ id: "tick", command: "1;" })"#,
+            "PUT /_api/tasks/tick", value!({"id": "tick", "command": "1;"}), task.clone()),
+        (r#"tasks.get("tick")"#, "GET /_api/tasks/tick", NONE, task.clone()),
+        (r#"tasks.unregister(#{ id: "tick" })"#, "DELETE /_api/tasks/tick", NONE, task.clone()),
+        (r#"plain::drop_task("tick")"#, "DELETE /_api/tasks/tick", NONE, NONE),
+    ]);
+    check(&value!([task]), &[("plain::tasks()", "GET /_api/tasks", NONE, value!([task]))]);
+}
+
+/// `queries/aql-queries/`
+#[test]
+#[rustfmt::skip]
+fn explaining_and_tracking_queries() {
+    let explained = value!({"plan": {"nodes": []}, "warnings": [], "cacheable": true});
+    check(&explained, &[
+        (r#"let s = db._createStatement(#{ query: "RETURN @n", options: #{ fullCount: true } }); s.bind("n", 1);
+            s.explain(#{ allPlans: false })"#, "POST /_api/explain",
+            value!({"query": "RETURN @n", "bindVars": {"n": 1}, "options": {"fullCount": true, "allPlans": false}}),
+            explained.clone()),
+        (r#"plain::explain("RETURN @n", #{ n: () })"#, "POST /_api/explain",
+            value!({"query": "RETURN @n", "bindVars": {"n": null}, "options": {}}), explained.clone()),
+    ]);
+
+    let parsed = value!({"bindVars": ["n"], "collections": [], "ast": []});
+    let (text, kept) = (value!({"query": "RETURN @n"}), value!({"enabled": true}));
+    check(&parsed, &[
+        (r#"db._createStatement("RETURN @n").parse()"#, "POST /_api/query", text.clone(), parsed.clone()),
+        (r#"plain::parse("RETURN @n")"#, "POST /_api/query", text, parsed.clone()),
+    ]);
+    check(&kept, &[
+        ("queries.properties()", "GET /_api/query/properties", NONE, kept.clone()),
+        ("queries.properties(#{ enabled: true })", "PUT /_api/query/properties", kept.clone(), kept.clone()),
+    ]);
+    check(&value!([]), &[
+        ("queries.current(true)", "GET /_api/query/current?all=true", NONE, value!([])),
+        ("plain::running_queries()", "GET /_api/query/current", NONE, value!([])),
+        ("plain::slow_queries()", "GET /_api/query/slow", NONE, value!([])),
+        ("queries.clearSlow();", "DELETE /_api/query/slow", NONE, NONE),
+        (r#"queries.kill(#{ id: "8", all: true });"#, "DELETE /_api/query/8?all=true", NONE, NONE),
+        (r#"plain::kill_query("8")"#, "DELETE /_api/query/8", NONE, NONE),
+    ]);
+}
+
+/// `collections/` and `indexes/`
+#[test]
+#[rustfmt::skip]
+fn collections_and_indexes() {
+    let response = value!({
+        "name": "orders", "figures": {"size": 1}, "checksum": "5", "revision": "6", "result": true, "indexes": [],
+    });
+
+    check(&response, &[
+        ("db.orders.figures(true)", "GET /_api/collection/orders/figures?details=true", NONE, value!({"size": 1})),
+        (r#"plain::collection("orders").figures()"#, "GET /_api/collection/orders/figures", NONE, value!({"size": 1})),
+        ("db.orders.checksum(false, true)",
+            "GET /_api/collection/orders/checksum?withData=true", NONE, value!({"checksum": "5", "revision": "6"})),
+        (r#"plain::collection("orders").checksum()"#,
+            "GET /_api/collection/orders/checksum?withData=true&withRevisions=true", NONE, value!("5")),
+        ("db.orders.revision()", "GET /_api/collection/orders/revision", NONE, value!("6")),
+        ("db.orders.recalculateCount()", "PUT /_api/collection/orders/recalculateCount", NONE, value!(true)),
+        ("db.orders.loadIndexesIntoMemory().result",
+            "PUT /_api/collection/orders/loadIndexesIntoMemory", NONE, value!(true)),
+        ("db.orders.compact()", "PUT /_api/collection/orders/compact", NONE, NONE),
+        (r#"db.orders.rename("old")"#, "PUT /_api/collection/orders/rename", value!({"name": "old"}), NONE),
+        ("db.orders.truncate(#{ compact: false })", "PUT /_api/collection/orders/truncate?compact=false", NONE, NONE),
+        (r#"db.orders.ensureIndex(#{ type: "ttl", fields: ["at"], expireAfter: 5 });"#,
+            "POST /_api/index?collection=orders", value!({"type": "ttl", "fields": ["at"], "expireAfter": 5}), NONE),
+        ("db.orders.getIndexes(true)", "GET /_api/index?collection=orders&withStats=true", NONE, value!([])),
+        (r#"db._index("orders/12");"#, "GET /_api/index/orders/12", NONE, NONE),
+        (r#"db.orders.dropIndex(#{ id: "orders/12" })"#, "DELETE /_api/index/orders/12", NONE, value!(true)),
+    ]);
+}
+
+/// `documents/`
+#[test]
+#[rustfmt::skip]
+fn revisions_and_options_of_documents() {
+    let requests = check(&value!({"name": "orders"}), &[
+        (r#"db.orders.update(#{ _id: "orders/a:1", _rev: "r" }, #{ n: js::NULL }, #{ keepNull: false });"#,
+            "PATCH /_api/document/orders/a%3A1?ignoreRevs=false&keepNull=false", value!({"n": null}), NONE),
+        (r#"db.orders.replace(#{ _key: "a", _rev: "r" }, #{ n: 1 }, true, true);"#,
+            "PUT /_api/document/orders/a?ignoreRevs=true&waitForSync=true", value!({"n": 1}), NONE),
+        (r#"db.orders.document(["a"], #{ allowDirtyReads: true });"#,
+            "PUT /_api/document/orders?ignoreRevs=false&onlyget=true", value!(["a"]), NONE),
+        (r#"db.orders.replace(["orders/a", #{ _key: "b", _rev: "r" }], [#{ _key: "x", _rev: "old" }, #{ n: 1 }]);"#,
+            "PUT /_api/document/orders?ignoreRevs=false",
+            value!([{"_key": "a"}, {"_key": "b", "_rev": "r", "n": 1}]), NONE),
+        (r#"db.orders.insert("v/1", #{ _id: "v/2" }, #{ n: 1 }, #{ waitForSync: true });"#,
+            "POST /_api/document/orders?waitForSync=true", value!({"_from": "v/1", "_to": "v/2", "n": 1}), NONE),
+    ]);
+
+    assert_eq!(requests[0].header("if-match"), Some("\"r\""));
+    assert_eq!(requests[1].header("if-match"), None);
+    assert_eq!(requests[2].header("x-arango-allow-dirty-read"), Some("true"));
+}
+
+#[test]
+fn a_write_waits_twenty_minutes_and_is_not_repeated() {
+    let network = MockNetwork::new();
+    let server = serve(&network, |_| MockResponse::Hang);
+
+    let script = r#"assert::throws(|| db._remove("orders/a"), "arango.timeout");"#;
+    run(&network, &server, script);
+
+    assert_eq!(server.requests().iter().filter(|request| request.method == "DELETE").count(), 1);
+    assert_eq!(network.elapsed(), Duration::from_secs(1200));
+}
+
+#[test]
+fn a_name_that_is_no_collection_may_be_a_view() {
+    let network = MockNetwork::new();
+    let server = serve(&network, |request| {
+        if request.target.ends_with("/_api/view/search") {
+            return json(200, r#"{"name": "search", "type": "arangosearch"}"#);
+        }
+        json(404, r#"{"error": true, "code": 404, "errorNum": 1203, "errorMessage": "not found"}"#)
+    });
+
+    let script =
+        r#"[db.search.type(), db.other == (), db._view("other"), db._dropView("other") == ()]"#;
+    assert_eq!(run(&network, &server, script), value!(["arangosearch", true, null, true]));
+}
+
+/// `graphs/named-graphs/`
+#[test]
+#[rustfmt::skip]
+fn named_graphs() {
+    let knows = value!({"collection": "knows", "from": ["people"], "to": ["people", "pets"]});
+    let graph = value!({"_key": "social", "edgeDefinitions": [knows], "orphanCollections": ["towns"]});
+    let response = value!({"graph": graph, "graphs": [graph], "vertex": {"_key": "v"}, "edge": {"_key": "e"}});
+
+    check(&response, &[
+        (r#"let graphs = js::require("arangosh/general_graph");
+            let knows = graphs._relation("knows", "people", ["people", "pets"]);
+            graphs._create("social", [knows], ["towns"])._vertexCollections().map(|vertices| vertices.name())"#,
+            "POST /_api/gharial", value!({"name": "social", "edgeDefinitions": [knows], "orphanCollections": ["towns"]}),
+            value!(["people", "pets", "towns"])),
+        (r#"js::require("arangosh/smart_graph")._create("social", (), js::NULL, #{ smartGraphAttribute: "land" });"#,
+            "POST /_api/gharial",
+            value!({"name": "social", "isSmart": true, "options": {"smartGraphAttribute": "land"}}), NONE),
+        (r#"js::require("arangosh/satellite_graph")._create("social");"#, "POST /_api/gharial",
+            value!({"name": "social", "options": {"replicationFactor": "satellite"}}), NONE),
+        (r#"js::require("arangosh/smart_graph")._list()"#, "GET /_api/gharial", NONE, value!(["social"])),
+        (r#"js::require("arangosh/smart_graph")._exists("social")"#, "GET /_api/gharial/social", NONE, value!(true)),
+        (r#"js::require("arangosh/smart_graph")._drop("social", true)"#,
+            "DELETE /_api/gharial/social?dropCollections=true", NONE, NONE),
+        (r#"let graph = js::require("arangosh/general_graph")._graph("social");
+            [js::keys(graph._vertexCollections(true)), graph._edgeCollections()[0].name(), graph.other == ()]"#,
+            "GET /_api/gharial/social", NONE, value!([["people", "pets"], "knows", true])),
+        (r#"js::require("arangosh/general_graph")._graph("social")._extendEdgeDefinitions(#{ collection: "owns" })"#,
+            "POST /_api/gharial/social/edge", value!({"collection": "owns"}), NONE),
+        (r#"js::require("arangosh/general_graph")._graph("social").towns.insert(#{ n: 1 })"#,
+            "POST /_api/gharial/social/vertex/towns", value!({"n": 1}), value!({"_key": "v"})),
+        (r#"js::require("arangosh/general_graph")._graph("social").knows.save(#{ n: 1 }, #{ waitForSync: true })"#,
+            "POST /_api/gharial/social/edge/knows?waitForSync=true", value!({"n": 1}), value!({"_key": "e"})),
+    ]);
+}
+
+/// The routes of `cluster-info` that the tests on the emulator leave out, and the helpers on top of `db`.
+#[test]
+#[rustfmt::skip]
+fn helpers_of_tests() {
+    check(&value!({"revision": 4, "plan": {"nodes": []}}), &[
+        (r#"js::require("arangosh/cluster_info").getAnalyzersRevision("a b").revision"#,
+            "GET /_api/cluster/cluster-info/get_analyzers_revision/a%20b", NONE, value!(4)),
+        (r#"js::require("arangosh/test_helper").AQL_EXPLAIN("RETURN @n", #{ n: 1 }, #{ allPlans: false }).plan"#,
+            "POST /_api/explain", value!({"query": "RETURN @n", "bindVars": {"n": 1}, "options": {"allPlans": false}}),
+            value!({"nodes": []})),
+        (r#"js::require("arangosh/test_helper").helper.waitUnload("orders")"#,
+            "PUT /_admin/wal/flush?waitForCollector=false&waitForSync=true", NONE, NONE),
+    ]);
+
+    let network = MockNetwork::new();
+    let server = serve(&network, |_| json(500, r#"{"error": true, "errorNum": 22, "errorMessage": "debug"}"#));
+    let script = r#"let spec = #{ collections: #{}, action: "() => 1" };
+        [22, 1200].map(|number| js::require("arangosh/test_helper").transactionFailure(spec, number))"#;
+    assert_eq!(run(&network, &server, script), value!([0, 1]));
+}

@@ -1,0 +1,57 @@
+//! arangosh's test harness against servers of another process that behave like release builds of arangod.
+
+use std::sync::{Arc, OnceLock};
+
+use agencysh::client::ClientAuth;
+use agencysh::host::{Host, Permissions, Target};
+use agencysh::http::Endpoint;
+use serde_json::json as value;
+
+use crate::server::{MockServer, json};
+
+/// Starts a server without failure points, which is all servers of its cluster.
+fn start_server() -> MockServer {
+    let url = Arc::new(OnceLock::<String>::new());
+    let own_url = Arc::clone(&url);
+
+    let server = MockServer::start(move |request| {
+        let body = match request.target.trim_start_matches("/_db/_system") {
+            target if target.starts_with("/_api/version") => {
+                value!({"server": "arango", "version": "3.12.0"})
+            }
+            "/_admin/cluster/health" => {
+                let server = value!({"Endpoint": own_url.get()});
+                value!({"Health": {"AGNT-1": server, "CRDN-1": server}})
+            }
+            _ => return json(404, r#"{"error": true, "code": 404, "errorNum": 404}"#),
+        };
+        json(200, &body.to_string())
+    });
+    url.set(server.url.clone()).unwrap();
+    server
+}
+
+#[test]
+fn failure_points_can_be_cleared_but_not_set() {
+    let server = start_server();
+    let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], ClientAuth::default());
+    let host = Host::builder().permissions(Permissions::all()).target(target).build().unwrap();
+
+    let script = r#"
+        import "arangosh/instance_manager" as instanceManager;
+        import "arangosh/test_helper" as helper;
+        import "assert" as assert;
+
+        let server = instanceManager::get_arangods()[0];
+        assert::is_false(instanceManager::debugCanUseFailAt() || helper::debugCanUseFailAt(server.url));
+        instanceManager::debugClearFailAt();
+        instanceManager::debugRemoveFailAt("point", "agent", server.id);
+        assert::is_true(js::is_empty(server.debugGetFailurePoints()));
+
+        assert::throws(|| instanceManager::debugSetFailAt("point"), "cluster.unsupported");
+        assert::throws(|| instanceManager::debugTerminate(), "cluster.unsupported");
+    "#;
+    host.eval(script).unwrap_or_else(|error| panic!("{error}"));
+
+    assert!(server.requests().iter().any(|request| request.method == "DELETE"));
+}

@@ -1,0 +1,140 @@
+//! Failure points, `cluster-info` and the helpers of `arangosh` that use documents (arangosh-api.md §7.2, §9).
+
+import "arangosh/cluster_info" as CI;
+import "arangosh/db" as db;
+import "arangosh/instance_manager" as instanceManager;
+import "arangosh/internal" as internal;
+import "arangosh/test_helper" as helper;
+import "assert" as assert;
+import "instance_manager" as im;
+
+fn cluster() {
+    #{ agents: 1, dbservers: 2, coordinators: 1 }
+}
+
+fn tear_down() {
+    instanceManager::continueServerWaitOk();
+    instanceManager::debugClearFailAt();
+    db::_drop("orders");
+}
+
+/// The failure points of the agent, the two DB-servers and the coordinator.
+fn points() {
+    js::plain(instanceManager::get_arangods().map(|server| server.debugGetFailurePoints().sort()))
+}
+
+fn test_failure_points_go_to_the_servers_that_match() {
+    let second = helper::getDBServers()[1];
+    assert::is_true(instanceManager::debugCanUseFailAt() && helper::debugCanUseFailAt(second.url));
+    assert::is_true(internal::debugCanUseFailAt());
+
+    internal::debugSetFailAt("all");
+    instanceManager::debugSetFailAt("data", "dbserver");
+    instanceManager::debugSetFailAt("one/of two?", "", second.url);
+    assert::equal(points(), [["all"], ["all", "data"], ["all", "data", "one/of two?"], ["all"]]);
+
+    instanceManager::debugRemoveFailAt("all", "dbserver", second.id);
+    instanceManager::debugClearFailAt("", "coordinator");
+    instanceManager::debugClearFailAt("data", "agent", second.id);
+    assert::equal(points(), [["all"], ["all", "data"], ["data", "one/of two?"], []]);
+
+    instanceManager::debugResetRaceControl();
+    internal::debugClearFailAt();
+    assert::equal(points(), [[], [], [], []]);
+}
+
+fn test_a_failure_point_needs_a_name_and_a_server() {
+    let second = helper::getDBServers()[1];
+    assert::throws(|| instanceManager::debugSetFailAt("point", "agent", second.id), "cluster.nobody_selected");
+    assert::throws(|| im::fail_at(cluster::current(), ""), "argument.invalid");
+    assert::throws(|| im::clear_fail_at(cluster::current(), ""), "argument.invalid");
+}
+
+fn test_a_suspended_server_is_cleared_when_it_resumes() {
+    let server = helper::getDBServers()[0];
+    for resume in [|| internal::continueExternal(server.pid), || instanceManager::continueServerWaitOk()] {
+        server.debugSetFailAt("kept");
+        server.debugSetFailAt("removed");
+        assert::is_true(internal::suspendExternal(server.pid));
+
+        let start = time::monotonic();
+        instanceManager::debugRemoveFailAt("removed");
+        assert::is_true(time::monotonic() - start < 1.0);
+
+        resume.call();
+        assert::equal(points(), [[], ["kept"], [], []]);
+    }
+}
+
+fn test_a_terminated_server_has_ended_and_is_skipped() {
+    let server = helper::getDBServers()[1];
+    server.debugSetFailAt("point");
+    server.debugTerminate();
+    assert::is_true(!server.isRunning() && js::is_null(server.pid));
+
+    server.debugTerminate();
+    instanceManager::debugClearFailAt();
+
+    server.restartOneInstance();
+    assert::equal(points(), [[], [], [], []]);
+}
+
+fn test_all_servers_are_terminated() {
+    internal::debugTerminate("the end");
+    assert::is_false(instanceManager::get_arangods().some(|server| server.isRunning()));
+
+    im::restart_ended(cluster::current());
+    im::check_good(cluster::current());
+}
+
+fn test_cluster_info_has_plan_and_current() {
+    let orders = db::_create("orders", #{ numberOfShards: 2, replicationFactor: 2 });
+    assert::is_true(CI::flush());
+    CI::waitForPlanVersion(instanceManager::agencyMgr.getAt("Plan/Version"));
+
+    let shards = CI::getCollectionInfo("_system", "orders").shards;
+    assert::equal(js::plain(shards), js::plain(orders.shards(true)));
+
+    let shard = orders.getResponsibleShard("a");
+    let current = CI::getCollectionInfoCurrent("_system", "orders", shard);
+    assert::equal([current.error, js::plain(current.servers)], [false, js::plain(shards[shard])]);
+    assert::equal(CI::getResponsibleServers([shard])[shard], shards[shard][0]);
+    assert::equal(CI::getResponsibleShard("orders", #{ _key: "a" }, true).shardId, shard);
+
+    let limits = [CI::getMinReplicationFactor(), CI::getMaxReplicationFactor(), CI::getMaxNumberOfShards()];
+    assert::equal(limits, [1, 10, 1000]);
+
+    try {
+        CI::getCollectionInfo("_system", "missing");
+        assert::fail("nothing was thrown");
+    } catch (error) {
+        assert::equal(js::caught(error).errorNum, 1203);
+    }
+}
+
+fn test_many_documents_are_inserted_up_to_the_limit_or_the_end() {
+    let orders = db::_create("orders");
+    helper::insertManyDocumentsIntoCollection("_system", "orders", |n| #{ n: n }, 25, 10);
+    assert::equal(orders.count(), 25);
+
+    helper::insertManyDocumentsIntoCollection("_system", "orders", |n| if n < 2 { [#{}, #{}, #{}] }, 100, 10);
+    assert::equal(orders.count(), 31);
+
+    helper::insertManyDocumentsIntoCollection("_system", "orders", |n| #{}, 100, 10, || true);
+    assert::equal(orders.count(), 41);
+}
+
+fn test_values_and_revisions_are_compared() {
+    assert::is_true(helper::isEqual(js::value([0.1 + 0.2, #{ a: "x" }]), js::value([0.3, #{ a: "x" }])));
+    for pair in [[1, "1"], [[], #{}], [#{ a: 1 }, #{ b: 1 }], [[1], [1, 2]], [1.0, 1.001], [js::NULL, ()]] {
+        assert::is_false(helper::isEqual(js::value(pair[0]), js::value(pair[1])));
+    }
+
+    let ascending = ["0", "_", "Z", "a", "9", "_-", "_hV2oH--", "_hV2oH-_", "_hV2oH-A", "_hV2oH-a", "_hV2oH-0"];
+    for at in 1..ascending.len() {
+        let older = ascending[at - 1];
+        let newer = ascending[at];
+        assert::equal([helper::compareStringIds(older, newer), helper::compareStringIds(newer, older)], [-1, 1]);
+        assert::equal(helper::compareStringIds(newer, newer), 0);
+    }
+}

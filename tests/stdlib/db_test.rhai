@@ -1,0 +1,183 @@
+//! Documents and queries, through the module `db` and through arangosh's names.
+
+import "arangosh/aql" as aql;
+import "arangosh/arangodb" as arangodb;
+import "arangosh/db" as shell;
+import "arangosh/replication_common" as replication;
+import "assert" as assert;
+import "db" as db;
+
+fn cluster() {
+    #{ agents: 1, dbservers: 2, coordinators: 1 }
+}
+
+fn set_up() {
+    db::create("orders", #{ numberOfShards: 3, replicationFactor: 2 });
+}
+
+fn tear_down() {
+    db::use_database("_system");
+    db::drop("orders");
+}
+
+fn same(actual, expected) {
+    assert::equal(js::plain(actual), expected);
+}
+
+fn error_num(action) {
+    try {
+        action.call();
+    } catch (error) {
+        return js::caught(error).errorNum;
+    }
+    "no error"
+}
+
+fn test_a_document_from_insert_to_removal() {
+    let orders = db::collection("orders");
+    let first = orders.insert(#{ _key: "a", coins: 3, note: () });
+    assert::equal(orders.get("orders/a"), first + #{ coins: 3, note: () });
+
+    let second = orders.update(first, #{ note: (), paid: true }, #{ keep_null: false, return_new: true });
+    assert::equal(second["new"].keys(), ["_id", "_key", "_rev", "coins", "paid"]);
+    assert::equal(error_num(|| orders.replace(first, #{})), 1200);
+
+    orders.replace(first, #{ coins: 9007199254740993 }, #{ overwrite: true });
+    assert::equal(db::document("orders/a").coins, 9007199254740993);
+    assert::is_true(orders.exists("a"));
+
+    orders.remove("a");
+    assert::equal([orders.exists("a"), orders.count()], [false, 0]);
+}
+
+fn test_an_attribute_called_error_is_data() {
+    let orders = db::collection("orders");
+    orders.insert(#{ _key: "a", error: true });
+    assert::is_true(orders.get("a").error);
+}
+
+fn test_errors_are_maps_with_the_number_of_the_server() {
+    let orders = db::collection("orders");
+    let error = assert::throws(|| orders.get("none"), "arango.error");
+    assert::equal([type_of(error), error.error_num, error.code], ["map", 1202, 404]);
+
+    assert::equal(assert::throws(|| db::collection("none"), "arango.error").error_num, 1203);
+    assert::throws(|| orders.insert(#{}, #{ returnNew: true }), "argument.invalid");
+}
+
+fn test_mistakes_that_need_no_request() {
+    let orders = shell::_collection("orders");
+    for selector in [js::NULL, "a b", "", 5, #{}] {
+        assert::equal(error_num(|| orders.document(selector)), 1205);
+    }
+    assert::equal(error_num(|| orders.remove("stock/a")), 1213);
+    assert::equal(error_num(|| orders.insert("text")), 1227);
+    assert::equal(error_num(|| orders.update(["a", "b"], [#{}])), 1227);
+    assert::equal(error_num(|| shell::_document("a")), 1205);
+    assert::equal(error_num(|| shell::_createTransaction(#{})), 10);
+    assert::equal(error_num(|| shell::_executeTransaction(#{ collections: #{} })), 10);
+}
+
+fn test_failed_elements_stay_in_the_result_of_a_list() {
+    let orders = db::collection("orders");
+    let inserted = orders.insert([#{ _key: "a" }, #{ _key: "a" }, #{ _key: "b" }]);
+    assert::equal(inserted.map(|result| result.errorNum), [(), 1210, ()]);
+
+    orders.update(["a", inserted[2]], [#{ n: 1 }, #{ n: 2 }]);
+    assert::equal(orders.get(["b", "none", "a"]).map(|found| found.n ?? found.errorNum), [2, 1202, 1]);
+    assert::equal(orders.remove(["a", "none"]).map(|result| result.errorNum), [(), 1202]);
+    assert::equal(orders.all().map(|order| order._key), ["b"]);
+}
+
+fn test_a_collection_stays_in_its_database() {
+    let orders = db::collection("orders");
+    db::create_database("other");
+    db::use_database("other");
+
+    orders.insert(#{ n: 1 });
+    assert::equal([orders.count(), orders.find(#{ n: 1 }).len()], [1, 1]);
+    assert::is_false("orders" in db::collections());
+
+    db::use_database("_system");
+    db::drop_database("other");
+}
+
+fn test_cursors_read_through_all_batches() {
+    assert::equal(db::query("FOR n IN 1..@last RETURN [n]", #{ last: 3 }, #{ batch_size: 2 }), [[1], [2], [3]]);
+
+    let options = #{ batch_size: 1, count: true, full_count: true };
+    let cursor = db::cursor("FOR n IN [1, null, 3, 4] LIMIT 3 RETURN n", #{}, options);
+    assert::equal([cursor.count(), cursor.next(), cursor.next(), cursor.rest()], [3, 1, (), [3]]);
+    assert::equal([cursor.has_next(), cursor.extra().stats.fullCount], [false, 4]);
+    assert::throws(|| cursor.next());
+}
+
+fn test_dispose_deletes_the_cursor_in_the_server() {
+    let cursor = shell::_query(#{ query: "FOR n IN 1..5 RETURN n" }, #{ batchSize: 2 });
+    cursor.dispose();
+    assert::equal(arango::post("/_api/cursor/" + cursor._id, ()).errorNum, 1600);
+    cursor.dispose();
+}
+
+fn test_examples() {
+    let orders = shell::_collection("orders");
+    assert::is_true(js::is_null(orders.any()));
+    orders.save([#{ n: 1, to: #{ city: "Bonn" } }, #{ n: 1 }, #{ n: 2 }, #{ n: 3 }]);
+
+    assert::equal([orders.all().count(), orders.toArray().len, orders.byExample("n", 1).count()], [4, 4, 2]);
+    assert::equal([orders.all().skip(1).count(), orders.all().limit(3).skip(2).count()], [3, 1]);
+    assert::equal(orders.firstExample(#{ "to.city": "Bonn" }).n, 1);
+    assert::is_true(js::is_null(orders.firstExample("n", 1, "to", 7)));
+    assert::is_true(orders.any().n in [1, 2, 3]);
+
+    assert::equal(orders.updateByExample(#{ n: 1 }, #{ paid: true }), 2);
+    assert::equal(orders.replaceByExample(#{ n: 2 }, #{ paid: true }), 1);
+    assert::equal(orders.removeByExample(#{ paid: true }, #{ limit: 2 }), 2);
+    assert::equal(orders.count(), 2);
+}
+
+fn test_indexes() {
+    let orders = db::collection("orders");
+    let index = orders.ensure_index(#{ type: "persistent", fields: ["n"] });
+    assert::equal([index.isNewlyCreated, orders.indexes().len()], [true, 2]);
+    same(shell::_index(index.id).fields, ["n"]);
+
+    orders.drop_index(index);
+    assert::equal(orders.indexes().len(), 1);
+}
+
+fn test_the_tag_aql() {
+    let orders = shell::_collection("orders");
+    let filter = aql::aql(["FILTER d.n IN ", " ", ""], [aql::aql(["[", "]"], [aql::join([7, 8], ", ")]), ()]);
+    let built = aql::aql(["FOR d IN ", " ", "", " ", ""], [orders, filter, aql::literal("RETURN"), 7]);
+    same(built, #{
+        query: "FOR d IN @@value0 FILTER d.n IN [@value1, @value2] RETURN @value1",
+        bindVars: #{ "@value0": "orders", value1: 7, value2: 8 },
+    });
+
+    orders.insert(#{ n: 8 });
+    same(shell::_query(built).toArray(), [7]);
+    same(arangodb::query(["RETURN ", ""], [js::NULL]).toArray(), [()]);
+    assert::equal(aql::join([]).query, "");
+}
+
+fn test_classes() {
+    let statement = js::construct(arangodb::get_ArangoStatement(), arangodb::db, #{ query: "RETURN @n" });
+    statement.bind(#{ n: 4 });
+    assert::equal(statement.execute().next(), 4);
+    assert::is_true(js::instance_of(shell::_collection("orders"), arangodb::get_ArangoCollection()));
+    assert::is_false(js::instance_of(statement, arangodb::get_ArangoCollection()));
+}
+
+fn test_users() {
+    db::create_user("clerk", "secret");
+    db::grant("clerk", "_system", "ro");
+    assert::is_true("clerk" in db::users().map(|found| found.user));
+    assert::equal(arango::get("/_api/user/clerk/database/_system").result, "ro");
+    db::drop_user("clerk");
+}
+
+fn test_ticks_compare_as_numbers() {
+    let pairs = [["9", "10"], ["12", "11"], [js::NULL, "0"]];
+    assert::equal(pairs.map(|pair| replication::compareTicks(pair[0], pair[1])), [-1, 1, 0]);
+}
