@@ -1,4 +1,4 @@
-// Calls of arangojs that need no documents, against the coordinator at URL: node arangojs.mjs URL
+// Calls of arangojs against the coordinator at URL: node arangojs.mjs URL
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { Database } from "arangojs";
@@ -49,7 +49,10 @@ await call("index", () => orders.index(index.id));
 await call("dropIndex", () => orders.dropIndex(index.id));
 const plan = await call("computeClusterRebalance", () => system.computeClusterRebalance({ moveFollowers: true }));
 await call("executeClusterRebalance", () => system.executeClusterRebalance(plan.moves));
-await failsWith(9, "save, which needs documents", () => orders.save({ x: 1 }));
+const saved = await call("save", () => orders.save({ x: 1 }));
+await call("document", () => orders.document(saved._key));
+await call("a query in batches", async () => (await shop.query("FOR i IN 1..3 RETURN i", {}, { batchSize: 1 })).all());
+await failsWith(9, "a stream transaction", () => shop.beginTransaction(orders));
 await failsWith(1203, "an unknown collection", () => shop.collection("nope").get());
 await failsWith(1228, "an unknown database", () => system.database("nope").version());
 await call("drop", () => orders.drop());

@@ -1,4 +1,4 @@
-"""Calls of python-arango that need no documents, against the coordinator at URL with the JWT secret in FILE.
+"""Calls of python-arango that administer a cluster, against the coordinator at URL with the JWT secret in FILE.
 
     python_arango.py URL FILE
 """
@@ -92,8 +92,9 @@ call("execute_rebalance_plan", cluster.execute_rebalance_plan, [])
 call("toggle_maintenance_mode on", cluster.toggle_maintenance_mode, "on")
 call("toggle_maintenance_mode off", cluster.toggle_maintenance_mode, "off")
 
-fails_with(9, "insert, which needs documents", orders.insert, {"x": 1})
-fails_with(9, "a query, which needs documents", shop.aql.execute, "RETURN 1")
+call("insert", orders.insert, {"x": 1})
+call("a query", shop.aql.execute, "RETURN 1")
+fails_with(9, "a stream transaction", shop.begin_transaction, write="orders")
 fails_with(1228, "an unknown database", client.db("nope", username="root", password="").version)
 call("delete_collection", shop.delete_collection, "orders")
 call("delete_database", system.delete_database, "shop")
