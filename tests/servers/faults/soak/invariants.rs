@@ -1,6 +1,6 @@
 //! What must hold after each entry of the agency's log, and once all faults have ended.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use agencysh::agency::{Store, Value as Node};
@@ -177,9 +177,7 @@ fn remaining_problem(tree: &Value) -> Option<String> {
         for (shard, planned) in members(&collection["shards"]) {
             let current =
                 at(&format!("/arango/Current/Collections/{database}/{id}/{shard}/servers"));
-            if current[0] != planned[0]
-                || current.as_array().map(Vec::len) != planned.as_array().map(Vec::len)
-            {
+            if current[0] != planned[0] || server_set(current) != server_set(planned) {
                 return Some(format!("{shard} is planned on {planned}, and is on {current}"));
             }
         }
@@ -191,6 +189,10 @@ fn remaining_problem(tree: &Value) -> Option<String> {
         (!has_converged(target, plan, current))
             .then(|| format!("target {target}\nplan {plan}\ncurrent {current}"))
     })
+}
+
+fn server_set(list: &Value) -> BTreeSet<&str> {
+    list.as_array().into_iter().flatten().filter_map(Value::as_str).collect()
 }
 
 fn has_converged(target: &Value, plan: &Value, current: &Value) -> bool {

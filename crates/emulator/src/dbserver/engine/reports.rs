@@ -12,24 +12,22 @@ use agencysh_model::{LogName, Transaction};
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 impl LogEngine {
-    /// Writes a report. Calls `handle` when the local tree has it, or with `false` if it was not applied.
+    /// Writes a report. Calls `handle` when the local tree has it, or after a delay if it was not applied.
     fn write_report(
         &mut self,
         report: Transaction,
-        handle: impl FnOnce(&mut Self, bool) + Send + 'static,
+        handle: impl FnOnce(&mut Self) + Send + 'static,
     ) {
         let member = self.member.clone();
         environment::spawn_in(&mut self.tasks, async move {
-            let outcome = member.agency.write(report).await;
-            let is_applied = matches!(outcome, Ok(Outcome::Applied { .. }));
-            match outcome {
+            match member.agency.write(report).await {
                 Ok(Outcome::Applied { index }) => member.view.catch_up(index).await,
                 failure => {
                     tracing::debug!(?failure, "the agency did not apply a report");
                     tokio::time::sleep(RETRY_DELAY).await;
                 }
             }
-            Box::new(move |engine: &mut Self| handle(engine, is_applied)) as EngineCommand
+            Box::new(handle) as EngineCommand
         });
     }
 
@@ -46,7 +44,7 @@ impl LogEngine {
         running.is_reporting = report.is_some();
         let Some(report) = report else { return };
         let log = name.clone();
-        self.write_report(report, move |engine, _| {
+        self.write_report(report, move |engine| {
             if let Some(running) = engine.logs.get_mut(&log) {
                 running.is_reporting = false;
                 engine.dirty.insert(log);
@@ -65,9 +63,7 @@ impl LogEngine {
             Some((participant.term, participant.in_sync()?))
         };
         for (path, report) in self.reports.pending_reports(&self.tree, in_sync) {
-            self.write_report(report, move |engine, is_applied| {
-                engine.reports.report_completed(&path, is_applied);
-            });
+            self.write_report(report, move |engine| engine.reports.report_completed(&path));
         }
     }
 }

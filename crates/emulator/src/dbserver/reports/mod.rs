@@ -90,12 +90,11 @@ impl ReportTracker {
         reports
     }
 
-    /// Handles a report that is visible in the local tree, or was not applied. A visible one is marked for
-    /// a check, because its content may have changed in the meantime.
-    pub(super) fn report_completed(&mut self, path: &str, is_applied: bool) {
+    /// Handles a report that is visible in the local tree, or was not applied. It is marked for a check, because the
+    /// reports that became due while it was being written have been skipped.
+    pub(super) fn report_completed(&mut self, path: &str) {
         self.in_progress.remove(path);
         match path.split('/').collect::<Vec<_>>()[..] {
-            _ if !is_applied => {}
             ["", "arango", "Current", "Collections", database, id, ..] => {
                 self.collections.insert((database.into(), id.into()));
             }

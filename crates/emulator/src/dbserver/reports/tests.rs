@@ -176,13 +176,9 @@ fn a_report_is_not_repeated_before_it_is_visible() {
     assert_eq!(due.len(), 3);
     reports.mark_all(&tree);
     assert!(reports.pending_reports(&tree, led).is_empty());
-    // It is checked again: it may have changed in the meantime.
-    reports.report_completed(&due[0].0, true);
-    assert_eq!(reports.pending_reports(&tree, led).len(), 1);
-    // A failed report is retried at the next check.
-    reports.report_completed(&due[1].0, false);
-    assert!(reports.pending_reports(&tree, led).is_empty());
-    reports.mark_log(&LogName { database: "shop".into(), log: 22 });
+
+    // It is checked again, whether or not it was applied: its content may have changed in the meantime.
+    reports.report_completed(&due[0].0);
     assert_eq!(reports.pending_reports(&tree, led).len(), 1);
 }
 
