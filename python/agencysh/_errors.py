@@ -133,6 +133,7 @@ _BY_KIND: dict[str, type[AgencyshError]] = {
     "agency.wait_timeout": DeadlineExceeded,
     "cluster.not_ready": DeadlineExceeded,
     "http.timeout": DeadlineExceeded,
+    "agency.leader_out_of_reach": ConnectionFailed,
     "agency.no_leader": ConnectionFailed,
     "agency.redirect_loop": ConnectionFailed,
     "agency.redirect_unknown": ConnectionFailed,

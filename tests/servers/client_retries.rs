@@ -271,7 +271,10 @@ fn rejections_are_not_retried() {
     ] {
         let server = MockServer::start(move |_| json(status, r#"{"message":"no"}"#));
         assert_eq!(client(&[&server.url]).get("x").unwrap_err().kind(), kind);
-        assert_eq!(server.requests().len(), 1);
+
+        // What is no agent is also asked whether it is a coordinator.
+        let reads = server.requests().into_iter().filter(|request| request.method == "POST");
+        assert_eq!(reads.count(), 1);
     }
 }
 

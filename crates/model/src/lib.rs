@@ -15,6 +15,7 @@
 //! the entries themselves, for those who write them, and strict.
 
 pub mod collection;
+mod history;
 pub mod job;
 mod lock;
 pub mod log;
@@ -33,6 +34,7 @@ pub mod tree;
 use std::sync::Arc;
 
 pub use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};
+pub use history::{Gap, Revision};
 pub use job::{Job, JobState};
 pub use lock::Lock;
 pub use log::{

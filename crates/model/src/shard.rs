@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use crate::{Lock, Log, Node, Transaction, Tree, is_valid_key, paths};
+use crate::{Lock, Log, Node, Role, Server, Transaction, Tree, is_valid_key, paths};
 
 /// Strips the `_` that marks a leader that should resign, or has resigned.
 pub fn server_id(entry: &str) -> &str {
@@ -354,6 +354,15 @@ impl<'a> ShardGroup<'a> {
         self.shards.iter().any(|shard| {
             shard.in_sync().contains(&server) || shard.failover_candidates().contains(&server)
         })
+    }
+
+    /// The servers that may get a new replica: they accept shards, and are neither planned nor still listed in Current.
+    pub fn new_followers(&self) -> impl Iterator<Item = &'a str> {
+        let (tree, planned) = (self.prototype().tree(), self.prototype().planned());
+        let is_free = move |server: &Server<'_>| {
+            !planned.contains(&server.id) && !self.is_reported(server.id) && server.accepts_shards()
+        };
+        tree.planned_servers(Role::DbServer).filter(is_free).map(|server| server.id)
     }
 
     /// The followers that may become the leader without a loss of data.

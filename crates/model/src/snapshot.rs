@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 use agencysh_agency::Value;
 use serde::Serialize;
 
-use crate::Tree;
+use crate::{Gap, Tree};
 
 /// Timestamps of events, by the parent of the entries that have them. Others, such as the end of a lock, lie ahead.
 const PAST_TIMESTAMPS: [(&str, &[&str]); 7] = [
@@ -27,15 +27,21 @@ pub struct Snapshot {
     pub now: Option<SystemTime>,
     /// The agents; none if they are not known, as for a dump of the tree alone.
     pub agents: Agents,
+    /// The log index of the tree, if it is known.
+    pub index: Option<u64>,
+    /// What could not be read.
+    pub gaps: Vec<Gap>,
 }
 
 /// The members of the agency.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Agents {
-    /// The id of the leader that a majority reports.
+    /// The id of the leader that a majority reports, or those that could be asked through a forwarded port.
     pub leader_id: Option<String>,
     /// Each agent.
     pub agents: Vec<AgentState>,
+    /// True if the way in is a forwarded port or a coordinator, so that the addresses in the tree may lead nowhere.
+    pub is_indirect: bool,
 }
 
 /// The state that an agent reports.
@@ -45,7 +51,7 @@ pub struct AgentState {
     pub id: String,
     /// Its endpoint in the pool.
     pub endpoint: String,
-    /// True if it has responded.
+    /// True if it has responded, or if another server reports it as working. See also [`AgentState::is_unknown`].
     pub reachable: bool,
     /// True if a majority reports it as the leader.
     pub leading: bool,
@@ -79,20 +85,41 @@ impl AgentState {
             config,
         }
     }
+
+    /// An agent that cannot be asked from here, as another server reports it: working, or with a `problem`.
+    pub fn reported(
+        id: String,
+        endpoint: String,
+        leader_id: Option<String>,
+        problem: Option<String>,
+    ) -> Self {
+        let reachable = problem.is_none();
+        let leader_id = leader_id.filter(|_| reachable);
+        Self { id, endpoint, reachable, leader_id, error: problem, ..Self::default() }
+    }
+
+    /// Returns whether it cannot be asked from here, and nobody reports on it: it may well be working.
+    pub fn is_unknown(&self) -> bool {
+        !self.reachable && self.error.is_none()
+    }
 }
 
 impl Agents {
     /// Finds the leader among agents.
-    pub fn new(mut agents: Vec<AgentState>) -> Self {
+    pub fn new(agents: Vec<AgentState>) -> Self {
         let named = || agents.iter().filter_map(|agent| agent.leader_id.as_ref());
         let has_majority =
             |id: &&String| named().filter(|vote| vote == id).count() * 2 > agents.len();
         let leader_id = named().find(has_majority).cloned();
+        Self { is_indirect: false, ..Self::indirect(agents, leader_id) }
+    }
 
+    /// Agents of which not all can be asked, with the leader that the others name.
+    pub fn indirect(mut agents: Vec<AgentState>, leader_id: Option<String>) -> Self {
         for agent in &mut agents {
             agent.leading = leader_id.as_ref() == Some(&agent.id);
         }
-        Self { leader_id, agents }
+        Self { leader_id, agents, is_indirect: true }
     }
 
     /// The leader.
@@ -113,7 +140,7 @@ impl Snapshot {
     pub fn of_dump(root: Value, taken: Option<SystemTime>, agents: Agents) -> Self {
         let tree = Tree::excerpt(root);
         let now = taken.or_else(|| latest_event(&tree));
-        Self { tree, now, agents }
+        Self { tree, now, agents, ..Self::default() }
     }
 
     /// The time since an event; `None` if it lies ahead, or if a time is unknown.

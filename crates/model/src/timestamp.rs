@@ -13,7 +13,9 @@ pub const EPOCH: &str = "1970-01-01T00:00:00Z";
 /// Formats a time.
 pub fn timestamp(time: SystemTime) -> String {
     let format = format_description!("[year]-[month]-[day]T[hour]:[minute]:[second]Z");
-    // formatting fails only for years with more than four digits
+
+    // A damaged log can have any time, and the conversion panics after the year 9999.
+    let time = time.min(SystemTime::UNIX_EPOCH + Duration::from_secs(253_402_300_799));
     OffsetDateTime::from(time).format(format).unwrap_or_else(|_| EPOCH.to_owned())
 }
 
@@ -36,6 +38,7 @@ mod tests {
     fn timestamps_are_formatted_and_parsed() {
         let time = SystemTime::UNIX_EPOCH + Duration::from_millis(1_735_787_045_900);
         assert_eq!(timestamp(time), "2025-01-02T03:04:05Z");
+        assert_eq!(timestamp(time + Duration::from_secs(1 << 50)), "9999-12-31T23:59:59Z");
         assert_eq!(timestamp_age("2025-01-02T03:04:05Z", time), Some(Duration::from_millis(900)));
         assert_eq!(parse_timestamp(EPOCH), Some(SystemTime::UNIX_EPOCH));
         assert_eq!(parse_timestamp("2025-01-02T03:04:05.900Z"), Some(time));

@@ -6,6 +6,7 @@ use agencysh_client::ClientError;
 use agencysh_client::dump::DumpError;
 use agencysh_client::http::HttpError;
 use agencysh_client::log_levels::LogLevelError;
+use agencysh_client::source::SourceError;
 
 impl From<ClientError> for NativeError {
     fn from(error: ClientError) -> Self {
@@ -62,6 +63,17 @@ impl From<ClientError> for NativeError {
     }
 }
 
+/// A source comes from the command line, so that a dump that cannot be read is an error of usage.
+impl From<SourceError> for NativeError {
+    fn from(error: SourceError) -> Self {
+        match error {
+            SourceError::Client(error) => error.into(),
+            SourceError::Dump(error) if !error.kind().starts_with("dump.") => error.into(),
+            other => Self::without_number("usage.dump", ErrorName::Error, with_causes(&other)),
+        }
+    }
+}
+
 impl From<DumpError> for NativeError {
     fn from(error: DumpError) -> Self {
         let number = match error {
@@ -101,7 +113,9 @@ impl From<LogLevelError> for NativeError {
 fn error_num(error: &ClientError) -> i64 {
     match error {
         ClientError::Unauthorized { .. } | ClientError::Forbidden { .. } => 11,
-        ClientError::NoLeader { .. } | ClientError::RedirectLoop { .. } => 503,
+        ClientError::NoLeader { .. }
+        | ClientError::LeaderOutOfReach { .. }
+        | ClientError::RedirectLoop { .. } => 503,
         ClientError::Timeout { .. } | ClientError::WaitTimeout { .. } => 408,
         ClientError::CasExhausted { .. } => 412,
         ClientError::Unreachable { .. } => 2001,

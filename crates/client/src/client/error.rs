@@ -24,6 +24,11 @@ pub enum ClientError {
     /// Agents respond, but there is no leader, or the one that they name cannot be reached: `source` says why.
     #[error("no leader within {} s; tried {endpoints}", .after.as_secs_f64())]
     NoLeader { after: Duration, endpoints: String, source: Option<HttpError> },
+    /// The endpoint is the forwarded port of a follower, and the leader's address is internal.
+    #[error(
+        "'{endpoint}' is a follower, and the leader is out of reach; forward the port of {leader} ({address})"
+    )]
+    LeaderOutOfReach { endpoint: String, leader: String, address: String },
     /// No endpoint accepts a connection.
     #[error("no agent can be reached; tried {endpoints}")]
     Unreachable { endpoints: String, source: HttpError },
@@ -64,7 +69,10 @@ pub enum ClientError {
     #[error("authentication failed at '{endpoint}': {reason}")]
     Unauthorized { endpoint: String, reason: &'static str },
     /// The server is not an agent.
-    #[error("'{endpoint}' is not an agent (status {status})")]
+    #[error(
+        "'{endpoint}' is not an agent (status {status}); a coordinator will do for reading the tree, \
+         but a change needs the endpoint of an agent"
+    )]
     NotAnAgent { endpoint: String, status: u16 },
     /// The agent rejected the request.
     #[error("'{endpoint}' rejected the request with status {status}: {message}")]
@@ -94,6 +102,7 @@ impl ClientError {
             Self::ReadOnly => "agency.read_only",
             Self::BadArgument { .. } => "argument.invalid",
             Self::NoLeader { .. } => "agency.no_leader",
+            Self::LeaderOutOfReach { .. } => "agency.leader_out_of_reach",
             Self::Unreachable { .. } => "agency.unreachable",
             Self::Timeout { .. } => "agency.timeout",
             Self::UnknownOutcome { .. } => "agency.unknown_outcome",

@@ -14,6 +14,7 @@
 //! * `changes`: subscription to changes
 //! * `asynchronous`: the same client for asynchronous programs
 //! * `preview`: the effect of transactions, without writing them
+//! * `route`: what can be read through a forwarded port or a coordinator
 //! * `status`: configuration, state and health of the agents
 
 mod asynchronous;
@@ -28,6 +29,7 @@ mod preview;
 mod request;
 mod response;
 mod retry;
+mod route;
 mod snapshot;
 mod status;
 mod watch;
@@ -41,6 +43,8 @@ use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_model::Snapshot;
+
 use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions};
 use crate::{Deadline, OwnerProcess};
 use endpoints::Endpoints;
@@ -53,8 +57,10 @@ pub use options::{ClientAuth, ClientOptions};
 pub use preview::Preview;
 pub use request::{AgencyRequest, is_read_only_request};
 pub use response::{MAX_RESPONSE_DEPTH, truncated};
+pub(crate) use route::{Route, agents_of_pool};
 pub use status::{Agent, AgentHealth, Health};
 pub(crate) use status::{MAX_AGENTS, parse_agents};
+pub(crate) use watch::READ_INTERVAL;
 pub use watch::{PollEntry, PollResult, json_excerpt};
 pub use write::{Outcome, Transaction, WriteOutcome};
 
@@ -73,6 +79,8 @@ pub struct AgencyClient {
     /// Overrides [`ClientOptions::timeout`].
     timeout: Option<Duration>,
     redirect_listener: Option<RedirectListener>,
+    /// Answers all reads instead of a server.
+    recorded: Option<Arc<Snapshot>>,
 }
 
 /// Called with the redirecting agent, the leader that it names, and the requested path.
@@ -124,7 +132,20 @@ impl AgencyClient {
             read_only: false,
             timeout: None,
             redirect_listener: None,
+            recorded: None,
         })
+    }
+
+    /// A client that answers reads from a snapshot, such as that of a dump, and rejects all other requests.
+    ///
+    /// # Errors
+    /// As [`AgencyClient::new`].
+    pub fn of_snapshot(snapshot: Snapshot, deadline: Deadline) -> Result<Self> {
+        // Nothing is sent there; the domain is reserved for names that do not exist.
+        let endpoint = Endpoint::parse("http://dump.invalid:8531")
+            .map_err(|error| ClientError::BadArgument { reason: error.to_string() })?;
+        let client = Self::builder().endpoint(endpoint).build(deadline)?;
+        Ok(Self { recorded: Some(Arc::new(snapshot)), ..client })
     }
 
     /// Before following a redirect, calls `listener` with the redirecting agent, the leader that it names, and the path.

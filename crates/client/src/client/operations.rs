@@ -40,7 +40,16 @@ impl AgencyClient {
         paths: &[String],
         budget: &RetryBudget<'_>,
     ) -> Result<Response> {
-        self.post_json("/_api/agency/read", &[paths], budget).await
+        if let Some(recorded) = &self.recorded {
+            let tree = recorded.tree.root().clone();
+            return Response::of_read(self.inner.endpoints.current(), tree, paths);
+        }
+        match self.post_json("/_api/agency/read", &[paths], budget).await {
+            Err(error @ ClientError::NotAnAgent { .. }) => {
+                self.read_at_coordinator(paths, budget, error).await
+            }
+            response => response,
+        }
     }
 
     /// The value at an absolute path.

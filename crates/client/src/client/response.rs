@@ -4,9 +4,10 @@ use std::marker::PhantomData;
 
 use serde_json::Value;
 
-use super::retry::{ApiCall, Attempt, AttemptError};
+use super::retry::{ApiCall, Attempt, AttemptError, to_json};
 use super::{ClientAuth, ClientError, Result};
 use crate::http::{Endpoint, HttpError, Response};
+use agencysh_agency::Store;
 use agencysh_agency::json::{self, JsonComplexity, has_too_many_values};
 
 /// Maximum nesting of arrays and objects in responses, which fits into the stack of any thread. Agents accept values of up to 200 levels
@@ -20,6 +21,18 @@ const MAX_MESSAGE_CHARS: usize = 4096;
 
 /// Responses of agents.
 impl Response {
+    /// The response that an agent with this tree gives to a read of absolute paths.
+    pub(super) fn of_read(
+        endpoint: Endpoint,
+        tree: agencysh_agency::Value,
+        paths: &[String],
+    ) -> Result<Self> {
+        let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
+        let body = to_json(&[Store::from_value(tree).read(&paths)])?;
+        let (message, url) = ("OK".to_owned(), endpoint.url());
+        Ok(Self { status: 200, message, headers: Vec::new(), body, url, endpoint })
+    }
+
     /// The body as JSON.
     pub(super) fn json(&self) -> Result<Value> {
         self.check_value_count()?;

@@ -1,5 +1,6 @@
 //! Sends requests with retries, until an agent has responded.
 
+use std::collections::HashSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
@@ -117,7 +118,8 @@ impl AgencyClient {
         // redirects add endpoints, which must not raise the limit
         let max_redirects = endpoints.all().len() + 2;
         let mut redirects = 0;
-        let mut is_redirected = false;
+        let mut redirected_by = None;
+        let mut forwarded_followers = HashSet::new();
         let mut only_unreachable = true;
         // earlier requests of the operation may have reached an agent
         let elapsed_before = budget.elapsed();
@@ -125,7 +127,7 @@ impl AgencyClient {
         loop {
             self.inner.deadline.check()?;
             let endpoint = endpoints.current();
-            let was_redirected = std::mem::take(&mut is_redirected);
+            let follower: Option<Endpoint> = redirected_by.take();
             let is_cut_short = budget.remaining() < self.attempt_timeout(call);
             let mut error = match self.attempt(call, &endpoint, budget).await? {
                 Attempt::Done(response) => return Ok(response),
@@ -142,7 +144,7 @@ impl AgencyClient {
                         listener(&endpoint, &leader, call.target);
                     }
                     self.follow(&endpoint, leader)?;
-                    is_redirected = true;
+                    redirected_by = Some(endpoint.clone());
                     redirects += 1;
                     if redirects <= max_redirects {
                         continue;
@@ -167,11 +169,25 @@ impl AgencyClient {
                 && budget.elapsed() - elapsed_before >= self.inner.options.connect_timeout;
             error = match error {
                 // other agents named this one as the leader
-                AttemptError::Http(source) if was_redirected && !source.may_have_arrived() => {
+                AttemptError::Http(source) if follower.is_some() && !source.may_have_arrived() => {
                     AttemptError::NoLeader(Some(source))
                 }
                 other => other,
             };
+
+            // Behind forwarded ports, the leader can only be at another given endpoint.
+            let given = &self.inner.options.endpoints;
+            if let (AttemptError::NoLeader(Some(_)), Some(follower)) = (&error, follower)
+                && !given.contains(&endpoint)
+                && let Some(out_of_reach) = self.leader_out_of_reach(&follower).await
+            {
+                endpoints.rotate(&follower);
+                forwarded_followers.insert(follower);
+                if given.iter().all(|endpoint| forwarded_followers.contains(endpoint)) {
+                    return Err(out_of_reach);
+                }
+            }
+
             if is_hopeless || !budget.backoff().await? {
                 return Err(self.give_up(error, budget));
             }
@@ -222,6 +238,11 @@ impl AgencyClient {
         budget: &RetryBudget<'_>,
     ) -> Result<Attempt> {
         self.inner.owner.check()?;
+        if self.recorded.is_some() {
+            let reason = "this agency is a dump: its tree can be read, and nothing else".to_owned();
+            return Err(ClientError::BadArgument { reason });
+        }
+
         let remaining = budget.remaining();
         let mut timeout = self.attempt_timeout(call);
         let mut url = format!("{}{}", endpoint.url(), call.target);

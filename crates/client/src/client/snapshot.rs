@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use agencysh_agency::{LenientParseError, Value, absolute_path, json};
 use agencysh_model::paths::REPLICATION_STATE;
-use agencysh_model::{AgentState, Agents, Snapshot, Tree};
+use agencysh_model::{Gap, Snapshot, Tree};
 
-use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
-use crate::http::{Endpoint, HttpError, Request};
+use super::{AgencyClient, ClientError, Result, Route, WRONG_RESULT_COUNT, finish};
+use crate::http::{Endpoint, HttpError, Request, Response};
 
 /// Time that a server has to show that it is alive.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -26,37 +26,64 @@ impl AgencyClient {
         Ok(Snapshot {
             tree,
             now: Some(self.deadline().environment().system_now()),
-            agents: Agents::default(),
+            ..Snapshot::default()
         })
     }
 
-    /// Asks all agents, and then reads `paths`, or the whole tree of the cluster if there are none. Without a leader,
-    /// the tree is missing.
+    /// Asks all agents that can be reached, and then reads at least `paths`, or the whole tree of the cluster if there
+    /// are none. The endpoints may be forwarded ports, or a coordinator's. If the leader cannot be read, the tree is an
+    /// agent's own copy, and a gap says so.
     ///
     /// # Errors
     /// As for [`AgencyClient::health`] and [`AgencyClient::read`].
     pub fn snapshot(&self, paths: &[&str]) -> Result<Snapshot> {
-        let states = self.health()?.agents.into_iter().map(|health| {
-            let config = health.error.map_or_else(|| Ok(health.config.into()), Err);
-            AgentState::new(health.agent.id, health.agent.endpoint, config)
-        });
-        let agents = Agents::new(states.collect());
+        if let Some(recorded) = &self.recorded {
+            return Ok(Snapshot::clone(recorded));
+        }
 
-        let tree = match paths {
-            _ if agents.leader_id.is_none() => Tree::excerpt(Value::Null),
-            [] => self.snapshot_of_tree()?.tree,
-            _ => Tree::excerpt(self.read_value(paths)?),
+        let (agents, route) = self.survey()?;
+        let mut gaps: Vec<_> = route.gap().cloned().into_iter().collect();
+
+        let whole = ["/arango", REPLICATION_STATE];
+        let read = self.tree_by(&route, if paths.is_empty() { &whole } else { paths });
+        let (root, index) = match (read, gaps.first_mut()) {
+            // The agents alone still tell what is wrong.
+            (Err(error), Some(gap)) if !matches!(error, ClientError::Stopped(_)) => {
+                gap.reason = format!("{}, and cannot be read either: {error}", gap.reason);
+                (Value::Null, None)
+            }
+            (read, _) => read?,
         };
-        Ok(Snapshot { tree, now: Some(self.deadline().environment().system_now()), agents })
+
+        if matches!(route, Route::Coordinator) && agents.agents.is_empty() {
+            gaps.push(Gap {
+                what: "the state of the agents".to_owned(),
+                reason: "the coordinator has not reported them with their leader".to_owned(),
+                next_step: "try again, or give the endpoint of an agent".to_owned(),
+            });
+        }
+
+        // An agent that has just started has an empty copy.
+        let is_whole = paths.is_empty() && !matches!(route, Route::Copy(..));
+        let tree = if is_whole { Tree::new(root) } else { Tree::excerpt(root) };
+        let now = Some(self.deadline().environment().system_now());
+        Ok(Snapshot { tree, now, agents, index, gaps })
     }
 
     /// As [`AgencyClient::read`], as a value whose copies share their memory.
     ///
     /// # Errors
-    /// [`ClientError`](super::ClientError).
+    /// [`ClientError`].
     pub fn read_value(&self, paths: &[&str]) -> Result<Value> {
         let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
         let response = finish(self.send_read(&paths, &self.budget()))?;
+        match self.parse_value(&response)?.as_array() {
+            Some([tree]) => Ok(tree.clone()),
+            _ => Err(response.rejected_or_invalid(WRONG_RESULT_COUNT)),
+        }
+    }
+
+    pub(super) fn parse_value(&self, response: &Response) -> Result<Value> {
         response.check_value_count()?;
 
         let deadline = self.deadline();
@@ -67,10 +94,7 @@ impl AgencyClient {
         if matches!(parsed, Err(LenientParseError::Cancelled)) {
             deadline.check()?;
         }
-        match parsed.map_err(|error| response.rejected_or_invalid(&error.to_string()))?.as_array() {
-            Some([tree]) => Ok(tree.clone()),
-            _ => Err(response.rejected_or_invalid(WRONG_RESULT_COUNT)),
-        }
+        parsed.map_err(|error| response.rejected_or_invalid(&error.to_string()))
     }
 
     /// Asks the DB-servers and coordinators that count as `GOOD` whether they are alive. Returns the ids of those that

@@ -6,6 +6,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::retry::ApiCall;
+use super::route::Contact;
 use super::{AgencyClient, ClientError, Result, finish};
 use crate::http::{Endpoint, HttpError, Response};
 
@@ -13,7 +14,7 @@ pub(super) const LEADER_STATE_PATH: &str = "/_api/agency/state?redirectToLeader=
 pub(super) const CONFIG_PATH: &str = "/_api/agency/config";
 
 /// Timeout of a health check of one agent.
-const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Maximum size of an agency; health checks use one thread per agent.
 pub(crate) const MAX_AGENTS: usize = 100;
@@ -110,7 +111,16 @@ impl AgencyClient {
         let endpoints = &self.inner.endpoints;
         let budget = self.budget();
         loop {
-            let config = finish(self.get_json(CONFIG_PATH, &budget))?;
+            let response = finish(self.request(&ApiCall::get(CONFIG_PATH), &budget))?;
+            let config = response.json()?;
+
+            // An agent that leads is used where it has responded, which may be a forwarded port.
+            let own_id = config.pointer("/configuration/id").and_then(Value::as_str);
+            let is_own = |agent: &Agent| agent.is_leader && Some(&*agent.id) == own_id;
+            if let Some(leader) = parse_agents(&config).into_iter().find(is_own) {
+                return Ok(leader);
+            }
+
             if let Some(leader) = parse_agents(&config).into_iter().find(|agent| agent.is_leader)
                 && let Ok(endpoint) = self.pool_endpoint(&leader)
                 && self.is_leader(&endpoint, &leader.id, HEALTH_TIMEOUT.min(budget.remaining()))?
@@ -137,7 +147,7 @@ impl AgencyClient {
         }
     }
 
-    fn fetch_config(&self, endpoint: &Endpoint, timeout: Duration) -> Result<Value> {
+    pub(super) fn fetch_config(&self, endpoint: &Endpoint, timeout: Duration) -> Result<Value> {
         let call = ApiCall { attempt_timeout: Some(timeout), ..ApiCall::get(CONFIG_PATH) };
         finish(self.request_agent(endpoint, &call))?.json()
     }
@@ -166,11 +176,15 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`] if no agent returns the members.
     pub fn health(&self) -> Result<Health> {
-        let members = self.agents()?;
-        let agents = self
-            .deadline()
-            .environment()
-            .map_concurrently(members, |agent| self.agent_health(agent));
+        let first = self.first_contact()?;
+        self.health_of(self.agents_in(&first.config)?, &self.forwarded_contacts(&first)?)
+    }
+
+    /// Asks the members at their endpoints in the pool, except for those that have responded at a forwarded port.
+    pub(super) fn health_of(&self, members: Vec<Agent>, forwarded: &[Contact]) -> Result<Health> {
+        let environment = self.deadline().environment();
+        let agents =
+            environment.map_concurrently(members, |agent| self.agent_health(agent, forwarded));
         let mut agents = agents.into_iter().collect::<Result<Vec<_>>>()?;
 
         let leader_id = majority(&agents);
@@ -182,10 +196,13 @@ impl AgencyClient {
         Ok(Health { healthy, leader_id, agents })
     }
 
-    fn agent_health(&self, agent: Agent) -> Result<AgentHealth> {
-        let config = self
-            .pool_endpoint(&agent)
-            .and_then(|endpoint| self.fetch_config(&endpoint, HEALTH_TIMEOUT));
+    fn agent_health(&self, agent: Agent, forwarded: &[Contact]) -> Result<AgentHealth> {
+        let config = match forwarded.iter().find(|contact| contact.id() == Some(&agent.id)) {
+            Some(contact) => Ok(contact.config.clone()),
+            None => self
+                .pool_endpoint(&agent)
+                .and_then(|endpoint| self.fetch_config(&endpoint, HEALTH_TIMEOUT)),
+        };
         let (config, error) = match config {
             Err(ClientError::Stopped(stop)) => return Err(stop.into()),
             Err(error) => (Value::Null, Some(error.to_string())),
@@ -227,7 +244,7 @@ impl AgencyClient {
     }
 }
 
-fn leader_id(config: &Value) -> Option<&str> {
+pub(super) fn leader_id(config: &Value) -> Option<&str> {
     config.get("leaderId").and_then(Value::as_str).filter(|id| !id.is_empty())
 }
 

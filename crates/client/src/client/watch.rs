@@ -18,6 +18,9 @@ const POLL_GRACE: Duration = Duration::from_secs(3);
 /// Extra time for the last poll of a watch, which may end without a response.
 pub(super) const WATCH_GRACE: Duration = Duration::from_millis(20);
 
+/// Time between two reads where the log cannot be polled.
+pub(crate) const READ_INTERVAL: Duration = Duration::from_secs(1);
+
 /// A poll with a faster response did not wait.
 const IMMEDIATE_RESPONSE_TIME: Duration = Duration::from_millis(10);
 
@@ -102,7 +105,12 @@ impl AgencyClient {
         let budget =
             |least: Duration| self.budget_for(total.remaining().max(least).min(max_timeout));
         let first_read = if timeout.is_zero() { max_timeout } else { Duration::ZERO };
-        let mut next = self.commit_index(&budget(first_read))?.saturating_add(1);
+        let mut next = match self.commit_index(&budget(first_read)) {
+            Err(ClientError::NotAnAgent { .. }) => {
+                return self.watch_by_reading(&path, &total, changed);
+            }
+            index => index?.saturating_add(1),
+        };
         let mut value = finish(self.get_with_budget(&path, &budget(first_read)))?;
         if changed(value.as_ref())?.is_break() {
             return Ok(true);
@@ -154,6 +162,30 @@ impl AgencyClient {
                     return Ok(true);
                 }
             }
+        }
+    }
+
+    /// [`Self::watch`] at a coordinator, which has no poll.
+    fn watch_by_reading<E: From<ClientError>>(
+        &self,
+        path: &str,
+        total: &RetryBudget<'_>,
+        mut changed: impl FnMut(Option<&Value>) -> Result<ControlFlow<()>, E>,
+    ) -> Result<bool, E> {
+        let mut last = None;
+        loop {
+            let value = self.get(path)?;
+            if last.as_ref() != Some(&value) && changed(value.as_ref())?.is_break() {
+                return Ok(true);
+            }
+            last = Some(value);
+
+            if total.remaining().is_zero() {
+                return Ok(false);
+            }
+            self.deadline()
+                .sleep(READ_INTERVAL.min(total.remaining()))
+                .map_err(ClientError::from)?;
         }
     }
 

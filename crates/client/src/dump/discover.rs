@@ -24,6 +24,14 @@ pub fn discover_agents(client: &AgencyClient, timeout: Duration) -> Vec<DumpTarg
         Some(DumpTarget { id: Some(agent.id), url, ..DumpTarget::default() })
     };
     let mut agents: Vec<_> = members.into_iter().flatten().filter_map(target).collect();
+
+    // Behind forwarded ports, the addresses in the pool lead nowhere.
+    let forwarded =
+        if agents.is_empty() { Vec::new() } else { probe.forwarded_agents().unwrap_or_default() };
+    if !forwarded.is_empty() {
+        let target = |(id, url)| DumpTarget { id: Some(id), url, ..DumpTarget::default() };
+        agents = forwarded.into_iter().map(target).collect();
+    }
     if agents.is_empty() {
         let target = |url| DumpTarget { url, ..DumpTarget::default() };
         agents = endpoints.into_iter().map(target).collect();

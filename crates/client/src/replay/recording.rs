@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::{Duration, SystemTime};
 
 use super::error::{ReplayError, ReplayProblem};
 use crate::dump::{Dump, DumpError};
@@ -90,6 +91,17 @@ impl RecordedLog {
         }
         let tree = state.get("agency").cloned();
         Ok(Self { index, term, tree, snapshot, entries, ..Self::default() })
+    }
+
+    /// The entry with this index.
+    pub fn entry(&self, index: u64) -> Option<&RecordedEntry> {
+        self.entries.get(self.entries.binary_search_by_key(&index, |entry| entry.index).ok()?)
+    }
+
+    /// The index at which a replay starts: that of the snapshot, or 0 if the log is complete.
+    pub fn first_index(&self) -> u64 {
+        let is_complete = self.entries.first().is_some_and(|entry| entry.index <= 1);
+        self.snapshot.as_ref().filter(|_| !is_complete).map_or(0, |snapshot| snapshot.index)
     }
 
     /// Index of the last entry up to a time in milliseconds since 1970; the index before the log if there is none.
@@ -222,6 +234,12 @@ pub struct RecordedEntry {
 const MAX_DEPTH: usize = 500;
 
 impl RecordedEntry {
+    /// The time of the entry; the first one of a log has none.
+    pub fn time(&self) -> Option<SystemTime> {
+        let millis = u64::try_from(self.millis?).ok().filter(|millis| *millis > 0)?;
+        SystemTime::UNIX_EPOCH.checked_add(Duration::from_millis(millis))
+    }
+
     /// Parses a log entry with the attribute names of ArangoDB 3.6 and later, or of earlier versions.
     pub(crate) fn from_element(element: &Value) -> Result<Self, String> {
         let Value::Object(members) = element else {

@@ -66,9 +66,6 @@ fn hint_for(kind: &str) -> Option<&'static str> {
             "is a majority of the agents running? agency.health() shows each of them"
         }
         "agency.unauthorized" => "give the agents' secret with --jwt-secret-file",
-        "agency.not_an_agent" => {
-            "connect to an agent; through a coordinator, `agencysh dump` gets the agency's contents"
-        }
         "agency.unknown_outcome" => {
             "agency.inquire(ids) returns the outcome once the agency is available again"
         }

@@ -1,10 +1,12 @@
 //! Reads dumps of any origin, and recorded responses of agents.
 //!
 //! * `source`: the files of a dump in any format
+//! * `debug_package`: the archive of the Kubernetes operator
 //! * `difference`: differences between two trees
 //! * `log`: finds tree and log in a recorded value, and reads the entries of the log
 //! * `snapshot`: the dump as a model of its cluster
 
+mod debug_package;
 mod difference;
 mod log;
 mod snapshot;
@@ -35,7 +37,7 @@ pub struct Dump {
 }
 
 impl Dump {
-    /// Opens a zip archive, a JSON file with or without gzip, or a folder; `-` is the standard input.
+    /// Opens a zip archive, a debug package, a JSON file with or without gzip, or a folder; `-` is the standard input.
     ///
     /// # Errors
     /// [`DumpError::Unreadable`], [`DumpError::NotADump`], [`DumpError::Malformed`].
@@ -71,6 +73,11 @@ impl Dump {
     /// The manifest; `None` for dumps of other programs.
     pub fn manifest(&self) -> Option<&Manifest> {
         self.manifest.as_ref()
+    }
+
+    /// The file or folder.
+    pub fn path(&self) -> &Path {
+        &self.source.path
     }
 
     /// The agents of the dump.

@@ -1,12 +1,13 @@
 //! Reads a dump into the model.
 
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use agencysh_agency::{CancelCheck, Value};
 use agencysh_model::timestamp::parse_timestamp;
-use agencysh_model::{AgentState, Agents, Snapshot};
+use agencysh_model::{AgentState, Agents, Gap, Snapshot};
 
 use super::{Dump, DumpError, Result};
+use crate::client::agents_of_pool;
 use crate::replay::RecordedEntry;
 
 impl Dump {
@@ -32,20 +33,35 @@ impl Dump {
             let id = agent.id.clone().unwrap_or_else(|| agent.name.clone());
             agents.push(AgentState::new(id, agent.url.clone(), config));
         }
-        Ok(Snapshot::of_dump(tree, self.time_taken(cancel)?, Agents::new(agents)))
+
+        // Through a forwarded port, only some agents were asked.
+        let whole_pool = agents_of_pool(&agents);
+        let leader = whole_pool.as_ref().and_then(Agents::leader);
+        let gap = leader.filter(|leader| leader.term.is_none()).map(|leader| Gap {
+            what: "the leader's tree".to_owned(),
+            reason: "the dump has a follower's copy, which may be stale".to_owned(),
+            next_step: format!(
+                "take a dump at {} ({}), or at a coordinator",
+                leader.id, leader.endpoint
+            ),
+        });
+
+        let agents = whole_pool.unwrap_or_else(|| Agents::new(agents));
+        let snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, agents);
+        Ok(Snapshot { gaps: gap.into_iter().collect(), ..snapshot })
+    }
+
+    /// The time at which the dump was complete, if it has a manifest.
+    pub(crate) fn time_ended(&self) -> Option<SystemTime> {
+        parse_timestamp(&self.manifest()?.ended)
     }
 
     fn time_taken(&self, cancel: CancelCheck<'_>) -> Result<Option<SystemTime>> {
-        if let Some(ended) = self.manifest().and_then(|manifest| parse_timestamp(&manifest.ended)) {
+        if let Some(ended) = self.time_ended() {
             return Ok(Some(ended));
         }
         let log = if_present(self.log(None, cancel))?;
-        let last =
-            log.as_ref().and_then(|log| RecordedEntry::from_element(log.as_array()?.last()?).ok());
-        let millis =
-            last.and_then(|entry| u64::try_from(entry.millis?).ok()).filter(|millis| *millis > 0);
-        Ok(millis
-            .and_then(|millis| SystemTime::UNIX_EPOCH.checked_add(Duration::from_millis(millis))))
+        Ok(log.and_then(|log| RecordedEntry::from_element(log.as_array()?.last()?).ok()?.time()))
     }
 }
 

@@ -9,7 +9,7 @@ use flate2::read::MultiGzDecoder;
 use zip::ZipArchive;
 
 use super::super::{DumpError, Result, manifest};
-use super::PathCheck;
+use super::{PathCheck, debug_package};
 use agencysh_agency::{CancelCheck, LenientParseError, Value, json};
 
 /// Maximum size of a dump, and of a file in it.
@@ -55,6 +55,8 @@ impl DumpSource {
         let is_zip = [b"PK\x03\x04", b"PK\x05\x06"].iter().any(|head| content.starts_with(*head));
         let (names, content) = if is_zip {
             zip_content(path, content, cancel)?
+        } else if debug_package::is_tar(&content) {
+            json_content(debug_package::read(path, &content, cancel)?)
         } else {
             let parsed = parse(path, "content", decode(path, content, cancel)?, cancel);
             json_content(parsed.map_err(|error| match error {
@@ -176,7 +178,7 @@ fn is_dump_file(name: &str) -> bool {
 /// The dumps in a folder such as the one of `dump --output`.
 fn find_dumps<'a>(folder: &Path, names: &'a [String]) -> Vec<&'a str> {
     let is_dump = |name: &&str| {
-        [".zip", ".json.gz"].iter().any(|suffix| name.ends_with(suffix))
+        [".zip", ".json.gz", ".tar.gz"].iter().any(|suffix| name.ends_with(suffix))
             || folder.join(name).join(manifest::MANIFEST_FILE).is_file()
     };
     names.iter().map(String::as_str).filter(is_dump).collect()
@@ -196,7 +198,7 @@ fn unreadable(path: &Path) -> impl Fn(io::Error) -> DumpError {
     move |source| DumpError::Unreadable { path: path.to_owned(), source }
 }
 
-fn not_a_dump<E: ToString>(path: &Path) -> impl Fn(E) -> DumpError {
+pub(super) fn not_a_dump<E: ToString>(path: &Path) -> impl Fn(E) -> DumpError {
     move |reason| DumpError::NotADump { path: path.to_owned(), reason: reason.to_string() }
 }
 
@@ -238,7 +240,11 @@ fn decode(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Vec<
 }
 
 /// Reads an input of unknown size.
-fn read_all(path: &Path, mut from: impl Read, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
+pub(super) fn read_all(
+    path: &Path,
+    mut from: impl Read,
+    cancel: CancelCheck<'_>,
+) -> Result<Vec<u8>> {
     let failed = |source: io::Error| match source.kind() {
         ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::UnexpectedEof => {
             not_a_dump(path)(source)
@@ -261,7 +267,12 @@ fn read_all(path: &Path, mut from: impl Read, cancel: CancelCheck<'_>) -> Result
     Ok(text)
 }
 
-fn parse(path: &Path, part: &str, text: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Value> {
+pub(super) fn parse(
+    path: &Path,
+    part: &str,
+    text: Vec<u8>,
+    cancel: CancelCheck<'_>,
+) -> Result<Value> {
     json::parse_lenient(&text, cancel).map_err(|source| DumpError::Malformed {
         path: path.to_owned(),
         part: part.to_owned(),

@@ -3,7 +3,7 @@
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 
-use agencysh_model::{Role, Shard, ShardGroup, Tree};
+use agencysh_model::{Role, Shard, Tree};
 
 /// Servers without data.
 pub(super) const CLEANED_SERVERS: &str = "/arango/Target/CleanedServers";
@@ -28,13 +28,6 @@ pub(super) fn eligible_servers(
     servers
         .filter(move |server| !excluded(server.id) && server.accepts_shards())
         .map(|server| server.id)
-}
-
-/// The servers that may get a new replica of a group: they are neither planned for it nor still listed in Current.
-pub(super) fn new_followers<'a>(group: &ShardGroup<'a>) -> impl Iterator<Item = &'a str> {
-    let planned = group.prototype().planned();
-    let is_used = move |id: &str| planned.contains(&id) || group.is_reported(id);
-    eligible_servers(group.prototype().tree(), is_used)
 }
 
 /// Chooses a server at random.

@@ -4,7 +4,7 @@ use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::eligibility::{choose_random, new_followers, prototype_shards};
+use super::eligibility::{choose_random, prototype_shards};
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
 use agencysh_model::{HealthStatus, Job, JobState, paths};
@@ -134,7 +134,7 @@ fn start_replacement(
     planned.push(from);
     let replication_factor = shard.collection.replication_factor().unwrap_or(0);
     if parameters.adds_follower && planned.len() as u64 <= replication_factor {
-        planned.extend(choose_random(new_followers(&group), rng));
+        planned.extend(choose_random(group.new_followers(), rng));
     }
 
     // A leader that is only cut off from the agency's supervision may still drop followers.
@@ -177,7 +177,7 @@ pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> St
     context.wait_for_shard(&shard)?;
 
     let group = shard.group();
-    let new = choose_random(new_followers(&group), rng).ok_or(EarlyExit::Wait)?;
+    let new = choose_random(group.new_followers(), rng).ok_or(EarlyExit::Wait)?;
     tracing::info!(shard = shard.name, job = job.id, follower = new, "replacing a failed follower");
     shard.servers[index] = new;
     Ok(vec![context.finish().when_reported_as_now(&group).plan_servers(&group, &shard.servers)])

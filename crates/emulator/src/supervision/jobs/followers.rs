@@ -7,7 +7,7 @@ use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::eligibility::{choose_random, eligible_servers, new_followers, prototype_shards};
+use super::eligibility::{choose_random, eligible_servers, prototype_shards};
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
 use crate::supervision::{IdPool, Round, RoundResult};
 use agencysh_model::{JobState, Transaction, Tree, child_str};
@@ -35,7 +35,7 @@ pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> Ste
         let mut servers = shard.servers.clone();
         let alive = servers.iter().filter(|server| is_alive(context.tree, server)).count() as u64;
         if alive < replication_factor {
-            servers.push(choose_random(new_followers(&shard.group()), random)?);
+            servers.push(choose_random(shard.group().new_followers(), random)?);
         }
         Some(servers)
     })

@@ -1,0 +1,363 @@
+//! Finds out what can be read through the given endpoints.
+//!
+//! In Docker and Kubernetes they are forwarded ports: the addresses in the agency's pool, and so those in redirects,
+//! lead nowhere. Often only a coordinator is exposed.
+
+use std::time::Duration;
+
+use agencysh_agency::Value;
+use agencysh_model::{AgentState, Agents, Gap, Tree};
+use serde_json::Value as Json;
+
+use super::retry::{ApiCall, RetryBudget};
+use super::status::{CONFIG_PATH, HEALTH_TIMEOUT, LEADER_STATE_PATH, leader_id, parse_agents};
+use super::{AgencyClient, Agent, ClientError, Result, finish};
+use crate::dump::extract_tree;
+use crate::http::{Endpoint, Response};
+
+const STATE_PATH: &str = "/_api/agency/state";
+const STORES_PATH: &str = "/_api/agency/stores";
+const ROLE_PATH: &str = "/_admin/server/role";
+const COORDINATOR_STATE_PATH: &str = "/_api/cluster/agency-dump";
+const COORDINATOR_HEALTH_PATH: &str = "/_admin/cluster/health";
+
+/// Time for an agent that has just responded to do so at its address in the pool, which may be a black hole.
+const POOL_PROBE_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// A follower that lacks committed entries, and has acknowledged nothing for this long, is out of contact.
+const MAX_ACKNOWLEDGEMENT_SECONDS: f64 = 5.0;
+
+/// Where tree and log can be read.
+#[derive(Clone, Debug)]
+pub(crate) enum Route {
+    Leader,
+    /// An agent's own copy; the gap says why the leader's cannot be read.
+    Copy(Endpoint, Gap),
+    Coordinator,
+}
+
+impl Route {
+    pub(crate) fn gap(&self) -> Option<&Gap> {
+        match self {
+            Self::Copy(_, gap) => Some(gap),
+            Self::Leader | Self::Coordinator => None,
+        }
+    }
+}
+
+/// An agent that has responded.
+#[derive(Clone)]
+pub(super) struct Contact {
+    pub(super) endpoint: Endpoint,
+    pub(super) config: Json,
+}
+
+impl Contact {
+    pub(super) fn id(&self) -> Option<&str> {
+        self.config.pointer("/configuration/id")?.as_str()
+    }
+
+    fn is_leader(&self) -> bool {
+        self.id().is_some() && leader_id(&self.config) == self.id()
+    }
+
+    fn number(&self, key: &str) -> Option<u64> {
+        self.config.get(key)?.as_u64()
+    }
+}
+
+impl AgencyClient {
+    /// The first given endpoint that responds as an agent.
+    pub(super) fn first_contact(&self) -> Result<Contact> {
+        let response = finish(self.request(&ApiCall::get(CONFIG_PATH), &self.budget()))?;
+        Ok(Contact { config: response.json()?, endpoint: response.endpoint })
+    }
+
+    /// The agents at the given endpoints if those are forwarded ports; none if the pool's addresses can be used.
+    pub(super) fn forwarded_contacts(&self, first: &Contact) -> Result<Vec<Contact>> {
+        let members = self.agents_in(&first.config)?;
+        let Some(own) = members.iter().find(|agent| Some(&*agent.id) == first.id()) else {
+            return Ok(Vec::new());
+        };
+        let Ok(address) = self.pool_endpoint(own) else { return Ok(Vec::new()) };
+        if address == first.endpoint {
+            return Ok(Vec::new());
+        }
+
+        // On this machine, an internal address may belong to another agency.
+        match self.contact(&address, POOL_PROBE_TIMEOUT) {
+            Ok(contact) if contact.id() == first.id() => return Ok(Vec::new()),
+            Err(error @ ClientError::Stopped(_)) => return Err(error),
+            _ => {}
+        }
+
+        let others = self.inner.options.endpoints.iter().filter(|other| **other != first.endpoint);
+        let environment = self.deadline().environment();
+        let others =
+            environment.map_concurrently(others, |other| self.contact(other, HEALTH_TIMEOUT));
+        self.deadline().check()?;
+        Ok([first.clone()].into_iter().chain(others.into_iter().flatten()).collect())
+    }
+
+    /// The error for a redirect that leads nowhere, if that is because `follower` is a forwarded port.
+    pub(super) async fn leader_out_of_reach(&self, follower: &Endpoint) -> Option<ClientError> {
+        let call = ApiCall { attempt_timeout: Some(HEALTH_TIMEOUT), ..ApiCall::get(CONFIG_PATH) };
+        let config = self.request_agent(follower, &call).await.ok()?.json().ok()?;
+        let members = parse_agents(&config);
+        let contact = Contact { endpoint: follower.clone(), config };
+
+        let own = members.iter().find(|agent| Some(&*agent.id) == contact.id())?;
+        let address = self.pool_endpoint(own).ok().filter(|address| address != follower)?;
+        let call = ApiCall { attempt_timeout: Some(POOL_PROBE_TIMEOUT), ..call };
+        if self.request_agent(&address, &call).await.is_ok() || contact.is_leader() {
+            return None;
+        }
+
+        let Agent { id, endpoint, .. } = members.into_iter().find(|agent| agent.is_leader)?;
+        Some(ClientError::LeaderOutOfReach {
+            endpoint: follower.url(),
+            leader: id,
+            address: endpoint,
+        })
+    }
+
+    fn contact(&self, endpoint: &Endpoint, timeout: Duration) -> Result<Contact> {
+        Ok(Contact { endpoint: endpoint.clone(), config: self.fetch_config(endpoint, timeout)? })
+    }
+
+    /// The agents that the given endpoints lead to if those are forwarded ports, as ids with URLs.
+    pub(crate) fn forwarded_agents(&self) -> Result<Vec<(String, String)>> {
+        let contacts = self.forwarded_contacts(&self.first_contact()?)?;
+        let agent = |contact: &Contact| Some((contact.id()?.to_owned(), contact.endpoint.url()));
+        Ok(contacts.iter().filter_map(agent).collect())
+    }
+
+    /// Asks all agents that can be reached; does not wait for an election.
+    pub(super) fn survey(&self) -> Result<(Agents, Route)> {
+        match self.first_contact() {
+            Err(error @ ClientError::NotAnAgent { .. }) => {
+                Ok((self.agents_of_coordinator(error)?, Route::Coordinator))
+            }
+            first => self.survey_agents(&first?),
+        }
+    }
+
+    /// Like [`Self::survey`], but asks other agents only if the first one does not lead.
+    pub(crate) fn find_route(&self) -> Result<Route> {
+        match self.first_contact() {
+            Err(ClientError::NotAnAgent { .. }) => Ok(Route::Coordinator),
+            Ok(first) if first.is_leader() => Ok(Route::Leader),
+            first => Ok(self.survey_agents(&first?)?.1),
+        }
+    }
+
+    fn survey_agents(&self, first: &Contact) -> Result<(Agents, Route)> {
+        let members = self.agents_in(&first.config)?;
+        let mut contacts = self.forwarded_contacts(first)?;
+
+        let agents = if contacts.is_empty() {
+            let mut states = Vec::new();
+            for health in self.health_of(members, &[])?.agents {
+                if let (true, Ok(endpoint)) = (health.reachable, self.pool_endpoint(&health.agent))
+                {
+                    contacts.push(Contact { endpoint, config: health.config.clone() });
+                }
+                let config = health.error.map_or_else(|| Ok(health.config.into()), Err);
+                states.push(AgentState::new(health.agent.id, health.agent.endpoint, config));
+            }
+            Agents::new(states)
+        } else {
+            agents_behind(&contacts, members)
+        };
+
+        let is_leader =
+            |contact: &&Contact| contact.is_leader() && contact.id() == agents.leader_id.as_deref();
+        if let Some(leader) = contacts.iter().find(is_leader) {
+            if agents.is_indirect {
+                self.inner.endpoints.promote(leader.endpoint.clone());
+            }
+            return Ok((agents, Route::Leader));
+        }
+
+        let newest = contacts.iter().max_by_key(|contact| contact.number("commitIndex"));
+        let newest = newest.unwrap_or(first);
+        let route = Route::Copy(newest.endpoint.clone(), leader_gap(&agents, newest));
+        Ok((agents, route))
+    }
+
+    /// The agents in a coordinator's report of the cluster's health; `not_an_agent` is the error for other servers.
+    fn agents_of_coordinator(&self, not_an_agent: ClientError) -> Result<Agents> {
+        let call = ApiCall::get(COORDINATOR_HEALTH_PATH);
+        let report = match finish(self.request_agent(&self.inner.endpoints.current(), &call)) {
+            Ok(response) => response.json()?,
+            Err(ClientError::NotAnAgent { .. }) => return Err(not_an_agent),
+            Err(error @ ClientError::Stopped(_)) => return Err(error),
+            // The tree may still be available, and otherwise its request tells why not.
+            Err(_) => Json::Null,
+        };
+
+        let servers = report["Health"].as_object().into_iter().flatten();
+        let agents: Vec<_> = servers.filter(|(_, server)| server["Role"] == "Agent").collect();
+        let leader =
+            agents.iter().find(|(_, agent)| agent["Leading"] == true).map(|(id, _)| (*id).clone());
+        let states = agents.iter().map(|(id, agent)| {
+            let endpoint = agent["Endpoint"].as_str().unwrap_or_default().to_owned();
+            let status = agent["Status"].as_str().unwrap_or("unknown");
+            let problem =
+                (status != "GOOD").then(|| format!("the coordinator reports it as {status}"));
+            AgentState::reported((*id).clone(), endpoint, leader.clone(), problem)
+        });
+
+        // The coordinator has the tree from a leader; a report without one is incomplete.
+        let states = if leader.is_some() { states.collect() } else { Vec::new() };
+        Ok(Agents::indirect(states, leader))
+    }
+
+    /// Tree and log, as `GET /_api/agency/state` returns them.
+    pub(crate) fn state_by(&self, route: &Route) -> Result<Value> {
+        let get =
+            |target| ApiCall { attempt_timeout: Some(self.timeout()), ..ApiCall::get(target) };
+        let response = match route {
+            Route::Leader => finish(self.request(&get(LEADER_STATE_PATH), &self.budget())),
+            Route::Copy(endpoint, _) => finish(self.request_agent(endpoint, &get(STATE_PATH))),
+            Route::Coordinator => finish(self.request_coordinator_state(&self.budget())),
+        };
+        self.parse_value(&response?)
+    }
+
+    /// A tree with at least `paths`, and the log index at which it was read if that is known.
+    pub(super) fn tree_by(&self, route: &Route, paths: &[&str]) -> Result<(Value, Option<u64>)> {
+        let recorded = match route {
+            Route::Leader => return Ok((self.read_value(paths)?, None)),
+            Route::Copy(endpoint, _) => self
+                .parse_value(&finish(self.request_agent(endpoint, &ApiCall::get(STORES_PATH)))?)?,
+            Route::Coordinator => self.state_by(route)?,
+        };
+
+        let tree = extract_tree(&recorded).ok_or_else(|| ClientError::InvalidResponse {
+            endpoint: self.inner.endpoints.current().url(),
+            reason: "the agency's state has no tree".to_owned(),
+        })?;
+        Ok((tree, Tree::new(recorded).number("/index")))
+    }
+
+    /// Reads at the leader, and waits for an election. If it has no result, or the leader is out of reach, returns an
+    /// agent's own copy with a gap.
+    pub(crate) fn read_best_copy(&self, paths: &[&str]) -> Result<(Value, Option<Gap>)> {
+        let error = match self.read_value(paths) {
+            Err(error @ (ClientError::NoLeader { .. } | ClientError::LeaderOutOfReach { .. })) => {
+                error
+            }
+            read => return Ok((read?, None)),
+        };
+
+        // A coordinator has just been asked, and has no copy of its own to offer.
+        let copy = self.find_route().and_then(|route| match route {
+            Route::Coordinator => Ok(None),
+            _ => Ok(Some((self.tree_by(&route, paths)?.0, route.gap().cloned()))),
+        });
+        match copy {
+            Ok(Some(copy)) => Ok(copy),
+            Err(stopped @ ClientError::Stopped(_)) => Err(stopped),
+            _ => Err(error),
+        }
+    }
+
+    async fn request_coordinator_state(&self, budget: &RetryBudget<'_>) -> Result<Response> {
+        let call = ApiCall {
+            attempt_timeout: Some(self.timeout()),
+            ..ApiCall::get(COORDINATOR_STATE_PATH)
+        };
+        let result = self.request(&call, budget).await;
+
+        // A DB-server refuses with the status that a coordinator has for a user without rights.
+        if let Err(ClientError::Rejected { endpoint, status, .. }) = &result
+            && let Ok(server) = self.get_json(ROLE_PATH, budget).await
+            && server["role"] != "COORDINATOR"
+        {
+            return Err(ClientError::NotAnAgent { endpoint: endpoint.clone(), status: *status });
+        }
+        result
+    }
+
+    /// Answers a read from the agency's state, if the endpoint is a coordinator's; else returns `not_an_agent`.
+    pub(super) async fn read_at_coordinator(
+        &self,
+        paths: &[String],
+        budget: &RetryBudget<'_>,
+        not_an_agent: ClientError,
+    ) -> Result<Response> {
+        let response = match self.request_coordinator_state(budget).await {
+            Err(ClientError::NotAnAgent { .. }) => return Err(not_an_agent),
+            response => response?,
+        };
+        let tree = extract_tree(&self.parse_value(&response)?).ok_or(not_an_agent)?;
+        Response::of_read(response.endpoint, tree, paths)
+    }
+}
+
+/// All members of the pool if it has more than these agents, which have all responded.
+pub(crate) fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
+    let contact = |agent: &AgentState| {
+        let endpoint = Endpoint::parse(&agent.endpoint).ok().filter(|_| agent.reachable)?;
+        Some(Contact { endpoint, config: agent.config.root().into() })
+    };
+    let contacts: Vec<Contact> = asked.iter().map(contact).collect::<Option<_>>()?;
+    let members = parse_agents(&contacts.first()?.config);
+    (members.len() > asked.len()).then(|| agents_behind(&contacts, members))
+}
+
+/// All members, from what those in contact know about the others.
+fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
+    // Of an old and a new leader, the new one counts.
+    let witness =
+        contacts.iter().max_by_key(|contact| (contact.number("term"), contact.is_leader()));
+    let leader = witness.and_then(|contact| leader_id(&contact.config)).map(str::to_owned);
+    let leader_contact = witness.filter(|contact| contact.is_leader());
+
+    let states = members.into_iter().map(|Agent { id, endpoint, .. }| {
+        if let Some(contact) = contacts.iter().find(|contact| contact.id() == Some(&id)) {
+            return AgentState::new(id, endpoint, Ok(contact.config.clone().into()));
+        }
+        match leader_contact {
+            Some(contact) => {
+                let problem = lost_contact(contact, &id);
+                AgentState::reported(id, endpoint, leader.clone(), problem)
+            }
+            None if leader.as_ref() == Some(&id) => {
+                AgentState::reported(id, endpoint, leader.clone(), None)
+            }
+            None => AgentState { id, endpoint, ..AgentState::default() },
+        }
+    });
+    Agents::indirect(states.collect(), leader)
+}
+
+/// The evidence that the leader has lost a follower. The time alone is none: it also grows while nothing is written.
+fn lost_contact(leader: &Contact, follower: &str) -> Option<String> {
+    let acknowledged = &leader.config["lastAcked"][follower];
+    let seconds = acknowledged["lastAckedTime"].as_f64()?;
+    let is_behind = acknowledged["lastAckedIndex"].as_u64()? < leader.number("commitIndex")?;
+    (is_behind && seconds > MAX_ACKNOWLEDGEMENT_SECONDS)
+        .then(|| format!("it has not acknowledged the leader's entries for {seconds:.0} s"))
+}
+
+fn leader_gap(agents: &Agents, copy: &Contact) -> Gap {
+    let shown =
+        format!("this is the copy of {}, which may be stale", copy.id().unwrap_or("an agent"));
+    let (reason, next_step) = match agents.leader() {
+        Some(AgentState { id, endpoint, .. }) if agents.is_indirect => (
+            format!("{} is a follower, and the leader is out of reach", copy.endpoint.url()),
+            format!("forward the port of the leader {id} ({endpoint}), or use a coordinator"),
+        ),
+        Some(AgentState { id, endpoint, .. }) => (
+            format!("the leader {id} does not respond at {endpoint}"),
+            "try again after the election of a new leader".to_owned(),
+        ),
+        None => (
+            "the agency has no leader".to_owned(),
+            "bring a majority of the agents back".to_owned(),
+        ),
+    };
+    Gap { what: "the leader's tree".to_owned(), reason: format!("{reason}; {shown}"), next_step }
+}
