@@ -72,6 +72,7 @@ impl Impact {
             impact: self,
             path: node.short_path(),
             subject: None,
+            affected: None,
             consequence: consequence.into(),
             cause: cause.into(),
             next_step: None,
@@ -115,6 +116,21 @@ pub struct Finding {
     pub paths: Vec<String>,
     /// The fix as the body of a write request; `None` if there is no safe one.
     pub transaction: Option<Json>,
+    /// All collections, shards and logs that it is about.
+    #[serde(skip)]
+    pub(crate) affected: Vec<Affected>,
+    /// The ids of the servers that its texts name.
+    #[serde(skip)]
+    pub(crate) servers: Vec<String>,
+}
+
+/// The keys of something that holds data.
+#[derive(Clone, Debug)]
+pub(crate) enum Affected {
+    /// A shard, or else the collection as a whole.
+    Collection { database: String, id: String, shard: Option<String> },
+    /// A replicated log.
+    Log { database: String, id: String },
 }
 
 /// A problem of one entry of the tree.
@@ -124,6 +140,7 @@ pub(crate) struct Problem {
     pub(crate) impact: Impact,
     path: String,
     subject: Option<Subject>,
+    affected: Option<Affected>,
     /// With a subject, the rest of its sentence. It has to suit one subject as well as many: `cannot be read`.
     pub(crate) consequence: String,
     pub(crate) cause: String,
@@ -134,12 +151,12 @@ pub(crate) struct Problem {
 }
 
 /// The collection, log or other thing that a problem affects.
-#[derive(Debug)]
-struct Subject {
-    name: String,
-    is_system_collection: bool,
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Subject {
+    pub(crate) name: String,
+    pub(crate) is_system_collection: bool,
     /// The affected shard, and the number of shards of its collection.
-    shard: Option<(String, usize)>,
+    pub(crate) shard: Option<(String, usize)>,
 }
 
 impl Problem {
@@ -158,6 +175,11 @@ impl Problem {
                 is_system_collection,
                 shard: None,
             }),
+            affected: Some(Affected::Collection {
+                database: collection.database.to_owned(),
+                id: collection.id.to_owned(),
+                shard: None,
+            }),
             ..self
         }
     }
@@ -173,11 +195,16 @@ impl Problem {
         if let Some(subject) = &mut problem.subject {
             subject.shard = Some((shard.to_owned(), total));
         }
+        if let Some(Affected::Collection { shard: affected, .. }) = &mut problem.affected {
+            *affected = Some(shard.to_owned());
+        }
         problem
     }
 
     pub(crate) fn of_log(self, log: &Log<'_>) -> Self {
-        self.about(format!("replicated log {}/{}", log.database, log.id))
+        let affected = Affected::Log { database: log.database.to_owned(), id: log.id.to_string() };
+        let problem = self.about(format!("replicated log {}/{}", log.database, log.id));
+        Self { affected: Some(affected), ..problem }
     }
 
     pub(crate) fn servers<'a>(mut self, ids: impl IntoIterator<Item = &'a str>) -> Self {
@@ -239,12 +266,14 @@ impl Finding {
             path: first.path.clone(),
             paths: problems.iter().map(|problem| problem.path.clone()).collect(),
             transaction,
+            affected: problems.iter().filter_map(|problem| problem.affected.clone()).collect(),
+            servers: first.servers.clone(),
         }
     }
 }
 
 /// Such as `shop/orders (2 of 9 shards), shop/users and 8 system collections`.
-fn subject_phrase(subjects: &[&Subject]) -> String {
+pub(crate) fn subject_phrase(subjects: &[&Subject]) -> String {
     // The users' own collections come first.
     let mut by_name: BTreeMap<(bool, &str), Vec<&(String, usize)>> = BTreeMap::new();
     for subject in subjects {

@@ -3,12 +3,15 @@
 //! * [`diagnose`] returns the [`Finding`]s of a snapshot; [`explain`] says what one means.
 //! * [`fix`] and the functions in [`repair`] decide on a [`Change`]: one transaction whose preconditions are all that
 //!   the decision has read.
+//! * [`overview()`] assigns the findings to collections and shards, dates them, and says why jobs wait.
 //! * [`can_restart`] tells whether servers can go down without an outage.
 
 mod change;
 mod checks;
 mod diagnosis;
+mod events;
 mod finding;
+mod overview;
 pub mod repair;
 mod restart;
 #[cfg(test)]
@@ -17,5 +20,11 @@ pub mod words;
 
 pub use change::{Change, Edit, Refusal, Step};
 pub use diagnosis::{diagnose, explain, finding_ids, fix};
+pub use events::{Event, EventFilter, EventKind, EventRecorder};
 pub use finding::{Finding, Impact, Severity};
+pub use overview::{
+    CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState,
+    ServerHealth, ShardHealth, Subtree, TreeSize, job_summaries, overview, server_health,
+    tree_size,
+};
 pub use restart::{Obstacle, Verdict, can_restart};

@@ -168,7 +168,7 @@ impl Outage<'_> {
 
     /// The reason why the supervision does nothing at all.
     fn supervision_obstacle(&self) -> Option<String> {
-        let Snapshot { tree, now, agents } = self.snapshot;
+        let Snapshot { tree, now, agents, .. } = self.snapshot;
         if agents.is_supervision_disabled() {
             return Some("the supervision is disabled".to_owned());
         }

@@ -1,6 +1,9 @@
-//! `doctor`: the findings of `agencysh doctor`, for scripts.
+//! `doctor`: the findings of `agencysh doctor` and the events of `agencysh events`, for scripts.
 
-use agencysh_doctor::{diagnose, finding_ids};
+use agencysh_client::AgencyClient;
+use agencysh_client::dump::Dump;
+use agencysh_client::source::Source;
+use agencysh_doctor::{EventRecorder, diagnose, finding_ids};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::{argument, nearest};
 use serde_json::json;
@@ -48,5 +51,38 @@ pub mod natives {
         let ids: Vec<&str> = ids.iter().map(ImmutableString::as_str).collect();
         ids.iter().try_for_each(|id| check_finding_id(id)).map_err(NativeError::bad_parameter)?;
         Ok(from_json(json!(diagnose(&model.0, &ids))))
+    }
+
+    /// Tells what has happened to a cluster, the oldest first, as `agencysh events --format json` prints it.
+    ///
+    /// `doctor::events(source: Agency | Dump) -> array`
+    ///
+    /// Each event is a map of `index` and `last_index` in the agency's log; `time`; `kind`, such as `server-failed` or
+    /// `leader-changed`; `severity` (`error`, `warning`, `notice`); `text`; and the arrays `servers` (ids),
+    /// `collections` (such as `shop/orders`) and `jobs`.
+    /// Errors: `argument.type` (number 10); `doctor.no_log` if the leader's log cannot be read to its end; those of
+    /// `agency.read` and `dump.log`.
+    ///
+    /// ```rhai
+    /// let agency = agency::current();
+    /// agency.set("Supervision/Shards/s17", "9001");
+    /// let event = doctor::events(agency).find(|event| event.kind == "lock-stale");
+    /// assert_eq(event.text, "shard s17 is locked by job 9001, which is not running");
+    /// ```
+    fn events(run: &Run, source: Dynamic) -> Result<Dynamic> {
+        let source = if let Some(agency) = source.read_lock::<AgencyClient>() {
+            Source::Live(agency.clone())
+        } else if let Some(dump) = source.read_lock::<Dump>() {
+            Source::of_dump(dump.clone(), None, run.deadline.clone())
+        } else {
+            return Err(NativeError::wrong_type("the source must be an Agency or a Dump"));
+        };
+
+        let mut recorder = EventRecorder::default();
+        if let Some(gap) = source.history(&mut |revision| recorder.observe(revision))? {
+            let message = gap.to_string();
+            return Err(NativeError::without_number("doctor.no_log", ErrorName::Error, message));
+        }
+        Ok(from_json(json!(recorder.events())))
     }
 }

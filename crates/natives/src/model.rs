@@ -7,17 +7,61 @@ use std::time::SystemTime;
 use agencysh_agency::absolute_path;
 use agencysh_client::AgencyClient;
 use agencysh_client::dump::Dump;
+use agencysh_client::source::{Moment, Source};
 use agencysh_model::{Agents, Server, Snapshot, Tree};
-use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::{NativeContext, argument, resolve};
 use serde_json::{Value as Json, json};
 
-use crate::dump::read_part;
+use crate::agency::current_client;
+use crate::dump::{open_dump, read_part};
 use agencysh_runtime::tree::to_tree;
 
 /// A cluster at one moment.
 #[derive(Clone, Debug)]
 pub struct Model(pub(crate) Arc<Snapshot>);
+
+/// Returns whether an argument of a command has the form of a dump's name, whether it exists or not.
+pub fn is_dump_name(argument: &str) -> bool {
+    let has_extension = [".json", ".gz", ".tgz", ".zip"].iter().any(|end| argument.ends_with(end));
+    argument == "-" || argument.starts_with("/dev/") || has_extension
+}
+
+/// Removes a dump from the paths on a command line, where it is the first or the last argument.
+fn take_dump(run: &Run, arguments: &mut Vec<String>) -> Option<String> {
+    // Without a dot, a path of the agency such as `/` would be taken for a file.
+    let is_dump = |argument: &String| {
+        is_dump_name(argument)
+            || argument.contains('.') && resolve(run, argument).is_ok_and(|path| path.is_file())
+    };
+    if is_dump(arguments.first()?) {
+        return Some(arguments.remove(0));
+    }
+    arguments.pop_if(|last| is_dump(last))
+}
+
+/// Opens what a command reads: the dump at a path, optionally at a moment of its log, or else the agency of the run.
+///
+/// # Errors
+/// `usage.dump`, `usage.at`, `permission.files`, `agency.no_target`.
+pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Result<Source> {
+    let usage_error = |kind, message| NativeError::without_number(kind, ErrorName::Error, message);
+    let Some(path) = dump else {
+        if at.is_some() {
+            let message = "--at needs a dump; `agencysh dump` takes one";
+            return Err(usage_error("usage.at", message.to_owned()));
+        }
+        return Ok(Source::Live(current_client(run)?));
+    };
+
+    match open_dump(run, path) {
+        Ok(dump) => Ok(Source::of_dump(dump, at, run.deadline.clone())),
+        Err(error) if error.kind().starts_with("dump.") => {
+            Err(usage_error("usage.dump", error.message().to_string()))
+        }
+        Err(error) => Err(error),
+    }
+}
 
 /// Reads the snapshot of a dump.
 ///
@@ -100,7 +144,7 @@ pub mod natives {
     /// `model::read(source: Agency | Dump | map, paths?: array) -> Model`
     ///
     /// A map is a tree with `arango` in it, such as the result of `agency.read`. Of an agency, only `paths` are read if
-    /// they are given; while it has no leader, the model has its agents alone.
+    /// they are given; while its leader cannot be read, the tree is the copy of another agent.
     /// Errors: `argument.type` (number 10); those of `agency.health`, `agency.read` and `dump.tree`.
     ///
     /// ```rhai
@@ -123,6 +167,43 @@ pub mod natives {
             return Err(NativeError::wrong_type("the source must be an Agency, a Dump or a map"));
         };
         Ok(super::Model(Arc::new(snapshot)))
+    }
+
+    /// Reads the paths on a command line as `get` does: from a dump, or else through an agent or a coordinator.
+    ///
+    /// `model::read_paths(arguments: array, options?: map) -> map`
+    ///
+    /// The first or the last of the `arguments` may be a dump instead of a path. Options: `dump` (a file), `at` (a log
+    /// index or a time in the dump, as a string), `fallback` (the path if there is none; "/"). Returns the `paths`, a
+    /// `tree` with at least these, and `gap`: `()`, or why the tree is an agent's own copy, which may be stale.
+    /// Errors: `usage.dump`, `usage.at`; those of `agency.read`.
+    ///
+    /// ```rhai
+    /// let read = model::read_paths(["Plan/Version"]);
+    /// assert_eq([read.tree.arango.Plan.Version, read.gap], [1, ()]);
+    /// ```
+    #[options("dump", "at", "fallback")]
+    fn read_paths(ctx: &Call, arguments: Array, options: CallOptions) -> Result<Map> {
+        let run = &NativeContext::of(ctx)?;
+        let at = options.string("at")?.map(|text| text.parse::<Moment>()).transpose();
+        let at = at.map_err(|problem| {
+            NativeError::without_number("usage.at", ErrorName::Error, format!("--at: {problem}"))
+        })?;
+
+        let paths = arguments.iter().map(|path| Ok(argument::string(path, "a path")?.to_string()));
+        let mut paths = paths.collect::<Result<Vec<_>>>()?;
+        let dump = options.string("dump")?.or_else(|| take_dump(run, &mut paths));
+        if paths.is_empty() {
+            paths.push(options.string("fallback")?.unwrap_or_else(|| "/".to_owned()));
+        }
+
+        let source = open_source(run, dump.as_deref(), at)?;
+        let (tree, gap) = source.read(&paths.iter().map(String::as_str).collect::<Vec<_>>())?;
+        Ok(Map::from([
+            ("paths".into(), paths.into()),
+            ("tree".into(), to_tree(&tree)),
+            ("gap".into(), gap.map_or(Dynamic::UNIT, |gap| gap.to_string().into())),
+        ]))
     }
 
     /// Returns the value at a path of the model's tree, or `()`.

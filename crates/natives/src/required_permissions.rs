@@ -47,6 +47,7 @@ const NATIVE_PERMISSIONS: &[Row] = &[
     ("instance", &[Processes], &[], "kill power_off restart resume stop suspend"),
     ("instance", &[], &[AgencyWrites, Processes], "request"),
     ("json", &[Files], &[Environment], "read read_tree"),
+    ("model", &[], &[Files], "read_paths"),
     ("net", &[Network], &[], "can_connect"),
     ("net", &[Ports], &[], "find_free_port"),
     ("net", &[Ports], &[Files, Network], "port_free"),

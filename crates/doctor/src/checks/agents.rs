@@ -54,10 +54,20 @@ fn agency_without_leader(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
         return None;
     }
     let reachable = agents.iter().filter(|agent| agent.reachable).count();
-    let cause = format!(
-        "{reachable} of {} agents are reachable, and no majority agrees on a leader",
-        agents.len()
-    );
+    let unknown = agents.iter().filter(|agent| agent.is_unknown()).count();
+    let cause = if unknown == 0 {
+        format!(
+            "{reachable} of {} agents are reachable, and no majority agrees on a leader",
+            agents.len()
+        )
+    } else {
+        let asked = agents.iter().filter(|agent| agent.reachable).map(|agent| &*agent.id);
+        format!(
+            "no leader is known to {}; the other {unknown} of {} agents could not be asked",
+            listed(asked.collect::<Vec<_>>()),
+            agents.len()
+        )
+    };
     let consequence = "nothing fails over, and no database or collection can be created or dropped";
     Some(
         Blocked
@@ -67,12 +77,16 @@ fn agency_without_leader(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
 }
 
 fn agent_unreachable(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
+    let has_leader = snapshot.agents.leader_id.is_some();
+    let consequence =
+        if has_leader { ONE_AGENT_LESS } else { "the agency lacks a vote for a leader" };
+
     let problem = |agent: &AgentState| {
         let cause =
             format!("{} at {} is unreachable: {}", agent.id, agent.endpoint, agent.error.as_ref()?);
         Some(
             Degraded
-                .at(&location(tree, agent), ONE_AGENT_LESS, cause)
+                .at(&location(tree, agent), consequence, cause)
                 .next(format!("start {} again", agent.id)),
         )
     };

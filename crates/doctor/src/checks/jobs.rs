@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use agencysh_agency::Value;
-use agencysh_model::{Job, JobState, Lock, Node, Role, Snapshot, Tree, child_str};
+use agencysh_model::{Job, JobState, Lock, Node, Role, Server, Snapshot, Tree, child_str};
 
 use super::Entry;
 use crate::Impact::{self, Blocked, Degraded, Leftover};
-use crate::Step;
 use crate::finding::Problem;
+use crate::overview::waiting::why_waiting;
 use crate::words::{count, duration, listed, names, plain, word};
+use crate::{Step, repair};
 
 checks! {
     "job-malformed": OpenJobs => malformed;
@@ -22,11 +23,15 @@ checks! {
     "job-without-lock": OpenJobs => without_lock;
     "job-part-failed": Entries["Target/Failed"] => part_failed;
     "job-slow": OpenJobs => slow;
+    "server-cleanout-failed": Servers => cleanout_failed;
     "jobs-failed": Cluster => failed;
 }
 
 /// Time after which a job that has not ended is reported.
-const MAX_JOB_DURATION: Duration = Duration::from_secs(3600);
+const MAX_JOB_DURATION: Duration = Duration::from_secs(15 * 60);
+
+/// Time for which a failed clean-out is reported; after that, the server is taken to stay.
+const MAX_CLEANOUT_AGE: Duration = Duration::from_secs(86_400);
 
 /// The attributes that each type of job needs, besides `type` and `jobId`.
 const REQUIRED_ATTRIBUTES: [(&str, &[&str]); 9] = [
@@ -55,7 +60,7 @@ fn problem(
 }
 
 /// The servers that a job needs.
-pub(super) fn named_servers(job: &Job) -> Vec<&str> {
+pub(crate) fn named_servers(job: &Job) -> Vec<&str> {
     let operations = job.get("operations").and_then(Value::as_array).unwrap_or_default().iter();
     let added = operations
         .filter(|operation| child_str(operation, "operation") != Some("remove-participant"));
@@ -266,8 +271,44 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         .since(started.or_else(|| node.at("timeCreated").time()))
         .filter(|age| *age > MAX_JOB_DURATION)?;
     let state = if is_running { "running" } else { "queued" };
-    let cause = format!("this {} has been {state} for {}", job.kind(), duration(age));
-    Some(problem(tree, Degraded, job, "may be stuck", cause))
+    let wait = why_waiting(snapshot, job);
+    let cause =
+        format!("this {} has been {state} for {}: {}", job.kind(), duration(age), wait.reason);
+
+    let mut problem = problem(tree, Degraded, job, "may be stuck", cause);
+    if let Some(collection) = crate::overview::jobs::collection(&tree.without_recording(), job) {
+        problem = problem.about(format!("job {} ({collection})", job.id));
+    }
+    Some(wait.next_step.into_iter().fold(problem, Problem::next))
+}
+
+fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
+    let attempts = jobs
+        .filter(|job| job.kind() == "cleanOutServer" && job.string("server") == Some(server.id));
+    // Within one second, a job that has not failed counts as the later one.
+    let order =
+        |job: &Job| (job.string("timeCreated").map(str::to_owned), job.state != JobState::Failed);
+    let job = attempts.max_by_key(order).filter(|job| job.state == JobState::Failed)?;
+
+    let (node, reason) = (tree.node(job.path()), job.string("reason").unwrap_or("no reason given"));
+    let age = snapshot.since(node.at("timeFinished").time())?;
+    // Whoever aborts a clean-out knows that it is incomplete.
+    if age > MAX_CLEANOUT_AGE || reason.contains("abort") || server.is_cleaned() || server.is_lost()
+    {
+        return None;
+    }
+
+    let name = server.name();
+    let mut cause = format!("job {} has failed: {reason}", job.id);
+    let mut next_step = format!("agencysh server clean-out {}", word(name));
+    if let Some(shortage) = repair::server::server_shortage(snapshot, server) {
+        cause += &format!("; {shortage}");
+        next_step = format!("add a DB-server, or lower the replicationFactor; then: {next_step}");
+    }
+    let consequence = format!("{name} is not cleaned out, and must not be removed");
+    Some(Degraded.at(&node, consequence, cause).servers([server.id]).next(next_step))
 }
 
 fn failed(_: &Snapshot, tree: &Tree) -> Vec<Problem> {

@@ -91,8 +91,9 @@ fn supervision_maintenance(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> 
     let limit = snapshot
         .until(until)
         .map_or("without a time limit".to_owned(), |left| format!("for {} more", duration(left)));
-    let problem =
-        Degraded.at(&node, NO_FAILOVER, format!("the supervision is in maintenance {limit}"));
+    let cause =
+        format!("the supervision is in maintenance {limit}, and would not notice a failed server");
+    let problem = Degraded.at(&node, NO_FAILOVER, cause);
     Some(problem.fix(Step::new("end", "the maintenance of the supervision").delete(&node)))
 }
 

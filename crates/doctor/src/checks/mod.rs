@@ -35,6 +35,7 @@ mod shards;
 use agencysh_model::{Collection, Job, JobState, Log, Node, Role, Server, Shard, Snapshot, Tree};
 
 use crate::finding::Problem;
+pub(crate) use jobs::named_servers;
 
 /// All checks. Findings with the same impact are reported in this order.
 pub(crate) fn all() -> impl Iterator<Item = &'static Check> {
@@ -193,7 +194,7 @@ fn satellite_replicas(tree: &Tree) -> u64 {
 }
 
 /// Consequences that several checks share.
-const NO_ACCESS: &str = "cannot be read or written";
+pub(crate) const NO_ACCESS: &str = "cannot be read or written";
 const REPLICA_LESS: &str = "can survive one failure less than intended";
 
 /// The reason why the completion of a database or collection cannot be undone.

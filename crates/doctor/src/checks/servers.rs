@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use agencysh_agency::Value;
-use agencysh_model::{HealthStatus, Node, Role, Server, Snapshot, Tree};
+use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::{HealthStatus, Job, JobState, Node, Role, Server, Snapshot, Tree};
 use serde_json::json;
 
 use super::Entry;
 use crate::Impact::{Blocked, Degraded, Leftover, Unavailable};
 use crate::finding::Problem;
+use crate::overview::jobs;
 use crate::words::{duration, listed, server_with_state, shown, word};
 use crate::{Step, repair};
 
@@ -60,11 +62,32 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     if has_list && !server.is_listed_as_failed() && !server.has_maintenance(snapshot.now) {
         cause += "; it is not in Target/FailedServers, so that no failover has begun";
     }
+    let collections = failed_over_collections(&snapshot.tree.without_recording(), server);
+    if !collections.is_empty() {
+        cause += &format!("; its followers have become leaders in {}", listed(collections));
+    }
+
     let next_step = format!(
-        "start {name} again; if it is lost for good: agencysh server remove {name}",
+        "start {name} again; if it is lost for good, and once it has no shard: agencysh server remove {name}",
         name = word(server.name())
     );
     Some(Degraded.at(&server.health(), "the cluster has one DB-server less", cause).next(next_step))
+}
+
+/// The collections with a shard that has got another leader since a server failed; the users' own come first.
+fn failed_over_collections(tree: &Tree, server: &Server<'_>) -> Vec<String> {
+    let failed_at = server.health().at("Timestamp").time();
+    let jobs = Job::all(tree, JobState::Finished).filter(|job| {
+        job.kind() == "failedLeader"
+            && job.string("fromServer") == Some(server.id)
+            && job.string("toServer").is_some()
+            && job.string("timeFinished").and_then(parse_timestamp) >= failed_at
+    });
+
+    let mut names: Vec<_> = jobs.filter_map(|job| jobs::collection(tree, &job)).collect();
+    names.sort_by_cached_key(|name| (name.contains("/_"), name.clone()));
+    names.dedup();
+    names
 }
 
 fn silent(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {

@@ -1,13 +1,15 @@
 //! Shards: their servers in Plan and Current.
 
 use std::collections::HashSet;
+use std::time::Duration;
 
-use agencysh_model::{Role, Server, Shard, ShardGroup, Snapshot, Tree};
+use agencysh_model::{Job, JobState, Role, Server, Shard, ShardGroup, Snapshot, Tree};
 
 use super::{NO_ACCESS, REPLICA_LESS, satellite_replicas};
-use crate::Impact::{Degraded, Unavailable};
+use crate::Impact::{Degraded, Note, Unavailable};
 use crate::Step;
 use crate::finding::Problem;
+use crate::overview::waiting::why_waiting;
 use crate::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
 use crate::words::{count, names, plain, server_with_state, word};
 
@@ -17,6 +19,7 @@ checks! {
     "shard-on-cleaned-server": Shards if is_idle => on_cleaned_server;
     "shard-without-servers": Shards => without_servers;
     "shard-leader-resigned": Shards if is_idle => leader_resigned;
+    "shard-leader-change-stuck": Shards => leader_change_stuck;
     "shard-server-repeated": Shards if is_idle => server_repeated;
     "shard-missing-in-current": Shards if is_idle => missing_in_current;
     "shard-error": Shards => error;
@@ -27,6 +30,9 @@ checks! {
     "shard-failover-candidate-missing": Shards if is_idle => failover_candidate_missing;
     "shard-unplanned-server": Shards if is_idle => unplanned_server;
 }
+
+/// Age of a move from which a shard without a working leader is reported.
+const MAX_HANDOVER_DURATION: Duration = Duration::from_secs(60);
 
 /// The shards that may have a problem: all but those that are exactly as planned, on servers that are `GOOD`.
 pub(super) fn suspects(tree: &Tree) -> impl Iterator<Item = Shard<'_>> {
@@ -127,7 +133,28 @@ fn distinct<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
 fn on_failed_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
     let servers = distinct(shard).into_iter().map(|id| snapshot.tree.server(id));
     let failed = servers.filter(|server| server.is_failed() && server.is_planned());
-    failed.map(|server| lost_server(snapshot, shard, server.id)).collect()
+    let problem = |server: Server<'_>| {
+        if !is_replaced(shard, server.id) {
+            return lost_server(snapshot, shard, server.id);
+        }
+        let state = server_with_state(snapshot, server.id);
+        let cause = format!("the replica on {state} has been replaced, but is still planned");
+        let problem = Note.at(&shard.plan(), "got a new replica", cause).of_shard(shard);
+        problem.servers([server.id]).next("nothing; the supervision removes it after the failover")
+    };
+    failed.map(problem).collect()
+}
+
+/// Returns whether a shard has its replication factor in sync without this follower.
+fn is_replaced(shard: &Shard<'_>, follower: &str) -> bool {
+    let in_sync = shard.in_sync();
+    let is_working = |id: &&str| in_sync.contains(id) && !shard.tree().server(id).is_lost();
+    let working = distinct(shard).into_iter().filter(is_working).count() as u64;
+    shard.leader() != Some(follower)
+        && shard
+            .collection
+            .replication_factor()
+            .is_some_and(|factor| (1..=working).contains(&factor))
 }
 
 fn on_unknown_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
@@ -239,6 +266,28 @@ fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
             .of_shard(shard)
             .servers([leader.id])
             .fix(fix),
+    )
+}
+
+fn leader_change_stuck(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
+    let tree = &snapshot.tree;
+    let job = Job::find(tree, JobState::Pending, shard.running_job()?)?;
+    if shard.is_led_as_planned() || is_leader_lost(shard) || shard.collection.has_logs() {
+        return None;
+    }
+    // The handover of a move takes a moment, and coordinators wait for it; a failed leader serves nothing meanwhile.
+    let age = snapshot.since(tree.node(job.path()).at("timeStarted").time());
+    if job.kind() != "failedLeader" && age.is_none_or(|age| age <= MAX_HANDOVER_DURATION) {
+        return None;
+    }
+
+    let wait = why_waiting(snapshot, &job);
+    let cause = format!("a {} job is changing the leader: {}", job.kind(), wait.reason);
+    let problem = Unavailable.at(&shard.current(), NO_ACCESS, cause).of_shard(shard);
+    Some(
+        problem
+            .servers(job.string("fromServer"))
+            .next(wait.next_step.unwrap_or_else(|| "agencysh jobs".to_owned())),
     )
 }
 

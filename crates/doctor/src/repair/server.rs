@@ -85,6 +85,26 @@ fn server_job(
     job::create(snapshot, check(step)?, json!({ "type": kind, "server": server.id }))
 }
 
+/// Says why the other DB-servers are too few to take the shards of this one, if they are.
+pub(crate) fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Option<String> {
+    let tree = &snapshot.tree;
+    let is_target = |other: &Server<'_>| {
+        other.id != server.id && other.accepts_shards() && !other.has_maintenance(snapshot.now)
+    };
+    let targets = tree.planned_servers(Role::DbServer).filter(is_target).count() as u64;
+
+    let largest = tree.collections().max_by_key(|collection| collection.replication_factor());
+    if let Some(largest) = largest.filter(|largest| largest.replication_factor() > Some(targets)) {
+        let (name, factor) =
+            (largest.full_name(), largest.replication_factor().unwrap_or_default());
+        let remaining = count(targets, "usable DB-server");
+        return Some(format!(
+            "{name} has replicationFactor {factor}, but {remaining} would remain"
+        ));
+    }
+    (targets == 0).then(|| "no other DB-server can take shards".to_owned())
+}
+
 /// Moves all shards and logs away from a DB-server, so that it can be removed.
 ///
 /// # Errors
@@ -95,23 +115,8 @@ pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
     let step = Step::new("clean", format!("out {} with its {replicas}", server.name()));
 
     server_job(snapshot, &server, "cleanOutServer", step, |step| {
-        let is_target = |other: &Server<'_>| {
-            other.id != server.id && other.accepts_shards() && !other.has_maintenance(snapshot.now)
-        };
-        let targets = tree.planned_servers(Role::DbServer).filter(is_target).count() as u64;
-        let largest = tree.collections().max_by_key(|collection| collection.replication_factor());
-        if let Some(largest) =
-            largest.filter(|largest| largest.replication_factor() > Some(targets))
-        {
-            let (name, factor) =
-                (largest.full_name(), largest.replication_factor().unwrap_or_default());
-            refuse!(
-                "{name} has replicationFactor {factor}, but {} would remain; add one first",
-                count(targets, "usable DB-server")
-            );
-        }
-        if targets == 0 {
-            refuse!("no other DB-server can take shards; add one first");
+        if let Some(shortage) = server_shortage(snapshot, &server) {
+            refuse!("{shortage}; add one first");
         }
         let mut own = tree.shards().filter(|shard| shard.planned().contains(&server.id));
         if let Some(shard) = own.find(needs_failover) {

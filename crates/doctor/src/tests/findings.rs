@@ -180,6 +180,9 @@ fn faults() -> Vec<(&'static str, bool, Json)> {
         ("job-without-lock", STAYS, json!({"Target/Pending/7": move_of_s11()})),
         ("job-part-failed", STAYS, json!({"Target/Pending/7": clean_out, "Target/Failed/7-0": move_of_s11()})),
         ("job-slow", STAYS, json!({"Target/ToDo/7": clean_out, "Target/ToDo/7/timeCreated": PAST})),
+        ("server-cleanout-failed", STAYS, json!({"Target/Failed/7": clean_out, "Target/Failed/7/timeFinished": PAST})),
+        ("shard-leader-change-stuck", STAYS, json!({"Target/Pending/7": move_of_s11(),
+            "Target/Pending/7/timeStarted": PAST, "Plan/Collections/d/10/shards/s11": ["_PRMR-A", "PRMR-B"]})),
         ("jobs-failed", FIXED, json!({"Target/Failed/7": clean_out})),
         ("database-missing", FIXED, json!({"Plan/Databases/d": null, "Current/Collections/d": null})),
         ("collection-creation-stuck", STAYS,
@@ -388,7 +391,7 @@ fn no_value_at_any_path_causes_a_panic() {
     ];
     for (path, value) in all.iter().zip(rubbish.iter().cycle()) {
         let snapshot = cluster.clone().set(path, value.clone()).snapshot();
-        diagnose(&snapshot, &[]);
+        crate::overview(&snapshot, &[]);
         crate::can_restart(&snapshot, &["PRMR-A"], &[]);
         crate::repair::rebalance::plan(&snapshot, 10);
     }

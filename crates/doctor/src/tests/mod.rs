@@ -1,6 +1,8 @@
 //! A small healthy cluster, and ways to change it.
 
+mod events;
 mod findings;
+mod overview;
 mod repairs;
 mod restart;
 mod safety;
@@ -190,7 +192,12 @@ impl TestCluster {
         };
         let agents = Agents::new(self.agents.as_object().unwrap().iter().map(agent).collect());
         let now = agencysh_model::timestamp::parse_timestamp(NOW);
-        Snapshot { tree: Tree::from(json!({ "arango": self.tree })), now, agents }
+        Snapshot {
+            tree: Tree::from(json!({ "arango": self.tree })),
+            now,
+            agents,
+            ..Snapshot::default()
+        }
     }
 
     /// Sends a transaction as to an agency; returns whether it was applied.

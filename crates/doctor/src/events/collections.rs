@@ -1,0 +1,151 @@
+//! Databases and collections: their creation, their settings and indexes, and their end.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use agencysh_agency::Value;
+use agencysh_model::{Collection, Tree, child_str};
+
+use super::EventKind;
+use super::entry::LogEntry;
+use super::occurrence::{Affected, Occurrence};
+use super::timeline::Timeline;
+use crate::words::{listed, plain};
+
+/// Returns database and id of the collections of which more may have changed than the servers of their shards.
+pub(super) fn observe<'a>(
+    entry: &LogEntry<'a>,
+    timeline: &mut Timeline,
+) -> BTreeSet<(&'a str, &'a str)> {
+    let mut told_databases = Vec::new();
+    for name in entry.keys(&[("Plan", "Databases")]) {
+        let (tree, kind, verb) =
+            match (has_database(entry.before, name), has_database(entry.after, name)) {
+                (false, true) => (entry.after, EventKind::DatabaseCreated, "created"),
+                (true, false) => (entry.before, EventKind::DatabaseDropped, "dropped"),
+                _ => continue,
+            };
+        told_databases.push(name);
+
+        let text = format!("database {name} was {verb}");
+        let mut collections =
+            tree.collections_of(name).filter(|each| !each.is_building()).peekable();
+        if collections.peek().is_none() {
+            timeline.add(Occurrence::notice(kind, &text));
+        }
+        for collection in collections {
+            let occurrence = Occurrence::notice(kind, format!("{text}, with "));
+            timeline.add(occurrence.of(Affected::collection(&collection), ""));
+        }
+    }
+
+    let changed = reconfigured(entry);
+    for &(database, id) in &changed {
+        if told_databases.contains(&database) {
+            continue;
+        }
+        let (before, after) =
+            (visible(entry.before, database, id), visible(entry.after, database, id));
+        let (collection, kind, start, end) = match (before, after) {
+            (None, Some(new)) => (new, EventKind::CollectionCreated, "created ", String::new()),
+            (Some(old), None) => (old, EventKind::CollectionDropped, "dropped ", String::new()),
+            (Some(old), Some(new)) => {
+                let changes = changes(&old, &new);
+                if changes.is_empty() {
+                    continue;
+                }
+                (new, EventKind::CollectionChanged, "changed ", format!(": {}", changes.join(", ")))
+            }
+            (None, None) => continue,
+        };
+        timeline.add(Occurrence::notice(kind, start).of(Affected::collection(&collection), end));
+    }
+    changed
+}
+
+fn has_database(tree: &Tree, name: &str) -> bool {
+    let plan = tree.node("Plan/Databases").child(name);
+    plan.exists() && !plan.at("isBuilding").is_true()
+}
+
+/// A collection that clients can use.
+pub(super) fn visible<'a>(
+    tree: &'a Tree,
+    database: &'a str,
+    id: &'a str,
+) -> Option<Collection<'a>> {
+    let collection = tree.collection(database, id)?;
+    (!collection.is_building() && has_database(tree, database)).then_some(collection)
+}
+
+fn reconfigured<'a>(entry: &LogEntry<'a>) -> BTreeSet<(&'a str, &'a str)> {
+    let mut changed = BTreeSet::new();
+    for (database, plan) in entry.database_entries("Plan", "Collections") {
+        if plan.before.is_none() || plan.children().any(|attribute| attribute.key != "shards") {
+            changed.insert((database, plan.key));
+        }
+    }
+
+    for (database, group) in entry.database_entries("Plan", "CollectionGroups") {
+        if group.child("attributes").children().next().is_some() {
+            let members = group.child("collections").after.and_then(Value::as_object);
+            changed
+                .extend(members.into_iter().flat_map(|all| all.keys()).map(|id| (database, &**id)));
+        }
+    }
+
+    for database in entry.keys(&[("Plan", "Databases")]) {
+        if has_database(entry.before, database) != has_database(entry.after, database) {
+            changed.extend(entry.after.collections_of(database).map(|each| (database, each.id)));
+        }
+    }
+    changed
+}
+
+/// Such as `replicationFactor from 2 to 3`.
+fn changes(old: &Collection<'_>, new: &Collection<'_>) -> Vec<String> {
+    let mut changes = Vec::new();
+    for ((key, before), (_, after)) in settings(old).into_iter().zip(settings(new)) {
+        if before != after {
+            changes.push(format!("{key} from {} to {}", plain(before), plain(after)));
+        }
+    }
+    for key in ["schema", "computedValues"] {
+        if old.plan.at(key).non_null() != new.plan.at(key).non_null() {
+            changes.push(key.to_owned());
+        }
+    }
+
+    // Servers add the indexes of system collections on their own.
+    if new.name().is_some_and(|name| name.starts_with('_')) {
+        return changes;
+    }
+    let (before, after) = (indexes(old), indexes(new));
+    for (verb, these, others) in [("added", &after, &before), ("dropped", &before, &after)] {
+        for (_, index) in these.iter().filter(|(id, _)| !others.contains_key(*id)) {
+            let fields = index.get("fields").and_then(Value::as_array).unwrap_or_default();
+            let fields =
+                listed(fields.iter().map(|field| plain(field.get("name").or(Some(field)))));
+            changes.push(format!("{verb} the {} index on {fields}", plain(index.get("type"))));
+        }
+    }
+    changes
+}
+
+fn settings<'a>(collection: &Collection<'a>) -> [(&'static str, Option<&'a Value>); 5] {
+    let own = |key| (key, collection.plan.at(key).value());
+    let shared = |key| (key, collection.attributes().at(key).value());
+    [
+        own("name"),
+        shared("replicationFactor"),
+        shared("writeConcern"),
+        shared("waitForSync"),
+        own("cacheEnabled"),
+    ]
+}
+
+/// By id, the indexes that can be used.
+fn indexes<'a>(collection: &Collection<'a>) -> BTreeMap<&'a str, &'a Value> {
+    let all = collection.plan.at("indexes").elements().iter();
+    let usable = all.filter(|index| index.get("isBuilding") != Some(&Value::Bool(true)));
+    usable.filter_map(|index| Some((child_str(index, "id")?, index))).collect()
+}

@@ -1,0 +1,109 @@
+//! What one entry of the log has changed.
+
+use std::cell::OnceCell;
+use std::sync::LazyLock;
+
+use agencysh_agency::{Object, Value};
+use agencysh_model::{Tree, is_valid_key};
+
+/// A key whose value may have changed, with its value before and after.
+#[derive(Clone, Copy)]
+pub(super) struct Changed<'a> {
+    pub(super) key: &'a str,
+    pub(super) before: Option<&'a Value>,
+    pub(super) after: Option<&'a Value>,
+}
+
+impl<'a> Changed<'a> {
+    /// The children that may have changed; the cost depends on their number, not on the size of the object.
+    pub(super) fn children(self) -> impl Iterator<Item = Self> {
+        static EMPTY: LazyLock<Object> = LazyLock::new(Object::new);
+        let object = |value: Option<&'a Value>| value.and_then(Value::as_object).unwrap_or(&EMPTY);
+
+        let children = object(self.before).diff(object(self.after));
+        children
+            .map(|(key, before, after)| Self { key, before, after })
+            .filter(|child| is_valid_key(child.key))
+    }
+
+    /// One child, changed or not.
+    pub(super) fn child(self, key: &'a str) -> Self {
+        let get = |value: Option<&'a Value>| value?.get(key);
+        Self { key, before: get(self.before), after: get(self.after) }
+    }
+}
+
+/// A changed key two levels below `/arango`, such as `Plan/Collections`. Several subjects look at the same part, so
+/// that its differences are kept.
+struct Part<'a> {
+    section: &'a str,
+    change: Changed<'a>,
+    children: OnceCell<Vec<Changed<'a>>>,
+    database_entries: OnceCell<Vec<(&'a str, Changed<'a>)>>,
+}
+
+/// The trees around an entry of the log.
+pub(super) struct LogEntry<'a> {
+    pub(super) before: &'a Tree,
+    pub(super) after: &'a Tree,
+    /// Most entries have one or two.
+    parts: Vec<Part<'a>>,
+}
+
+impl<'a> LogEntry<'a> {
+    pub(super) fn new(before: &'a Tree, after: &'a Tree) -> Self {
+        let root = Changed { key: "", before: Some(before.root()), after: Some(after.root()) };
+        let mut parts = Vec::new();
+        for section in root.child("arango").children() {
+            parts.extend(section.children().map(|change| Part {
+                section: section.key,
+                change,
+                children: OnceCell::new(),
+                database_entries: OnceCell::new(),
+            }));
+        }
+        Self { before, after, parts }
+    }
+
+    fn part(&self, section: &str, key: &str) -> Option<&Part<'a>> {
+        self.parts.iter().find(|part| part.change.key == key && part.section == section)
+    }
+
+    /// Returns whether a part may have changed.
+    pub(super) fn touches(&self, section: &str, key: &str) -> bool {
+        self.part(section, key).is_some()
+    }
+
+    /// The changed children of a part.
+    pub(super) fn children(&self, section: &str, key: &str) -> &[Changed<'a>] {
+        let Some(part) = self.part(section, key) else { return &[] };
+        part.children.get_or_init(|| part.change.children().collect())
+    }
+
+    /// The changed entries of a part that has an object for each database, with the name of the database.
+    pub(super) fn database_entries(
+        &self,
+        section: &str,
+        key: &str,
+    ) -> impl Iterator<Item = (&'a str, Changed<'a>)> + use<'a, '_> {
+        let entries = self.part(section, key).map(|part| {
+            part.database_entries.get_or_init(|| {
+                let mut entries = Vec::new();
+                for database in part.change.children() {
+                    entries.extend(database.children().map(|entry| (database.key, entry)));
+                }
+                entries
+            })
+        });
+        entries.into_iter().flatten().copied()
+    }
+
+    /// The changed children of any of these parts, each key once.
+    pub(super) fn keys(&self, parts: &[(&str, &str)]) -> Vec<&'a str> {
+        let children = parts.iter().flat_map(|(section, key)| self.children(section, key));
+        let mut keys: Vec<&str> = children.map(|child| child.key).collect();
+        keys.sort_unstable();
+        keys.dedup();
+        keys
+    }
+}

@@ -1,0 +1,185 @@
+//! Jobs of the supervision.
+//!
+//! Of a job that is part of another, only a failure is told: the parent and the shards tell the rest.
+
+use std::collections::{BTreeMap, HashMap};
+use std::time::SystemTime;
+
+use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::{Job, JobState, Tree};
+
+use super::EventKind;
+use super::entry::LogEntry;
+use super::occurrence::{Affected, Occurrence};
+use super::timeline::{OccurrenceId, Timeline};
+use crate::Severity;
+use crate::checks::named_servers;
+use crate::words::plain;
+
+const STATE_KEYS: [(JobState, &str); 4] = [
+    (JobState::ToDo, "ToDo"),
+    (JobState::Pending, "Pending"),
+    (JobState::Finished, "Finished"),
+    (JobState::Failed, "Failed"),
+];
+
+#[derive(Debug, Default)]
+pub(super) struct Jobs {
+    /// By the id of an open job, its latest step, which is not worth a line if the next one follows at once.
+    passing: HashMap<String, OccurrenceId>,
+}
+
+impl Jobs {
+    /// Returns the jobs that have come into another state, or were deleted while they were open.
+    pub(super) fn observe(&mut self, entry: &LogEntry<'_>, timeline: &mut Timeline) -> Vec<Job> {
+        // By id, the job as it has left a state, and as it has entered one.
+        let mut moves: BTreeMap<&str, (Option<Job>, Option<Job>)> = BTreeMap::new();
+        for (state, key) in STATE_KEYS {
+            for job in entry.children("Target", key) {
+                let read = |value| Some(Job::read(state, job.key, value));
+                match (job.before, job.after) {
+                    (Some(value), None) if JobState::OPEN.contains(&state) => {
+                        moves.entry(job.key).or_default().0 = read(value)
+                    }
+                    (None, Some(value)) => moves.entry(job.key).or_default().1 = read(value),
+                    _ => {}
+                }
+            }
+        }
+
+        let mut changed = Vec::new();
+        for (id, states) in moves {
+            let (job, occurrence) = match states {
+                (_, Some(job)) => {
+                    let occurrence = is_told(entry.after, &job).then(|| step(entry.after, &job));
+                    (job, occurrence)
+                }
+                (Some(job), None) if !exists(entry.after, id) => {
+                    let verb = "disappeared unfinished";
+                    let deletion =
+                        describe(entry.before, &job, EventKind::JobFailed, Severity::Warning, verb);
+                    (job, Some(deletion))
+                }
+                _ => continue,
+            };
+
+            if let Some(previous) = self.passing.remove(id) {
+                timeline.withdraw(previous);
+            }
+            if let Some(occurrence) = occurrence {
+                // The start of a job for a whole server explains the lines that follow, however soon it ends.
+                let is_passing = match occurrence.kind {
+                    EventKind::JobCreated => true,
+                    EventKind::JobStarted => occurrence.affected.is_some(),
+                    _ => false,
+                };
+                let added = timeline.add(occurrence);
+                if is_passing {
+                    self.passing.insert(id.to_owned(), added);
+                }
+            }
+            changed.push(job);
+        }
+        changed
+    }
+}
+
+fn exists(tree: &Tree, id: &str) -> bool {
+    let target = tree.root().get("arango").and_then(|arango| arango.get("Target"));
+    STATE_KEYS.iter().any(|(_, key)| target.and_then(|target| target.get(key)?.get(id)).is_some())
+}
+
+fn is_part(tree: &Tree, job: &Job) -> bool {
+    job.parent().is_some_and(|parent| exists(tree, parent))
+}
+
+fn is_told(tree: &Tree, job: &Job) -> bool {
+    job.state == JobState::Failed || !is_part(tree, job)
+}
+
+/// The id under which the work of a job is told: that of its parent, if it has one.
+pub(super) fn told_id<'a>(tree: &Tree, job: &'a Job) -> &'a str {
+    job.parent().filter(|_| is_part(tree, job)).unwrap_or(&job.id)
+}
+
+fn step(tree: &Tree, job: &Job) -> Occurrence {
+    let (kind, severity, verb) = match job.state {
+        JobState::ToDo => (EventKind::JobCreated, Severity::Notice, "queued"),
+        JobState::Pending => (EventKind::JobStarted, Severity::Notice, "started"),
+        JobState::Finished => (EventKind::JobFinished, Severity::Notice, "finished"),
+        JobState::Failed => (EventKind::JobFailed, Severity::Warning, "failed"),
+    };
+    let mut occurrence = describe(tree, job, kind, severity, verb);
+
+    if job.state == JobState::Failed {
+        let reason = job.string("reason").filter(|reason| !reason.is_empty());
+        let mut reason = reason.unwrap_or("no reason is given").to_owned();
+        for id in named_servers(job).into_iter().filter(|id| !id.is_empty()) {
+            reason = reason.replace(id, tree.server(id).name());
+        }
+        occurrence.end += &format!(": {reason}");
+    }
+    occurrence
+}
+
+/// Such as `job 7 started (move shop/orders from DBServer0001 to DBServer0002)`.
+fn describe(tree: &Tree, job: &Job, kind: EventKind, severity: Severity, verb: &str) -> Occurrence {
+    let name = |key: &str| job.string(key).map_or("an unknown server", |id| tree.server(id).name());
+    let (server, from) = (name("server"), name("fromServer"));
+
+    let affected = affected(tree, job);
+    let unknown = match (&affected, job.string("shard"), log_id(job)) {
+        (None, Some(shard), _) => format!("shard {shard}"),
+        (None, None, Some(log)) => format!("replicated log {log}"),
+        _ => String::new(),
+    };
+    let (task, rest) = match job.kind() {
+        "failedServer" => (format!("fail over {server}"), String::new()),
+        "cleanOutServer" => (format!("clean out {server}"), String::new()),
+        "resignLeadership" => (format!("take all leaderships from {server}"), String::new()),
+        "moveShard" => ("move ".to_owned(), format!(" from {from} to {}", name("toServer"))),
+        "failedLeader" => (format!("replace the leader {from} of "), String::new()),
+        "failedFollower" => (format!("replace the follower {from} of "), String::new()),
+        "addFollower" => ("add a follower to ".to_owned(), String::new()),
+        "removeFollower" => ("remove a follower from ".to_owned(), String::new()),
+        "reconfigureReplicatedLog" => ("reconfigure ".to_owned(), String::new()),
+        "" => ("without a type".to_owned(), String::new()),
+        other if affected.is_some() || !unknown.is_empty() => {
+            (format!("{other} of "), String::new())
+        }
+        other => (other.to_owned(), String::new()),
+    };
+
+    Occurrence::new(kind, severity, format!("{verb} ({task}{unknown}"))
+        .of(affected, format!("{rest})"))
+        .by_job(&job.id)
+        .servers(named_servers(job))
+}
+
+fn log_id(job: &Job) -> Option<String> {
+    job.get("logId").map(|id| plain(Some(id)))
+}
+
+fn affected(tree: &Tree, job: &Job) -> Option<Affected> {
+    let database = job.string("database")?;
+    if let Some(id) = log_id(job) {
+        return Some(Affected::log(&tree.log(database, id.into())?));
+    }
+    let collection = tree.collection(database, job.string("collection")?)?;
+    Some(Affected::shard(&collection.shard(job.string("shard")?)?))
+}
+
+/// The latest step of each job, at the time that the job has for it.
+pub(super) fn from_timestamps(tree: &Tree) -> Vec<(SystemTime, Occurrence)> {
+    let latest_step = |job: Job| {
+        let key = match job.state {
+            JobState::ToDo => "timeCreated",
+            JobState::Pending => "timeStarted",
+            JobState::Finished | JobState::Failed => "timeFinished",
+        };
+        let time = parse_timestamp(job.string(key)?)?;
+        is_told(tree, &job).then(|| (time, step(tree, &job)))
+    };
+    let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
+    jobs.filter_map(latest_step).collect()
+}

@@ -1,0 +1,81 @@
+//! The planned leaders of shards and replicated logs.
+
+use std::collections::HashMap;
+
+use agencysh_model::{Job, Shard, Tree};
+
+use super::entry::LogEntry;
+use super::occurrence::{Affected, Occurrence};
+use super::timeline::Timeline;
+use super::{EventKind, collections, jobs};
+
+#[derive(Debug, Default)]
+pub(super) struct Leaders {
+    /// By database and id, the last leader of each log that is in an election.
+    former_log_leaders: HashMap<(String, String), String>,
+}
+
+impl Leaders {
+    /// `jobs` are those that this entry has moved on.
+    pub(super) fn observe(&mut self, entry: &LogEntry<'_>, jobs: &[Job], timeline: &mut Timeline) {
+        for (database, plan) in entry.database_entries("Plan", "Collections") {
+            for servers in plan.child("shards").children() {
+                // Most changes of the Plan concern followers, which is cheap to see.
+                let [old, new] =
+                    [servers.before, servers.after].map(|list| list?.as_array()?.first());
+                let shard =
+                    |tree| collections::visible(tree, database, plan.key)?.shard(servers.key);
+                if old.zip(new).is_some_and(|(old, new)| old != new)
+                    && let Some((old, new)) = shard(entry.before).zip(shard(entry.after))
+                    && let Some((former, leader)) = old.leader().zip(new.leader())
+                    && former != leader
+                {
+                    let job = responsible_job(&new, jobs);
+                    let job = job.as_ref().map(|job| jobs::told_id(entry.after, job));
+                    timeline.add(new_leader(entry, Affected::shard(&new), former, leader, job));
+                }
+            }
+        }
+
+        for (database, plan) in entry.database_entries("Plan", "ReplicatedLogs") {
+            let key = (database.to_owned(), plan.key.to_owned());
+            let remembered = self.former_log_leaders.remove(&key);
+            let Some(log) = entry.after.log(database, plan.key.into()) else { continue };
+            let before = entry.before.log(database, plan.key.into());
+            let former = before.and_then(|log| log.leader()).map(str::to_owned).or(remembered);
+
+            match (former, log.leader()) {
+                (Some(former), None) => drop(self.former_log_leaders.insert(key, former)),
+                (Some(former), Some(leader)) if former != leader => {
+                    timeline.add(new_leader(entry, Affected::log(&log), &former, leader, None));
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Jobs name and lock the shard of the prototype.
+fn responsible_job(shard: &Shard<'_>, changed_jobs: &[Job]) -> Option<Job> {
+    let prototype = shard.prototype();
+    let changed = changed_jobs.iter().find(|job| job.string("shard") == Some(prototype.name));
+    changed.cloned().or_else(|| Job::find_open(shard.tree(), prototype.lock().holders().first()?))
+}
+
+fn new_leader(
+    entry: &LogEntry<'_>,
+    affected: Affected,
+    former: &str,
+    leader: &str,
+    job: Option<&str>,
+) -> Occurrence {
+    let name = |tree: &Tree, id: &str| tree.server(id).name().to_owned();
+    let (name, former_name) = (name(entry.after, leader), name(entry.before, former));
+
+    let occurrence = |start: String| Occurrence::notice(EventKind::LeaderChanged, start);
+    let occurrence = match job {
+        Some(job) => occurrence(format!("made {name} the leader of ")).by_job(job),
+        None => occurrence(format!("{name} became the leader of ")),
+    };
+    occurrence.of(affected, format!(", in place of {former_name}")).servers([leader, former])
+}

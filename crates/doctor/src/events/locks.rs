@@ -1,0 +1,109 @@
+//! The lock of a hot backup, and locks of servers and shards that outlive their jobs.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use agencysh_model::{Job, Lease, Lock, Tree};
+
+use super::EventKind::{LockReleased, LockStale, LockTaken};
+use super::entry::LogEntry;
+use super::maintenance::limit;
+use super::occurrence::Occurrence;
+use super::timeline::{OccurrenceId, Timeline};
+use crate::Severity;
+
+const SERVERS: &str = "DBServers";
+const SHARDS: &str = "Shards";
+
+/// The key of a lock's table below `Supervision`, and the server or shard.
+type LockKey = (&'static str, String);
+
+#[derive(Debug, Default)]
+pub(super) struct Locks {
+    /// By the id of a job, its locks; those that are stale with the occurrence that says so.
+    held: HashMap<String, BTreeMap<LockKey, Option<OccurrenceId>>>,
+}
+
+impl Locks {
+    /// `jobs` are those that this entry has moved on.
+    pub(super) fn observe(&mut self, entry: &LogEntry<'_>, jobs: &[Job], timeline: &mut Timeline) {
+        hot_backup(entry, timeline);
+
+        let mut suspects: BTreeSet<&str> = jobs.iter().map(|job| job.id.as_str()).collect();
+        for table in [SERVERS, SHARDS] {
+            for name in entry.keys(&[("Supervision", table)]) {
+                let key = (table, name.to_owned());
+                let (before, after) =
+                    (lock(entry.before, table, name), lock(entry.after, table, name));
+                for job in before.holders().iter().filter(|job| !after.holders().contains(job)) {
+                    self.release(entry.before, job, &key, timeline);
+                }
+                for job in after.holders() {
+                    self.held.entry((*job).to_owned()).or_default().entry(key.clone()).or_default();
+                    suspects.insert(job);
+                }
+            }
+        }
+
+        for job in suspects {
+            let Some(locks) = self.held.get_mut(job) else { continue };
+            if Job::find_open(entry.after, job).is_some() {
+                continue;
+            }
+            for (key, stale) in locks.iter_mut().filter(|(_, stale)| stale.is_none()) {
+                let name = locked_name(entry.after, key);
+                let text = if job.is_empty() {
+                    format!("{name} has an invalid lock, which blocks its jobs")
+                } else {
+                    format!("{name} is locked by job {job}, which is not running")
+                };
+                *stale = Some(timeline.add(about(
+                    Occurrence::new(LockStale, Severity::Error, text),
+                    key,
+                    job,
+                )));
+            }
+        }
+    }
+
+    fn release(&mut self, tree: &Tree, job: &str, key: &LockKey, timeline: &mut Timeline) {
+        let Some(locks) = self.held.get_mut(job) else { return };
+        let stale = locks.remove(key).flatten();
+        if locks.is_empty() {
+            self.held.remove(job);
+        }
+
+        if stale.is_some_and(|stale| !timeline.withdraw(stale)) {
+            let text = format!("the stale lock of {} is gone", locked_name(tree, key));
+            timeline.add(about(Occurrence::notice(LockReleased, text), key, job));
+        }
+    }
+}
+
+fn lock<'a>(tree: &'a Tree, table: &'static str, name: &'a str) -> Lock<'a> {
+    Lock::read(&tree.node("Supervision").at(table).child(name))
+}
+
+fn locked_name(tree: &Tree, (table, name): &LockKey) -> String {
+    if *table == SERVERS { tree.server(name).name().to_owned() } else { format!("shard {name}") }
+}
+
+fn about(occurrence: Occurrence, (table, name): &LockKey, job: &str) -> Occurrence {
+    let occurrence = occurrence.servers((*table == SERVERS).then_some(name));
+    if job.is_empty() { occurrence } else { occurrence.job(job) }
+}
+
+fn hot_backup(entry: &LogEntry<'_>, timeline: &mut Timeline) {
+    if !entry.touches("Target", "HotBackup") {
+        return;
+    }
+    let occurrence = match (entry.before.hot_backup_lock(None), entry.after.hot_backup_lock(None)) {
+        (Lease::Absent, Lease::Active { until }) => {
+            Occurrence::notice(LockTaken, format!("a hot backup holds its lock {}", limit(until)))
+        }
+        (Lease::Active { .. }, Lease::Absent) => {
+            Occurrence::notice(LockReleased, "the lock of the hot backup is gone")
+        }
+        _ => return,
+    };
+    timeline.add(occurrence);
+}

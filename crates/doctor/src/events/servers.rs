@@ -1,0 +1,140 @@
+//! DB-servers and coordinators: their membership, health and restarts.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::SystemTime;
+
+use agencysh_model::{HealthStatus, Role, Server, Tree};
+
+use super::EventKind;
+use super::entry::LogEntry;
+use super::occurrence::Occurrence;
+use super::timeline::Timeline;
+use crate::Severity;
+
+/// The parts of the tree that have an entry for each server.
+const SERVER_PARTS: [(&str, &str); 7] = [
+    ("Plan", "DBServers"),
+    ("Plan", "Coordinators"),
+    ("Current", "DBServers"),
+    ("Current", "ServersKnown"),
+    ("Current", "ServersRegistered"),
+    ("Supervision", "Health"),
+    ("Target", "MapUniqueToShortID"),
+];
+
+/// What an entry has done to servers, as far as it matters to their shards and logs.
+#[derive(Default)]
+pub(super) struct ServerChanges<'a> {
+    pub(super) lost_or_back: Vec<&'a str>,
+    pub(super) rebooted: Vec<&'a str>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Servers {
+    members: BTreeSet<String>,
+    /// By id, each name and endpoint that a server or agent has had.
+    pub(super) names: BTreeMap<String, BTreeSet<String>>,
+}
+
+impl Servers {
+    pub(super) fn observe<'a>(
+        &mut self,
+        entry: &LogEntry<'a>,
+        timeline: &mut Timeline,
+    ) -> ServerChanges<'a> {
+        let mut changes = ServerChanges::default();
+        for id in entry.keys(&SERVER_PARTS) {
+            let (before, after) = (entry.before.server(id), entry.after.server(id));
+            if after.role().is_some() {
+                self.remember(id, after.short_name().into_iter().chain(after.endpoint()));
+            }
+
+            let occurrences =
+                [self.membership(before, after), restart(before, after), health(before, after)];
+            for occurrence in occurrences.into_iter().flatten() {
+                timeline.add(occurrence.servers([id]));
+            }
+            if before.is_lost() != after.is_lost() {
+                changes.lost_or_back.push(id);
+            }
+            if before.reboot_id() != after.reboot_id() {
+                changes.rebooted.push(id);
+            }
+        }
+
+        if entry.touches("Target", "CleanedServers") {
+            let cleaned = entry.after.node("Target/CleanedServers").strings();
+            for id in cleaned.into_iter().filter(|id| !entry.before.server(id).is_cleaned()) {
+                let text = format!("{} is cleaned out", entry.after.server(id).name());
+                timeline.add(Occurrence::notice(EventKind::ServerCleanedOut, text).servers([id]));
+            }
+        }
+
+        if !entry.before.is_same_at(entry.after, &["/.agency"]) {
+            for (id, endpoint) in entry.after.node("/.agency/pool").children() {
+                self.remember(id, endpoint.string());
+            }
+        }
+        changes
+    }
+
+    fn remember<'a>(&mut self, id: &str, names: impl IntoIterator<Item = &'a str>) {
+        self.names.entry(id.to_owned()).or_default().extend(names.into_iter().map(str::to_owned));
+    }
+
+    fn membership(&mut self, before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
+        if !Role::ALL.into_iter().any(|role| after.plan_entry(role).exists()) {
+            let text = || format!("{} was removed from the cluster", before.name());
+            let was_member = self.members.remove(after.id);
+            return was_member.then(|| Occurrence::notice(EventKind::ServerRemoved, text()));
+        }
+
+        // A server registers in several steps; its names come last.
+        let (name, endpoint) = after.short_name().zip(after.endpoint())?;
+        let text = || format!("{name} joined the cluster at {endpoint}");
+        let is_new = self.members.insert(after.id.to_owned());
+        is_new.then(|| Occurrence::notice(EventKind::ServerJoined, text()))
+    }
+}
+
+fn restart(before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
+    // The supervision raises the reboot id of a server that has failed, so only a new registration is a sign of life.
+    let has_restarted = if after.is_failed() {
+        let [old, new] =
+            [before, after].map(|server| server.entry("Current/ServersRegistered").value());
+        new.is_some() && old != new
+    } else {
+        before.reboot_id()? < after.reboot_id()?
+    };
+    has_restarted.then(|| {
+        let text = format!("{} restarted", after.name());
+        Occurrence::new(EventKind::ServerRestarted, Severity::Warning, text)
+    })
+}
+
+fn health(before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
+    let status = after.status().filter(|status| before.status() != Some(*status))?;
+    let is_first_sign_of_life = before.status().is_none() && status == HealthStatus::Good;
+    (!is_first_sign_of_life).then(|| new_status(after, status))
+}
+
+fn new_status(server: Server<'_>, status: HealthStatus) -> Occurrence {
+    let (kind, severity, words) = match status {
+        HealthStatus::Good => (EventKind::ServerGood, Severity::Notice, "is GOOD again"),
+        HealthStatus::Bad => {
+            (EventKind::ServerBad, Severity::Warning, "is BAD: it misses heartbeats")
+        }
+        HealthStatus::Failed => (EventKind::ServerFailed, Severity::Error, "FAILED"),
+    };
+    Occurrence::new(kind, severity, format!("{} {words}", server.name()))
+}
+
+/// The servers that are not `GOOD`, with the times of their health records.
+pub(super) fn from_timestamps(tree: &Tree) -> Vec<(SystemTime, Occurrence)> {
+    let unhealthy = |server: Server<'_>| {
+        let status = server.status().filter(|status| *status != HealthStatus::Good)?;
+        let time = server.health().at("Timestamp").time()?;
+        Some((time, new_status(server, status).servers([server.id])))
+    };
+    tree.known_servers().into_iter().filter_map(unhealthy).collect()
+}

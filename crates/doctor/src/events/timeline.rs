@@ -1,0 +1,282 @@
+//! Occurrences in the order of the log, and their grouping into events.
+//!
+//! Only the occurrences of one *burst* are grouped. A burst ends with a pause, or at a maximum length. So an event is
+//! final a few seconds after it has happened, and following a log gives the same lines as reading it afterwards.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::time::{Duration, SystemTime};
+
+use super::occurrence::{Affected, Occurrence};
+use super::{Event, EventFilter, EventKind};
+use crate::finding::subject_phrase;
+use crate::words::{count, listed};
+
+/// The pause that ends a burst, and the time for which a passing state may be withdrawn.
+const SETTLE_TIME: Duration = Duration::from_secs(3);
+
+const MAX_BURST_DURATION: Duration = Duration::from_secs(15);
+
+/// The time that an entry without a timestamp is taken to come after the previous one.
+const UNTIMED_ENTRY_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Number of jobs that an event names; more are counted.
+const MAX_NAMED_JOBS: usize = 2;
+
+/// The position of an entry in the log.
+#[derive(Clone, Copy, Debug, Default)]
+struct Position {
+    index: u64,
+    time: Option<SystemTime>,
+    /// Time since the first entry. Unlike the clocks of successive leaders, it never goes back.
+    elapsed: Duration,
+}
+
+#[derive(Debug)]
+struct Recorded {
+    position: Position,
+    occurrence: Occurrence,
+    is_withdrawn: bool,
+}
+
+/// The number of an occurrence, by which it can be withdrawn.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct OccurrenceId(usize);
+
+#[derive(Debug, Default)]
+pub(super) struct Timeline {
+    recorded: Vec<Recorded>,
+    /// Number of occurrences that were taken from the front of `recorded`.
+    taken: usize,
+    present: Position,
+}
+
+impl Timeline {
+    /// Goes to the next entry of the log.
+    pub(super) fn advance(&mut self, index: u64, time: Option<SystemTime>) {
+        let interval = match time.zip(self.present.time) {
+            Some((time, previous)) => time.duration_since(previous).unwrap_or_default(),
+            None => UNTIMED_ENTRY_INTERVAL,
+        };
+        let elapsed = self.present.elapsed.saturating_add(interval);
+        self.present = Position { index, time, elapsed };
+    }
+
+    pub(super) fn add(&mut self, occurrence: Occurrence) -> OccurrenceId {
+        self.recorded.push(Recorded { position: self.present, occurrence, is_withdrawn: false });
+        OccurrenceId(self.taken + self.recorded.len() - 1)
+    }
+
+    /// Takes back a state that has passed too quickly to be worth a line. Returns false if it is too late for that.
+    pub(super) fn withdraw(&mut self, id: OccurrenceId) -> bool {
+        let recorded = id.0.checked_sub(self.taken).and_then(|at| self.recorded.get_mut(at));
+        let Some(recorded) = recorded else { return false };
+        recorded.is_withdrawn |= self.present.elapsed - recorded.position.elapsed < SETTLE_TIME;
+        recorded.is_withdrawn
+    }
+
+    /// Drops all occurrences.
+    pub(super) fn clear(&mut self) {
+        self.taken += self.recorded.len();
+        self.recorded.clear();
+    }
+
+    /// The full names of the collections that any occurrence concerns.
+    pub(super) fn collections(&self) -> impl Iterator<Item = &str> {
+        let affected = self.recorded.iter().flat_map(|recorded| &recorded.occurrence.affected);
+        affected.filter_map(Affected::collection_name)
+    }
+
+    pub(super) fn events(&self, filter: &EventFilter) -> Vec<Event> {
+        bursts(&self.recorded).flat_map(|burst| group(burst, filter)).collect()
+    }
+
+    /// Removes the bursts that are over, given that the log has had no entry for the time `idle`.
+    pub(super) fn take_settled(&mut self, filter: &EventFilter, idle: Duration) -> Vec<Event> {
+        let now = self.present.elapsed.saturating_add(idle);
+        let is_settled = |burst: &&[Recorded]| {
+            burst.last().is_some_and(|last| now - last.position.elapsed >= SETTLE_TIME)
+        };
+
+        let (mut events, mut length) = (Vec::new(), 0);
+        for burst in bursts(&self.recorded).take_while(is_settled) {
+            events.extend(group(burst, filter));
+            length += burst.len();
+        }
+        self.recorded.drain(..length);
+        self.taken += length;
+        events
+    }
+}
+
+fn bursts(mut rest: &[Recorded]) -> impl Iterator<Item = &[Recorded]> {
+    std::iter::from_fn(move || {
+        let start = rest.first()?.position.elapsed;
+        let continues = |pair: &&[Recorded]| {
+            let (previous, next) = (pair[0].position.elapsed, pair[1].position.elapsed);
+            next - previous < SETTLE_TIME && next - start <= MAX_BURST_DURATION
+        };
+        let (burst, later) = rest.split_at(1 + rest.windows(2).take_while(continues).count());
+        rest = later;
+        Some(burst)
+    })
+}
+
+/// Returns whether an event says that something is over, which is true only with the last of its occurrences.
+fn is_ending(kind: EventKind) -> bool {
+    use EventKind::{Available, CollectionDropped, InSync, JobFinished};
+    matches!(kind, Available | InSync | JobFinished | CollectionDropped)
+}
+
+/// The events of one burst. Occurrences with the same words make one.
+fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
+    let selected = burst.iter().filter(|recorded| {
+        let Position { index, time, .. } = recorded.position;
+        !recorded.is_withdrawn && filter.matches(index, time, &recorded.occurrence)
+    });
+
+    let mut groups: Vec<Group<'_>> = Vec::new();
+    let mut open = HashMap::new();
+    let mut order = OrderGuard::default();
+    for (number, recorded) in selected.enumerate() {
+        let Occurrence { kind, start, end, affected, .. } = &recorded.occurrence;
+        let place = (number, recorded.position);
+        let Some(affected) = affected else {
+            groups.push(Group { kind: *kind, place, members: vec![recorded] });
+            continue;
+        };
+        if order.needs_new_groups(*kind, affected) {
+            open.clear();
+        }
+
+        let at = *open.entry((*kind, start, end)).or_insert_with(|| {
+            groups.push(Group { kind: *kind, place, members: Vec::new() });
+            groups.len() - 1
+        });
+        groups[at].members.push(recorded);
+        if is_ending(*kind) {
+            groups[at].place = place;
+        }
+
+        // "In sync" must not come before the line that says of the same collection that it is available.
+        if *kind == EventKind::Available && groups[at].members.len() > 1 {
+            for (_, at) in open.iter().filter(|((kind, ..), _)| *kind == EventKind::InSync) {
+                groups[*at].place = place;
+            }
+        }
+    }
+
+    groups.sort_by_key(|group| (group.place.0, group.kind));
+    groups.iter().filter_map(Group::event).collect()
+}
+
+/// The occurrences of one event.
+struct Group<'a> {
+    kind: EventKind,
+    /// The number within the burst, and the position, of the occurrence that gives the event its place and time.
+    place: (usize, Position),
+    members: Vec<&'a Recorded>,
+}
+
+impl Group<'_> {
+    fn event(&self) -> Option<Event> {
+        let members = &self.members;
+        let (first, last) = (members.first()?, members.last()?);
+        let Occurrence { kind, severity, start, end, begins_with_jobs, .. } = &first.occurrence;
+        let occurrences = || members.iter().map(|member| &member.occurrence);
+        let affected: BTreeSet<&Affected> = occurrences().flat_map(|each| &each.affected).collect();
+        let jobs = distinct(occurrences().flat_map(|each| &each.jobs).map(String::as_str));
+
+        let actor = match jobs.len() {
+            _ if !begins_with_jobs => String::new(),
+            1 => format!("job {} ", jobs[0]),
+            ..=MAX_NAMED_JOBS => format!("jobs {} ", listed(&jobs)),
+            number => format!("{number} jobs "),
+        };
+        let text = format!("{actor}{start}{}{end}", affected_phrase(&affected));
+
+        let Position { index, time, .. } = self.place.1;
+        Some(Event {
+            index,
+            last_index: last.position.index.max(index),
+            time,
+            kind: *kind,
+            severity: *severity,
+            text: without_control_characters(text),
+            servers: distinct(occurrences().flat_map(|each| &each.servers).map(String::as_str)),
+            collections: distinct(affected.iter().filter_map(|each| each.collection_name())),
+            jobs,
+        })
+    }
+}
+
+/// Finds the occurrences that must not join an earlier group, as that would put the lines in a wrong order.
+#[derive(Default)]
+struct OrderGuard<'a> {
+    /// Collections and logs that have recovered, or were dropped.
+    ended: HashSet<&'a str>,
+    changed: BTreeSet<(EventKind, &'a Affected)>,
+    has_new_database: bool,
+}
+
+impl<'a> OrderGuard<'a> {
+    fn needs_new_groups(&mut self, kind: EventKind, affected: &'a Affected) -> bool {
+        use EventKind::{Available, CollectionChanged, CollectionCreated, CollectionDropped};
+        use EventKind::{Degraded, InSync, LeaderChanged, Unavailable};
+
+        let must_be_later = match kind {
+            CollectionCreated if self.has_new_database => true,
+            Unavailable | Degraded | CollectionCreated => self.ended.contains(affected.name()),
+            LeaderChanged | CollectionChanged => self.changed.contains(&(kind, affected)),
+            _ => false,
+        };
+        if must_be_later {
+            *self = Self::default();
+        }
+
+        self.has_new_database |= kind == EventKind::DatabaseCreated;
+        match kind {
+            Available | InSync | CollectionDropped => self.ended.insert(affected.name()),
+            LeaderChanged | CollectionChanged => self.changed.insert((kind, affected)),
+            _ => false,
+        };
+        must_be_later
+    }
+}
+
+fn distinct<'a>(names: impl Iterator<Item = &'a str>) -> Vec<String> {
+    names.collect::<BTreeSet<_>>().into_iter().map(str::to_owned).collect()
+}
+
+/// Such as `shop/orders (2 of 9 shards) and 8 system collections, and 3 replicated logs`.
+fn affected_phrase(affected: &BTreeSet<&Affected>) -> String {
+    let (mut subjects, mut logs) = (Vec::new(), Vec::new());
+    for each in affected {
+        match each {
+            Affected::Collection(subject) => subjects.push(subject),
+            Affected::Log(name) => logs.push(name),
+        }
+    }
+
+    let logs = match logs[..] {
+        [] => None,
+        [name] => Some(format!("replicated log {name}")),
+        _ => Some(count(logs.len(), "replicated log")),
+    };
+    let collections = (!subjects.is_empty()).then(|| subject_phrase(&subjects));
+    collections.into_iter().chain(logs).collect::<Vec<_>>().join(", and ")
+}
+
+fn without_control_characters(text: String) -> String {
+    if !text.contains(char::is_control) {
+        return text;
+    }
+    let mut escaped = String::new();
+    for letter in text.chars() {
+        if letter.is_control() {
+            escaped.extend(letter.escape_default());
+        } else {
+            escaped.push(letter);
+        }
+    }
+    escaped
+}

@@ -1,0 +1,82 @@
+//! The jobs of the supervision, with short names.
+
+use std::cmp::Reverse;
+
+use agencysh_agency::Value;
+use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::{Job, JobState, Snapshot, Tree, child_str};
+
+use super::JobSummary;
+use super::waiting::{stopped_by, why_waiting};
+use crate::words::plain;
+
+pub(super) fn jobs(snapshot: &Snapshot) -> Vec<JobSummary> {
+    let unreadable = Job::all_open(&snapshot.tree).find(Job::blocks_all_jobs);
+    let summary = |job: Job| summary(snapshot, &job, unreadable.as_ref());
+
+    let mut all = Vec::new();
+    for state in [JobState::ToDo, JobState::Pending, JobState::Failed, JobState::Finished] {
+        let first = all.len();
+        all.extend(Job::all(&snapshot.tree, state).map(summary));
+        all[first..].sort_by_key(|job: &JobSummary| (Reverse(job.created), job.id.len()));
+    }
+    all
+}
+
+/// `unreadable` is a job that stops the supervision.
+fn summary(snapshot: &Snapshot, job: &Job, unreadable: Option<&Job>) -> JobSummary {
+    let tree = &snapshot.tree;
+    let time = |key| job.string(key).and_then(parse_timestamp);
+    let wait = JobState::OPEN
+        .contains(&job.state)
+        .then(|| unreadable.map_or_else(|| why_waiting(snapshot, job), stopped_by));
+
+    let named = ["server", "fromServer", "toServer"].into_iter().filter_map(|key| job.string(key));
+    let mut servers: Vec<String> =
+        named.chain(operations(job).map(|(_, id)| id)).map(str::to_owned).collect();
+    servers.dedup();
+
+    JobSummary {
+        id: job.id.clone(),
+        state: job.state.to_string(),
+        kind: job.kind().to_owned(),
+        subject: subject(tree, job),
+        parent: job.parent().map(str::to_owned),
+        servers,
+        collection: collection(tree, job),
+        created: time("timeCreated"),
+        started: time("timeStarted"),
+        finished: time("timeFinished"),
+        next_step: wait.as_ref().and_then(|wait| wait.next_step.clone()),
+        waiting: wait.map(|wait| wait.reason),
+        reason: job.string("reason").filter(|reason| !reason.is_empty()).map(str::to_owned),
+    }
+}
+
+/// The operations of a `reconfigureReplicatedLog` job, each with its participant.
+fn operations(job: &Job) -> impl Iterator<Item = (&str, &str)> {
+    let operations = job.get("operations").and_then(Value::as_array).unwrap_or_default().iter();
+    operations
+        .filter_map(|entry| child_str(entry, "operation").zip(child_str(entry, "participant")))
+}
+
+/// The full name of the collection that a job names; with its id if it was dropped.
+pub(crate) fn collection(tree: &Tree, job: &Job) -> Option<String> {
+    let (database, id) = (job.string("database")?, job.string("collection")?);
+    let found = tree.collection(database, id);
+    Some(found.map_or_else(|| format!("{database}/{id}"), |collection| collection.full_name()))
+}
+
+fn subject(tree: &Tree, job: &Job) -> String {
+    let mut words: Vec<String> = collection(tree, job).into_iter().collect();
+    words.extend(job.string("shard").map(str::to_owned));
+    if let Some(id) = job.get("logId") {
+        words.push(format!("log {}/{}", plain(job.get("database")), plain(Some(id))));
+    }
+
+    for (key, preposition) in [("server", ""), ("fromServer", "from "), ("toServer", "to ")] {
+        words.extend(job.string(key).map(|id| format!("{preposition}{}", tree.server(id).name())));
+    }
+    words.extend(operations(job).map(|(kind, id)| format!("{kind} {}", tree.server(id).name())));
+    words.join(" ")
+}

@@ -1,0 +1,92 @@
+//! The state of a cluster at a glance: what `status`, `shards`, `servers`, `jobs`, `size` and the page show.
+//!
+//! Harm, causes and next steps are the findings of [`diagnose`]; this module only assigns them to collections and
+//! shards, and dates them.
+
+mod collections;
+mod headline;
+pub(crate) mod jobs;
+mod report;
+mod servers;
+mod since;
+mod size;
+pub(crate) mod waiting;
+
+use agencysh_model::{Lease, Snapshot};
+
+pub use report::{
+    CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState,
+    ServerHealth, ShardHealth,
+};
+pub use size::{Subtree, TreeSize, tree_size};
+
+use crate::{Event, Impact, diagnose};
+
+/// Judges a cluster. The `events` up to the snapshot, the oldest first, date the problems that the tree has no
+/// timestamp for; there may be none.
+pub fn overview(snapshot: &Snapshot, events: &[Event]) -> Overview {
+    let findings = diagnose(snapshot, &[]).into_iter();
+    let problems: Vec<Problem> =
+        findings.map(|finding| Problem { finding, since: None, after: None }).collect();
+    let collections = collections::collections(snapshot, &problems);
+
+    let mut overview = Overview {
+        headline: headline::headline(snapshot, &problems, &collections),
+        impact: problems.first().map(|problem| problem.finding.impact),
+        time: snapshot.now,
+        supervision: supervision(snapshot),
+        problems,
+        collections,
+        servers: server_health(snapshot),
+        jobs: job_summaries(snapshot),
+    };
+    overview.date_problems(snapshot, events);
+    overview
+}
+
+/// Only the [`Overview::servers`], without the cost of a diagnosis.
+pub fn server_health(snapshot: &Snapshot) -> Vec<ServerHealth> {
+    servers::servers(snapshot)
+}
+
+/// Only the [`Overview::jobs`], without the cost of a diagnosis.
+pub fn job_summaries(snapshot: &Snapshot) -> Vec<JobSummary> {
+    jobs::jobs(snapshot)
+}
+
+impl Overview {
+    /// Returns whether events could date a problem that has no beginning yet.
+    pub fn needs_events(&self) -> bool {
+        self.problems.iter().any(since::needs_events)
+    }
+
+    /// Sets the beginning of each problem anew, for a caller that reads the log only if the tree does not tell.
+    pub fn date_problems(&mut self, snapshot: &Snapshot, events: &[Event]) {
+        since::date(&mut self.problems, snapshot, events);
+    }
+}
+
+impl Problem {
+    /// Returns whether something does not work, or is less safe than intended.
+    pub fn is_harmful(&self) -> bool {
+        self.finding.impact <= Impact::Degraded
+    }
+}
+
+fn supervision(snapshot: &Snapshot) -> Option<String> {
+    let tree = &snapshot.tree;
+    // The tree keeps the last mode of a supervision that does not run.
+    let state = if snapshot.agents.is_supervision_disabled() {
+        "disabled"
+    } else if waiting::has_no_leader(snapshot) {
+        "stopped, as the agency has no leader"
+    } else if let Lease::Active { .. } = tree.maintenance(snapshot.now) {
+        "in maintenance"
+    } else {
+        match tree.node("Supervision/State/Mode").string()? {
+            "Normal" => "running",
+            mode => return Some(format!("stopped in mode {mode}")),
+        }
+    };
+    Some(state.to_owned())
+}

@@ -1,0 +1,96 @@
+//! The health of DB-servers and coordinators, and what they hold.
+
+use std::collections::HashMap;
+use std::time::SystemTime;
+
+use agencysh_model::{Role, Server, Snapshot};
+
+use super::{ReplicaCounts, ServerHealth};
+use crate::words::listed;
+
+pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
+    let tree = &snapshot.tree;
+    let shards = replica_counts(tree.shards().map(|shard| (shard.leader(), shard.planned())));
+    let logs = replica_counts(tree.logs().map(|log| (log.leader(), log.participants())));
+
+    let describe = |server: Server<'_>| {
+        let registered = server.entry("Current/ServersRegistered").at("versionString").string();
+        let version = registered.or_else(|| server.health().at("Version").string());
+        ServerHealth {
+            id: server.id.to_owned(),
+            name: server.name().to_owned(),
+            role: server.role(),
+            status: server.status().map_or_else(|| "UNCLEAR".to_owned(), |it| it.to_string()),
+            since: unhealthy_since(&server),
+            endpoint: server.endpoint().map(str::to_owned),
+            version: version.map(str::to_owned),
+            reboot_id: server.reboot_id(),
+            shards: shards.get(server.id).copied().unwrap_or_default(),
+            logs: logs.get(server.id).copied().unwrap_or_default(),
+            notes: notes(&server, snapshot.now),
+        }
+    };
+    let mut servers: Vec<_> = tree.known_servers().into_iter().map(describe).collect();
+    servers.sort_by_cached_key(|server| (server.role != Some(Role::DbServer), server.name.clone()));
+    servers
+}
+
+/// When a server became `BAD` or `FAILED`.
+pub(super) fn unhealthy_since(server: &Server<'_>) -> Option<SystemTime> {
+    server
+        .health()
+        .at("Timestamp")
+        .time()
+        .filter(|_| server.status().is_some() && !server.is_good())
+}
+
+/// Counts by server; each item is a leader and all servers, including the leader.
+fn replica_counts<'a>(
+    replicated: impl Iterator<Item = (Option<&'a str>, Vec<&'a str>)>,
+) -> HashMap<&'a str, ReplicaCounts> {
+    let mut counts: HashMap<_, ReplicaCounts> = HashMap::new();
+    for (leader, servers) in replicated {
+        for id in servers {
+            let own = counts.entry(id).or_default();
+            if leader == Some(id) {
+                own.led += 1;
+            } else {
+                own.followed += 1;
+            }
+        }
+    }
+    counts
+}
+
+fn notes(server: &Server<'_>, now: Option<SystemTime>) -> Vec<String> {
+    let mut notes = Vec::new();
+    let state = server.health().at("SyncStatus").string();
+    notes.extend(state.filter(|_| server.is_good() && !server.is_serving()).map(str::to_owned));
+
+    if server.has_maintenance(now) {
+        let end = |parent| server.entry(parent).at("Until").string();
+        let end =
+            end("Target/MaintenanceDBServers").or_else(|| end("Current/MaintenanceDBServers"));
+        let end = end.map(|end| format!(" until {end}")).unwrap_or_default();
+        notes.push(format!("in maintenance{end}"));
+    }
+    if server.is_cleaned() {
+        notes.push("cleaned out".to_owned());
+    }
+    if server.is_to_be_cleaned() {
+        notes.push("handing over its shards".to_owned());
+    }
+
+    let lock = server.lock();
+    if !lock.holders().is_empty() {
+        notes.push(format!("locked by job {}", listed(lock.holders())));
+    }
+    // A dump without the list says nothing about its members.
+    let entry = server.role().map(|role| (role, server.plan_entry(role)));
+    if entry
+        .is_some_and(|(role, it)| !it.exists() && it.tree().node("Plan").at(role.key()).exists())
+    {
+        notes.push("not in the Plan".to_owned());
+    }
+    notes
+}

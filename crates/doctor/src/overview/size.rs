@@ -1,0 +1,151 @@
+//! What makes an agency large.
+
+use std::cmp::Reverse;
+
+use agencysh_agency::{Value, json};
+use agencysh_model::{Node, Tree};
+use serde::Serialize;
+
+/// A subtree that is known to grow.
+struct Culprit {
+    paths: &'static [&'static str],
+    /// What its entries are.
+    noun: &'static str,
+    /// True if it has an object for each database, with the entries below that.
+    is_by_database: bool,
+    advice: &'static str,
+}
+
+const CULPRITS: [Culprit; 8] = [
+    Culprit {
+        paths: &["Plan/Collections", "Current/Collections", "Target/Collections"],
+        noun: "collection",
+        is_by_database: true,
+        advice: "grows with collections, shards and indexes: drop unused databases and collections, and give small \
+            collections one shard; `agencysh doctor` finds the remains of dropped ones",
+    },
+    Culprit {
+        paths: &["Plan/ReplicatedLogs", "Current/ReplicatedLogs", "Target/ReplicatedLogs"],
+        noun: "log",
+        is_by_database: true,
+        advice: "grows with the shards of replication version 2; collections with distributeShardsLike share logs",
+    },
+    Culprit {
+        paths: &["Target/Finished"],
+        noun: "job",
+        is_by_database: false,
+        advice: "the supervision removes old records; many recent ones mean that a server fails again and again, or \
+            that shards are being moved: agencysh jobs --state Finished",
+    },
+    Culprit {
+        paths: &["Target/Failed"],
+        noun: "job",
+        is_by_database: false,
+        advice: "see why they fail with `agencysh jobs --state Failed`; `agencysh doctor --fix jobs-failed` \
+            removes them",
+    },
+    Culprit {
+        paths: &["Target/ToDo", "Target/Pending"],
+        noun: "job",
+        is_by_database: false,
+        advice: "`agencysh jobs` says why they wait",
+    },
+    Culprit {
+        paths: &["Target/HotBackup"],
+        noun: "key",
+        is_by_database: false,
+        advice: "keeps a record of each upload and download: agencysh size --path Target/HotBackup",
+    },
+    Culprit {
+        paths: &["Supervision/Health", "Current/ServersRegistered", "Target/MapUniqueToShortID"],
+        noun: "server",
+        is_by_database: false,
+        advice: "replaced servers leave their entries behind: agencysh doctor --only server-leftover \
+            --only coordinator-zombie",
+    },
+    Culprit {
+        paths: &["Plan/Databases", "Current/Databases", "Plan/Analyzers", "Plan/Views"],
+        noun: "database",
+        is_by_database: false,
+        advice: "grows with the databases: drop unused ones; `agencysh doctor` finds the remains of dropped ones",
+    },
+];
+
+/// The size of a tree, or of a part of it. Bytes are those of compact JSON; agents store VelocyPack, which is similar.
+#[derive(Clone, Debug, Serialize)]
+pub struct TreeSize {
+    /// The size of all that was measured.
+    pub bytes: usize,
+    /// Its parts, the largest first.
+    pub subtrees: Vec<Subtree>,
+}
+
+/// A part of the tree.
+#[derive(Clone, Debug, Serialize)]
+pub struct Subtree {
+    /// Relative to `/arango` unless it begins with a slash.
+    pub path: String,
+    /// Its size.
+    pub bytes: usize,
+    /// The number of its entries; 0 for a plain value.
+    pub entries: usize,
+    /// What its entries are, such as `collection`; else `key` or `element`.
+    pub noun: &'static str,
+    /// The key and size of its largest child.
+    pub largest: Option<(String, usize)>,
+    /// What to do if it is too large; only for the subtrees that are known to grow.
+    pub advice: Option<&'static str>,
+}
+
+/// Measures the children of a path; without one, the whole tree by keys such as `Plan/Collections`. `None` if the path
+/// does not exist.
+pub fn tree_size(tree: &Tree, path: Option<&str>) -> Option<TreeSize> {
+    let top = tree.node(path.unwrap_or("/"));
+    let mut parts: Vec<Node<'_>> = Vec::new();
+    for (key, child) in top.children() {
+        if path.is_some() || key != "arango" {
+            parts.push(child);
+            continue;
+        }
+        for (name, section) in child.children() {
+            if agencysh_model::SECTIONS.iter().any(|(known, _)| *known == name) {
+                parts.extend(section.children().map(|(_, part)| part));
+            } else {
+                parts.push(section);
+            }
+        }
+    }
+
+    let mut buffer = Vec::new();
+    let bytes = json_bytes(top.value()?, &mut buffer);
+    let mut subtrees: Vec<_> = parts.iter().filter_map(|part| subtree(part, &mut buffer)).collect();
+    subtrees.sort_by_key(|subtree| Reverse(subtree.bytes));
+    Some(TreeSize { bytes, subtrees })
+}
+
+fn subtree(node: &Node<'_>, buffer: &mut Vec<u8>) -> Option<Subtree> {
+    let (path, value) = (node.short_path(), node.value()?);
+    let culprit = CULPRITS.iter().find(|culprit| culprit.paths.contains(&&*path));
+
+    let keys = |value: &Value| value.as_object().map_or(0, |object| object.len());
+    let children = || value.as_object().into_iter().flat_map(|object| object.iter());
+    let (entries, noun) = match (culprit, value.as_array()) {
+        (_, Some(elements)) => (elements.len(), "element"),
+        (Some(culprit), None) if culprit.is_by_database => {
+            (children().map(|(_, database)| keys(database)).sum(), culprit.noun)
+        }
+        (culprit, None) => (keys(value), culprit.map_or("key", |culprit| culprit.noun)),
+    };
+
+    let sizes = children().map(|(key, child)| (key, json_bytes(child, buffer)));
+    let largest =
+        sizes.max_by_key(|(_, bytes)| *bytes).map(|(key, bytes)| (key.to_string(), bytes));
+    let advice = culprit.map(|culprit| culprit.advice);
+    Some(Subtree { path, bytes: json_bytes(value, buffer), entries, noun, largest, advice })
+}
+
+fn json_bytes(value: &Value, buffer: &mut Vec<u8>) -> usize {
+    buffer.clear();
+    json::write(value, buffer);
+    buffer.len()
+}

@@ -1,0 +1,218 @@
+//! The overview: its headline, harm by collection, beginnings, and why jobs wait.
+
+use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::{Agents, Gap, Snapshot, Tree};
+use serde_json::{Value as Json, json};
+
+use super::{FUTURE, NOW, PAST, TestCluster, ids};
+use crate::{
+    Event, EventKind, Impact, Overview, ReplicaState, Severity, job_summaries, overview, tree_size,
+};
+
+/// Collection 20 is distributed like 10; 30 has a single copy.
+fn cluster() -> TestCluster {
+    let mut cluster = TestCluster::new();
+    cluster.collection(10, "AB").clone_of_10(20, "AB").collection(30, "C");
+    cluster
+}
+
+fn overview_with(changes: Json) -> Overview {
+    overview(&cluster().with(changes).snapshot(), &[])
+}
+
+fn job(id: &str, kind: &str, attributes: Json) -> Json {
+    let mut job = json!({"type": kind, "jobId": id, "creator": "me", "timeCreated": NOW});
+    job.as_object_mut().unwrap().extend(attributes.as_object().unwrap().clone());
+    job
+}
+
+/// A job for the shard of collection 10.
+fn shard_job(id: &str, kind: &str) -> Json {
+    let shard = json!({"database": "d", "collection": "10", "shard": "s11", "fromServer": "PRMR-A",
+        "toServer": "PRMR-D"});
+    job(id, kind, shard)
+}
+
+#[test]
+fn the_headline_says_whether_anything_is_unavailable_and_how_certain_that_is() {
+    let status = |letter: &str, status: &str| json!({format!("Supervision/Health/PRMR-{letter}/Status"): status});
+    let not_known = "Nothing is known to be unavailable, but";
+    for (changes, headline) in [
+        (json!({}), "Nothing is unavailable".to_owned()),
+        (status("C", "FAILED"), "Unavailable: d/c30 cannot be read or written".to_owned()),
+        (
+            status("B", "FAILED"),
+            "Nothing is unavailable, but 2 collections are degraded".to_owned(),
+        ),
+        (status("C", "BAD"), format!("{not_known} requests that need DBServer0003 may hang")),
+        (
+            json!({"Supervision/Maintenance": FUTURE}),
+            format!(
+                "{not_known} the supervision is in maintenance: nothing fails over, and no job runs"
+            ),
+        ),
+        (
+            json!({"AGNT-1": "refused", "AGNT-2": "refused"}),
+            format!("{not_known} the agency has no leader"),
+        ),
+        (json!({"Readonly": true}), "Unavailable: no data can be written".to_owned()),
+    ] {
+        assert_eq!(overview_with(changes).headline, headline);
+    }
+
+    let part = json!({"arango": {"Plan": cluster().tree["Plan"]}});
+    let part = overview(&Snapshot::of_dump(part.into(), None, Agents::default()), &[]);
+    assert!(part.headline.starts_with("Cannot tell"), "{}", part.headline);
+    assert_eq!(part.collections[0].shards[0].replicas[0].state, ReplicaState::Unknown);
+
+    let gap = Gap { what: "the leader".into(), reason: String::new(), next_step: String::new() };
+    let copy = Snapshot { gaps: vec![gap], ..cluster().snapshot() };
+    assert_eq!(overview(&copy, &[]).headline, "Nothing is known to be unavailable");
+}
+
+#[test]
+fn collections_are_sorted_by_harm_and_name_their_problem() {
+    let mut cluster = cluster();
+    cluster.system_collections().collection(40, "DC").health("C", "FAILED");
+    let found = overview(&cluster.snapshot(), &[]);
+
+    let first: Vec<_> = found.collections.iter().take(3).map(|it| (&*it.name, it.harm)).collect();
+    let harms = [Some(Impact::Unavailable), Some(Impact::Degraded), None];
+    assert_eq!(first, ["d/c30", "d/c40", "d/c10"].into_iter().zip(harms).collect::<Vec<_>>());
+    assert!(found.collections.last().unwrap().is_system);
+
+    let shard = &found.collections[0].shards[0];
+    let problem = &found.problems[shard.problem.unwrap()];
+    assert!(problem.finding.cause.starts_with("the only copy is on DBServer0003"));
+    assert_eq!(problem.since, parse_timestamp("2025-01-01T11:56:00Z"));
+    assert_eq!(shard.replicas[0].state, ReplicaState::Lost);
+
+    let server = &found.servers[2];
+    assert_eq!((&*server.status, server.shards.led, server.shards.followed), ("FAILED", 1, 1));
+}
+
+#[test]
+fn the_harm_of_a_log_is_that_of_its_shard() {
+    let mut cluster = cluster();
+    cluster.replication2().set("Plan/ReplicatedLogs/r/53/currentTerm/leader", Json::Null);
+    let worst = &overview(&cluster.snapshot(), &[]).collections[0];
+    assert_eq!((&*worst.name, worst.shards[0].harm), ("r/c51", Some(Impact::Unavailable)));
+}
+
+#[test]
+fn a_replaced_follower_does_no_harm() {
+    let mut cluster = cluster();
+    cluster.collection(40, "BD").set("Plan/Collections/d/40/shards/s41", json!(ids("BCD")));
+    let found = overview(&cluster.health("C", "FAILED").snapshot(), &[]);
+    assert_eq!(found.collections.iter().find(|it| it.name == "d/c40").unwrap().harm, None);
+}
+
+#[test]
+fn a_failover_is_an_outage_until_the_new_leader_has_taken_over() {
+    let found = overview_with(json!({
+        "Target/Pending/7": shard_job("7", "failedLeader"), "Target/Pending/7/toServer": "PRMR-B",
+        "Supervision/Shards/s11": "7", "Supervision/Health/PRMR-A/Status": "FAILED",
+        "Plan/Collections/d/10/shards/s11": ids("BA"), "Plan/Collections/d/20/shards/s21": ids("BA"),
+    }));
+    assert_eq!(found.headline, "Unavailable: d/c10 and d/c20 cannot be read or written");
+}
+
+#[test]
+fn events_date_the_harm_that_has_not_ended() {
+    let event = |kind, time| Event {
+        index: 1,
+        last_index: 1,
+        time: parse_timestamp(time),
+        kind,
+        severity: Severity::Warning,
+        text: String::new(),
+        servers: Vec::new(),
+        collections: vec!["d/c10".to_owned()],
+        jobs: Vec::new(),
+    };
+    let snapshot = cluster().report(10, "A", "A").snapshot();
+    assert!(overview(&snapshot, &[]).needs_events());
+
+    let events = [
+        event(EventKind::Degraded, PAST),
+        event(EventKind::InSync, PAST),
+        event(EventKind::Degraded, "2025-01-01T11:00:00Z"),
+        event(EventKind::Degraded, NOW),
+    ];
+    let found = overview(&snapshot, &events);
+    assert_eq!(found.problems[0].since, parse_timestamp("2025-01-01T11:00:00Z"));
+    assert!(!found.needs_events());
+}
+
+#[test]
+#[rustfmt::skip]
+fn a_job_says_why_it_waits() {
+    let clean_out = job("7", "cleanOutServer", json!({"server": "PRMR-A"}));
+    let (queued, running) = ("Target/ToDo/7", "Target/Pending/7");
+    let (plan, shard_move) = ("Plan/Collections/d/10/shards/s11", shard_job("7", "moveShard"));
+    for (changes, reason) in [
+        (json!({queued: shard_move}), "the tree shows no obstacle"),
+        (json!({queued: shard_move, "Supervision/Maintenance": FUTURE}), "the supervision is in maintenance"),
+        (json!({queued: shard_move, "AGNT-1/configuration/supervision": false}), "the supervision is disabled"),
+        (json!({queued: shard_move, "AGNT-1": "refused", "AGNT-2": "refused"}), "the agency has no leader"),
+        (json!({queued: shard_move, "Supervision/Shards/s11": "6"}),
+            "its shard is locked by job 6, which is not running"),
+        (json!({queued: shard_move, "Supervision/DBServers/PRMR-D": "6"}), "DBServer0004 is locked by job 6"),
+        (json!({queued: shard_move, "Supervision/DBServers/PRMR-D": ["6"]}), "the tree shows no obstacle"),
+        (json!({queued: shard_move, "Supervision/Health/PRMR-D/Status": "BAD"}), "it needs DBServer0004 (BAD"),
+        (json!({running: shard_move, plan: ids("ABD")}), "DBServer0004 is not in sync with the leader DBServer0001"),
+        (json!({running: shard_move, plan: ["_PRMR-A", "PRMR-B"]}), "the leader DBServer0001 has not resigned"),
+        (json!({running: shard_move, plan: ids("BA")}), "DBServer0002 has not taken over"),
+        (json!({queued: shard_job("7", "failedLeader"), "Supervision/Health/PRMR-B/Status": "FAILED"}),
+            "no follower that can take over has all writes"),
+        (json!({queued: shard_job("7", "failedFollower"), "Target/CleanedServers": ids("CD")}), "no DB-server is free"),
+        (json!({queued: shard_job("7", "addFollower"), "Target/ToDo/7/notBefore": FUTURE}), "it is delayed"),
+        (json!({running: clean_out, "Target/ToDo/7-0": shard_job("7-0", "moveShard"), "Supervision/Shards/s11": "7"}),
+            "it waits for its sub-job 7-0: its shard is locked by job 7"),
+        (json!({queued: shard_move, "Target/ToDo/8": 17}), "the supervision stops at job 8"),
+        (json!({queued: job("7", "newKind", json!({}))}), "unknown, as agencysh does not know newKind jobs"),
+    ] {
+        let jobs = job_summaries(&cluster().with(changes).snapshot());
+        let found = jobs.iter().find(|job| job.id == "7").and_then(|job| job.waiting.clone()).unwrap();
+        assert!(found.starts_with(reason), "{found}; expected: {reason}");
+    }
+
+    let tree = cluster().with(json!({running: shard_move})).tree.clone();
+    let part = json!({"arango": {"Plan": tree["Plan"], "Target": tree["Target"]}});
+    let jobs = job_summaries(&Snapshot::of_dump(part.into(), None, Agents::default()));
+    assert_eq!(jobs[0].waiting.as_deref(), Some("unknown, as only a part of the tree was read"));
+    assert_eq!(jobs[0].subject, "d/c10 s11 from DBServer0001 to DBServer0004");
+}
+
+#[test]
+fn a_failed_clean_out_counts_until_it_is_repeated_or_old() {
+    let is_reported = |changes: Json| {
+        let mut cluster = cluster();
+        let failed =
+            json!({"server": "PRMR-A", "timeCreated": PAST, "timeFinished": PAST, "reason": "no"});
+        cluster.set("Target/Failed/7", job("7", "cleanOutServer", failed)).with(changes);
+        !crate::diagnose(&cluster.snapshot(), &["server-cleanout-failed"]).is_empty()
+    };
+    assert!(is_reported(json!({})));
+    assert!(!is_reported(
+        json!({"Target/ToDo/8": job("8", "cleanOutServer", json!({"server": "PRMR-A"}))})
+    ));
+    assert!(!is_reported(json!({"Target/Failed/7/timeFinished": "2024-12-01T00:00:00Z"})));
+    assert!(!is_reported(json!({"Target/Failed/7/reason": "aborted on request"})));
+}
+
+#[test]
+fn the_largest_subtrees_come_first_with_their_entries() {
+    let root = json!({"arango": cluster().tree, "other": [1]});
+    let tree = Tree::from(root.clone());
+    let size = tree_size(&tree, None).unwrap();
+    assert_eq!(size.bytes, root.to_string().len());
+
+    let first = &size.subtrees[0];
+    assert_eq!((&*first.path, first.entries, first.noun), ("Plan/Collections", 3, "collection"));
+    assert_eq!(first.bytes, root["arango"]["Plan"]["Collections"].to_string().len());
+    assert!(size.subtrees.iter().any(|subtree| subtree.path == "/other"));
+
+    assert_eq!(tree_size(&tree, Some("Plan/Collections/d")).unwrap().subtrees.len(), 3);
+    assert!(tree_size(&tree, Some("Plan/None")).is_none());
+}
