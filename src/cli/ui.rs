@@ -1,28 +1,21 @@
 //! `ui`: a web page that shows an agency or a dump.
 
-use std::fs::File;
-use std::io::{self, IsTerminal};
+use std::io::IsTerminal;
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::Duration;
 
-use agencysh_ui::{Feed, HealthReport, Model, ModelError, Server, follow, standalone_page};
+use agencysh_ui::{Feed, Model, Server, standalone_page};
 use clap::Args;
-use serde_json::json;
-use tempfile::NamedTempFile;
 
+use super::session::Session;
 use super::{CommandResult, ExitCode, Failure, GlobalOptions, interrupt, output};
 use crate::deadline::{Deadline, Stop};
 use crate::host::Host;
-use crate::natives::{self, with_causes};
-
-/// Minimum time between two diagnoses of a running agency.
-const DIAGNOSIS_INTERVAL: Duration = Duration::from_secs(2);
-
-/// Diagnoses take at most this part of the time.
-const MAX_DIAGNOSIS_SHARE: u32 = 4;
+use crate::natives::{self, NativeResult};
+use crate::source::Source;
 
 #[derive(Debug, Args)]
 pub(super) struct UiArgs {
@@ -41,10 +34,8 @@ pub(super) struct UiArgs {
 }
 
 pub(super) fn run(options: &GlobalOptions, args: &UiArgs) -> CommandResult {
-    let host = match args.dumps.is_empty() {
-        true => options.command_host("ui")?,
-        false => options.offline_host()?,
-    };
+    let host =
+        if args.dumps.is_empty() { options.command_host("ui")? } else { options.offline_host()? };
     let shown = show(options, args, &host);
     Ok(shown.unwrap_or_else(|(problem, code)| options.fail(&problem, code)))
 }
@@ -56,31 +47,23 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
         interrupted.interrupt();
         handle.interrupt();
     });
-    let dumps: io::Result<Vec<_>> = args.dumps.iter().map(|path| seekable(path)).collect();
-    let dumps =
-        dumps.map_err(|error| (format!("cannot read the dump: {error}"), ExitCode::USAGE))?;
-    let file = dumps.last().map(|(path, _)| path.as_path());
-    let failure = |error: ModelError| (with_causes(&error), exit_code(&error));
-    let (model, client) = match file {
-        Some(file) => (Model::read_dump(file), None),
-        None => {
-            let client =
-                host.agency().map_err(|error| (error.message(), ExitCode::of_error(&error)))?;
-            let client = client.with_deadline(deadline.clone());
-            (Model::of_agency(&client), Some(client))
-        }
-    };
-    let mut model = model.map_err(failure)?;
-    if let [(before, _), _] = &dumps[..] {
-        model = model.since(&Model::read_dump(before).map_err(failure)?);
-    }
+
+    let read = host.run_native(|run| {
+        let session = Session { run, format: options.format };
+        let (source, model) = read(&session, &args.dumps, &deadline)?;
+        let code = session.report_gaps(model.gaps(), ExitCode::OK);
+        Ok((source, model, code))
+    });
+    let (source, model, code) =
+        read.map_err(|error| (error.message(), ExitCode::of_error(&error)))?;
+
     if let Some(target) = &args.html {
-        model.health.update(diagnose(host, file));
         let written = standalone_page(&model).and_then(|page| std::fs::write(target, page));
         written.map_err(|error| (format!("'{}': {error}", target.display()), ExitCode::FAILED))?;
         output::write(&format!("{}\n", target.display()));
-        return Ok(ExitCode::OK);
+        return Ok(code);
     }
+
     let feed = Arc::new(Feed::new(model));
     let server = TcpListener::bind(args.listen)
         .and_then(|listener| Server::start(listener, Arc::clone(&feed)))
@@ -89,77 +72,42 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     if !args.no_open {
         open_browser(&server.url());
     }
-    let stop = std::thread::scope(|scope| {
-        if let Some(client) = &client {
-            let feed = &feed;
-            scope.spawn(move || follow(client, feed));
-        }
-        loop {
-            let start = Instant::now();
-            let found = diagnose(host, file);
-            feed.update_health(|health| health.update(found));
-            let pause = match client {
-                Some(_) => DIAGNOSIS_INTERVAL.max(start.elapsed() * MAX_DIAGNOSIS_SHARE),
-                // a dump does not change
-                None => Duration::MAX,
-            };
-            if let Err(stop) = deadline.sleep(pause) {
-                break stop;
-            }
-        }
-    });
-    Ok(if stop == Stop::Interrupted { ExitCode::OK } else { ExitCode::DEADLINE })
-}
 
-fn exit_code(error: &ModelError) -> ExitCode {
-    match error {
-        ModelError::Client(error) if matches!(error.status(), Some(401 | 403)) => {
-            ExitCode::UNAUTHORIZED
-        }
-        ModelError::Client(_) => ExitCode::UNREACHABLE,
-        _ => ExitCode::USAGE,
-    }
-}
-
-/// Path of a dump that can be read several times: standard input and other pipes are copied to a temporary file.
-fn seekable(path: &Path) -> io::Result<(PathBuf, Option<NamedTempFile>)> {
-    let is_stdin = path == Path::new("-");
-    if !is_stdin && (path.is_file() || path.is_dir() || !path.exists()) {
-        return Ok((path.to_owned(), None));
-    }
-    let mut copy = NamedTempFile::with_prefix("piped-dump-")?;
-    match is_stdin {
-        true => io::copy(&mut io::stdin().lock(), &mut copy)?,
-        false => io::copy(&mut File::open(path)?, &mut copy)?,
+    let stop = if source.is_live() {
+        Some(feed.follow(&source, &deadline))
+    } else {
+        deadline.sleep(Duration::MAX).err()
     };
-    Ok((copy.path().to_owned(), Some(copy)))
+    Ok(if stop == Some(Stop::Interrupted) { code } else { ExitCode::DEADLINE })
 }
 
-/// Runs the checks of `doctor`.
-fn diagnose(host: &Host, dump: Option<&Path>) -> HealthReport {
-    let snapshot = host.run_native(|run| match dump {
-        Some(path) => {
-            natives::snapshot_of_dump(run, &natives::open_dump(run, &path.to_string_lossy())?)
-        }
-        None => Ok(natives::agency::current_client(run)?.snapshot(&[])?),
-    });
-    let snapshot = match snapshot {
-        Ok(snapshot) => snapshot,
-        Err(error) => {
-            return HealthReport {
-                findings_error: Some(error.message()),
-                ..HealthReport::default()
-            };
-        }
+/// Reads the running agency, or the last dump since the first one.
+fn read(
+    session: &Session<'_>,
+    dumps: &[PathBuf],
+    deadline: &Deadline,
+) -> NativeResult<(Source, Model)> {
+    let Some((last, earlier)) = dumps.split_last() else {
+        // The page outlives the run that has opened it.
+        let client = session.client()?.with_deadline(deadline.clone());
+        let name = client.endpoints().join(", ");
+        let source = Source::Live(client);
+        let model = Model::read(name, &source)?;
+        return Ok((source, model));
     };
 
-    let since_epoch = snapshot.now.and_then(|now| now.duration_since(SystemTime::UNIX_EPOCH).ok());
-    HealthReport {
-        time: since_epoch.and_then(|time| i64::try_from(time.as_millis()).ok()),
-        agency: (!snapshot.agents.agents.is_empty()).then(|| json!(snapshot.agents)),
-        findings: Some(json!(agencysh_doctor::diagnose(&snapshot, &[]))),
-        ..HealthReport::default()
+    let (source, mut model) = read_dump(session, last)?;
+    if let [before] = earlier {
+        model = model.since(&read_dump(session, before)?.1);
     }
+    Ok((source, model))
+}
+
+fn read_dump(session: &Session<'_>, path: &Path) -> NativeResult<(Source, Model)> {
+    let source = natives::open_source(session.run, Some(&path.to_string_lossy()), None)?;
+    let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
+    let model = Model::read(name, &source)?;
+    Ok((source, model))
 }
 
 /// Opens the page if the user works on this machine and has a browser.

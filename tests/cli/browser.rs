@@ -84,6 +84,13 @@ impl Browser {
         self.call("Page.navigate", &json!({ "url": url }));
     }
 
+    /// Sets the size of the window, in CSS pixels.
+    pub(crate) fn resize(&mut self, width: u32, height: u32) {
+        let size =
+            json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
+        self.call("Emulation.setDeviceMetricsOverride", &size);
+    }
+
     /// Value of an expression or promise in the page.
     pub(crate) fn evaluate(&mut self, expression: &str) -> Value {
         let params =
@@ -95,16 +102,22 @@ impl Browser {
 
     /// Waits until the page shows a text, also in tooltips.
     pub(crate) fn wait_for(&mut self, text: &str) {
+        self.wait_until(&format!("content().includes({})", json!(text)));
+    }
+
+    /// Waits until an expression holds; `content()` in it is the text of the page.
+    pub(crate) fn wait_until(&mut self, condition: &str) {
         let found = self.evaluate(&format!(
             "new Promise(resolve => {{
                 const end = Date.now() + {WAIT_MILLIS};
-                const content = () => [document.body?.innerText, ...[...document.querySelectorAll('[title]')].map(one => one.title)].join('\\n');
-                const check = () => content().includes({text}) ? resolve(true) : Date.now() > end ? resolve(content()) : setTimeout(check, 20);
+                const titles = () => [...document.querySelectorAll('[title]')].map(node => node.title);
+                const content = () => [document.body?.innerText, ...titles()].join('\\n');
+                const check = () => ({condition}) ? resolve(true)
+                    : Date.now() > end ? resolve(content()) : setTimeout(check, 20);
                 check();
             }})",
-            text = json!(text),
         ));
-        assert_eq!(found, true, "'{text}' is missing");
+        assert_eq!(found, true, "{condition}");
     }
 }
 

@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 
 use agencysh::Cluster;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::browser::Browser;
 use crate::cluster::RunningCluster;
@@ -54,17 +54,25 @@ impl Drop for RunningPage {
     }
 }
 
+/// A valid entry of a collection in the Plan.
+fn planned(id: u32, name: &str, factor: usize, shards: &Value) -> Value {
+    json!({
+        "id": id.to_string(), "name": name, "type": 2, "replicationFactor": factor, "shards": shards,
+        "numberOfShards": shards.as_object().unwrap().len(), "shardKeys": ["_key"], "shardingStrategy": "hash",
+        "indexes": [{ "id": "0", "type": "primary", "fields": ["_key"] }],
+    })
+}
+
 /// A cluster with two shards; the second one lost its follower in the last log entry. Names contain markup.
 fn dump(folder: &Folder) -> String {
-    let collection = json!({
-        "name": MARKUP, "replicationFactor": 2,
-        "shards": { "s1": ["PRMR-1", "PRMR-2"], "s2": ["PRMR-2", "PRMR-1"] },
-    });
+    let shards = json!({ "s1": ["PRMR-1", "PRMR-2"], "s2": ["PRMR-2", "PRMR-1"] });
+    let collection = planned(7, MARKUP, 2, &shards);
     let tree = json!({
         "Plan": {
             "DBServers": { "PRMR-1": "none", "PRMR-2": "none" }, "Databases": { "shop": {} },
             "Collections": { "shop": { "7": collection } }, "Version": 1, "__proto__": "</script><b>",
         },
+        "Target": {}, "Sync": {}, "InitDone": true,
         "Current": { "Collections": { "shop": { "7": {
             "s1": { "servers": ["PRMR-1", "PRMR-2"] }, "s2": { "servers": ["PRMR-2", "PRMR-1"] },
         } } } },
@@ -91,12 +99,15 @@ fn each_view_shows_a_dump_at_any_time_and_names_are_text() {
     assert_eq!(written.code, Some(0), "{}", written.stderr);
     let Some(mut browser) = Browser::start() else { return };
     for (view, expected) in [
-        (
-            "overview",
-            vec!["found", "Shard s2 of shop/<img", "DBServer0001", "1 / 2\nShards in sync"],
-        ),
-        ("overview?at=1", vec!["2 / 2\nShards in sync"]),
-        ("shards", vec![MARKUP, "Follower not in sync on DBServer0001", "\\u202eDBServer0002"]),
+        ("overview", vec!["Degraded\nshop/<img", "DBServer0001", "1 of 2 shards healthy"]),
+        ("overview?at=1", vec!["2 of 2 shards healthy", "the state of 2023-11-14 22:13:20 UTC"]),
+        ("events?q=onerror", vec!["2023-11-14 22:14:20", MARKUP]),
+        ("servers", vec!["\\u202eDBServer0002"]),
+        ("server?name=PRMR-1", vec!["DBServer0001", "leads 1, follows 1", MARKUP]),
+        (&*format!("collection?name=shop/{MARKUP}"), vec!["s2\tDegraded", "not in sync"]),
+        ("collection?name=shop/missing", vec!["no such collection"]),
+        ("jobs", vec!["The agency has no jobs"]),
+        ("shards", vec![MARKUP, "Follower on DBServer0001: not in sync", "\\u202eDBServer0002"]),
         ("shards?at=1&trouble=1", vec!["0 of 2 shards"]),
         ("shards?q=s2", vec!["1 of 2 shards", "DBServer0001 is planned, but not in sync"]),
         ("tree?path=/arango/Plan/__proto__", vec!["</script><b>", "2023-11-14 22:13:20"]),
@@ -105,6 +116,7 @@ fn each_view_shows_a_dump_at_any_time_and_names_are_text() {
             "changes?from=1",
             vec!["1 change from 2023-11-14 22:13:20 to 2023-11-14 22:14:20", "PRMR-2:abc"],
         ),
+        ("changes?from=1&q=onerror", vec!["1 change from", "/shop/7/s2/servers"]),
         ("changes?q=missing&net=1", vec!["No change matches this filter"]),
         ("changes?from=2&net=1", vec!["The list begins at this moment"]),
     ] {
@@ -114,6 +126,166 @@ fn each_view_shows_a_dump_at_any_time_and_names_are_text() {
         }
         assert_eq!(browser.evaluate("document.images.length"), 0, "{view}");
     }
+}
+
+/// DBServer0002 fails in entry 3 of 6. It has the only copy of `shop/zebras`, and a follower of `shop/apples`, of a
+/// system collection and of a replicated log. A job that would replace it has no free server.
+fn outage(folder: &Folder) -> String {
+    let (both, only) = (json!(["PRMR-1", "PRMR-2"]), json!(["PRMR-2"]));
+    let mut entries = serde_json::Map::new();
+    for (id, name, servers) in [(1, "_graphs", &both), (2, "apples", &both), (3, "zebras", &only)] {
+        let shard = format!("s{id}");
+        let factor = servers.as_array().unwrap().len();
+        let plan = planned(id, name, factor, &json!({ &shard: servers }));
+        entries.insert(format!("/arango/Plan/Collections/shop/{id}"), plan);
+        let current = json!({ shard: { "servers": servers } });
+        entries.insert(format!("/arango/Current/Collections/shop/{id}"), current);
+    }
+
+    let health = |name| json!({ "Status": "GOOD", "ShortName": name });
+    let participants = json!({ "PRMR-1": {}, "PRMR-2": {} });
+    let cluster = json!({ "/arango": {
+        "Plan": {
+            "DBServers": { "PRMR-1": "none", "PRMR-2": "none" }, "Databases": { "shop": {} },
+            "ReplicatedLogs": { "shop": { "9": { "participantsConfig": { "participants": participants } } } },
+        },
+        "Supervision": { "Health": { "PRMR-1": health("DBServer0001"), "PRMR-2": health("DBServer0002") } },
+        "Current": {}, "Target": {}, "Sync": {}, "InitDone": true,
+    } });
+    let job = json!({
+        "type": "failedFollower", "jobId": "7", "database": "shop", "collection": "2", "shard": "s2",
+        "fromServer": "PRMR-2",
+    });
+    let requests = [
+        cluster,
+        entries.into(),
+        json!({ "/arango/Supervision/Health/PRMR-2/Status": "FAILED" }),
+        json!({ "/arango/Plan/Version": 2 }),
+        json!({ "/arango/Plan/Version": 3 }),
+        json!({ "/arango/Target/ToDo/7": job }),
+    ];
+    let log = requests.iter().zip(1_i64..).map(|(request, index)| {
+        json!({ "_key": index, "term": 1, "epoch_millis": 1_700_000_040_000 + index * 60_000, "request": request })
+    });
+    folder.file("outage.json", json!({ "log": log.collect::<Vec<_>>() }).to_string())
+}
+
+fn click(browser: &mut Browser, selector: &str) {
+    browser.evaluate(&format!("document.querySelector({}).click()", json!(selector)));
+}
+
+#[test]
+fn the_worst_comes_first_and_names_lead_to_their_pages() {
+    let folder = Folder::new();
+    let Some(mut browser) = Browser::start() else { return };
+    let page = RunningPage::start(&[&outage(&folder)]);
+
+    browser.open(&format!("http://{}/", page.address));
+    browser.wait_for("Unavailable\nshop/zebras\nDegraded\nshop/apples\n1 system collection");
+    let worst = browser.evaluate("document.querySelector('.problem').innerText").to_string();
+    for part in ["shop/zebras", "22:17:00 UTC", "only copy", "start DBServer0002"] {
+        assert!(worst.contains(part), "{part}: {worst}");
+    }
+    let requested =
+        "performance.getEntriesByType('resource').some(({ name }) => /history|details/.test(name))";
+    assert_eq!(browser.evaluate(requested), false, "the first view needs only the summary");
+
+    click(&mut browser, ".problem a[href^='#server']");
+    browser.wait_for("leads 1, follows 2");
+    click(&mut browser, "td a[href$=apples]");
+    browser.wait_for("Replication factor\n2");
+    browser.wait_for("Why it waits\nno DB-server is free");
+
+    click(&mut browser, "nav a[href='#shards']");
+    browser.wait_for("2 of 3 shards");
+    let shards = "[...document.querySelectorAll('.id')].map(id => id.innerText)";
+    assert_eq!(browser.evaluate(shards), json!(["s3", "s2"]));
+    click(&mut browser, ".heading a");
+    browser.wait_for("s1");
+
+    click(&mut browser, "nav a[href='#logs']");
+    browser.wait_for("1 replicated log");
+    browser.wait_for("Follower on DBServer0002: server lost");
+}
+
+#[test]
+fn the_overview_follows_the_slider_and_a_file_says_which_moment_it_has() {
+    let folder = Folder::new();
+    let dump = outage(&folder);
+    let file = folder.path().join("page.html").to_string_lossy().into_owned();
+    assert_eq!(agencysh(&["ui", &dump, "--html", &file]).code, Some(0));
+    let Some(mut browser) = Browser::start() else { return };
+    let page = RunningPage::start(&[&dump]);
+
+    for (address, between_events) in [
+        (format!("http://{}/", page.address), "after entry 4. Back"),
+        (format!("file://{file}"), "after entry 3. This file has it only around events"),
+    ] {
+        browser.open(&address);
+        browser.wait_for("1 open job");
+        click(&mut browser, ".event-mark.error");
+        browser.wait_for("22:17:00 UTC, after entry 3. Back");
+        browser.wait_for("0 of 3 shards healthy");
+
+        click(&mut browser, "[aria-label='Next write']");
+        browser.wait_for(between_events);
+
+        click(&mut browser, "[aria-label='Previous event']");
+        click(&mut browser, "[aria-label='Previous event']");
+        browser.wait_for("3 of 3 shards healthy");
+    }
+}
+
+#[test]
+fn shards_are_not_called_healthy_in_a_part_of_a_tree_or_in_a_broken_collection() {
+    let folder = Folder::new();
+    let mut broken = planned(2, "broken", 1, &json!({ "s2": ["PRMR-1"] }));
+    broken["indexes"] = json!([]);
+    let collections =
+        json!({ "1": planned(1, "valid", 1, &json!({ "s1": ["PRMR-1"] })), "2": broken });
+    let tree = json!({ "arango": { "Plan": {
+        "DBServers": { "PRMR-1": "none" }, "Databases": { "shop": {} }, "Collections": { "shop": collections },
+    } } });
+    let Some(mut browser) = Browser::start() else { return };
+    let page = RunningPage::start(&[&folder.file("plan.json", tree.to_string())]);
+
+    browser.open(&format!("http://{}/#shards", page.address));
+    browser.wait_for("no primary index");
+    let headings =
+        "[...document.querySelectorAll('.heading .badge')].map(badge => badge.innerText)";
+    assert_eq!(browser.evaluate(headings), json!(["Unavailable", "Unknown"]));
+}
+
+#[test]
+fn no_view_is_wider_than_a_phone() {
+    let folder = Folder::new();
+    let Some(mut browser) = Browser::start() else { return };
+    let page = RunningPage::start(&[&outage(&folder)]);
+    browser.resize(390, 800);
+
+    let views = ["overview", "events", "servers", "shards", "logs", "jobs", "tree", "changes"];
+    for view in views.into_iter().chain(["server?name=PRMR-2", "collection?name=shop/apples"]) {
+        browser.open(&format!("http://{}/#{view}", page.address));
+        browser.wait_until("document.querySelector('main[aria-busy=false]')");
+        let too_wide = "[...document.querySelectorAll('html, header, nav, main, footer')]
+            .filter(part => part.scrollWidth > 390).map(part => part.tagName)";
+        assert_eq!(browser.evaluate(too_wide), json!([]), "{view}");
+    }
+}
+
+#[test]
+fn what_cannot_be_read_is_shown() {
+    let cluster = RunningCluster::start(&["--agents", "3", "--dbservers", "1"]);
+    let Some(mut browser) = Browser::start() else { return };
+    let page = RunningPage::start(&["--topology", cluster.file()]);
+    browser.open(&format!("http://{}/", page.address));
+    browser.wait_for("3 of 3 agents up");
+
+    for agent in ["agent1", "agent2"] {
+        assert_eq!(cluster.control(&["kill", agent]).code, Some(0));
+    }
+    browser.wait_for("Cannot read ");
+    browser.wait_for("1 of 3 agents up");
 }
 
 #[test]
@@ -180,11 +352,11 @@ fn updates_keep_focus_input_selection_scrolling_and_open_nodes() {
 
     // a link whose own text changes
     browser.open(&format!("http://{}/#overview", page.address));
-    browser.wait_for("0\nJobs open");
-    browser.evaluate("document.querySelector('.tiles li:last-child a').focus()");
+    browser.wait_for("0 open jobs");
+    browser.evaluate("document.querySelector('.totals [data-key=jobs]').focus()");
     set("Target/Failed/1", "{}");
-    browser.wait_for("Jobs open, 1 failed");
-    assert_eq!(browser.evaluate("document.activeElement.innerText"), "0\nJobs open, 1 failed");
+    browser.wait_for("0 open jobs, 1 failed");
+    assert_eq!(browser.evaluate("document.activeElement.innerText"), "0 open jobs, 1 failed");
 }
 
 #[test]
@@ -200,7 +372,7 @@ fn details_stay_open_when_their_finding_is_rendered_again() {
     let Some(mut browser) = Browser::start() else { return };
     let page = RunningPage::start(&[&folder.file("dump.json", tree.to_string())]);
     browser.open(&format!("http://{}/#overview", page.address));
-    browser.wait_for("1 more path");
+    browser.wait_for("Evidence: 2 paths");
 
     // the links of the finding get the new parameter
     let after = browser.evaluate(
@@ -223,9 +395,10 @@ fn a_stopped_server_is_shown() {
     let Some(mut browser) = Browser::start() else { return };
     let page = RunningPage::start(&["--topology", cluster.file()]);
     browser.open(&format!("http://{}/#overview", page.address));
-    browser.wait_for("2 / 2\nServers healthy");
-    assert_eq!(cluster.control(&["kill", "dbserver2"]).code, Some(0));
-    browser.wait_for("1 / 2\nServers healthy");
+    browser.wait_for("2 of 2 servers good");
+    assert_eq!(cluster.control(&["kill", "DBServer0002"]).code, Some(0));
+    browser.wait_for("1 of 2 servers good");
+    browser.wait_for("DBServer0002 FAILED");
 }
 
 #[test]
@@ -237,8 +410,8 @@ fn the_server_responds_only_to_this_machine_and_allows_only_its_own_scripts() {
     let (headers, _) = document.split_once("\r\n\r\n").unwrap();
     assert!(headers.contains("default-src 'none'; script-src 'sha256-"), "{headers}");
     assert!(!headers.contains("unsafe"), "{headers}");
-    assert!(page.get("/model", &page.address).contains("\"source\":\"dump.json\""));
-    for target in ["/", "/model", "/events"] {
+    assert!(page.get("/timeline", &page.address).contains("\"source\":\"dump.json\""));
+    for target in ["/", "/timeline", "/overview", "/details", "/history", "/updates"] {
         let response = page.get(target, "evil.example");
         assert!(response.starts_with("HTTP/1.1 403"), "{target}: {response}");
     }
@@ -260,9 +433,9 @@ fn other_machines_need_the_token_in_the_address() {
         stream.read_to_string(&mut response).unwrap();
         response
     };
-    assert!(get("/model").starts_with("HTTP/1.1 403"));
-    assert!(get("/model?token=wrong").starts_with("HTTP/1.1 403"));
-    assert!(get(&format!("/model?{token}")).starts_with("HTTP/1.1 200"));
+    assert!(get("/history").starts_with("HTTP/1.1 403"));
+    assert!(get("/history?token=wrong").starts_with("HTTP/1.1 403"));
+    assert!(get(&format!("/history?{token}")).starts_with("HTTP/1.1 200"));
 }
 
 #[test]
@@ -270,10 +443,10 @@ fn changes_of_a_running_agency_are_sent_to_the_page() {
     let agency = Cluster::embedded(1).unwrap();
     let endpoint = agency.agent_urls().unwrap().remove(0);
     let page = RunningPage::start(&["--endpoint", &endpoint]);
-    let model = page.get("/model", "localhost");
+    let model = page.get("/timeline", "localhost");
     let (_, index) = model.split_once("\"index\":").unwrap();
     let index: u64 = index.split(',').next().unwrap().parse().unwrap();
-    let events = page.send(&format!("/events?after={index}"), "localhost");
+    let events = page.send(&format!("/updates?after={index}"), "localhost");
     let set = agencysh(&["set", "Target/Note", "7", "--endpoint", &endpoint]);
     assert_eq!(set.code, Some(0), "{}", set.stderr);
     let mut lines = BufReader::new(events).lines().map(Result::unwrap);
@@ -288,7 +461,7 @@ fn two_dumps_are_compared() {
     let after =
         folder.file("after.json", json!({ "arango": { "Plan": { "Version": 2 } } }).to_string());
     let page = RunningPage::start(&[&before, &after]);
-    let model = page.get("/model", "localhost");
+    let model = page.get("/history", "localhost");
     assert!(
         model.contains(r#""changes":[{"path":"/arango/Plan/Version","before":1,"after":2}]"#),
         "{model}"

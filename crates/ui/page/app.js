@@ -1,63 +1,65 @@
 /**
- * The state of the page, and the connection to the program.
+ * The state of the page, and its views.
  *
  * Each view and each part of the frame is an object `{ node, update(state) }`. It creates its fields, buttons and
- * scrolling areas once; `update` renders their content again after each change of the address or the model.
+ * scrolling areas once; `update` renders their content again after each change of the address or the data.
  */
 
 import { element, memoized, setAttributes, setChildren } from "./dom.js";
-import { seek } from "./tree.js";
-import { plain } from "./text.js";
+import { positionOf, seek } from "./tree.js";
+import { millis, plain } from "./text.js";
 import { route } from "./route.js";
-import { logsIn, serversIn, shardsIn } from "./cluster.js";
-import { connectionNotice, pageHeader, timeline, viewLinks } from "./frame.js";
+import { openFeed } from "./data.js";
+import { notices, pageHeader, viewLinks } from "./frame.js";
+import { timeline } from "./timeline.js";
+import { eventsView } from "./events.js";
+import { jobsView } from "./jobs.js";
+import { serverView, serversView } from "./servers.js";
+import { collectionView } from "./collection.js";
 import { overviewView } from "./overview.js";
 import { matrixView } from "./matrix.js";
 import { treeView } from "./browser.js";
 import { changesView } from "./changes.js";
 
-/** Maximum number of log entries of a running agency. */
-const MAX_ENTRIES = 20_000;
-
-/** The findings at earlier moments: `doctor` diagnoses only the latest state. */
-const NO_FINDINGS = [];
-
+/** Views with a `label` are in the navigation, the others below their `parent`. `needs` is the document they show. */
 const VIEWS = {
-    overview: { label: "Overview", create: overviewView },
-    shards: { label: "Shards", create: () => matrixView("shards") },
-    logs: { label: "Logs", create: () => matrixView("logs") },
-    tree: { label: "Tree", create: treeView },
-    changes: { label: "Changes", create: changesView },
+    overview: { label: "Overview", needs: "overview", create: overviewView },
+    events: { label: "Events", needs: "timeline", create: eventsView },
+    servers: { label: "Servers", needs: "overview", create: serversView },
+    shards: { label: "Shards", needs: "details", create: () => matrixView("shards") },
+    logs: { label: "Replicated logs", needs: "details", create: () => matrixView("logs") },
+    jobs: { label: "Jobs", needs: "details", create: jobsView },
+    tree: { label: "Tree", needs: "history", create: treeView },
+    changes: { label: "Changes", needs: "history", create: changesView },
+    server: { parent: "servers", needs: "details", create: serverView },
+    collection: { parent: "shards", needs: "details", create: collectionView },
 };
 
-/** Everything that the views show, for a model and the current address. */
-function stateOf(model, isConnected) {
-    const { view, params } = route();
+/** Everything that the views show, for the current address. Requests what is missing. */
+function stateOf(feed) {
+    const { model, isConnected, error } = feed;
+    const { view: name, params } = route();
+    const view = Object.hasOwn(VIEWS, name) ? name : "overview";
+    const { needs } = VIEWS[view];
+
     const { entries } = model;
     const position = params.at === undefined ? entries.length : positionOf(entries, Number(params.at));
     const from = Math.min(position, params.from === undefined ? 0 : positionOf(entries, Number(params.from)));
     const isLatest = position === entries.length;
-    const latestTime = model.live ? Date.now() : model.time;
-    const tree = treeAt(model, position);
+    const index = isLatest ? undefined : entries[position - 1]?.index ?? entries[0].index - 1;
+
+    // the details include the overview; the frame shows the overview alone until they are there
+    const details = needs === "details" ? feed.report("details", index) : null;
+    const { report, isLoading } = details?.report ? details : feed.report("overview", index);
+    if (needs === "history") feed.loadHistory();
+    const tree = needs === "history" && model.tree ? treeAt(model, position) : undefined;
 
     return {
-        model, isConnected, params, entries, position, from, isLatest, tree,
-        view: Object.hasOwn(VIEWS, view) ? view : "overview",
-        now: isLatest ? latestTime : entries[position - 1]?.time,
-        findings: isLatest && model.findings || NO_FINDINGS,
-        ...clusterIn(tree),
+        model, isConnected, error, view, needs, params, entries, position, from, isLatest, index, report, tree,
+        isReady: needs === "history" ? tree !== undefined : !details || details.report !== undefined,
+        isLoading,
+        now: isLatest || needs !== "history" ? millis(report.time) : entries[position - 1]?.time,
     };
-}
-
-/** The number of entries up to a log index. */
-function positionOf(entries, index) {
-    let [low, high] = [0, entries.length];
-    while (low < high) {
-        const middle = (low + high) >> 1;
-        if (entries[middle].index <= index) low = middle + 1;
-        else high = middle;
-    }
-    return low;
 }
 
 let lastMoment = {};
@@ -71,11 +73,6 @@ function treeAt({ tree, entries }, position) {
     return lastMoment.tree;
 }
 
-const clusterIn = memoized(tree => {
-    const servers = serversIn(tree);
-    return { servers, shards: shardsIn(tree, servers), logs: logsIn(tree, servers) };
-});
-
 /** Builds the page in `root`. Returns the function that shows a state. */
 function createPage(root, source) {
     const main = element("main", { id: "main", tabindex: -1 });
@@ -85,87 +82,53 @@ function createPage(root, source) {
     };
     const skip = element("a", { class: "skip", href: "#main", onclick: skipToMain }, "Skip to the content");
     const header = pageHeader(source);
+    const banners = notices();
     const links = viewLinks(VIEWS);
     const footer = timeline();
 
-    const openView = memoized(name => {
-        const view = VIEWS[name].create();
+    const openView = memoized((name, _subject, isReady) => {
+        const view = isReady ? VIEWS[name].create() : { node: element("p", { class: "loading" }, "Loading…") };
+        const hadFocus = main.contains(document.activeElement);
         main.replaceChildren(view.node);
+        main.scrollTop = 0;
+
+        // the link that led here is gone, and the keyboard would begin at the top of the page again
+        if (hadFocus) main.focus();
         return view;
     });
 
     return state => {
-        for (const part of [header, links, footer]) part.update(state);
-        setAttributes(main, { class: state.isLatest ? null : "past" });
-        setChildren(root,
-            skip, header.node, connectionNotice(state), links.node, main, state.entries.length > 0 && footer.node);
+        for (const part of [header, banners, links, footer]) part.update(state);
+        setAttributes(main, { "aria-busy": state.isLoading || !state.isReady });
+        setChildren(root, skip, header.node, banners.node, links.node, main, state.entries.length > 0 && footer.node);
 
         // last, because lists measure the space that the frame leaves
-        openView(state.view).update(state);
+        openView(state.view, state.params.name, state.isReady).update?.(state);
     };
 }
 
 function selectSearchField(event) {
     const field = document.querySelector("input[type=search]");
-    const isTyping = event.target.matches?.("input, textarea, select");
+    const isTyping = event.target.matches?.("input[type=search], textarea, select");
     if (!field || event.key !== "/" || isTyping || event.ctrlKey || event.metaKey) return;
 
     event.preventDefault();
     field.select();
 }
 
-/** Applies the changes that the program sends to `feed`, and calls `render` after each. */
-function follow(feed, render) {
-    const parameters = Object.fromEntries(new URLSearchParams(location.search));
-    const events = new EventSource(`events?${new URLSearchParams({ ...parameters, after: feed.model.index })}`);
-    const on = (name, apply) => events.addEventListener(name, event => {
-        apply(event.data);
-        render();
-    });
-
-    on("open", () => { feed.isConnected = true; });
-    on("error", () => { feed.isConnected = false; });
-    on("entries", data => { feed.model = withEntries(feed.model, JSON.parse(data)); });
-    on("diagnosis", data => { feed.model = withDiagnosis(feed.model, JSON.parse(data)); });
-    events.addEventListener("reload", () => location.reload());
-}
-
-function withEntries(model, received) {
-    const added = received.filter(entry => entry.index > model.index);
-    if (added.length === 0) return model;
-
-    const entries = [...model.entries, ...added].slice(-MAX_ENTRIES);
-    return { ...model, entries, index: added.at(-1).index, tree: seek(model.tree, added, 0, added.length) };
-}
-
-function withDiagnosis(model, diagnosis) {
-    // an unchanged object saves the views from being computed again
-    const isSame = JSON.stringify(diagnosis.findings) === JSON.stringify(model.findings);
-    return { ...model, ...diagnosis, findings: isSame ? model.findings : diagnosis.findings };
-}
-
-/** The model in a standalone page, which is gzipped and in base64. */
-function unpack(text) {
-    const bytes = Uint8Array.fromBase64?.(text) ?? Uint8Array.from(atob(text), letter => letter.charCodeAt(0));
-    return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip")));
-}
-
 async function start(root) {
-    const embedded = document.getElementById("model");
-    const response = embedded ? unpack(embedded.textContent) : await fetch(`model${location.search}`);
-    const feed = { model: await response.json(), isConnected: true };
+    const render = () => show(stateOf(feed));
+    const feed = await openFeed(render);
+    const show = createPage(root, feed.model.source);
 
     document.title = `${plain(feed.model.source, 60)} – agencysh`;
-    const show = createPage(root, feed.model.source);
-    const render = () => show(stateOf(feed.model, feed.isConnected));
     render();
 
     addEventListener("hashchange", render);
     addEventListener("keydown", selectSearchField);
-    if (!embedded) follow(feed, render);
 }
 
 const root = document.getElementById("app");
 start(root).catch(error => {
-    root.textContent = `The agency could not be loaded: ${error.message}`;
+    setChildren(root, element("p", { class: "loading" }, `The agency could not be loaded: ${error.message}`));
 });

@@ -2,9 +2,11 @@
 
 import { element, memoized, setAttributes, setChildren } from "./dom.js";
 import { difference, seek } from "./tree.js";
-import { count, plain, preview, previews, time, writer } from "./text.js";
+import { count, plain, preview, previews, time, wordsOf, writer } from "./text.js";
 import { link, setParams } from "./route.js";
 import { isolated, pathLink, searchField } from "./parts.js";
+import { collectionLink } from "./names.js";
+import { collectionNames, collectionsOf } from "./subjects.js";
 
 /** Number of changes that are listed at first, and that "Show more" adds. */
 const FIRST_CHANGES = 200;
@@ -16,7 +18,7 @@ const MAX_VALUE_CHARS = 140;
 const SIGNS = { added: "+", removed: "−", changed: "~" };
 
 export function changesView() {
-    const field = searchField("Filter by path or client");
+    const field = searchField("Collection, path or client");
     const eachWrite = element("button", { onclick: () => setParams({ net: null }) }, "Each write");
     const netOnly = element("button", { onclick: () => setParams({ net: 1 }) }, "Difference");
     const grouping = element("div", { class: "segments", role: "group", "aria-label": "Grouping" }, eachWrite, netOnly);
@@ -31,6 +33,7 @@ export function changesView() {
 
     const groupsOf = memoized(groupsBetween);
     const matchingGroups = memoized(matching);
+    const namesOf = memoized(collectionNames);
     let state;
     let limit = FIRST_CHANGES;
 
@@ -38,7 +41,8 @@ export function changesView() {
         state = newState;
         const { model, entries, from, position, params: { q = "", net } } = state;
         const groups = groupsOf(model.tree, entries, from, position, net);
-        const found = matchingGroups(groups, q);
+        const names = namesOf(model.tree, entries);
+        const found = matchingGroups(groups, q, names);
         const total = found.reduce((sum, group) => sum + group.changes.length, 0);
 
         field.update(q);
@@ -54,8 +58,8 @@ export function changesView() {
         }
 
         const shown = firstChanges(found, limit);
-        if (net) setChildren(differenceList, shown[0].changes.map(changeItem));
-        setChildren(list, net ? differenceItem : shown.map(entryItem), total > limit && more);
+        if (net) setChildren(differenceList, shown[0].changes.map(change => changeItem(change, names)));
+        setChildren(list, net ? differenceItem : shown.map(entry => entryItem(entry, names)), total > limit && more);
         setChildren(node, toolbar, list);
     }
 
@@ -75,12 +79,12 @@ function groupsBetween(latestTree, entries, from, to, isNet) {
     return [{ changes: difference(treeAt(from), treeAt(to)) }];
 }
 
-function matching(groups, query) {
-    const words = query.toLowerCase().split(/\s+/).filter(Boolean);
+function matching(groups, query, names) {
+    const words = wordsOf(query);
     if (words.length === 0) return groups;
 
     const reduced = groups.map(group => {
-        const text = change => `${change.path} ${group.client ?? ""}`.toLowerCase();
+        const text = change => [change.path, group.client, collectionsOf(change, names)].join(" ").toLowerCase();
         return { ...group, changes: group.changes.filter(change => words.every(word => text(change).includes(word))) };
     });
     return reduced.filter(group => group.changes.length > 0);
@@ -112,10 +116,9 @@ function summary(total, { entries, from, position }) {
 }
 
 function whyEmpty({ model, from, position }, hasChanges) {
-    if (model.history_error) return plain(model.history_error, 1000);
-    if (model.entries.length === 0) {
+    if (model.entries.length === 0 && !model.live) {
         const command = element("code", {}, "agencysh ui BEFORE AFTER");
-        return ["This dump has a tree, but no log. To compare two dumps: ", command];
+        return ["No changes are known. To compare two dumps: ", command];
     }
     if (hasChanges) {
         const clear = element("button", { class: "quiet", onclick: () => setParams({ q: null }) }, "Clear filter");
@@ -126,17 +129,19 @@ function whyEmpty({ model, from, position }, hasChanges) {
     return "The list begins at this moment: select a later one.";
 }
 
-function entryItem(entry) {
+function entryItem(entry, names) {
     const origin = [writer(entry.client), entry.time && `entry ${entry.index}`].filter(Boolean).join(" · ");
     const heading = element("h2", {},
         element("a", { href: link("changes", { at: entry.index }) }, time(entry.time) || `Entry ${entry.index}`),
         " ",
         element("span", { class: "muted" }, element("bdi", { title: plain(entry.client) }, origin)));
 
-    return element("li", {}, heading, element("ul", {}, entry.changes.map(changeItem)));
+    return element("li", {}, heading, element("ul", {}, entry.changes.map(change => changeItem(change, names))));
 }
 
-function changeItem({ path, before, after }) {
+function changeItem(change, names) {
+    const { path, before, after } = change;
+    const collections = collectionsOf(change, names);
     const kind = before === undefined ? "added" : after === undefined ? "removed" : "changed";
     const [old, current] = kind === "changed"
         ? previews(before, after, MAX_VALUE_CHARS)
@@ -145,7 +150,9 @@ function changeItem({ path, before, after }) {
     return element("li", { class: `change ${kind}` },
         element("span", { class: "sign", "aria-hidden": true }, SIGNS[kind]),
         element("span", { class: "visually-hidden" }, kind),
-        pathLink(path),
+        element("span", {},
+            pathLink(path),
+            collections.length === 1 && [" ", element("span", { class: "subject" }, collectionLink(collections[0]))]),
         element("span", { class: "values" },
             before !== undefined && element("del", {}, isolated(old)),
             after !== undefined && element("ins", {}, isolated(current))));

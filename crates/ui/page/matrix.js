@@ -1,12 +1,14 @@
-/** The shard map and the replicated logs: a row for each, a column for each DB-server. */
+/** The shard map and the replicated logs: a row for each, the worst first, and a column for each DB-server. */
 
 import { element, memoized, setAttributes, setChildren } from "./dom.js";
 import { compareNames } from "./tree.js";
-import { count, plain } from "./text.js";
+import { count, plain, wordsOf } from "./text.js";
 import { link, setParams } from "./route.js";
-import { icon, isolated, searchField, virtualList } from "./parts.js";
-import { REPLICA_STATES } from "./cluster.js";
-import { withFindings } from "./findings.js";
+import { checkbox, isolated, searchField, virtualList } from "./parts.js";
+import { linked, serverLink } from "./names.js";
+import { IMPACTS, harmBadge } from "./problems.js";
+import { REPLICA_STATES, replicaShape } from "./replicas.js";
+import { isDbserver } from "./servers.js";
 
 const ROW_HEIGHT = 28;
 
@@ -23,45 +25,46 @@ const KINDS = {
         filterLabel: "Collection or shard",
         firstColumn: "Collection and shard",
         numberColumns: {},
-        impossibleState: "excluded",
+        states: ["behind", "lost"],
+        rowsOf: shardRows,
     },
     logs: {
         title: "Replicated logs",
         noun: "replicated log",
-        filterLabel: "Filter logs",
+        filterLabel: "Database or id",
         firstColumn: "Log",
-        numberColumns: { term: "Term", quorum: "Quorum", commitIndex: "Commit index" },
-        impossibleState: "leftover",
+        numberColumns: { term: "Term", quorum: "Quorum", commit_index: "Commit index" },
+        states: ["behind", "lost", "excluded"],
+        rowsOf: logRows,
     },
 };
 
 /** The view of the `kind` shards or logs. */
 export function matrixView(kind) {
-    const { title, noun, filterLabel, firstColumn, numberColumns, impossibleState } = KINDS[kind];
-    const toolbar = matrixToolbar(title, filterLabel);
-    const legend = legendWithout(impossibleState);
+    const { title, noun, filterLabel, firstColumn, numberColumns, states } = KINDS[kind];
+    const toolbar = matrixToolbar(title, filterLabel, kind === "shards");
+    const legend = legendOf(states);
     const head = element("div", { class: "line head", role: "row" });
     const attributes = { role: "table", "aria-label": `Replicas of each ${noun}` };
     const list = virtualList({ rowHeight: ROW_HEIGHT, attributes, head });
     const node = element("div", { class: "view" });
 
-    const markedRows = memoized(withFindings);
-    const databasesOf = memoized(databasesIn);
-    const problemsOf = memoized(rows => rows.filter(hasProblem).length);
+    const rowsOf = memoized(KINDS[kind].rowsOf);
+    const databasesOf = memoized(rows => [...new Set(rows.map(row => row.database))].sort(compareNames));
+    const columnsOf = memoized(serverColumns);
     const filteredRows = memoized(filtered);
 
-    function update(state) {
-        const { q = "", server = "", db = "", trouble } = state.params;
-        const { rows, others } = markedRows(kind, state[kind], state.findings);
-        const { matching, lines } = filteredRows(rows, others, q, server, db, trouble);
-        const servers = state.servers.filter(server => server.role === "DB-server");
+    function update({ report, params }) {
+        const { q = "", server = "", db = "", trouble, system } = params;
+        const rows = rowsOf(report);
+        const servers = columnsOf(report.servers, rows);
+        const { matching, lines } = filteredRows(rows, q, server, db, trouble, system);
 
         const part = matching === rows.length ? "" : `${matching.toLocaleString("en")} of `;
-        const summary = part + count(rows.length, noun);
-        toolbar.update(state.params, databasesOf(rows, others), servers, problemsOf(rows), summary);
+        toolbar.update(params, databasesOf(rows), servers, part + count(rows.length, noun));
 
         if (lines.length === 0) {
-            const reason = element("p", { class: "empty" }, whyEmpty(noun, rows, state.params));
+            const reason = element("p", { class: "empty" }, whyEmpty(noun, rows, params));
             setChildren(node, toolbar.node, reason, legend);
             return;
         }
@@ -74,40 +77,50 @@ export function matrixView(kind) {
             style: gridStyle(servers.length, numbers.length),
         });
         setChildren(node, toolbar.node, list.node, legend);
-        list.update(lines, (line, index) => line.heading === undefined
-            ? replicasLine(line, index, lines[index - 1], servers, numbers)
-            : headingLine(line, index));
+        list.update(lines, (line, index) => line.isHeading
+            ? headingLine(line, index, report, noun, link(kind, { ...params, system: 1 }))
+            : replicasLine(line, index, lines[index - 1], servers, numbers, report));
     }
 
     return { node, update };
 }
 
-function matrixToolbar(title, filterLabel) {
+function shardRows({ collections }) {
+    return collections.flatMap(({ name, database, is_system: isSystem, shards }) => shards.map(shard => ({
+        ...shard, name, database, isSystem, shard: shard.name, leader: shard.replicas[0]?.server,
+    })));
+}
+
+function logRows({ logs }) {
+    return logs.map(log => ({ ...log, name: `${log.database}/${log.id}` }));
+}
+
+/** The DB-servers, and servers that have left the cluster but are still planned for a replica. */
+function serverColumns(servers, rows) {
+    const columns = new Map(servers.filter(isDbserver).map(server => [server.name, server]));
+    for (const { server: name } of rows.flatMap(row => row.replicas)) {
+        if (!columns.has(name)) columns.set(name, { name, status: "not in the cluster" });
+    }
+    return [...columns.values()];
+}
+
+function matrixToolbar(title, filterLabel, hasSystemRows) {
     const search = searchField(filterLabel);
     const database = choice("db", "All databases");
     const server = choice("server", "All servers");
-    const onlyProblems = element("input", {
-        type: "checkbox",
-        onchange: () => setParams({ trouble: onlyProblems.checked ? 1 : null }),
-    });
-    const badge = element("b");
+    const onlyProblems = checkbox("trouble", "Only problems");
+    const withSystem = checkbox("system", "System collections");
     const status = element("p", { class: "muted", role: "status" });
     const node = element("div", { class: "toolbar" },
         element("h1", {}, title),
-        search.node,
-        database.node,
-        server.node,
-        element("label", { class: "check" }, onlyProblems, "Only problems ", badge),
-        status);
+        search.node, database.node, server.node, onlyProblems.node, hasSystemRows && withSystem.node, status);
 
-    function update(params, databases, servers, problems, summary) {
+    function update(params, databases, servers, summary) {
         search.update(params.q ?? "");
-        database.update(params.db ?? "", databases.map(name => [name, name]));
-        server.update(params.server ?? "", servers.map(({ id, name }) => [id, name]));
-        onlyProblems.checked = Boolean(params.trouble);
-
-        setAttributes(badge, { class: problems ? "badge error" : "badge" });
-        setChildren(badge, problems);
+        database.update(params.db ?? "", databases);
+        server.update(params.server ?? "", servers.map(({ name }) => name));
+        onlyProblems.update(params);
+        withSystem.update(params);
         setChildren(status, summary);
     }
 
@@ -118,55 +131,40 @@ function matrixToolbar(title, filterLabel) {
 function choice(parameter, label) {
     const node = element("select", { "aria-label": label, onchange: () => setParams({ [parameter]: node.value }) });
 
-    function update(selected, options) {
-        const option = ([value, text]) => element("option", { value }, plain(text, 60));
-        setChildren(node, [["", label], ...options].map(option));
+    function update(selected, values) {
+        const option = (value, text) => element("option", { value }, plain(text, 60));
+        setChildren(node, option("", label), values.map(value => option(value, value)));
         if (node.value !== selected || node.selectedIndex < 0) node.value = selected;
     }
 
     return { node, update };
 }
 
-function legendWithout(impossibleState) {
-    const entry = (shape, label) => element("li", {}, element("i", { class: `shape ${shape}` }), label);
-    const states = Object.entries(REPLICA_STATES).filter(([state]) => state !== impossibleState);
-
+function legendOf(states) {
     return element("ul", { class: "legend" },
-        states.map(([, { shape, label }]) => entry(shape, label)),
-        entry("circle on-failed", "On a failed server"),
-        element("li", {}, icon("warning"), "Problem"));
+        element("li", {}, replicaShape("in_sync", true), "leader"),
+        element("li", {}, replicaShape("in_sync", false), "follower in sync"),
+        states.map(state => element("li", {}, replicaShape(state, false), REPLICA_STATES[state].label)));
 }
 
-const hasProblem = row => row.trouble > 0 || row.findings.length > 0;
+/** The number of rows that are shown, and these rows below a heading for each harm. */
+function filtered(rows, query, server, database, onlyProblems, withSystem) {
+    const words = wordsOf(query);
+    const matches = row => (!onlyProblems || row.harm)
+        && (!database || row.database === database)
+        && (!server || row.replicas.some(replica => replica.server === server))
+        && words.every(word => `${row.name} ${row.shard ?? ""}`.toLowerCase().includes(word));
 
-function databasesIn(rows, others) {
-    const names = new Set([...rows.map(row => row.database), ...others.keys()]);
-    return [...names].filter(Boolean).sort(compareNames);
-}
+    // a search finds system collections, too
+    const isFolded = row => row.isSystem && !withSystem && words.length === 0;
 
-/** The number of rows that match the filters, and these rows with their headings. */
-function filtered(rows, others, query, server, onlyDatabase, onlyProblems) {
-    const words = query.toLowerCase().split(/\s+/).filter(Boolean);
-    const matches = (database, text) =>
-        (!onlyDatabase || database === onlyDatabase) && words.every(word => text.includes(word));
-
-    const shown = rows.filter(row =>
-        (!onlyProblems || hasProblem(row)) && (!server || row.replicas.has(server)) && matches(row.database, row.text));
-    const headings = [...others.keys()].filter(database => !server && matches(database, database.toLowerCase()));
-    return { matching: shown.length, lines: withHeadings(shown, headings, others) };
-}
-
-/** Adds a heading before the rows of each database, and headings with findings that belong to no row. */
-function withHeadings(rows, headings, findings) {
-    const byDatabase = new Map(headings.map(database => [database, []]));
-    for (const row of rows) {
-        if (!byDatabase.has(row.database)) byDatabase.set(row.database, []);
-        byDatabase.get(row.database).push(row);
-    }
-
-    const heading = database => ({ heading: database || "Cluster", findings: [...findings.get(database) ?? []] });
-    const sorted = [...byDatabase].sort(([a], [b]) => compareNames(a, b));
-    return sorted.flatMap(([database, rows]) => [heading(database), ...rows]);
+    const byHarm = Map.groupBy(rows.filter(matches), row => row.harm);
+    const lines = [...Object.keys(IMPACTS), null].filter(harm => byHarm.has(harm)).flatMap(harm => {
+        const all = byHarm.get(harm);
+        const shown = all.filter(row => !isFolded(row));
+        return [{ isHeading: true, harm, shown: shown.length, folded: all.length - shown.length }, ...shown];
+    });
+    return { matching: lines.length - byHarm.size, lines };
 }
 
 function whyEmpty(noun, rows, { q, db, server, trouble }) {
@@ -178,8 +176,9 @@ function whyEmpty(noun, rows, { q, db, server, trouble }) {
 function gridStyle(servers, numbers) {
     const columns = [
         "minmax(var(--name-width), var(--max-name-width))",
-        `repeat(${servers}, minmax(var(--column), var(--max-column)))`,
+        ...Array(servers).fill("minmax(var(--column), var(--max-column))"),
         ...Array(numbers).fill("var(--extra-column)"),
+        "var(--reason-column)",
     ];
     return {
         "--columns": columns.join(" "),
@@ -189,15 +188,16 @@ function gridStyle(servers, numbers) {
 
 function columnHeaders(firstColumn, servers, numberLabels) {
     const header = (attributes, content) => element("span", { role: "columnheader", ...attributes }, content);
-    const serverHeader = ({ id, name, status }) => header({
+    const serverHeader = ({ name, status }) => header({
         class: status === "FAILED" ? "server failed" : "server",
-        title: `${plain(name)} ${plain(id)}: ${plain(status)}`,
-    }, isolated(plain(name, 40)));
+        title: `${plain(name)}: ${plain(status)}`,
+    }, serverLink(name));
 
     return [
         header({}, firstColumn),
         servers.map(serverHeader),
         numberLabels.map(label => header({ class: "server number" }, label)),
+        header({ class: "reason" }, "Why"),
     ];
 }
 
@@ -206,51 +206,43 @@ function tableRow(className, index, ...cells) {
     return element("div", { class: `line ${className}`, role: "row", "aria-rowindex": index + 2 }, cells);
 }
 
-function headingLine({ heading, findings }, index) {
-    const cell = element("span", { role: "cell" }, isolated(plain(heading, 100)), findingsLink(findings));
+function headingLine({ harm, shown, folded }, index, report, noun, unfolded) {
+    const cell = element("span", { role: "cell" },
+        harmBadge(harm, report),
+        shown > 0 && element("span", {}, count(shown, noun)),
+        folded > 0 && element("a", { href: unfolded }, `${shown > 0 ? "+ " : ""}${count(folded, `system ${noun}`)}`));
     return tableRow("heading", index, cell);
 }
 
-function replicasLine(line, index, previous, servers, numbers) {
-    const isShard = line.collection !== undefined;
+function replicasLine(line, index, previous, servers, numbers, report) {
     const name = plain(line.name, 100);
     const nameLink = element("a", {
-        class: isShard && previous.collection === line.collection ? "collection repeated" : "collection",
-        title: plain(line.name) + (line.like ? `, distributed like ${plain(line.like)}` : ""),
-        href: link("tree", { path: line.path }),
+        class: previous.name === line.name ? "collection repeated" : "collection",
+        title: plain(line.name),
+        href: line.shard === undefined
+            ? link("tree", { path: `/arango/Plan/ReplicatedLogs/${line.name}` })
+            : link("collection", { name: line.name }),
     }, isolated(name.slice(0, -END_CHARS)), isolated(name.slice(-END_CHARS)));
-
-    const header = element("span", { role: "rowheader", class: line.like ? "name follows" : "name" },
+    const header = element("span", { role: "rowheader", class: "name" },
         nameLink,
-        findingsLink(line.findings),
-        line.note && element("span", { class: "missing" }, line.note),
-        isShard && element("span", { class: "id" }, isolated(plain(line.id, 60))));
+        line.shard !== undefined && element("span", { class: "id" }, isolated(plain(line.shard, 60))));
+    const reason = report.problems[line.problem]?.cause;
 
-    return tableRow(`trouble${line.trouble}`, index,
+    return tableRow(IMPACTS[line.harm]?.level ?? "", index,
         header,
-        servers.map(server => replicaCell(line.replicas.get(server.id), server)),
-        numbers.map(field => element("span", { role: "cell", class: "number" }, plain(line[field], 20))));
+        servers.map(server => replicaCell(line, server.name)),
+        numbers.map(field => element("span", { role: "cell", class: "number" }, plain(line[field], 20))),
+        element("span", { role: "cell", class: "reason", title: plain(reason, 500) },
+            reason && linked(reason, { servers: report.servers })));
 }
 
-function replicaCell(state, server) {
+function replicaCell({ replicas, leader }, server) {
+    const state = replicas.find(replica => replica.server === server)?.state;
     if (!state) return element("span", { role: "cell" });
 
-    const { label, shape } = REPLICA_STATES[state];
-    const isFailed = server.status === "FAILED";
-    const title = `${label} on ${plain(server.name, 60)}${isFailed ? ", which has failed" : ""}`;
-    return element("span", { role: "cell", title },
-        element("i", { class: `shape ${shape}${isFailed ? " on-failed" : ""}` }),
+    const role = server === leader ? "Leader" : "Follower";
+    const label = `${role} on ${plain(server, 60)}: ${REPLICA_STATES[state].label}`;
+    return element("span", { role: "cell", title: label },
+        replicaShape(state, server === leader),
         element("span", { class: "visually-hidden" }, label));
-}
-
-/** A link to the most severe finding. */
-function findingsLink(findings) {
-    if (findings.length === 0) return null;
-
-    const [{ severity, path, explanation }] = findings;
-    const title = findings.map(finding => plain(finding.explanation, 300)).join("\n");
-    return element("a", { class: "mark", href: link("overview", { show: path }), title },
-        icon(severity),
-        element("span", {}, isolated(plain(explanation, 300))),
-        findings.length > 1 && [" ", element("b", {}, `+${findings.length - 1}`)]);
 }

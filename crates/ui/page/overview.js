@@ -1,254 +1,114 @@
-/** The cluster at a glance: findings, servers, agents. */
+/** The first screen: what is unavailable, since when, why, and what to do. */
 
-import { element, memoized, setAttributes, setChildren } from "./dom.js";
-import { at, members } from "./tree.js";
-import { count, duration, plain, timestamp } from "./text.js";
+import { element, setChildren } from "./dom.js";
+import { count, plain } from "./text.js";
 import { link } from "./route.js";
-import { absolute, subject } from "./findings.js";
-import { copyButton, icon, isolated, pathLink } from "./parts.js";
+import { disclosure, icon, pagedList, section } from "./parts.js";
+import { collectionLink, linked } from "./names.js";
+import { IMPACTS, harmBadge, problemItem } from "./problems.js";
+import { eventItem, eventsUntilNow } from "./events.js";
+import { jobItem } from "./jobs.js";
 
-/** Maximum number of paths that a finding lists. */
-const MAX_PATHS = 200;
-
-/** The time since the last heartbeat is shown once it is longer than this. */
-const MIN_SILENCE_MILLIS = 60_000;
-
-const STATUS_CLASSES = new Map([["GOOD", "good"], ["BAD", "warning"], ["FAILED", "error"]]);
-
-/** The headings of the tables, each with the class of its column. */
-const SERVER_COLUMNS = {
-    Server: "", Status: "", Role: "", Leaders: "number", Followers: "number", Version: "", Endpoint: "endpoint",
-};
-const AGENT_COLUMNS = {
-    Agent: "", Status: "", Term: "number", "Commit index": "number", Behind: "number", Endpoint: "endpoint",
-};
+const FIRST_PROBLEMS = 20;
+const LATEST_EVENTS = 8;
 
 export function overviewView() {
-    const tiles = element("ul", { class: "tiles" });
-    const findings = findingsSection();
-    const servers = tableSection("Servers", SERVER_COLUMNS);
-    const agents = tableSection("Agency", AGENT_COLUMNS);
+    const headline = element("div", { class: "headline" });
+    const totals = element("ul", { class: "totals" });
+    const harmed = element("ul", { class: "card harmed", "aria-label": "Harmed collections" });
+    const problems = pagedList("card problems", FIRST_PROBLEMS);
+    const problemsSection = section("Problems", problems.node);
+    const notes = pagedList("card problems", FIRST_PROBLEMS);
+    const notesLabel = element("span");
+    const notesFold = disclosure("notes", notesLabel, notes.node);
+    const jobs = element("ol", { class: "card jobs" });
+    const jobsSection = section("Open jobs", jobs);
+    const events = element("ol", { class: "card events" });
+    const eventsSection = section("Latest events (UTC)", events);
+    const mainColumn = element("div", { class: "column" });
+    const columns = element("div", { class: "columns" });
     const node = element("div", { class: "page" });
 
-    // once for each target, and again when the diagnosis arrives: it can contain the target or move it
-    const scrollTo = memoized((id, _isDiagnosed) => document.getElementById(id)?.scrollIntoView({ block: "center" }));
-
     function update(state) {
-        const { model, params } = state;
-        const agentRows = model.agency && !model.findings_error ? agentCells(model.agency.agents) : [];
+        const { report, report: { counts } } = state;
+        const serious = report.problems.filter(problem => problem.severity !== "notice");
+        const harmless = report.problems.filter(problem => problem.severity === "notice");
+        const omitted = counts.problems - report.problems.length;
+        const latest = eventsUntilNow(state).slice(0, LATEST_EVENTS);
+        const render = problem => problemItem(problem, state);
 
-        setChildren(tiles, tilesOf(state));
-        findings.update(model.findings ?? [], model.tree, params.show);
-        servers.update(serverCells(state));
-        agents.update(agentRows);
+        setChildren(totals, totalsOf(report));
+        setChildren(headline, title(report), totals);
+        setChildren(harmed, report.harmed.map(harmItem));
 
-        setChildren(node,
-            headline(state),
-            tiles,
-            model.findings?.length > 0 && findings.node,
-            state.servers.length > 0 && servers.node,
-            agentRows.length > 0 && agents.node);
-        scrollTo(params.show, Boolean(model.findings));
+        // notes are folded away only if there is something worse to read
+        problems.update(serious.length > 0 ? serious : harmless, render);
+        notes.update(serious.length > 0 ? harmless : [], render);
+        setChildren(notesLabel, `${count(harmless.length, "note")} without harm`);
+
+        setChildren(jobs,
+            report.open_jobs.map(job => jobItem(job, state)),
+            counts.open_jobs > report.open_jobs.length && moreItem(link("jobs", { open: 1 }), "All open jobs"));
+        setChildren(events,
+            latest.map(event => eventItem(event, state, false)),
+            moreItem(link("events"), "All events"));
+
+        setChildren(mainColumn,
+            report.problems.length > 0 && problemsSection,
+            serious.length > 0 && harmless.length > 0 && notesFold,
+            omitted > 0 && element("p", { class: "muted" }, `agencysh doctor lists ${count(omitted, "more problem")}.`),
+            counts.open_jobs > 0 && jobsSection);
+        setChildren(columns, mainColumn.hasChildNodes() && mainColumn, latest.length > 0 && eventsSection);
+        setChildren(node, headline, report.harmed.length > 0 && harmed, columns);
     }
 
     return { node, update };
 }
 
-function headline({ model, isLatest }) {
-    const { findings, findings_error: problem } = model;
-    const [symbol, title] = verdict(findings, problem);
-    const scope = isLatest || !findings ? "" : " in the latest state";
-
-    return element("div", { class: "headline" },
-        element("h1", {}, icon(symbol), title + scope),
-        problem && !model.problem && element("p", { class: "muted" }, plain(problem, 1000)));
+function title({ headline, impact, gaps, servers, harmed }) {
+    const collections = harmed.flatMap(group => [...group.own, ...group.system]).map(collection => collection.name);
+    const level = IMPACTS[impact]?.level ?? (gaps.length > 0 ? "notice" : "good");
+    return element("h1", {}, icon(level), linked(headline, { servers, collections }));
 }
 
-/** Icon and text for the result of the diagnosis. */
-function verdict(findings, problem) {
-    if (problem) return ["warning", "The diagnosis failed"];
-    if (!findings) return ["notice", "Diagnosing…"];
-    if (findings.length === 0) return ["good", "No problems found"];
-    return [findings[0].severity, `${count(findings.length, "problem")} found`];
-}
+function totalsOf({ servers, agency: { agents }, counts, supervision, is_whole: isWhole }) {
+    const total = (key, href, text) => element("li", {}, element("a", { href, "data-key": key }, text));
+    const part = (number, whole, noun) => `${number.toLocaleString("en")} of ${count(whole, noun)}`;
+    const good = servers.filter(server => server.status === "GOOD").length;
+    const reachable = agents.filter(agent => agent.reachable).length;
+    const unknown = agents.filter(agent => !agent.reachable && agent.error === null).length;
+    const agentsText = `${part(reachable, agents.length, "agent")} up${unknown > 0 ? `, ${unknown} unknown` : ""}`;
+    const doubt = supervision && supervision !== "running" ? " when last checked" : "";
+    const failedJobs = counts.failed_jobs > 0 ? `, ${counts.failed_jobs.toLocaleString("en")} failed` : "";
 
-function tilesOf({ tree, servers, shards, logs }) {
-    const size = (...keys) => members(at(tree, "arango", ...keys)).length;
-    const healthy = rows => rows.filter(row => row.trouble === 0).length;
-
-    const goodServers = servers.filter(server => server.status === "GOOD").length;
-    const goodShards = healthy(shards);
-    const databases = size("Plan", "Databases");
-    const openJobs = size("Target", "ToDo") + size("Target", "Pending");
-    const failedJobs = size("Target", "Failed");
-
-    const shardsLink = link("shards", { trouble: goodShards < shards.length ? 1 : null });
-    const databasesLink = link("tree", { path: "/arango/Plan/Databases" });
-    const jobsLink = link("tree", { path: "/arango/Target" });
     return [
-        tile("Servers healthy", link("overview", { show: "Servers" }), goodServers, servers.length),
-        tile("Shards in sync", shardsLink, goodShards, shards.length),
-        logs.length > 0 && tile("Replicated logs healthy", link("logs"), healthy(logs), logs.length),
-        tile(databases === 1 ? "Database" : "Databases", databasesLink, databases),
-        tile(failedJobs ? `Jobs open, ${failedJobs} failed` : "Jobs open", jobsLink, openJobs),
+        servers.length > 0 && total("servers", link("servers"), `${part(good, servers.length, "server")} good${doubt}`),
+        agents.length > 0 && total("agents", link("servers"), agentsText),
+        isWhole && counts.shards > 0
+            && total("shards", link("shards"), `${part(counts.healthy_shards, counts.shards, "shard")} healthy${doubt}`),
+        total("jobs", link("jobs"), count(counts.open_jobs, "open job") + failedJobs),
+        supervision && element("li", { class: "muted" }, `supervision: ${plain(supervision)}`),
     ];
 }
 
-function tile(label, href, part, whole = 0) {
-    const number = element("strong", {},
-        part.toLocaleString("en"),
-        whole > 0 && element("small", {}, ` / ${whole.toLocaleString("en")}`));
-    const meter = whole > 0 && element("span", { class: part < whole ? "meter bad" : "meter" },
-        element("span", { style: { width: `${100 * part / whole}%` } }));
+/** The collections with one kind of harm. */
+function harmItem({ harm, own, own_count: ownCount, system, system_count: systemCount }) {
+    const names = (collections, total, params) => element("ul", { class: "names" },
+        collections.map(({ name, shards, harmed_shards: harmedShards }) => element("li", {},
+            collectionLink(name),
+            harmedShards > 0 && harmedShards < shards
+                && element("small", { class: "muted" }, ` ${harmedShards} of ${shards} shards`))),
+        total > collections.length && element("li", {},
+            element("a", { href: link("shards", params) },
+                `and ${(total - collections.length).toLocaleString("en")} more`)));
 
-    // the address of a tile with a meter can change, the label of one without
-    const attributes = { class: "tile", href, "data-key": meter ? label : null };
-    return element("li", {}, element("a", attributes, number, element("span", {}, label), meter));
+    const systemFold = systemCount > 0 && disclosure(`${harm} system`, count(systemCount, "system collection"),
+        names(system, systemCount, { trouble: 1, system: 1 }));
+    return element("li", {},
+        element("span", {}, harmBadge(harm)),
+        element("div", {}, ownCount > 0 && names(own, ownCount, { trouble: 1 }), systemFold));
 }
 
-function findingsSection() {
-    const list = element("ol");
-    const node = element("section", { class: "findings" }, element("h2", {}, "Problems"), list);
-    let previous = {};
-
-    function update(findings, tree, shownPath) {
-        // the list can be long, and few writes to the tree concern it
-        const subjects = findings.map(finding => subject(tree, finding.path));
-        const context = JSON.stringify([subjects, shownPath]);
-        if (findings === previous.findings && context === previous.context) return;
-
-        previous = { findings, context };
-        setChildren(list, findings.map((finding, index) => findingItem(finding, subjects[index], shownPath)));
-    }
-
-    return { node, update };
-}
-
-function findingItem(finding, [name, href], shownPath) {
-    const { severity, path, consequence, cause, next_step: nextStep, id, transaction } = finding;
-    const key = `${id} ${path}`;
-    const otherPaths = finding.paths.filter(other => other !== path);
-
-    const heading = element("h3", {},
-        element("span", { class: "visually-hidden" }, `${severity}: `),
-        element("a", { href, "data-key": key }, isolated(plain(name, 150))),
-        element("small", {}, id));
-    const details = element("div", { class: "details" },
-        pathLink(absolute(path)),
-        otherPaths.length > 0 && morePaths(`${key} paths`, otherPaths),
-        transaction && suggestedFix(`${key} fix`, transaction));
-
-    return element("li", { id: path, class: path === shownPath ? "shown" : null },
-        icon(severity),
-        element("div", {},
-            heading,
-            element("p", {}, isolated(plain(`${consequence}: ${cause}`, 500))),
-            element("p", {}, "Next: ", isolated(plain(nextStep, 300))),
-            details));
-}
-
-function disclosure(key, summary, ...content) {
-    return element("details", { "data-key": key }, element("summary", { "data-key": key }, summary), content);
-}
-
-function morePaths(key, paths) {
-    const items = paths.slice(0, MAX_PATHS).map(path => element("li", {}, pathLink(absolute(path))));
-    return disclosure(key, count(paths.length, "more path"), element("ul", {}, items));
-}
-
-function suggestedFix(key, transaction) {
-    const command = `agencysh txn <<< '${JSON.stringify(transaction).replaceAll("'", "'\\''")}'`;
-
-    // the text may be shortened: with the whole command in it, the button is replaced whenever that changes
-    const copy = copyButton("Copy command", () => command);
-    setAttributes(copy, { "data-key": key, value: command });
-
-    const text = element("pre", { tabindex: 0, "data-key": key }, plain(command, 20000));
-    return disclosure(key, "Suggested fix", text, copy);
-}
-
-function serverCells({ servers, shards, logs, now }) {
-    const replicas = new Map(servers.map(server => [server.id, { leaders: 0, followers: 0 }]));
-    for (const row of [shards, logs].flat()) {
-        for (const [id, state] of row.replicas) {
-            const counts = replicas.get(id);
-            if (counts) counts[state === "leader" || state === "unconfirmed" ? "leaders" : "followers"] += 1;
-        }
-    }
-
-    return servers.map(server => {
-        const isDbserver = server.role === "DB-server";
-        const { leaders, followers } = replicas.get(server.id);
-        return [
-            serverName(server, isDbserver),
-            serverStatus(server, now),
-            server.role,
-            isDbserver && leaders,
-            isDbserver && followers,
-            plain(server.version, 40),
-            plain(server.endpoint),
-        ];
-    });
-}
-
-function serverName({ id, name }, isDbserver) {
-    const healthRecord = `/arango/Supervision/Health/${id}`;
-    const href = isDbserver ? link("shards", { server: id }) : link("tree", { path: healthRecord });
-    return [
-        element("a", { class: "server-name", href }, isolated(plain(name, 60))),
-        " ",
-        name !== id && element("small", { class: "server-id", title: plain(id) }, plain(id, 60)),
-    ];
-}
-
-function serverStatus({ status, since, maintenance }, now) {
-    const silence = status !== "GOOD" && since && now ? now - timestamp(since) : 0;
-    return [
-        element("span", { class: `status ${STATUS_CLASSES.get(status) ?? ""}` }, plain(status, 20)),
-        " ",
-        element("small", { class: "muted" },
-            silence > MIN_SILENCE_MILLIS && `for ${duration(silence)}`,
-            maintenance && ` maintenance until ${plain(maintenance)}`),
-    ];
-}
-
-function agentCells(agents) {
-    const newest = Math.max(0, ...agents.map(agent => agent.commit_index ?? 0));
-    return agents.map(agent => [
-        element("bdi", { class: "server-name", title: plain(agent.id) }, plain(agent.id, 60)),
-        agentStatus(agent),
-        agent.term,
-        agent.commit_index?.toLocaleString("en"),
-        typeof agent.commit_index === "number" && (newest - agent.commit_index).toLocaleString("en"),
-        plain(agent.endpoint),
-    ]);
-}
-
-function agentStatus({ reachable, leading, error }) {
-    if (!reachable) return element("span", { class: "status error", title: plain(error, 500) }, "Unreachable");
-    if (leading) return element("span", { class: "status good leader" }, "Leader");
-    return element("span", { class: "status good" }, "Follower");
-}
-
-/** A table whose rows are cards on narrow screens. */
-function tableSection(label, columnClasses) {
-    const columns = Object.entries(columnClasses);
-    const headings = element("tr", {}, columns.map(([heading, type]) => element("th", { class: type }, heading)));
-    const body = element("tbody");
-    const frame = element("div", { class: "table-frame", tabindex: 0, role: "region", "aria-label": label },
-        element("table", {}, element("thead", {}, headings), body));
-    const node = element("section", { id: label }, element("h2", {}, label), frame);
-
-    function cell(content, index) {
-        const [heading, type] = columns[index];
-        const title = type === "endpoint" ? content : null;
-        return element("td", { class: type, "data-label": heading, title }, content);
-    }
-
-    function update(rows) {
-        // cell by cell: an agent's name stays selected while its commit index grows
-        setChildren(body, rows.map((cells, index) => setChildren(body.rows[index] ?? element("tr"), cells.map(cell))));
-    }
-
-    return { node, update };
+function moreItem(href, label) {
+    return element("li", { class: "more" }, element("a", { href }, label));
 }

@@ -7,6 +7,9 @@ import { link, setParams } from "./route.js";
 const ICONS = {
     overview: "M4 4h7v7H4zM13 4h7v4h-7zM13 10h7v10h-7zM4 13h7v7H4z",
     shards: "M4 5h16M4 12h16M4 19h16M9 4v16M15 4v16",
+    events: "M5 21V4h13l-3 4.5 3 4.5H5",
+    servers: "M4 4h16v7H4zM4 13h16v7H4zM8 7.5h.5M8 16.5h.5",
+    jobs: "M4 7l2 2 3-4M13 7h7M4 17l2 2 3-4M13 17h7",
     logs: "M6 4v16M6 8h5v8h7M18 12v8",
     tree: "M4 5h6M8 5v14h4M8 12h4M14 12h6M14 19h6",
     changes: "M12 7v5l3 3M4 12a8 8 0 1 0 3-6.2M4 4v4h4",
@@ -23,8 +26,13 @@ const COPY_RESULT_MILLIS = 1500;
 /** Rows that a list renders beyond each end of its visible part. */
 const SPARE_ROWS = 10;
 
-export function icon(name) {
-    const attributes = { class: `icon ${name}`, viewBox: "0 0 24 24", "aria-hidden": true };
+/** Number of items that a list has at first, and that "Show more" adds. */
+const PAGE_ITEMS = 200;
+
+/** An icon; screen readers skip it unless it has a `label`. */
+export function icon(name, label) {
+    const meaning = label ? { role: "img", "aria-label": label } : { "aria-hidden": true };
+    const attributes = { class: `icon icon-${name}`, viewBox: "0 0 24 24", ...meaning };
     return element("svg", attributes, element("path", { d: ICONS[name] }));
 }
 
@@ -77,6 +85,83 @@ export function searchField(label) {
     }
 
     return { node, update };
+}
+
+/** A checkbox that sets a parameter of the address. */
+export function checkbox(parameter, label) {
+    const onchange = () => setParams({ [parameter]: box.checked ? 1 : null });
+    const box = element("input", { type: "checkbox", onchange });
+    const update = params => { box.checked = Boolean(params[parameter]); };
+
+    return { node: element("label", { class: "check" }, box, label), update };
+}
+
+export function section(title, ...content) {
+    return element("section", {}, element("h2", {}, title), content);
+}
+
+/** Content that is folded away. It stays open when it is rendered again with the same `key`. */
+export function disclosure(key, summary, ...content) {
+    return element("details", { "data-key": key }, element("summary", { "data-key": key }, summary), content);
+}
+
+/** Labels with their values; those without a value are left out. */
+export function facts(values) {
+    const known = Object.entries(values).filter(([, value]) => value);
+    const pairs = known.map(([label, value]) => [element("dt", {}, label), element("dd", {}, value)]);
+    return known.length > 0 && element("dl", { class: "facts" }, pairs);
+}
+
+/** A list that shows its first items, and more on request. */
+export function pagedList(className, firstItems = PAGE_ITEMS) {
+    const node = element("ol", { class: className });
+    const button = element("button", { class: "quiet" });
+    const more = element("li", { class: "more" }, button);
+    let limit = firstItems;
+
+    function update(items, renderItem) {
+        button.onclick = () => {
+            limit += PAGE_ITEMS;
+            update(items, renderItem);
+        };
+        setChildren(button, `Show more (${(items.length - limit).toLocaleString("en")} left)`);
+        setChildren(node, items.slice(0, limit).map(item => renderItem(item)), items.length > limit && more);
+    }
+
+    return { node, update };
+}
+
+/** A table whose rows are cards on narrow screens. Its `update` returns the section, or false if there is no row. */
+export function tableSection(label, columnClasses) {
+    const columns = Object.entries(columnClasses);
+    const headings = element("tr", {}, columns.map(([heading, type]) => element("th", { class: type }, heading)));
+    const body = element("tbody");
+    const frame = element("div", { class: "card table-frame", tabindex: 0, role: "region", "aria-label": label },
+        element("table", {}, element("thead", {}, headings), body));
+    const more = element("button", { class: "quiet" }, "Show more");
+    const node = section(label, frame);
+    let limit = PAGE_ITEMS;
+
+    function cell(content, index) {
+        const [heading, type] = columns[index];
+        const title = type === "endpoint" ? content : null;
+        return element("td", { class: type, "data-label": heading, title }, content);
+    }
+
+    function update(items, cellsOf) {
+        more.onclick = () => {
+            limit += PAGE_ITEMS;
+            update(items, cellsOf);
+        };
+
+        // cell by cell: an agent's name stays selected while its commit index grows
+        const row = (item, index) => setChildren(body.rows[index] ?? element("tr"), cellsOf(item).map(cell));
+        setChildren(body, items.slice(0, limit).map(row));
+        setChildren(node, node.firstChild, frame, items.length > limit && more);
+        return items.length > 0 && node;
+    }
+
+    return { update };
 }
 
 /** A long list of rows of equal height, of which only the visible ones exist as elements. `head` stays at the top. */

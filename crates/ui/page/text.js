@@ -46,7 +46,8 @@ export function previews(before, after, limit) {
     let same = 0;
     while (same < a.length && a[same] === b[same]) same++;
     const start = same > limit / 2 ? a.lastIndexOf(", ", same - 2) + 2 : 0;
-    const shortened = text => (start ? "… " : "") + (text.length > start + limit ? `${text.slice(start, start + limit)}…` : text.slice(start));
+    const shortened = text => (start ? "… " : "")
+        + (text.length > start + limit ? `${text.slice(start, start + limit)}…` : text.slice(start));
     return [shortened(a), shortened(b)];
 }
 
@@ -75,12 +76,25 @@ export function timestamp(value) {
     return scale === undefined ? null : value * scale;
 }
 
-/** A duration such as `3 min`. */
+/** A duration in its largest unit that gives at least 2, such as `3 min`, as in the texts of the program. */
 export function duration(millis) {
     const seconds = Math.abs(millis) / 1000;
-    const units = [[86400, "d"], [3600, "h"], [60, "min"], [1, "s"]];
-    const [size, unit] = units.find(([size]) => seconds >= size) ?? [1, "s"];
-    return `${Math.round(seconds / size)} ${unit}`;
+    const units = [[86400, "days"], [3600, "h"], [60, "min"], [1, "s"]];
+    const [size, unit] = units.find(([size]) => seconds >= 2 * size) ?? [1, "s"];
+    return `${Math.floor(seconds / size)} ${unit}`;
 }
+
+/** Unix seconds, as in overviews and events, in milliseconds. */
+export const millis = seconds => seconds === null ? null : seconds * 1000;
+
+/** The beginning of a state in Unix seconds, and how long it has lasted: `15:09:23 UTC (for 4 min)`. */
+export function since(seconds, now) {
+    const begin = millis(seconds);
+    const isToday = time(begin).slice(0, 10) === time(now).slice(0, 10);
+    return `${time(begin, !isToday)} UTC${now >= begin ? ` (for ${duration(now - begin)})` : ""}`;
+}
+
+/** The words of a filter, in lower case. */
+export const wordsOf = query => query.toLowerCase().split(/\s+/).filter(Boolean);
 
 export const count = (number, noun) => `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;

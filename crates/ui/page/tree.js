@@ -14,6 +14,17 @@ export const members = node => isObject(node) ? Object.entries(node) : [];
 /** Natural order: `s9` before `s10`. */
 export const compareNames = new Intl.Collator("en", { numeric: true }).compare;
 
+/** The number of log entries up to a log index. */
+export function positionOf(entries, index) {
+    let [low, high] = [0, entries.length];
+    while (low < high) {
+        const middle = (low + high) >> 1;
+        if (entries[middle].index <= index) low = middle + 1;
+        else high = middle;
+    }
+    return low;
+}
+
 /** The tree after `to` log entries, given the tree after `from`. Unchanged parts are shared. */
 export function seek(tree, entries, from, to) {
     const copies = new Set();
@@ -30,7 +41,7 @@ export function seek(tree, entries, from, to) {
     return tree;
 }
 
-/** The tree with another value at a path; undefined removes it. Changes nodes in `copies`, and copies others into it. */
+/** The tree with another value at a path; undefined removes it. Changes nodes in `copies`, and adds copies to it. */
 function replaced(tree, keys, value, copies) {
     if (keys.length === 0) return value ?? {};
     const copyOf = node => {
@@ -71,4 +82,6 @@ export function difference(before, after, path = "", found = []) {
 }
 
 /** Whether one path is the other one or above it. */
-export const overlaps = (a, b) => a === b || `${a}/`.startsWith(b === "/" ? b : `${b}/`) || `${b}/`.startsWith(a === "/" ? a : `${a}/`);
+export const overlaps = (a, b) => a === b
+    || `${a}/`.startsWith(b === "/" ? b : `${b}/`)
+    || `${b}/`.startsWith(a === "/" ? a : `${a}/`);

@@ -1,12 +1,27 @@
 //! The model of a running page.
 
+use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
 
-use agencysh_agency::Value;
-use agencysh_client::lock;
+use agencysh_client::source::{Source, SourceError};
+use agencysh_client::{Deadline, Stop, lock};
+use agencysh_doctor::Event;
+use agencysh_model::Gap;
 use tokio::sync::watch;
 
-use super::model::{Change, HealthReport, Model};
+use crate::history::Change;
+use crate::model::Model;
+use crate::report::Report;
+
+/// Minimum time between two diagnoses of a running agency.
+const DIAGNOSIS_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Diagnoses take at most this part of the time.
+const MAX_DIAGNOSIS_SHARE: u32 = 4;
+
+/// Minimum time between two messages with log entries: a browser gets several changes at once.
+const BATCH_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A model that changes; notifies the connected browsers.
 #[derive(Debug)]
@@ -15,13 +30,16 @@ pub struct Feed {
     changed: watch::Sender<()>,
 }
 
-/// Position of a browser in the changes.
+/// What a browser has received.
 #[derive(Debug)]
 pub(crate) struct Subscription {
     changed: watch::Receiver<()>,
     /// Log index of the last change that was sent.
     index: u64,
-    health: Option<HealthReport>,
+    diagnoses: u64,
+    events: Option<Arc<Vec<Event>>>,
+    /// `None` until it has been sent, also if there is no outage.
+    outage: Option<Option<Gap>>,
 }
 
 /// A message to a browser.
@@ -29,8 +47,12 @@ pub(crate) struct Subscription {
 pub(crate) enum Update {
     /// New log entries.
     Entries(Vec<Arc<Change>>),
-    /// A new health report.
-    HealthReport(HealthReport),
+    /// All events.
+    Events(Arc<Vec<Event>>),
+    /// The number of a new diagnosis, of which the browser requests what it shows.
+    Diagnosis(u64),
+    /// The agency cannot be read, or can be read again.
+    Outage(Option<Gap>),
     /// The history does not reach back to the browser's state.
     Reload,
 }
@@ -41,34 +63,91 @@ impl Feed {
         Self { model: Mutex::new(model), changed: watch::Sender::new(()) }
     }
 
+    /// Adds the changes of a running agency and diagnoses it again and again, until the deadline of the source, which
+    /// is `deadline`, stops.
+    pub fn follow(&self, source: &Source, deadline: &Deadline) -> Stop {
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                // A source gives up if its credentials are rejected, which may pass, as during a rotation of secrets.
+                while deadline.check().is_ok() {
+                    self.append_revisions(source);
+                    let _ = deadline.sleep(DIAGNOSIS_INTERVAL);
+                }
+            });
+
+            let mut pause = DIAGNOSIS_INTERVAL;
+            loop {
+                if let Err(stop) = deadline.sleep(pause) {
+                    return stop;
+                }
+                let start = Instant::now();
+                pause = match self.diagnose(source) {
+                    Ok(()) => DIAGNOSIS_INTERVAL.max(start.elapsed() * MAX_DIAGNOSIS_SHARE),
+                    Err(error) => {
+                        self.report_failure(&error);
+                        DIAGNOSIS_INTERVAL
+                    }
+                };
+            }
+        })
+    }
+
+    fn append_revisions(&self, source: &Source) {
+        let last = lock(&self.model).last_read.clone();
+        let followed = source.follow(last, &mut |read| {
+            self.update(|model| match read {
+                Ok(revision) => model.append(revision),
+                // The page shows the gaps of the diagnosis already, such as that it reads a follower.
+                Err(gap) if model.gaps().iter().any(|known| known.next_step == gap.next_step) => {}
+                Err(gap) => model.outage = Some(gap.clone()),
+            });
+            ControlFlow::Continue(())
+        });
+        if let Err(error) = followed {
+            self.report_failure(&error);
+        }
+    }
+
+    fn diagnose(&self, source: &Source) -> Result<(), SourceError> {
+        let snapshot = source.snapshot()?;
+        let events = lock(&self.model).recorded_events();
+        let report = Report::new(snapshot, &events, true);
+
+        self.update(|model| {
+            if *model.events != events {
+                model.events = Arc::new(events);
+            }
+            model.report = Arc::new(report);
+            model.diagnoses += 1;
+            model.outage = None;
+        });
+        Ok(())
+    }
+
+    fn report_failure(&self, error: &SourceError) {
+        let gap = Gap {
+            what: "the agency".to_owned(),
+            reason: error.to_string(),
+            next_step: "check the servers and the connection; the page continues when they respond"
+                .to_owned(),
+        };
+        self.update(|model| model.outage = Some(gap));
+    }
+
+    fn update(&self, change: impl FnOnce(&mut Model)) {
+        change(&mut lock(&self.model));
+        self.changed.send_replace(());
+    }
+
     /// The current model.
     pub(crate) fn model(&self) -> Model {
         lock(&self.model).clone()
     }
 
-    /// Changes the health report.
-    pub fn update_health(&self, update: impl FnOnce(&mut HealthReport)) {
-        update(&mut lock(&self.model).health);
-        self.changed.send_replace(());
-    }
-
-    /// The latest tree and its log index.
-    pub(crate) fn latest_tree(&self) -> (u64, Value) {
-        let model = lock(&self.model);
-        (model.index, model.tree.clone())
-    }
-
-    /// Sets the tree after a log entry.
-    pub(crate) fn append(&self, index: u64, time: Option<i64>, tree: Value) {
-        lock(&self.model).append(index, time, tree);
-        self.changed.send_replace(());
-    }
-
     /// The changes after a log index.
     pub(crate) fn subscribe(&self, index: u64) -> Subscription {
-        let mut changed = self.changed.subscribe();
-        changed.mark_changed();
-        Subscription { changed, index, health: None }
+        let changed = self.changed.subscribe();
+        Subscription { changed, index, diagnoses: 0, events: None, outage: None }
     }
 
     /// Waits for the next message; `None` when the feed has ended.
@@ -78,26 +157,39 @@ impl Feed {
                 return Some(update);
             }
             subscription.changed.changed().await.ok()?;
+            tokio::time::sleep(BATCH_INTERVAL).await;
         }
     }
 
+    /// Entries come last: in a busy agency there are always new ones.
     fn pending(&self, subscription: &mut Subscription) -> Option<Update> {
         let model = lock(&self.model);
-        let sent = subscription.index;
-        if sent != model.index {
-            subscription.index = model.index;
-            let is_known = sent < model.index
-                && model.entries.front().is_some_and(|oldest| oldest.index <= sent + 1);
-            if !is_known {
-                return Some(Update::Reload);
-            }
-            let start = model.entries.partition_point(|entry| entry.index <= sent);
-            return Some(Update::Entries(model.entries.range(start..).cloned().collect()));
+
+        // Before the first new diagnosis, the browser has the events from the timeline.
+        let has_events =
+            subscription.events.as_ref().is_some_and(|sent| Arc::ptr_eq(sent, &model.events));
+        if model.diagnoses > 0 && !has_events {
+            subscription.events = Some(Arc::clone(&model.events));
+            return Some(Update::Events(Arc::clone(&model.events)));
         }
-        if subscription.health.as_ref() != Some(&model.health) {
-            subscription.health = Some(model.health.clone());
-            return subscription.health.clone().map(Update::HealthReport);
+        if subscription.diagnoses != model.diagnoses {
+            subscription.diagnoses = model.diagnoses;
+            return Some(Update::Diagnosis(model.diagnoses));
         }
-        None
+        if subscription.outage.as_ref() != Some(&model.outage) {
+            subscription.outage = Some(model.outage.clone());
+            return Some(Update::Outage(model.outage.clone()));
+        }
+
+        let history = &model.history;
+        let sent = std::mem::replace(&mut subscription.index, history.index);
+        if sent == history.index {
+            return None;
+        }
+        if !(history.oldest.index..history.index).contains(&sent) {
+            return Some(Update::Reload);
+        }
+        let start = history.entries.partition_point(|entry| entry.index <= sent);
+        Some(Update::Entries(history.entries.range(start..).cloned().collect()))
     }
 }

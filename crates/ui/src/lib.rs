@@ -1,19 +1,25 @@
-//! A web page that shows an agency: findings, servers, shards, replicated logs, the tree and its history.
+//! A web page that shows an agency: what is harmed, events, servers, shards, jobs, the tree and its history.
 //!
-//! * `model`: the data of the page, from a dump or a running agency
-//! * `feed`: the model of a running page; notifies the connected browsers
-//! * `follow`: polls a running agency
-//! * `page`: assembles the page from `page/`, also as a file that contains its data
-//! * `server`: serves the page, the model, and its changes as server-sent events
+//! The page judges nothing itself: it shows the [`Overview`](agencysh_doctor::Overview) and the events of the doctor.
+//!
+//! * `model`: the data of the page, read from a [`Source`](agencysh_client::source::Source)
+//! * `history`: the tree over time
+//! * `report`, `logs`: the overview at one moment, as a summary for the first screen and with all details
+//! * `feed`: follows a running agency; notifies the connected browsers
+//! * `page`: assembles the page from `page/`
+//! * `server`: serves the page, its data, and their changes as server-sent events
+//! * `standalone`: the page as a file that contains its data
 
 mod feed;
-mod follow;
+mod history;
+mod logs;
 mod model;
 mod page;
+mod report;
 mod server;
+mod standalone;
 
 pub use feed::Feed;
-pub use follow::follow;
-pub use model::{Change, HealthReport, Model, ModelError};
-pub use page::standalone_page;
+pub use model::Model;
 pub use server::Server;
+pub use standalone::standalone_page;

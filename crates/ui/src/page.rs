@@ -1,33 +1,36 @@
 //! Assembles the page: one HTML document with style sheet and scripts.
 
-use std::io::Write;
-
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use sha2::{Digest, Sha256};
-
-use super::model::Model;
 
 const DOCUMENT: &str = include_str!("../page/index.html");
 const STYLE: &str = include_str!("../page/app.css");
 
 /// The modules; each imports only previous ones.
-const MODULES: [&str; 14] = [
+const MODULES: [&str; 23] = [
     include_str!("../page/dom.js"),
     include_str!("../page/tree.js"),
     include_str!("../page/text.js"),
     include_str!("../page/route.js"),
-    include_str!("../page/cluster.js"),
-    include_str!("../page/findings.js"),
+    include_str!("../page/data.js"),
     include_str!("../page/parts.js"),
-    include_str!("../page/frame.js"),
+    include_str!("../page/names.js"),
+    include_str!("../page/problems.js"),
+    include_str!("../page/replicas.js"),
+    include_str!("../page/events.js"),
+    include_str!("../page/jobs.js"),
+    include_str!("../page/related.js"),
+    include_str!("../page/servers.js"),
+    include_str!("../page/collection.js"),
     include_str!("../page/overview.js"),
     include_str!("../page/matrix.js"),
     include_str!("../page/details.js"),
     include_str!("../page/browser.js"),
+    include_str!("../page/subjects.js"),
     include_str!("../page/changes.js"),
+    include_str!("../page/frame.js"),
+    include_str!("../page/timeline.js"),
     include_str!("../page/app.js"),
 ];
 
@@ -41,6 +44,13 @@ impl Page {
     /// The page without data, which it requests from the server.
     pub(crate) fn new() -> Self {
         Self::with_head_and_data("", "")
+    }
+
+    /// The document with elements that contain its data. It carries its own policy, which allows no requests.
+    pub(crate) fn with_data(data: &str) -> String {
+        let policy = Self::new().policy.replace("connect-src 'self'; ", "");
+        let head = format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{policy}\">\n");
+        Self::with_head_and_data(&head, data).html
     }
 
     fn with_head_and_data(head: &str, data: &str) -> Self {
@@ -57,18 +67,6 @@ impl Page {
         );
         Self { html, policy }
     }
-}
-
-/// The page as a file that contains its data and makes no requests.
-pub fn standalone_page(model: &Model) -> std::io::Result<String> {
-    let mut packed = GzEncoder::new(Vec::new(), Compression::default());
-    serde_json::to_writer(&mut packed, model)?;
-    packed.flush()?;
-    let data = BASE64_STANDARD.encode(packed.finish()?);
-    let data = format!("<script type=\"text/plain\" id=\"model\">{data}</script>");
-    let policy = Page::new().policy.replace("connect-src 'self'; ", "");
-    let head = format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{policy}\">\n");
-    Ok(Page::with_head_and_data(&head, &data).html)
 }
 
 fn hash(text: &str) -> String {

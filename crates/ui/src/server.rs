@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use tokio::runtime::Runtime;
 
 use super::feed::{Feed, Update};
+use super::model::Model;
 use super::page::Page;
 
 /// A running server; ends when it is dropped.
@@ -55,8 +56,11 @@ impl Server {
         let access = Access { address, token };
         let router = Router::new()
             .route("/", get(page))
-            .route("/model", get(model))
-            .route("/events", get(events))
+            .route("/timeline", get(timeline))
+            .route("/overview", get(overview))
+            .route("/details", get(details))
+            .route("/history", get(history))
+            .route("/updates", get(updates))
             .with_state(Arc::new(ServerState { feed, page: Page::new() }))
             .layer(from_fn_with_state(access.clone(), guard));
         let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -126,11 +130,35 @@ async fn page(State(state): State<Arc<ServerState>>) -> Response {
     response
 }
 
-async fn model(State(state): State<Arc<ServerState>>) -> Response {
-    let model = state.feed.model();
-    // a large tree takes a while
-    let text = tokio::task::spawn_blocking(move || serde_json::to_vec(&model)).await;
-    match text {
+#[derive(Deserialize)]
+struct Moment {
+    /// A log index; without it, the latest state.
+    at: Option<u64>,
+}
+
+async fn timeline(State(state): State<Arc<ServerState>>) -> Response {
+    document(&state, |model| serde_json::to_vec(&model.timeline())).await
+}
+
+async fn overview(State(state): State<Arc<ServerState>>, Query(moment): Query<Moment>) -> Response {
+    document(&state, move |model| serde_json::to_vec(&model.report_at(moment.at).summary())).await
+}
+
+async fn details(State(state): State<Arc<ServerState>>, Query(moment): Query<Moment>) -> Response {
+    document(&state, move |model| serde_json::to_vec(&model.report_at(moment.at).details())).await
+}
+
+async fn history(State(state): State<Arc<ServerState>>) -> Response {
+    document(&state, |model| serde_json::to_vec(&model.history)).await
+}
+
+/// Responds with a part of the model as JSON. A large tree or a diagnosis takes a while, and gets its own thread.
+async fn document(
+    state: &ServerState,
+    write: impl FnOnce(&Model) -> serde_json::Result<Vec<u8>> + Send + 'static,
+) -> Response {
+    let feed = Arc::clone(&state.feed);
+    match tokio::task::spawn_blocking(move || write(&feed.model())).await {
         Ok(Ok(text)) => ([(CONTENT_TYPE, "application/json")], text).into_response(),
         _ => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }
@@ -144,7 +172,7 @@ struct Position {
 }
 
 /// Changes after a log index. A browser that connects again sends the last one that it has received.
-async fn events(
+async fn updates(
     State(state): State<Arc<ServerState>>,
     Query(position): Query<Position>,
     headers: HeaderMap,
@@ -164,8 +192,10 @@ fn event(update: &Update) -> Event {
             let last = entries.last().map_or(0, |entry| entry.index);
             Event::default().event("entries").id(last.to_string()).data(json(entries))
         }
-        Update::HealthReport(report) => Event::default().event("diagnosis").data(json(report)),
-        Update::Reload => Event::default().event("reload").data(""),
+        Update::Events(events) => Event::default().event("events").data(json(events)),
+        Update::Diagnosis(number) => Event::default().event("diagnosis").data(json(number)),
+        Update::Outage(gap) => Event::default().event("outage").data(json(gap)),
+        Update::Reload => Event::default().event("reload").data("null"),
     }
 }
 

@@ -1,0 +1,73 @@
+/** The problems of an overview: what, since when, why, and what to do. */
+
+import { element, setAttributes } from "./dom.js";
+import { count, millis, plain, since, time } from "./text.js";
+import { copyButton, disclosure, facts, icon, isolated, pathLink } from "./parts.js";
+import { linked } from "./names.js";
+
+/** The label and the colour of each impact. */
+export const IMPACTS = {
+    unavailable: { label: "Unavailable", level: "error" },
+    blocked: { label: "Blocked", level: "error" },
+    degraded: { label: "Degraded", level: "warning" },
+    note: { label: "For information", level: "notice" },
+    leftover: { label: "Harmless leftover", level: "notice" },
+};
+
+/** The harm to a collection or a shard; `null` is none that is known. */
+export function harmBadge(harm, report) {
+    const unharmed = report?.is_whole ? { label: "Healthy", level: "good" } : { label: "Unknown", level: "notice" };
+    const { label, level } = IMPACTS[harm] ?? unharmed;
+    return element("b", { class: `badge ${level} ${harm ?? ""}` }, label);
+}
+
+/** What to do. Commands, which end at a punctuation mark outside of quotes, are set in the type of a terminal. */
+export function nextStep(text, names) {
+    const parts = text.split(/`?(agencysh (?:'[^']*'|\\'|[^;,'`])+)`?/);
+    return parts.map((part, index) => index % 2
+        ? element("code", { class: "command" }, isolated(plain(part, 1000)))
+        : linked(part, names));
+}
+
+export function problemItem(problem, { report, now }) {
+    const { id, severity, impact, path, paths, path_count: pathCount, transaction } = problem;
+    const names = { servers: report.servers, collections: problem.collections };
+    const key = `${id} ${path}`;
+
+    const heading = element("h3", {}, linked(problem.consequence, names), " ", harmBadge(impact));
+    const evidence = disclosure(`${key} paths`, `Evidence: ${count(pathCount, "path")}`,
+        element("ul", {},
+            paths.map(path => element("li", {}, pathLink(path.startsWith("/") ? path : `/arango/${path}`))),
+            pathCount > paths.length && element("li", { class: "muted" }, `and ${pathCount - paths.length} more`)));
+
+    return element("li", { class: "problem" },
+        icon(severity),
+        element("div", {},
+            heading,
+            facts({
+                "Since": beginning(problem, now),
+                "Why": linked(problem.cause, names),
+                "What to do": nextStep(problem.next_step, names),
+            }),
+            element("div", { class: "details" },
+                evidence,
+                transaction && suggestedFix(`${key} fix`, transaction),
+                element("small", { class: "muted", title: `Explained by: agencysh doc ${id}` }, id))));
+}
+
+function beginning(problem, now) {
+    if (problem.since !== null) return since(problem.since, now);
+    if (problem.after !== null) return `some time after ${time(millis(problem.after))} UTC, the last event in the log`;
+    return element("span", { class: "muted" }, "not recorded");
+}
+
+function suggestedFix(key, transaction) {
+    const command = `agencysh txn <<< '${JSON.stringify(transaction).replaceAll("'", "'\\''")}'`;
+
+    // the text may be shortened: with the whole command in it, the button is replaced whenever that changes
+    const copy = copyButton("Copy command", () => command);
+    setAttributes(copy, { "data-key": key, value: command });
+
+    const text = element("pre", { tabindex: 0, "data-key": key }, plain(command, 20000));
+    return disclosure(key, "Suggested fix", text, copy);
+}

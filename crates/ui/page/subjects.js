@@ -1,0 +1,53 @@
+/** The collections that a raw write concerns: the tree knows them only by their ids and by the names of shards. */
+
+import { at, child, keysOf, members } from "./tree.js";
+
+const PLANNED = ["arango", "Plan", "Collections"];
+
+/** Maps the ids of collections and the names of shards to `database/name`, also for collections that are dropped. */
+export function collectionNames(tree, entries) {
+    const names = new Map();
+    const add = (database, id, collection) => {
+        const name = child(collection, "name");
+        if (typeof name !== "string") return;
+
+        names.set(id, `${database}/${name}`);
+        for (const [shard] of members(child(collection, "shards"))) names.set(shard, `${database}/${name}`);
+    };
+
+    for (const { changes } of entries) {
+        for (const change of changes) forEachPlanned(change.path, change.before, add);
+    }
+    forEachPlanned("/", tree, add);
+    return names;
+}
+
+/** Calls `visit` with the database, id and entry of each collection of the Plan in the value at a path. */
+function forEachPlanned(path, value, visit) {
+    const keys = keysOf(path);
+    if (keys.length > PLANNED.length + 2 || PLANNED.some((key, depth) => depth < keys.length && keys[depth] !== key)) {
+        return;
+    }
+
+    const [database, id] = keys.slice(PLANNED.length);
+    const databases = database === undefined ? members(at(value, ...PLANNED.slice(keys.length))) : [[database, value]];
+    for (const [name, collections] of databases) {
+        for (const [key, entry] of id === undefined ? members(collections) : [[id, value]]) visit(name, key, entry);
+    }
+}
+
+/** The names of the collections whose entry, shard or job a change writes. */
+export function collectionsOf({ path, before, after }, names) {
+    const keys = keysOf(path);
+    const [, section, part, , id] = keys;
+    const value = after ?? before;
+    const found = [];
+
+    if (part === "Collections" && id !== undefined) found.push(id);
+    else if (part === "Collections" && keys.length === 4) found.push(...members(value).map(([key]) => key));
+    else if (part === "Shards") found.push(keys[3]);
+    else if (section === "Target") found.push(child(value, "collection"));
+    else forEachPlanned(path, value, (_database, key) => found.push(key));
+
+    return [...new Set(found.map(key => names.get(key)).filter(Boolean))];
+}

@@ -1,0 +1,166 @@
+//! The tree over time, for the slider and for the views of the tree and of its changes.
+
+use std::collections::VecDeque;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use agencysh_agency::{Object, Value, equal};
+use agencysh_client::dump::{TreeChange, diff_trees};
+use agencysh_model::Revision;
+use serde::Serialize;
+
+use crate::report::unix_millis;
+
+/// Maximum number of log entries in the history; older ones are dropped.
+const MAX_ENTRIES: usize = 20_000;
+
+/// The log entries that have changed something.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct History {
+    /// Index of the last entry, or else of `oldest`.
+    pub(crate) index: u64,
+    /// The tree after it.
+    pub(crate) tree: Value,
+    /// Sorted by index.
+    pub(crate) entries: VecDeque<Arc<Change>>,
+    /// The state before the first entry.
+    #[serde(skip)]
+    pub(crate) oldest: Revision,
+}
+
+/// The effect of a log entry.
+#[derive(Debug, Serialize)]
+pub(crate) struct Change {
+    pub(crate) index: u64,
+    /// In milliseconds since 1970.
+    pub(crate) time: Option<u64>,
+    /// Empty for the agency itself, `None` if unknown.
+    client: Option<Arc<str>>,
+    changes: Vec<TreeChange>,
+    /// Revisions share all that they have in common.
+    #[serde(skip)]
+    revision: Revision,
+}
+
+impl History {
+    /// A history that begins with a state.
+    pub(crate) fn new(oldest: Revision) -> Self {
+        Self { index: oldest.index, tree: oldest.tree.clone(), entries: VecDeque::new(), oldest }
+    }
+
+    /// A history whose first revision is this one. That of a complete log is a change of the empty tree.
+    pub(crate) fn starting_with(first: &Revision) -> Self {
+        if first.index != 1 {
+            return Self::new(first.clone());
+        }
+        let empty = Revision { tree: Value::Object(Object::default()), ..Revision::default() };
+        let mut history = Self::new(empty);
+        history.append(first);
+        history
+    }
+
+    /// Adds a revision if it changes something. One that is not newer, as after the agency was replaced, gets the next
+    /// index.
+    pub(crate) fn append(&mut self, revision: &Revision) {
+        // an error is impossible, as nothing cancels the comparison
+        let changes = diff_trees(&self.tree, &revision.tree, &|| ControlFlow::Continue(()));
+        let changes = changes.unwrap_or_default();
+        if changes.is_empty() {
+            return;
+        }
+
+        if self.entries.len() == MAX_ENTRIES {
+            self.drop_first();
+        }
+        self.index = revision.index.max(self.index.saturating_add(1));
+        self.tree = revision.tree.clone();
+        self.entries.push_back(Arc::new(Change {
+            index: self.index,
+            time: unix_millis(revision.time),
+            client: revision.client_id.clone(),
+            changes,
+            revision: Revision { index: self.index, ..revision.clone() },
+        }));
+    }
+
+    /// The state after the last entry up to an index; the oldest known one for an earlier index.
+    pub(crate) fn revision_at(&self, index: u64) -> &Revision {
+        let count = self.entries.partition_point(|entry| entry.index <= index);
+        count.checked_sub(1).map_or(&self.oldest, |last| &self.entries[last].revision)
+    }
+
+    /// Limits the history to the changes since the end of another one. If the log does not reach back that far, it has
+    /// one entry with all differences.
+    pub(crate) fn limit_to_changes_since(&mut self, before: &Self) {
+        if before.index > 0 && equal(&self.revision_at(before.index).tree, &before.tree) {
+            while self.entries.front().is_some_and(|entry| entry.index <= before.index) {
+                self.drop_first();
+            }
+            return;
+        }
+
+        let latest = Revision { client_id: None, ..self.revision_at(self.index).clone() };
+        let index = latest.index.saturating_sub(1);
+        *self = Self::new(Revision { index, ..before.revision_at(before.index).clone() });
+        self.append(&latest);
+    }
+
+    fn drop_first(&mut self) {
+        if let Some(first) = self.entries.pop_front() {
+            self.oldest = first.revision.clone();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value as Json, json};
+
+    use super::*;
+
+    fn revision(index: u64, version: u64) -> Revision {
+        Revision { index, tree: json!({ "Version": version }).into(), ..Revision::default() }
+    }
+
+    /// A log that sets `Version` to 1, 2, … up to `last`.
+    fn history(last: u64) -> History {
+        let mut history = History::starting_with(&revision(1, 1));
+        (2..=last).for_each(|index| history.append(&revision(index, index)));
+        history
+    }
+
+    fn changes(history: &History) -> Json {
+        let changes = history.entries.iter().flat_map(|entry| &entry.changes);
+        changes.map(|change| json!([change.before, change.after])).collect()
+    }
+
+    #[test]
+    fn the_history_has_the_effect_of_each_log_entry() {
+        assert_eq!(changes(&history(3)), json!([[null, 1], [1, 2], [2, 3]]));
+    }
+
+    #[test]
+    fn an_entry_without_effect_has_the_state_of_the_previous_one() {
+        let mut history = history(2);
+        history.append(&revision(3, 2));
+        history.append(&revision(4, 4));
+
+        let indexes = [0, 2, 3, 4, 99].map(|index| history.revision_at(index).index);
+        assert_eq!(indexes, [0, 2, 2, 4, 4]);
+    }
+
+    #[test]
+    fn the_history_since_a_dump_of_the_same_agency_has_the_later_entries() {
+        let mut later = history(4);
+        later.limit_to_changes_since(&history(2));
+        assert_eq!(changes(&later), json!([[2, 3], [3, 4]]));
+        assert_eq!(later.revision_at(0).index, 2);
+    }
+
+    #[test]
+    fn dumps_of_different_agencies_have_one_difference() {
+        let mut later = history(4);
+        later.limit_to_changes_since(&History::new(revision(2, 9)));
+        assert_eq!(changes(&later), json!([[9, 4]]));
+    }
+}

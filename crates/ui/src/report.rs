@@ -1,0 +1,232 @@
+//! An [`Overview`] as the page gets it: a summary for the first screen, and the details on request.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use agencysh_doctor::{
+    CollectionHealth, Event, Impact, JobSummary, Overview, Problem, ServerHealth, overview,
+};
+use agencysh_model::{Agents, Gap, Snapshot, Tree};
+use serde::Serialize;
+
+use crate::logs::{LogRow, log_rows};
+
+/// Number of problems in a summary.
+const MAX_PROBLEMS: usize = 200;
+
+/// Number of paths of a problem.
+const MAX_PATHS: usize = 200;
+
+/// Number of the users' collections, and of system collections, that a summary names for each kind of harm.
+const MAX_NAMES: usize = 12;
+
+/// Number of open jobs in a summary.
+const MAX_OPEN_JOBS: usize = 3;
+
+/// The diagnosis of a cluster at one moment.
+#[derive(Debug)]
+pub(crate) struct Report {
+    pub(crate) snapshot: Snapshot,
+    overview: Overview,
+    /// False for a moment that was taken from the log.
+    is_latest: bool,
+}
+
+/// What the first screen shows. Its size does not grow with the number of collections.
+#[derive(Serialize)]
+pub(crate) struct Summary<'a> {
+    index: Option<u64>,
+    is_latest: bool,
+    /// False if only a part of the tree was read, so that what has no problem need not be healthy.
+    is_whole: bool,
+    /// In Unix seconds.
+    time: Option<u64>,
+    headline: &'a str,
+    impact: Option<Impact>,
+    supervision: Option<&'a str>,
+    gaps: &'a [Gap],
+    counts: Counts,
+    harmed: Vec<HarmGroup<'a>>,
+    problems: Vec<ProblemRow<'a>>,
+    open_jobs: Vec<&'a JobSummary>,
+    servers: &'a [ServerHealth],
+    agency: &'a Agents,
+}
+
+/// The summary with all problems, collections, replicated logs and jobs.
+#[derive(Serialize)]
+pub(crate) struct Details<'a> {
+    #[serde(flatten)]
+    summary: Summary<'a>,
+    collections: Vec<CollectionRow<'a>>,
+    logs: Vec<LogRow<'a>>,
+    jobs: &'a [JobSummary],
+}
+
+#[derive(Serialize)]
+struct Counts {
+    problems: usize,
+    shards: usize,
+    healthy_shards: usize,
+    logs: usize,
+    open_jobs: usize,
+    failed_jobs: usize,
+}
+
+/// The first collections with one kind of harm, and their numbers.
+#[derive(Serialize)]
+struct HarmGroup<'a> {
+    harm: Impact,
+    own: Vec<HarmedCollection<'a>>,
+    own_count: usize,
+    system: Vec<HarmedCollection<'a>>,
+    system_count: usize,
+}
+
+#[derive(Serialize)]
+struct HarmedCollection<'a> {
+    name: &'a str,
+    shards: usize,
+    /// The shards that have the harm of the collection.
+    harmed_shards: usize,
+}
+
+#[derive(Serialize)]
+struct ProblemRow<'a> {
+    /// With its first paths.
+    #[serde(flatten)]
+    problem: Problem,
+    path_count: usize,
+    /// The collections that its texts name.
+    collections: BTreeSet<&'a str>,
+}
+
+#[derive(Serialize)]
+struct CollectionRow<'a> {
+    #[serde(flatten)]
+    health: &'a CollectionHealth,
+    /// The collection that it is distributed like.
+    like: Option<String>,
+}
+
+impl Report {
+    /// Diagnoses a snapshot with the events up to it.
+    pub(crate) fn new(snapshot: Snapshot, events: &[Event], is_latest: bool) -> Self {
+        let overview = overview(&snapshot, events);
+        Self { snapshot, overview, is_latest }
+    }
+
+    pub(crate) fn summary(&self) -> Summary<'_> {
+        self.summary_with(MAX_PROBLEMS)
+    }
+
+    pub(crate) fn details(&self) -> Details<'_> {
+        let tree = &self.snapshot.tree;
+        let collections = self.overview.collections.iter();
+        Details {
+            summary: self.summary_with(usize::MAX),
+            collections: collections
+                .map(|health| CollectionRow { health, like: prototype_name(tree, health) })
+                .collect(),
+            logs: log_rows(tree, &self.overview.problems),
+            jobs: &self.overview.jobs,
+        }
+    }
+
+    fn summary_with(&self, max_problems: usize) -> Summary<'_> {
+        let Self { snapshot, overview, is_latest } = self;
+        let shards = || overview.collections.iter().flat_map(|collection| &collection.shards);
+        let open_jobs = || overview.jobs.iter().filter(|job| job.waiting.is_some());
+
+        Summary {
+            index: snapshot.index,
+            is_latest: *is_latest,
+            is_whole: snapshot.tree.is_whole(),
+            time: unix_millis(overview.time).map(|millis| millis / 1000),
+            headline: &overview.headline,
+            impact: overview.impact,
+            supervision: overview.supervision.as_deref(),
+            gaps: &snapshot.gaps,
+            counts: Counts {
+                problems: overview.problems.len(),
+                shards: shards().count(),
+                healthy_shards: shards().filter(|shard| shard.harm.is_none()).count(),
+                logs: snapshot.tree.logs().count(),
+                open_jobs: open_jobs().count(),
+                failed_jobs: overview.jobs.iter().filter(|job| job.state == "Failed").count(),
+            },
+            harmed: harm_groups(&overview.collections),
+            problems: problem_rows(overview, max_problems),
+            open_jobs: open_jobs().take(MAX_OPEN_JOBS).collect(),
+            servers: &overview.servers,
+            agency: &snapshot.agents,
+        }
+    }
+}
+
+/// Milliseconds since 1970.
+pub(crate) fn unix_millis(time: Option<SystemTime>) -> Option<u64> {
+    time?.duration_since(UNIX_EPOCH).ok()?.as_millis().try_into().ok()
+}
+
+fn harm_groups(collections: &[CollectionHealth]) -> Vec<HarmGroup<'_>> {
+    // They are sorted by harm, and then the users' own come first.
+    let groups = collections.chunk_by(|a, b| a.harm == b.harm).filter_map(|group| {
+        let (own, system) = group.split_at(group.partition_point(|member| !member.is_system));
+        Some(HarmGroup {
+            harm: group.first()?.harm?,
+            own: first_collections(own),
+            own_count: own.len(),
+            system: first_collections(system),
+            system_count: system.len(),
+        })
+    });
+    groups.collect()
+}
+
+fn first_collections(collections: &[CollectionHealth]) -> Vec<HarmedCollection<'_>> {
+    let first = collections.iter().take(MAX_NAMES).map(|collection| {
+        let harmed = collection.shards.iter().filter(|shard| shard.harm == collection.harm);
+        HarmedCollection {
+            name: &collection.name,
+            shards: collection.shards.len(),
+            harmed_shards: harmed.count(),
+        }
+    });
+    first.collect()
+}
+
+fn problem_rows(overview: &Overview, limit: usize) -> Vec<ProblemRow<'_>> {
+    let names: HashMap<(&str, &str), &str> = (overview.collections.iter())
+        .map(|collection| ((&*collection.database, &*collection.id), &*collection.name))
+        .collect();
+    let known: HashSet<&str> = names.values().copied().collect();
+
+    let rows = overview.problems.iter().take(limit).map(|problem| {
+        // Names with spaces are found only by the paths, those in the cause only as words.
+        let finding = &problem.finding;
+        let by_path = (finding.paths.iter())
+            .filter_map(|path| names.get(&entry_below(path, "Collections")?).copied())
+            .filter(|name| finding.explanation.contains(name));
+        let words = finding.explanation.split([' ', ',', ';', ':', '(', ')']);
+        let collections =
+            by_path.chain(words.filter_map(|word| known.get(word).copied())).collect();
+
+        let mut problem = problem.clone();
+        problem.finding.paths.truncate(MAX_PATHS);
+        ProblemRow { problem, path_count: finding.paths.len(), collections }
+    });
+    rows.collect()
+}
+
+/// The database and the id in a path such as `Plan/Collections/shop/7/shards`, whose second key is `parent`.
+pub(crate) fn entry_below<'a>(path: &'a str, parent: &str) -> Option<(&'a str, &'a str)> {
+    let mut keys = path.split('/').skip(1);
+    keys.next().filter(|key| *key == parent)?;
+    keys.next().zip(keys.next())
+}
+
+fn prototype_name(tree: &Tree, health: &CollectionHealth) -> Option<String> {
+    let prototype = tree.collection(&health.database, &health.id)?.distribute_shards_like()?;
+    Some(tree.collection(&health.database, prototype)?.full_name())
+}

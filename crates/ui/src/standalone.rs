@@ -1,0 +1,124 @@
+//! The page as one file that contains its data.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::io::{self, BufWriter};
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use serde::Serialize;
+
+use crate::model::Model;
+use crate::page::Page;
+
+/// Space in the file for the reports of past moments.
+const MAX_MOMENTS_BYTES: usize = 2_000_000;
+
+/// The page as a file that makes no requests. It has the diagnosis of the latest state and, as far as there is space,
+/// of the moments of the events.
+///
+/// # Errors
+/// The data cannot be written as JSON.
+pub fn standalone_page(model: &Model) -> io::Result<String> {
+    // The tree takes as long as all the rest.
+    let (history, reports) = std::thread::scope(|scope| {
+        let history = scope.spawn(|| document("history", &model.history));
+        let reports = reports(model, MAX_MOMENTS_BYTES);
+        (history.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), reports)
+    });
+    Ok(Page::with_data(&(reports? + &history?)))
+}
+
+/// All documents but the history.
+fn reports(model: &Model, max_moments_bytes: usize) -> io::Result<String> {
+    let mut documents = String::new();
+    let mut moments = BTreeSet::new();
+    for index in wanted_moments(model) {
+        if moments.contains(&index) {
+            continue;
+        }
+        let report =
+            document(&format!("details-{index}"), &model.report_at(Some(index)).details())?;
+        if documents.len() + report.len() > max_moments_bytes {
+            break;
+        }
+        documents += &report;
+        moments.insert(index);
+    }
+
+    let mut timeline = model.timeline();
+    timeline.moments = Some(moments.into_iter().collect());
+    documents += &document("timeline", &timeline)?;
+    documents += &document("overview", &model.report.summary())?;
+    documents += &document("details", &model.report.details())?;
+    Ok(documents)
+}
+
+/// The log indexes of the past moments, the most important first: those after events, then those before them; each by
+/// the severity of the event, then the latest.
+fn wanted_moments(model: &Model) -> Vec<u64> {
+    let history = &model.history;
+    let mut events: Vec<_> = model.events.iter().collect();
+    events.sort_by_key(|event| (event.severity, Reverse(event.last_index)));
+
+    let after = events.iter().map(|event| event.last_index);
+    let before = events.iter().map(|event| event.index.saturating_sub(1));
+    let indexes = after.chain(before).map(|index| history.revision_at(index).index);
+
+    // The beginning comes last, as it only stands for the moments before all others.
+    let indexes =
+        indexes.filter(|index| *index > history.oldest.index).chain([history.oldest.index]);
+    indexes.filter(|index| *index < history.index).collect()
+}
+
+/// An element with a value as JSON, gzipped and in base64, which the page unpacks when it needs it.
+fn document(id: &str, value: &impl Serialize) -> io::Result<String> {
+    let mut packed = BufWriter::new(GzEncoder::new(Vec::new(), Compression::default()));
+    serde_json::to_writer(&mut packed, value)?;
+
+    let data = BASE64_STANDARD.encode(packed.into_inner()?.finish()?);
+    Ok(format!("<script type=\"text/plain\" id=\"{id}\">{data}</script>\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::ops::ControlFlow;
+
+    use agencysh_client::Deadline;
+    use agencysh_client::dump::Dump;
+    use agencysh_client::source::Source;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_moments_of_the_worst_events_get_the_space() {
+        let status = "/arango/Supervision/Health/PRMR-1/Status";
+        let requests = [
+            json!({ "/arango/Plan/DBServers/PRMR-1": "none", status: "GOOD" }),
+            json!({ status: "FAILED" }),
+            json!({ status: "GOOD" }),
+            json!({ "/arango/Plan/Version": 2 }),
+        ];
+        let log = requests.iter().zip(1_u64..).map(|(request, index)| {
+            json!({ "_key": index, "epoch_millis": index * 60_000, "request": request })
+        });
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("log.json");
+        std::fs::write(&path, json!({ "log": log.collect::<Vec<_>>() }).to_string()).unwrap();
+        let dump = Dump::open(&path, &|| ControlFlow::Continue(())).unwrap();
+        let source = Source::of_dump(dump, None, Deadline::after(None));
+        let model = Model::read("log.json".to_owned(), &source).unwrap();
+
+        let carried = |budget| {
+            let documents = reports(&model, budget).unwrap();
+            [2, 3].map(|index| documents.contains(&format!("id=\"details-{index}\"")))
+        };
+        let failure = document("details-2", &model.report_at(Some(2)).details()).unwrap();
+        assert_eq!(carried(MAX_MOMENTS_BYTES), [true, true]);
+        assert_eq!(carried(failure.len()), [true, false]);
+        assert_eq!(carried(0), [false, false]);
+    }
+}
