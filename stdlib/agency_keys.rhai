@@ -15,6 +15,29 @@ fn segments(key) {
     key.split("/").filter(|segment| segment != "")
 }
 
+/// Looks up a path in a tree; paths are relative to `/arango` unless they begin with `/`.
+///
+/// `agency_keys::find(tree: map, path: string) -> map`
+///
+/// Returns `exists` and `value`, as from `json::get_exact`.
+///
+/// ```rhai
+/// import "agency_keys" as keys;
+/// let tree = #{ arango: #{ Target: #{ Note: () } } };
+/// assert_eq(keys::find(tree, "Target/Note"), #{ exists: true, value: () });
+/// assert(!keys::find(tree, "Target/Nothing").exists);
+/// ```
+fn find(tree, path) {
+    let value = tree;
+    for key in segments(if path.starts_with("/") { path } else { "/arango/" + path }) {
+        if type_of(value) != "map" || !(key in value) {
+            return #{ exists: false, value: () };
+        }
+        value = json::get_exact(value, [key]);
+    }
+    #{ exists: true, value: value }
+}
+
 /// Joins strings; the default separator is `", "`.
 ///
 /// `agency_keys::joined(parts: array, separator?: string) -> string`

@@ -7,6 +7,7 @@ use std::time::Duration;
 use clap::builder::RangedU64ValueParser;
 use clap::{Args, Subcommand};
 
+use super::help::examples;
 use super::{ExitCode, Failure, GlobalOptions, output, parse_seconds};
 use crate::cluster::processes::{
     ClusterOptions, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit,
@@ -25,21 +26,32 @@ const SHORT_NAME_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Debug, Subcommand)]
 pub(super) enum ClusterCommand {
     /// Start a cluster, print `ready: TOPOLOGY` and run until Ctrl-C or `cluster down`
+    #[command(after_help = examples(&[
+        "cluster up --dbservers 3 --coordinators 1 --topology t.json",
+        "cluster up --from dump.zip --topology t.json",
+    ]))]
     Up(UpArgs),
-    /// Stop a cluster
+    /// Stop all servers of a cluster
+    #[command(after_help = examples(&["cluster down --topology t.json"]))]
     Down,
     /// Show the state of the servers; exit code 5 if one has crashed
+    #[command(after_help = examples(&["cluster status --topology t.json"]))]
     Status,
     /// Kill servers with SIGKILL
+    #[command(after_help = examples(&["cluster kill dbserver1 agent2 --topology t.json"]))]
     Kill(ServerNames),
     /// Stop servers gracefully
+    #[command(after_help = examples(&["cluster stop coordinator1 --topology t.json"]))]
     Stop(ServerNames),
-    /// Suspend servers
+    /// Suspend servers: they keep their connections, but do not respond
     #[command(visible_alias = "pause")]
+    #[command(after_help = examples(&["cluster suspend dbserver1 --topology t.json"]))]
     Suspend(ServerNames),
     /// Resume suspended servers
+    #[command(after_help = examples(&["cluster resume dbserver1 --topology t.json"]))]
     Resume(ServerNames),
     /// Restart servers
+    #[command(after_help = examples(&["cluster restart DBServer0001 --topology t.json"]))]
     Restart(ServerNames),
 }
 

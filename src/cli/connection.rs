@@ -20,16 +20,21 @@ use crate::natives::with_causes;
 /// The server that arangosh connects to without `--server.endpoint`.
 const ARANGOSH_ENDPOINT: &str = "tcp://127.0.0.1:8529";
 
+/// Heading of these options in the help.
+pub(super) const HELP_HEADING: &str = "Connection";
+
 #[derive(Debug, Args)]
-#[command(next_help_heading = "Connection")]
+#[command(next_help_heading = HELP_HEADING)]
 pub(super) struct ConnectionArgs {
-    /// Endpoint of an agent, such as http://127.0.0.1:8531; repeatable [env: AGENCYSH_ENDPOINT, separated by commas]
+    /// An agent, such as http://127.0.0.1:8531, or a coordinator for commands that only read; repeatable
+    /// [env: AGENCYSH_ENDPOINT, separated by commas]
     #[arg(long, value_name = "URL", alias = "server.endpoint")]
     endpoint: Vec<String>,
-    /// Topology file that lists the agents [env: AGENCYSH_TOPOLOGY]
+    /// File that lists the servers, as `cluster up` writes it [env: AGENCYSH_TOPOLOGY]
     #[arg(long, value_name = "FILE")]
     topology: Option<PathBuf>,
-    /// Start servers in this process: AGENTS, an odd number, or agents=A,dbservers=D,coordinators=C, or A,D,C [default of scripts and the REPL: 3 agents; other commands need a connection]
+    /// Start servers in this process: a number of agents, AGENTS,DBSERVERS,COORDINATORS, or by role as in dbservers=3
+    /// [default of `run`, `eval` and the REPL: 3 agents]
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     embedded: Option<ClusterSize>,
@@ -50,7 +55,7 @@ pub(super) struct ConnectionArgs {
     /// Program to start with --processes instead of the emulator, such as a real arangod
     #[arg(long, value_name = "PROGRAM")]
     pub(super) arangod: Option<PathBuf>,
-    /// File with the JWT secret of the agents
+    /// File with the JWT secret of the servers
     #[arg(long, value_name = "FILE", env = "AGENCYSH_JWT_SECRET_FILE")]
     #[arg(alias = "server.jwt-secret-keyfile")]
     pub(super) jwt_secret_file: Option<PathBuf>,
@@ -58,7 +63,7 @@ pub(super) struct ConnectionArgs {
     #[arg(long, value_name = "TOKEN", env = "AGENCYSH_JWT_TOKEN", hide_env_values = true)]
     #[arg(alias = "server.jwt-token")]
     jwt_token: Option<String>,
-    /// User name; for coordinators only, agents have no users
+    /// User name, for a coordinator; agents have no users
     #[arg(long, value_name = "NAME", env = "AGENCYSH_USERNAME", alias = "server.username")]
     username: Option<String>,
     /// File with the user's password

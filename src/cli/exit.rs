@@ -82,6 +82,7 @@ impl ExitCode {
         match error.kind.as_str() {
             "agency.unreachable"
             | "agency.no_leader"
+            | "agency.leader_out_of_reach"
             | "agency.timeout"
             | "agency.reset"
             | "agency.redirect_loop" => Self::UNREACHABLE,

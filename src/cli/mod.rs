@@ -11,6 +11,8 @@ mod doc;
 mod dump;
 mod exit;
 mod fmt;
+mod help;
+mod inspect;
 mod interrupt;
 mod lsp;
 mod options;
@@ -24,6 +26,7 @@ mod report;
 mod restrictions;
 mod run;
 mod script_commands;
+mod session;
 mod test;
 mod ui;
 mod watch;
@@ -36,6 +39,7 @@ use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use argv::ScriptAction;
 use exit::ExitCode;
+use help::examples;
 use options::{GlobalOptions, OutputFormat, parse_seconds};
 use report::Reporter;
 
@@ -48,11 +52,11 @@ type Failure = (String, ExitCode);
 /// Version and, when built from a git checkout, the commit.
 const VERSION: &str = env!("AGENCYSH_VERSION");
 
-/// Runs Rhai scripts against ArangoDB's agency, or against an embedded one.
+/// Inspects and changes an ArangoDB cluster through its agency, and runs scripts and tests in Rhai.
 ///
 /// `agencysh FILE` runs a script, `agencysh` alone starts the REPL.
 #[derive(Debug, Parser)]
-#[command(name = "agencysh", version = VERSION, max_term_width = 100)]
+#[command(name = "agencysh", version = VERSION, max_term_width = help::MAX_COLUMNS)]
 struct Cli {
     #[command(flatten)]
     options: GlobalOptions,
@@ -63,6 +67,12 @@ struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Run a script; `FILE` is short for `run FILE`
+    #[command(after_help = examples(&[
+        "run first.rhai                                    # against three agents in this process",
+        "run --endpoint http://127.0.0.1:8531 first.rhai   # against a running agency",
+        "run --simulated=3,4,1 --seed 7 logs.rhai          # with DB-servers, in simulated time",
+        "run --watch first.rhai",
+    ]))]
     Run {
         /// Run again after each change of the script or a module that it imports, until Ctrl-C
         #[arg(long)]
@@ -76,10 +86,18 @@ enum Command {
     /// Run code and print its value; `-e CODE` for short
     ///
     /// The exit code is 1 for false and errors, 0 for all other values.
+    #[command(after_help = examples(&[
+        "eval '1 + 2'",
+        "eval --endpoint http://127.0.0.1:8531 'agency::current().leader()'",
+        "eval --json 'agency::current().get(\"Plan\")'",
+        "eval --dump dump.zip --at 15:09:23 'agency::current().get(\"Target/ToDo\")'",
+    ]))]
     Eval {
         /// Exit with the value if it is an integer: with its low byte, or 1 for a multiple of 256
         #[arg(long)]
         exit_code: bool,
+        #[command(flatten)]
+        source: inspect::SourceOptions,
         /// Rhai code
         code: String,
         /// Arguments of the script
@@ -89,8 +107,15 @@ enum Command {
     /// Run the tests in test scripts, `*_test.rhai`, and in suites of jsunity
     ///
     /// The exit code is 0 if all passed, 1 if something failed, 7 if there was no test.
+    #[command(after_help = examples(&[
+        "test                                      # all test scripts below this folder",
+        "test failover_test.rhai --seeds 100       # under 100 schedules",
+        "test --backend processes --filter '*leader*'",
+        "test tests --report junit=out/junit.xml",
+    ]))]
     Test(Box<test::TestArgs>),
     /// Find mistakes in scripts without running them
+    #[command(after_help = examples(&["check first.rhai", "check --json tests/*.rhai"]))]
     Check {
         /// The scripts
         #[arg(required = true)]
@@ -99,34 +124,66 @@ enum Command {
     /// Format scripts: indentation and spacing; line breaks and comments stay
     ///
     /// Without files, formats stdin to stdout.
+    #[command(after_help = examples(&["fmt first.rhai", "fmt --check scripts tests"]))]
     Fmt(fmt::FmtArgs),
     /// Serve an editor that speaks the Language Server Protocol, over stdin and stdout
+    #[command(after_help = examples(&["lsp --module-path lib"]))]
     Lsp,
-    /// Write the state of all agents into one archive, without secrets, or show the contents of such a dump
+    /// Write the state of all agents into one archive, or look into such a dump
     ///
-    /// The exit code is 0 if any agent returned data, 3 if none did, 4 if authentication failed, 124 after the deadline.
+    /// Secrets are masked. The exit code is 0 if any agent returned data, 3 if none did, 4 if authentication failed,
+    /// 124 after the deadline.
+    #[command(after_help = examples(&[
+        "dump --endpoint http://127.0.0.1:8531 --output before.zip",
+        "dump get before.zip Plan/Version",
+        "dump diff before.zip after.zip",
+    ]))]
     Dump(dump::DumpArgs),
-    /// Apply the log in an agency dump again and compare the result with the recorded tree
+    /// Apply the log in a dump again, and compare the result with the recorded tree
     ///
     /// The exit code is 0 if they are equal, 5 if they differ, 2 if the dump cannot be read.
+    #[command(after_help = examples(&[
+        "replay dump.zip",
+        "replay dump.zip --at 1200 --get Supervision/Health",
+    ]))]
     Replay(replay::ReplayArgs),
-    /// Show an agency or a dump as a web page: problems, servers, shards, the tree and its history
+    /// Show a cluster or a dump as a web page
     ///
-    /// Prints the address of the page and serves it until Ctrl-C.
+    /// The page has problems, events, shards, jobs, the tree and its history. Prints its address, and serves it until
+    /// Ctrl-C.
+    #[command(after_help = examples(&[
+        "ui --endpoint http://127.0.0.1:8531",
+        "ui dump.zip --html report.html",
+        "ui before.zip after.zip",
+    ]))]
     Ui(ui::UiArgs),
     #[command(flatten)]
-    Admin(admin::AdminCommand),
-    /// Servers as processes: start, watch, kill, pause, resume, restart
+    Session(session::SessionCommand),
+    /// Start a cluster of processes; kill, suspend and restart its servers
     #[command(subcommand)]
+    #[command(after_help = examples(&[
+        "cluster up --dbservers 3 --coordinators 1 --topology t.json &",
+        "cluster kill dbserver1 --topology t.json",
+        "cluster down --topology t.json",
+    ]))]
     Cluster(cluster::ClusterCommand),
-    /// Run one server of a cluster, with arangod's options: see `agencysh arangod --help`
-    #[command(disable_help_flag = true)]
+    /// Run one emulated server, with arangod's options
+    ///
+    /// `agencysh arangod --help` lists them.
+    #[command(disable_help_flag = true, after_help = examples(arangod::EXAMPLES))]
     Arangod,
     /// Translate arangosh JavaScript into Rhai
     ///
     /// Writes `FILE.rhai` beside each file, also for the modules that it requires, and lists what could not be translated.
+    #[command(after_help = examples(&["port tests/", "port --stdout failover.js"]))]
     Port(port::PortOptions),
-    /// Show the reference of the built-in functions, the standard library and doctor's findings
+    /// Show the reference: built-in functions, the standard library, doctor's findings
+    #[command(after_help = examples(&[
+        "doc                   # the namespaces and modules",
+        "doc agency::cas",
+        "doc SYS_DOWNLOAD      # what replaces a function of arangosh",
+        "doc lock-stale        # a finding of doctor",
+    ]))]
     Doc {
         /// A function, a namespace, a name in arangosh such as SYS_DOWNLOAD, a finding of doctor, or `findings`
         name: Option<String>,
@@ -138,14 +195,18 @@ enum Command {
         source: bool,
     },
     /// Write `.d.rhai` definition files for editors
+    #[command(after_help = examples(&["definitions .rhai/definitions"]))]
     Definitions {
         /// Folder for the files; created if missing
         dir: PathBuf,
     },
     /// Print the manual page, in the format of `man`
-    #[command(hide = true)]
+    #[command(after_help = examples(&["man | man -l -"]))]
     Man,
     /// Print the completion script for a shell
+    #[command(after_help = examples(&[
+        "completions bash > ~/.local/share/bash-completion/completions/agencysh",
+    ]))]
     Completions {
         /// The shell
         shell: clap_complete::Shell,
@@ -164,6 +225,10 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
         // some of arangod's options are spelled like ours
         return arangod::run(argv[2..].to_vec()).0;
     }
+    if argv.get(1..).is_some_and(|args| args == ["help", "arangod"]) {
+        return arangod::run(vec!["--help".into()]).0;
+    }
+
     let command = script_commands::add_mentioned_commands(base_command(), &argv);
     let mut command = without_empty_variables(options::add_format_shortcuts(command));
     let rewritten = argv::rewrite(argv, &command).map_err(|problem| {
@@ -215,7 +280,7 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
 }
 
 /// Parses with only the commands that `args` mention, as clap copies the shared options into each command: a tenth of the start-up time.
-/// Help and errors come from the whole of `command`.
+/// Help and errors come from the whole of `command`, which gets its pages only then.
 fn parse(command: &mut clap::Command, args: &[OsString]) -> clap::error::Result<ArgMatches> {
     let is_mentioned = |one: &&clap::Command| {
         let mut names = one.get_all_aliases().chain([one.get_name()]);
@@ -224,12 +289,22 @@ fn parse(command: &mut clap::Command, args: &[OsString]) -> clap::error::Result<
     let mentioned = command.get_subcommands().filter(is_mentioned).cloned();
     let root = without_empty_variables(options::add_format_shortcuts(root_command()));
     let matches = root.subcommands(mentioned).try_get_matches_from(args);
-    matches.or_else(|_| command.try_get_matches_from_mut(args))
+    matches.or_else(|error| {
+        if error.kind() == clap::error::ErrorKind::DisplayVersion {
+            return Err(error);
+        }
+        *command = help::add_pages(std::mem::take(command));
+        command.try_get_matches_from_mut(args).map_err(|error| help::with_suggestion(error, args))
+    })
 }
 
 /// The command line without the commands of the standard library.
 fn base_command() -> clap::Command {
-    Command::augment_subcommands(root_command())
+    // clap would replace the program's description by the doc comment of a flattened enum
+    let root = root_command();
+    let about = root.get_about().cloned().unwrap_or_default();
+    let long_about = root.get_long_about().cloned().unwrap_or_default();
+    Command::augment_subcommands(root).about(about).long_about(long_about)
 }
 
 /// The command line without commands.
@@ -280,9 +355,9 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
             run::watch_file(&options, &file, &arguments)
         }
         Some(Command::Run { file, arguments, .. }) => run::run_file(&options, &file, &arguments),
-        Some(Command::Eval { exit_code, code, arguments }) => {
+        Some(Command::Eval { exit_code, source, code, arguments }) => {
             let of_outcome = if exit_code { ExitCode::of_integer } else { ExitCode::of_value };
-            run::eval(&options, &code, &arguments, of_outcome)
+            run::eval(&options, &source, &code, &arguments, of_outcome)
         }
         Some(Command::Test(test)) => test::run(&options, &test),
         Some(Command::Check { files }) => run::check(&options, &files),
@@ -292,7 +367,7 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
         Some(Command::Dump(dump)) => dump::run(&options, &dump),
         Some(Command::Replay(replay)) => Ok(replay::run(&options, &replay)),
         Some(Command::Ui(ui)) => ui::run(&options, &ui),
-        Some(Command::Admin(command)) => admin::run(&options, name, &command),
+        Some(Command::Session(command)) => session::run(&options, name, &command),
         Some(Command::Cluster(command)) => Ok(cluster::run(&options, &command)),
         Some(Command::Arangod) => {
             let message = "`arangod` comes first on the command line, before all options";

@@ -41,7 +41,7 @@ pub(super) fn add_format_shortcuts(command: Command) -> Command {
 }
 
 #[derive(Debug, Args)]
-#[command(next_help_heading = "Shared options")]
+#[command(next_help_heading = "General")]
 pub(super) struct GlobalOptions {
     /// Maximum duration of the whole run; it is aborted then with exit code 124
     #[arg(long, value_name = "SECONDS", env = "AGENCYSH_DEADLINE", allow_negative_numbers = true)]
@@ -67,7 +67,7 @@ pub(super) struct GlobalOptions {
     /// Do not show warnings for scripts that are run
     #[arg(long, env = "AGENCYSH_NO_WARNINGS")]
     no_warnings: bool,
-    /// Output format of `eval` and of other commands that print data; `-o FORMAT` and `--json` for short
+    /// Output format; `-o FORMAT` and `--json` for short
     #[arg(long, value_enum, default_value_t, value_name = "FORMAT", env = "AGENCYSH_FORMAT")]
     pub(super) format: OutputFormat,
     /// Use colours; `auto` means if the output is a terminal

@@ -85,7 +85,7 @@ impl Reporter {
     pub(super) fn usage_error(&self, error: &dyn Display) {
         let group = Level::ERROR
             .primary_title(error.to_string())
-            .element(Level::HELP.message("`agencysh --help` lists the options"));
+            .element(Level::HELP.message("`agencysh help options` lists the shared options"));
         self.show(&[group]);
     }
 

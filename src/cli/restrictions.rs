@@ -11,8 +11,11 @@ use crate::host::{
 };
 use crate::natives::with_causes;
 
+/// Heading of these options in the help.
+pub(super) const HELP_HEADING: &str = "Restrictions";
+
 #[derive(Debug, Args)]
-#[command(next_help_heading = "Restrictions")]
+#[command(next_help_heading = HELP_HEADING)]
 pub(super) struct Restrictions {
     /// Reject writes to agencies
     #[arg(long, env = "AGENCYSH_READ_ONLY")]

@@ -3,19 +3,21 @@
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
+use super::inspect::SourceOptions;
 use super::project::{Project, ProjectHosts};
 use super::watch::FileWatch;
 use super::{
-    CommandResult, ExitCode, GlobalOptions, OutputFormat, full_command, interrupt, options, output,
+    CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, options, output,
 };
+use crate::client::AgencyClient;
 use crate::cluster::Cluster;
 use crate::cluster::{BackendKind, LaunchOptions};
 use crate::host::testing::{ClusterRequirements, LaunchOverrides, is_ported_suite};
 use crate::host::{
     Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from,
 };
-use crate::natives::from_json;
-use agencysh_runtime::nearest;
+use crate::natives::agency::AgencyTarget;
+use crate::natives::{from_json, open_source};
 use agencysh_runtime::script::translation::is_javascript;
 
 const STDIN: &str = "<stdin>";
@@ -41,10 +43,15 @@ pub(super) fn run_file(
     if let Err(error) = &result
         && error.kind() == "script.missing"
     {
-        options.reporter().without_location(error, Some(&suggest_command(file)));
+        let hint = suggest_command(file);
         // a word such as `staus` is an unknown command rather than a script
-        let is_word = file.extension().is_none() && file.components().count() == 1;
-        return Ok(if is_word { ExitCode::USAGE } else { ExitCode::of_error(error) });
+        if file.extension().is_none() && file.components().count() == 1 {
+            let message = format!("there is no command or script '{}'", file.display());
+            options.reporter().message(&message, Some(&hint));
+            return Ok(ExitCode::USAGE);
+        }
+        options.reporter().without_location(error, Some(&hint));
+        return Ok(ExitCode::of_error(error));
     }
     Ok(exit_code(options, &result, ExitCode::of_exit_call))
 }
@@ -141,11 +148,7 @@ pub(super) fn watch_file(
 
 /// Hint for a script that does not exist: the user may have meant a command.
 fn suggest_command(file: &Path) -> String {
-    let command = full_command();
-    let commands: Vec<&str> = command.get_subcommands().map(clap::Command::get_name).collect();
-    let name = file.to_string_lossy().to_lowercase();
-    let same = commands.iter().copied().find(|command| *command == name);
-    match same.or_else(|| nearest(&name, &commands)) {
+    match help::similar_command(&file.to_string_lossy()) {
         Some(near) => format!("did you mean the command `{near}`? `agencysh --help` lists all"),
         None => "a script or a command is needed; `agencysh --help` lists the commands".to_owned(),
     }
@@ -184,11 +187,15 @@ fn read_and_run(
 /// Runs code and prints its value, which determines the exit code.
 pub(super) fn eval(
     options: &GlobalOptions,
+    source: &SourceOptions,
     code: &str,
     arguments: &[String],
     of_outcome: impl Fn(&ScriptOutcome) -> ExitCode,
 ) -> CommandResult {
-    let result = run_code(options, code, arguments)?;
+    let result = match source {
+        SourceOptions { dump: None, at: None } => run_code(options, code, arguments)?,
+        _ => run_code_on_dump(options, source, code, arguments)?,
+    };
     if let Ok(outcome) = &result
         && outcome.exit_code.is_none()
     {
@@ -208,6 +215,29 @@ pub(super) fn run_code(
     let host = options.script_host()?;
     let (handle, reporter) = (host.interrupt_handle(), options.reporter());
     Ok(interrupt::run_script(handle, reporter, || host.run_str("<eval>", code, args)))
+}
+
+/// Runs code whose `agency` reads the tree of a dump.
+fn run_code_on_dump(
+    options: &GlobalOptions,
+    source: &SourceOptions,
+    code: &str,
+    args: &[String],
+) -> CommandResult<RunResult> {
+    let host = options::build(options.target_builder()?.target(Target::None))?;
+    let dump = source.dump.as_deref().map(Path::to_string_lossy);
+
+    Ok(interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
+        host.run_native(|run| {
+            let snapshot = open_source(run, dump.as_deref(), source.at)?.snapshot()?;
+            snapshot.gaps.iter().for_each(|gap| output::note(&gap.to_string()));
+
+            let client = AgencyClient::of_snapshot(snapshot, run.deadline.clone())?;
+            run.extension::<AgencyTarget>().replace(client);
+            Ok(())
+        })?;
+        host.run_str("<eval>", code, args)
+    }))
 }
 
 /// Reports an error, if any, and returns the exit code.

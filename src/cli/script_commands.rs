@@ -1,11 +1,11 @@
-//! Commands such as `get` and `status`: scripts of the standard library that declare their own options.
+//! Commands such as `get` and `set`: scripts of the standard library that declare their own options.
 
 use std::ffi::OsString;
 
 use clap::{ArgMatches, Command};
 use rhai::{CallFnOptions, Dynamic, Engine, Map, Scope};
 
-use super::{CommandResult, ExitCode, GlobalOptions, Reporter, interrupt};
+use super::{CommandResult, ExitCode, GlobalOptions, Reporter, help, interrupt};
 use crate::host::{Host, HostError, RunResult, ScriptError, stdlib};
 use crate::natives::command_line::CommandLine;
 
@@ -89,8 +89,8 @@ pub(super) fn run_words(
 ) -> ExitCode {
     let line = declaration(name);
     let usage = format!(":{name}");
-    let command = Command::new(usage.clone()).bin_name(&usage).no_binary_name(true);
-    match line.add_to(command, &usage).try_get_matches_from(words) {
+    let command = Command::new(name.to_owned()).bin_name(&usage).no_binary_name(true);
+    match help::add_repl_page(line.add_to(command, &usage)).try_get_matches_from(words) {
         Ok(matches) => match call(host, name, line.values(&matches)) {
             Ok(outcome) => ExitCode::of_integer(&outcome),
             Err(error) => report(reporter, &error),

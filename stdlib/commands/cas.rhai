@@ -1,7 +1,7 @@
 //! agencysh cas: compare and swap.
 
+import "agency_keys" as keys;
 import "output" as output;
-import "source" as source;
 import "transactions" as transactions;
 
 fn command() {
@@ -46,7 +46,7 @@ fn main(args) {
         return 0;
     }
 
-    let present = source::find(agency.read_tree(args.path), args.path).value;
+    let present = keys::find(agency.read_tree(args.path), args.path).value;
     output::show(#{ path: args.path, applied: false, present: present }, "");
     term::note(`precondition failed: '${args.path}' is ${json::stringify(present)}, expected ${json::stringify(old)}`);
     6

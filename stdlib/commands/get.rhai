@@ -1,7 +1,7 @@
 //! agencysh get: prints values in the agency.
 
+import "agency_keys" as keys;
 import "output" as output;
-import "source" as source;
 
 fn command() {
     #{
@@ -9,21 +9,23 @@ fn command() {
         details: "Strings are printed without quotes, other values as JSON. Paths are relative to /arango unless they begin with `/`. With several paths, each value follows its path. \
 A dump file, or `-` for stdin, may precede or follow the paths.",
         arguments: [#{ name: "path", help: "Path such as Plan/Version", required: true, repeated: true }],
-        options: [#{ name: "dump", short: "d", help: "Read this dump instead of a live agency", value: "FILE" }],
+        options: [
+            #{ name: "dump", short: "d", help: "Read this dump instead of a live agency", value: "FILE" },
+            #{ name: "at", help: "Read the dump as of this log index or time in UTC", value: "TIME|INDEX" },
+        ],
         examples: ["Plan/Version", "/.agency", "Plan/DBServers Current/DBServers --format yaml", "dump.json Plan/Version"],
-        exit_codes: #{ "0": "all keys exist", "1": "a key was not found", "2": "the dump cannot be read" },
+        exit_codes: #{ "0": "all keys exist", "1": "a key was not found", "2": "the dump cannot be read", "3": "no server, or no leader: the values may be stale" },
     }
 }
 
 fn main(args) {
-    let given = source::split(args.dump, args.path);
-    // a dump without a path is shown completely
-    let paths = if given.arguments.is_empty() { ["/"] } else { given.arguments };
-    let tree = source::read(given.dump, paths);
+    let read = model::read_paths(args.path, #{ dump: args.dump, at: args.at });
+    let paths = read.paths;
+    let tree = read.tree;
     let found = #{};
     let missing = [];
     for path in paths {
-        let entry = source::find(tree, path);
+        let entry = keys::find(tree, path);
         if entry.exists { found[path] = entry.value; } else { missing.push(path); }
     }
     if paths.len == 1 && missing.is_empty() {
@@ -38,6 +40,10 @@ fn main(args) {
     }
     for path in missing {
         term::note(`key not found: '${path}'`);
+    }
+    if read.gap != () {
+        term::note(read.gap);
+        return 3;
     }
     if missing.is_empty() { 0 } else { 1 }
 }

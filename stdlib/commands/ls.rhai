@@ -1,7 +1,7 @@
 //! agencysh ls: lists the keys below a path.
 
+import "agency_keys" as keys;
 import "output" as output;
-import "source" as source;
 
 fn command() {
     #{
@@ -10,21 +10,22 @@ fn command() {
         arguments: [#{ name: "path", help: "Path such as Plan/Databases [default: /arango]", repeated: true }],
         options: [
             #{ name: "dump", short: "d", help: "Read this dump instead of a live agency", value: "FILE" },
+            #{ name: "at", help: "Read the dump as of this log index or time in UTC", value: "TIME|INDEX" },
             #{ name: "long", short: "l", help: "Show values and numbers of keys, too" },
         ],
         examples: ["", "Plan/Databases", "-l Plan", "dump.json Plan"],
-        exit_codes: #{ "0": "done", "1": "a key was not found", "2": "the dump cannot be read" },
+        exit_codes: #{ "0": "done", "1": "a key was not found", "2": "the dump cannot be read", "3": "no server, or no leader: the values may be stale" },
     }
 }
 
 fn main(args) {
-    let given = source::split(args.dump, args.path);
-    let paths = if given.arguments.is_empty() { ["/arango"] } else { given.arguments };
-    let tree = source::read(given.dump, paths);
+    let read = model::read_paths(args.path, #{ dump: args.dump, at: args.at, fallback: "/arango" });
+    let paths = read.paths;
+    let tree = read.tree;
     let code = 0;
     let rows = [];
     for path in paths {
-        let entry = source::find(tree, path);
+        let entry = keys::find(tree, path);
         if !entry.exists {
             term::note(`key not found: '${path}'`);
             code = 1;
@@ -36,6 +37,10 @@ fn main(args) {
     }
     let is_table = args.long && !rows.is_empty();
     output::show(rows, if is_table { term::table(rows, ["name", "value"]) } else { rows.map(|row| row.name) });
+    if read.gap != () {
+        term::note(read.gap);
+        return 3;
+    }
     code
 }
 

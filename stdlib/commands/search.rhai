@@ -2,32 +2,38 @@
 
 import "agency_keys" as keys;
 import "output" as output;
-import "source" as source;
 
 fn command() {
     #{
         about: "Find a string in the keys and values of the agency",
         details: "Upper and lower case are equal. Prints each path with its value; below a matching key the search does not continue. A dump file, or `-` for stdin, may follow.",
         arguments: [#{ name: "text", help: "Text such as the id of a server, a shard or a job, then optionally a path to search below", required: true, repeated: true }],
-        options: [#{ name: "dump", short: "d", help: "Search this dump instead of a live agency", value: "FILE" }],
+        options: [
+            #{ name: "dump", short: "d", help: "Search this dump instead of a live agency", value: "FILE" },
+            #{ name: "at", help: "Read the dump as of this log index or time in UTC", value: "TIME|INDEX" },
+        ],
         examples: ["PRMR-1", "s1000234 Plan", "9001 dump.json"],
-        exit_codes: #{ "0": "found", "1": "not found", "2": "the dump cannot be read" },
+        exit_codes: #{ "0": "found", "1": "not found", "2": "the dump cannot be read", "3": "no server, or no leader: the values may be stale" },
     }
 }
 
 fn main(args) {
     let text = args.text.shift();
-    let given = source::split(args.dump, args.text);
-    let paths = if given.arguments.is_empty() { ["/"] } else { given.arguments };
-    let tree = source::read(given.dump, paths);
+    let read = model::read_paths(args.text, #{ dump: args.dump, at: args.at });
+    let paths = read.paths;
+    let tree = read.tree;
     let rows = [];
     for path in paths {
-        let entry = source::find(tree, path);
+        let entry = keys::find(tree, path);
         if !entry.exists { continue; }
         let start = keys::segments(if path.starts_with("/") { path } else { "/arango/" + path }).map(|segment| "/" + segment).join("");
         rows += below(start, entry.value, text.to_lower());
     }
     output::show(rows, rows.map(|row| `${row.path}: ${short(row.value)}`));
+    if read.gap != () {
+        term::note(read.gap);
+        return 3;
+    }
     if rows.is_empty() { 1 } else { 0 }
 }
 

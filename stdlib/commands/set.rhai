@@ -18,7 +18,7 @@ fn command() {
             #{ name: "dry_run", short: "n", help: "Only show what would change" },
             #{ name: "undo", help: "Write a file that undoes the change: `agencysh txn FILE`", value: "FILE" },
         ],
-        examples: ["Target/Note hello", "Target/NumberOfDBServers 3", "Target/Version --string 3", `Target/ToDo/1 '{"type":"resignLeadership","server":"PRMR-1","jobId":"1","creator":"me"}'`],
+        examples: ["Target/Note hello", "Target/NumberOfDBServers 3", "Target/Version --string 3", `Target/Note '{"by": "me", "count": 3}'`],
         exit_codes: #{
             "0": "written",
             "2": "invalid path or JSON, or data would be lost",

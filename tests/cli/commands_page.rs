@@ -108,3 +108,45 @@ fn examples_about_dumps_and_trouble_have_the_shown_output() {
     run_examples(include_str!("../../docs/have_a_dump.md"), folder.path(), None);
     run_examples(include_str!("../../docs/cluster_in_trouble.md"), folder.path(), Some(endpoint));
 }
+
+#[test]
+fn runbooks_have_the_output_of_their_incidents_and_their_remedies_work() {
+    let folder = Folder::new();
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/incidents.rhai");
+    let play = |incident: &str| {
+        // A quarter of an hour of heartbeats takes a while without optimization.
+        let timeout = std::time::Duration::from_secs(300);
+        let run = |args: &[&str]| {
+            output_of(program().args(args).current_dir(folder.path()).timeout(timeout))
+        };
+        let played = run(&["run", "--simulated=3,3,1", "--seed", "1", script, "--", incident, "."]);
+        assert_eq!(played.code, Some(0), "{incident}: {played:?}");
+
+        let (dump, solved) = (format!("{incident}.zip"), format!("{incident}-solved.zip"));
+        for (dump, code) in [(&dump, 5), (&solved, 0)] {
+            let status = run(&["status", dump]);
+            assert_eq!(status.code, Some(code), "{dump}: {status:?}");
+        }
+    };
+
+    let page = include_str!("../../docs/runbooks.md");
+    let commands = shown(page);
+    let incidents = commands
+        .iter()
+        .filter_map(|shown| shown.line.strip_prefix("agencysh status ")?.strip_suffix(".zip"));
+    assert_eq!(incidents.clone().count(), 6);
+    incidents.for_each(play);
+    run_examples(page, folder.path(), None);
+
+    // A log is silent without a leader, which must not look like health.
+    let dump = folder.path().join("no-quorum.zip");
+    for (args, code, note) in [
+        (&["status", "--at", "1m"][..], 3, "had no leader"),
+        (&["servers", "--at", "20", "--role", "agent"], 5, "agents is not known"),
+        (&["can-restart", "DBServer0001", "--at", "1m"], 5, "had no leader"),
+        (&["shards"], 0, "has no leader"),
+    ] {
+        let result = agencysh(&[args, &[dump.to_str().unwrap()]].concat());
+        assert!(result.code == Some(code) && result.stderr.contains(note), "{args:?}: {result:?}");
+    }
+}

@@ -48,7 +48,7 @@ fn data_cannot_forge_a_line_in_any_command() {
         "doctor DUMP",
         "can-restart nobody DUMP",
         "status DUMP",
-        "health DUMP",
+        "size DUMP --path Keys",
         "servers DUMP",
         "jobs DUMP",
         "jobs 5 DUMP",

@@ -5,6 +5,8 @@
 // tests start in alphabetical order: these wait longest, while the others compute
 #[cfg(feature = "emulator")]
 mod aborted_tests;
+#[cfg(feature = "emulator")]
+mod access;
 mod arangosh;
 #[cfg(feature = "emulator")]
 mod browser;
@@ -18,10 +20,15 @@ mod commands_page;
 mod doc;
 mod dump;
 mod errors;
+#[cfg(feature = "emulator")]
+mod events;
 #[path = "../support/files.rs"]
 mod files;
 mod fmt;
 mod foreign_data;
+mod help;
+#[cfg(feature = "emulator")]
+mod inspect;
 mod invalid_input;
 mod javascript;
 mod lsp;

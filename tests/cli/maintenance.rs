@@ -120,7 +120,7 @@ impl Cluster {
     fn replicas(&self) -> Vec<(u64, u64)> {
         let mut rows: Vec<Value> =
             serde_json::from_str(&self.done("servers --role dbserver --json")).unwrap();
-        rows.sort_by_key(|row| row["short_name"].to_string());
+        rows.sort_by_key(|row| row["name"].to_string());
         let count = |row: &Value, key: &str| row["shards"][key].as_u64().unwrap();
         rows.iter()
             .map(|row| (count(row, "led"), count(row, "led") + count(row, "followed")))
@@ -258,7 +258,7 @@ fn an_interrupted_move_is_resumed_or_aborted() {
     let [job] = &Vec::from_iter(queued.as_object().unwrap().keys())[..] else { panic!("{queued}") };
 
     wait_until("the request to abort", || {
-        cluster.run(&format!("server clean-out --abort {job} --yes --deadline 0.5"));
+        cluster.run(&format!("shard move --abort {job} --yes --deadline 0.5"));
         cluster.get(&format!("Target/ToDo/{job}/abort")) == true
     });
     cluster.done("maintenance off --yes");

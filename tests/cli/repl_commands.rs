@@ -22,6 +22,17 @@ fn help_shows_commands_namespaces_and_functions() {
 }
 
 #[test]
+fn commands_of_the_program_have_their_help_without_shared_options() {
+    let mut repl = Repl::start();
+    for name in [":status", ":shard move", ":get"] {
+        let shown = repl.run(&format!("{name} --help"));
+        assert!(shown.contains(&format!("Usage: {name} ")), "{shown}");
+        assert!(shown.contains("Examples:") && !shown.contains("--endpoint <URL>"), "{shown}");
+    }
+    leave(repl);
+}
+
+#[test]
 fn unknown_commands_have_a_suggestion() {
     let mut repl = Repl::start();
     let shown = repl.run(":tmie 1 + 1");

@@ -41,7 +41,8 @@ fn assert_output(result: &ProgramOutput, code: i32, stdout: &str, stderr: &str) 
 fn commands_need_an_agency_and_list_the_options() {
     for args in [
         &["status"][..],
-        &["health"],
+        &["shards"],
+        &["size"],
         &["servers"],
         &["jobs"],
         &["get", "Plan/Version"],
@@ -322,8 +323,8 @@ fn dumps_are_read_from_files_and_pipes() {
     );
     for (args, code) in [
         (&["status", "-"][..], 5),
-        (&["health", "--dump", "-"], 5),
-        (&["servers", "/dev/stdin"], 0),
+        (&["servers", "--dump", "-"], 5),
+        (&["servers", "/dev/stdin"], 5),
         (&["jobs", "-", "7"], 0),
     ] {
         let mut command = program();
@@ -419,7 +420,7 @@ fn status_shows_leader_and_unreachable_agents() {
         let has_leader = text.stdout.contains(&format!("leader       {leader}, term "));
         (text.code == Some(0) && has_leader).then_some((leader, text))
     });
-    assert!(text.stdout.contains("1 coordinators GOOD, 1 dbservers GOOD"), "{text:?}");
+    assert!(text.stdout.contains("DB-servers   1 of 1 GOOD\ncoordinators 1 of 1 GOOD"), "{text:?}");
 
     let agents = servers.0.servers_with(Role::Agent).unwrap();
     let ids: Vec<String> = agents.into_iter().filter_map(|agent| agent.id).collect();
@@ -427,10 +428,11 @@ fn status_shows_leader_and_unreachable_agents() {
     servers.0.stop(follower).unwrap();
     let text = servers.run(&["status"]);
     assert_eq!(text.code, Some(5), "{text:?}");
-    let line = text.stdout.lines().find(|line| line.starts_with(follower)).unwrap();
+    assert!(text.stdout.contains("agents       2 of 3 respond"), "{text:?}");
+    let listed = servers.run(&["servers"]);
+    assert_eq!(listed.code, Some(5), "{listed:?}");
+    let line = listed.stdout.lines().find(|line| line.contains(follower)).unwrap();
     assert!(line.contains("unreachable"), "{line}");
-    let health = servers.run(&["health"]);
-    assert_eq!(health.code, Some(5), "{health:?}");
     let found = servers.run(&["doctor", "--only", "agent-unreachable"]);
     assert_eq!(found.code, Some(5), "{found:?}");
     assert!(found.stdout.contains(&format!("at /.agency/pool/{follower}")), "{found:?}");
@@ -440,7 +442,8 @@ fn status_shows_leader_and_unreachable_agents() {
     wait_until("an agency without a leader", || servers.json(&["status"])["leader"] == Value::Null);
     let text = servers.run(&["status"]);
     assert_eq!(text.code, Some(5), "{text:?}");
-    assert!(text.stdout.starts_with("leader       none\n"), "{text:?}");
+    assert!(text.stdout.contains("\nleader       none\n"), "{text:?}");
+    assert!(text.stdout.lines().next().unwrap().ends_with("the agency has no leader"), "{text:?}");
     assert_eq!(servers.run(&["doctor", "--only", "agency-without-leader"]).code, Some(5));
     wait_until("no agent to respond", || {
         let result = servers.run(&["get", "Plan/Version", "--timeout", "0.5"]);
@@ -451,13 +454,13 @@ fn status_shows_leader_and_unreachable_agents() {
 #[test]
 fn servers_and_jobs_are_listed() {
     let servers = Servers::start(1, 2, 1);
-    assert_eq!(servers.run(&["health"]).code, Some(0));
+    assert_eq!(servers.run(&["servers"]).code, Some(0));
     let rows = servers.json(&["servers", "--role", "dbserver"]);
     let [first, second] = rows.as_array().unwrap().as_slice() else { panic!("{rows}") };
     for row in [first, second] {
         assert_eq!(
-            (&row["status"], &row["reboot_id"], &row["registered"]),
-            (&json!("GOOD"), &json!(1), &json!(true)),
+            (&row["status"], &row["reboot_id"], &row["notes"]),
+            (&json!("GOOD"), &json!(1), &json!([])),
             "{row}"
         );
     }
@@ -465,7 +468,7 @@ fn servers_and_jobs_are_listed() {
     let until = json!({"Mode": "maintenance", "Until": "2999-01-01T00:00:00Z"}).to_string();
     servers.run(&["set", &format!("Target/MaintenanceDBServers/{id}"), &until]);
     let text = servers.run(&["servers"]);
-    let line = text.stdout.lines().find(|line| line.starts_with(id)).unwrap();
+    let line = text.stdout.lines().find(|line| line.contains(id)).unwrap();
     assert!(line.contains("2999-01-01T00:00:00Z"), "{line}");
     assert_eq!(text.stdout.lines().count(), 5, "{text:?}");
 
@@ -581,7 +584,6 @@ fn commands_have_help_and_completions() {
         "cas",
         "doctor",
         "get",
-        "health",
         "jobs",
         "ls",
         "rm",

@@ -13,7 +13,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::progress::{self, JobEnd};
-use super::{AdminSession, ExitCode, refusal_error, usage_error};
+use super::{ExitCode, Session, refusal_error, usage_error};
 use crate::client::{AgencyClient, ClientError, Outcome};
 use crate::natives::{self, NativeError, NativeResult, Permission};
 
@@ -21,30 +21,35 @@ use crate::natives::{self, NativeError, NativeResult, Permission};
 const MAX_PREVIEW_LINES: usize = 30;
 
 /// The exit codes of all commands that change a cluster, for their help.
-pub(super) const EXIT_CODES: &str = "Exit codes:
+const EXIT_CODES: &str = "Exit codes:
     0  done, or only shown with --dry-run
     1  refused as unsafe, declined, or a job has failed
     2  a name is unknown, or the undo file exists
     6  the cluster has changed since it was read; nothing is written
   130  interrupted; running jobs continue, and the same command resumes";
 
+/// The end of the help of a change: its examples, and the exit codes.
+pub(in crate::cli) fn after_help(examples: &[&str]) -> String {
+    format!("{}\n\n{EXIT_CODES}", crate::cli::help::examples(examples))
+}
+
 /// Options that mean the same for all changes.
 #[derive(Clone, Debug, Args)]
 pub(in crate::cli) struct ChangeOptions {
     /// Only show what would change
     #[arg(short = 'n', long, conflicts_with = "yes")]
-    pub(super) dry_run: bool,
+    pub(in crate::cli) dry_run: bool,
     /// Apply the change without asking
     #[arg(short, long)]
-    pub(super) yes: bool,
+    pub(in crate::cli) yes: bool,
     /// File that undoes the change with `agencysh txn FILE`, if it can be undone [default: undo_TIME.json]
     #[arg(long, value_name = "FILE")]
-    pub(super) undo: Option<PathBuf>,
+    pub(in crate::cli) undo: Option<PathBuf>,
 }
 
 /// How far a change got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ChangeOutcome {
+pub(in crate::cli) enum ChangeOutcome {
     /// The cluster is as requested already.
     Unneeded,
     /// It was a dry run.
@@ -58,7 +63,7 @@ pub(super) enum ChangeOutcome {
 }
 
 impl ChangeOutcome {
-    pub(super) fn exit_code(self) -> ExitCode {
+    pub(in crate::cli) fn exit_code(self) -> ExitCode {
         match self {
             Self::Unneeded | Self::Shown | Self::Applied => ExitCode::OK,
             Self::Declined => ExitCode::FAILED,
@@ -67,10 +72,10 @@ impl ChangeOutcome {
     }
 }
 
-impl AdminSession<'_> {
+impl Session<'_> {
     /// Makes a change of one step, waits for its job if it has one, and reports the result. `confirm` waits for any
     /// other effect, and returns whether the step counts as done.
-    pub(super) fn change(
+    pub(in crate::cli) fn change(
         &self,
         options: &ChangeOptions,
         decide: impl FnOnce(&Snapshot) -> Decision,
@@ -106,7 +111,7 @@ impl AdminSession<'_> {
     }
 
     /// Shows a change, asks, and sends it.
-    pub(super) fn apply(
+    pub(in crate::cli) fn apply(
         &self,
         client: &AgencyClient,
         change: &Change,
@@ -117,6 +122,12 @@ impl AdminSession<'_> {
             self.emit(json!({ "applied": false, "actions": [], "changes": [] }))?;
             return Ok(ChangeOutcome::Unneeded);
         };
+
+        // Fails at a coordinator, through which nothing can be written, before the user is asked.
+        if !options.dry_run {
+            client.config(None)?;
+        }
+
         let undo = change.undo();
         let undo_file = undo.is_ok().then(|| self.new_undo_path(options)).transpose()?;
 
@@ -140,12 +151,16 @@ impl AdminSession<'_> {
         Ok(outcome)
     }
 
-    pub(super) fn report_done(&self, change: &Change) {
+    pub(in crate::cli) fn report_done(&self, change: &Change) {
         self.say_some(change.steps().iter().map(Step::result), "done");
     }
 
     /// Prints the first lines of a list, and the number of the others.
-    pub(super) fn say_some(&self, lines: impl ExactSizeIterator<Item = String>, rest: &str) {
+    pub(in crate::cli) fn say_some(
+        &self,
+        lines: impl ExactSizeIterator<Item = String>,
+        rest: &str,
+    ) {
         let omitted = lines.len().saturating_sub(MAX_PREVIEW_LINES);
         for line in lines.take(MAX_PREVIEW_LINES) {
             self.say_wrapped(&line, 4);
@@ -176,7 +191,10 @@ impl AdminSession<'_> {
     }
 
     /// Returns the outcome if the change ends here, with a dry run or without the user's consent.
-    pub(super) fn ask(&self, options: &ChangeOptions) -> NativeResult<Option<ChangeOutcome>> {
+    pub(in crate::cli) fn ask(
+        &self,
+        options: &ChangeOptions,
+    ) -> NativeResult<Option<ChangeOutcome>> {
         if options.dry_run {
             self.note("dry run: nothing is changed");
             return Ok(Some(ChangeOutcome::Shown));
@@ -258,7 +276,10 @@ impl AdminSession<'_> {
 }
 
 /// Sends a transaction; returns false if a precondition has failed.
-pub(super) fn send(client: &AgencyClient, transaction: &Transaction) -> Result<bool, ClientError> {
+pub(in crate::cli) fn send(
+    client: &AgencyClient,
+    transaction: &Transaction,
+) -> Result<bool, ClientError> {
     match client.write(&[transaction.clone().into()])?.outcome(0) {
         Outcome::Applied { .. } => Ok(true),
         Outcome::PreconditionFailed => Ok(false),

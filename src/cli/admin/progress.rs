@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agencysh_model::{Job, JobState, Tree};
 
-use super::AdminSession;
+use super::Session;
 use crate::client::{AgencyClient, ChangeSubscription};
 use crate::natives::NativeResult;
 
@@ -64,7 +64,7 @@ pub(super) fn has_supervision(client: &AgencyClient) -> NativeResult<bool> {
 
 /// Tells the user what an interrupt or an error leaves behind.
 pub(super) fn note_if_stopped<T>(
-    session: &AdminSession<'_>,
+    session: &Session<'_>,
     result: NativeResult<T>,
 ) -> NativeResult<T> {
     result.inspect_err(|_| {
@@ -74,7 +74,7 @@ pub(super) fn note_if_stopped<T>(
 
 /// Shows the progress of a job and its parts until it ends.
 pub(super) fn follow(
-    session: &AdminSession<'_>,
+    session: &Session<'_>,
     client: &AgencyClient,
     id: &str,
 ) -> NativeResult<JobEnd> {

@@ -9,10 +9,10 @@ use agencysh_model::{Role, Server, Tree};
 use clap::{Subcommand, ValueEnum};
 use serde_json::json;
 
-use super::change::{ChangeOptions, ChangeOutcome, EXIT_CODES};
+use super::change::{ChangeOptions, ChangeOutcome, after_help};
 use super::progress::{self, JobEnd};
 use super::settings::wait_for_supervision;
-use super::{AdminSession, ExitCode, refusal_error};
+use super::{ExitCode, Session, refusal_error};
 use crate::cli::parse_seconds;
 use crate::client::AgencyClient;
 use crate::natives::NativeResult;
@@ -22,11 +22,14 @@ pub(in crate::cli) enum ServerCommand {
     /// Move all shards and logs away from a DB-server, and wait for the end; without a server, list them
     ///
     /// Ctrl-C ends only the display; the same command resumes it, and --abort stops the job.
-    #[command(after_help = EXIT_CODES)]
+    #[command(after_help = after_help(&[
+        "server clean-out DBServer0003",
+        "server clean-out --abort 7012",
+    ]))]
     CleanOut {
         /// Id, short name or endpoint of the DB-server
         server: Option<String>,
-        /// Abort this clean-out or move instead
+        /// Abort this clean-out instead
         #[arg(long, value_name = "JOB", conflicts_with = "server")]
         abort: Option<String>,
         #[command(flatten)]
@@ -35,7 +38,7 @@ pub(in crate::cli) enum ServerCommand {
     /// Give the leaderships of a DB-server to its followers, as before a restart, and wait for the end
     ///
     /// The server keeps its data as a follower, and gets the leaderships back after its restart.
-    #[command(after_help = EXIT_CODES)]
+    #[command(after_help = after_help(&["server resign DBServer0002"]))]
     Resign {
         /// Id, short name or endpoint of the DB-server
         server: String,
@@ -45,7 +48,7 @@ pub(in crate::cli) enum ServerCommand {
     /// Remove a FAILED DB-server or coordinator that nothing is planned on; without a server, list the FAILED ones
     ///
     /// A removed server that returns registers again.
-    #[command(after_help = EXIT_CODES)]
+    #[command(after_help = after_help(&["server remove", "server remove DBServer0003"]))]
     Remove {
         /// Id, short name or endpoint of the server
         server: Option<String>,
@@ -53,7 +56,10 @@ pub(in crate::cli) enum ServerCommand {
         change: ChangeOptions,
     },
     /// Let a DB-server be down for a time without a failover, or end that
-    #[command(after_help = EXIT_CODES)]
+    #[command(after_help = after_help(&[
+        "server maintenance DBServer0002 on --for 600",
+        "server maintenance DBServer0002 off",
+    ]))]
     Maintenance {
         /// Id, short name or endpoint of the DB-server
         server: String,
@@ -73,7 +79,7 @@ pub(in crate::cli) enum Switch {
     Off,
 }
 
-pub(super) fn run(session: &AdminSession<'_>, command: &ServerCommand) -> NativeResult<ExitCode> {
+pub(super) fn run(session: &Session<'_>, command: &ServerCommand) -> NativeResult<ExitCode> {
     match command {
         ServerCommand::CleanOut { abort: Some(job), change, .. } => abort(session, job, change),
         ServerCommand::CleanOut { server: Some(name), change, .. } => session.change(
@@ -120,7 +126,7 @@ pub(super) fn run(session: &AdminSession<'_>, command: &ServerCommand) -> Native
 
 /// A job also counts as finished if it had to leave some shards or logs where they are.
 fn has_none_left(
-    session: &AdminSession<'_>,
+    session: &Session<'_>,
     client: &AgencyClient,
     name: &str,
     leaders_only: bool,
@@ -139,7 +145,11 @@ fn has_none_left(
     Ok(left.is_empty())
 }
 
-fn abort(session: &AdminSession<'_>, id: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
+pub(super) fn abort(
+    session: &Session<'_>,
+    id: &str,
+    options: &ChangeOptions,
+) -> NativeResult<ExitCode> {
     let client = session.client()?;
     let change = Change::of(&client.snapshot_of_tree()?, |snapshot| job::abort(snapshot, id))
         .map_err(refusal_error)?;
@@ -160,7 +170,7 @@ fn abort(session: &AdminSession<'_>, id: &str, options: &ChangeOptions) -> Nativ
 }
 
 fn list(
-    session: &AdminSession<'_>,
+    session: &Session<'_>,
     none: &str,
     is_listed: impl Fn(&Server<'_>) -> bool,
 ) -> NativeResult<ExitCode> {

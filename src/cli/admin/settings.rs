@@ -7,23 +7,29 @@ use agencysh_doctor::repair::maintenance;
 use agencysh_model::Tree;
 use clap::{ArgGroup, Args, Subcommand};
 
-use super::change::{ChangeOptions, EXIT_CODES};
+use super::change::{ChangeOptions, after_help};
 use super::progress::has_supervision;
-use super::{AdminSession, ExitCode};
+use super::{ExitCode, Session};
 use crate::cli::parse_seconds;
 use crate::client::AgencyClient;
 use crate::natives::NativeResult;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum CollectionCommand {
-    /// Change the write concern, waitForSync or a missing sharding strategy of the collections of a database
+    /// Change the write concern, waitForSync or a missing sharding strategy of collections
     ///
-    /// With replication version 2, their collection groups are changed, with all their collections.
+    /// At least one of the three is needed. With replication version 2, the collection groups are changed, with all
+    /// their collections.
+    #[command(after_help = after_help(&[
+        "collection set shop --write-concern 2",
+        "collection set shop --collection orders --wait-for-sync true",
+    ]))]
     Set(SetArgs),
 }
 
 #[derive(Clone, Debug, Args)]
-#[command(after_help = EXIT_CODES, group = ArgGroup::new("settings").required(true).multiple(true))]
+#[command(override_usage = "agencysh collection set [OPTIONS] <DATABASE>")]
+#[command(group = ArgGroup::new("settings").required(true).multiple(true))]
 pub(in crate::cli) struct SetArgs {
     /// The database of the collections
     #[arg(value_name = "DATABASE")]
@@ -47,7 +53,7 @@ pub(in crate::cli) struct SetArgs {
 #[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum MaintenanceCommand {
     /// Stop the supervision: no health is monitored, nothing fails over, and no job runs
-    #[command(after_help = EXIT_CODES)]
+    #[command(after_help = after_help(&["maintenance on --for 600"]))]
     On {
         /// Duration of the maintenance
         #[arg(long = "for", value_name = "SECONDS", default_value = "3600", value_parser = parse_seconds)]
@@ -56,7 +62,7 @@ pub(in crate::cli) enum MaintenanceCommand {
         change: ChangeOptions,
     },
     /// Let the supervision continue, and remove the expired lock of a hot backup
-    #[command(after_help = EXIT_CODES)]
+    #[command(after_help = after_help(&["maintenance off"]))]
     Off {
         /// Also remove a lock of a hot backup that has not expired
         #[arg(long)]
@@ -66,10 +72,7 @@ pub(in crate::cli) enum MaintenanceCommand {
     },
 }
 
-pub(super) fn set_collections(
-    session: &AdminSession<'_>,
-    args: &SetArgs,
-) -> NativeResult<ExitCode> {
+pub(super) fn set_collections(session: &Session<'_>, args: &SetArgs) -> NativeResult<ExitCode> {
     let settings = Settings {
         collections: args.collection.clone(),
         write_concern: args.write_concern,
@@ -84,7 +87,7 @@ pub(super) fn set_collections(
 }
 
 pub(super) fn maintenance(
-    session: &AdminSession<'_>,
+    session: &Session<'_>,
     command: &MaintenanceCommand,
 ) -> NativeResult<ExitCode> {
     let wait_for_mode = |client: &AgencyClient, mode: &str| {
@@ -108,7 +111,7 @@ pub(super) fn maintenance(
 
 /// Waits until the supervision has acted on a request, for at most the timeout of an operation; returns whether it has.
 pub(super) fn wait_for_supervision(
-    session: &AdminSession<'_>,
+    session: &Session<'_>,
     client: &AgencyClient,
     paths: &[&str],
     is_in_effect: impl Fn(&Tree) -> bool,

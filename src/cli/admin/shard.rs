@@ -12,11 +12,11 @@ use agencysh_model::{Shard, Snapshot};
 use clap::{Args, Subcommand};
 use serde_json::json;
 
-use super::change::{self, ChangeOptions, EXIT_CODES};
+use super::change::{self, ChangeOptions, after_help};
 use super::progress::{JobEnd, JobWatch, has_supervision, job_end, note_if_stopped};
-use super::{AdminSession, ExitCode, usage_error};
+use super::{ExitCode, Session, usage_error};
 use crate::client::AgencyClient;
-use crate::natives::NativeResult;
+use crate::natives::{self, NativeResult};
 
 /// Number of times that moves are decided anew because the cluster has changed, as it does all the time meanwhile.
 const MAX_ATTEMPTS: usize = 20;
@@ -26,14 +26,18 @@ pub(in crate::cli) enum ShardCommand {
     /// Move a replica of a shard to another DB-server, and wait for the end
     ///
     /// Shards that are distributed like it move along. If FROM is the leader and TO a follower, they change roles.
-    #[command(after_help = EXIT_CODES)]
+    #[command(after_help = after_help(&["shard move s1234 DBServer0001 DBServer0003", "shard move --abort 7012"]))]
     Move {
         /// A shard, such as s1234
-        shard: String,
+        #[arg(required_unless_present = "abort", requires = "to")]
+        shard: Option<String>,
         /// The DB-server that has the replica
-        from: String,
+        from: Option<String>,
         /// The DB-server that gets it
-        to: String,
+        to: Option<String>,
+        /// Abort this move instead; the shard stays where it was
+        #[arg(long, value_name = "JOB", conflicts_with = "shard")]
+        abort: Option<String>,
         #[command(flatten)]
         change: ChangeOptions,
     },
@@ -41,13 +45,16 @@ pub(in crate::cli) enum ShardCommand {
     ///
     /// Leaves out servers in maintenance, and shards that are being created or changed, are not in sync, or have
     /// replicated logs. Ctrl-C stops: moves that have begun are completed, and the same command resumes.
-    #[command(after_help = EXIT_CODES)]
+    #[command(after_help = after_help(&[
+        "shard rebalance --dry-run",
+        "shard rebalance --max 20 --yes",
+    ]))]
     Rebalance(RebalanceArgs),
     /// Replace a follower that stays out of sync; without arguments, list these
     ///
     /// Takes the follower from the shard and from those that are distributed like it. The supervision then adds a
     /// follower, on the same or another server, that copies the shards anew.
-    #[command(after_help = EXIT_CODES)]
+    #[command(after_help = after_help(&["shard resync", "shard resync s1234 DBServer0002"]))]
     Resync {
         /// A shard, such as s1234
         #[arg(requires = "server")]
@@ -61,7 +68,10 @@ pub(in crate::cli) enum ShardCommand {
     ///
     /// Shards that are distributed like it follow. WRITES THAT THE FOLLOWER LACKS ARE LOST; the preview says whether it
     /// may lack any. A follower is refused while another one has more.
-    #[command(after_help = EXIT_CODES)]
+    #[command(after_help = after_help(&[
+        "shard failover",
+        "shard failover s1234 DBServer0002 --dry-run",
+    ]))]
     Failover {
         /// A shard, such as s1234
         shard: Option<String>,
@@ -87,13 +97,21 @@ pub(in crate::cli) struct RebalanceArgs {
     change: ChangeOptions,
 }
 
-pub(super) fn run(session: &AdminSession<'_>, command: &ShardCommand) -> NativeResult<ExitCode> {
+pub(super) fn run(session: &Session<'_>, command: &ShardCommand) -> NativeResult<ExitCode> {
     match command {
-        ShardCommand::Move { shard, from, to, change } => session.change(
-            change,
-            |snapshot| shard::move_replica(snapshot, shard, from, to),
-            |_| Ok(true),
-        ),
+        ShardCommand::Move { abort: Some(job), change, .. } => {
+            super::server::abort(session, job, change)
+        }
+        ShardCommand::Move { shard, from, to, change, .. } => {
+            // without --abort, all three are required
+            let [shard, from, to] =
+                [shard, from, to].map(|name| name.as_deref().unwrap_or_default());
+            session.change(
+                change,
+                |snapshot| shard::move_replica(snapshot, shard, from, to),
+                |_| Ok(true),
+            )
+        }
         ShardCommand::Rebalance(args) => run_rebalance(session, args),
         ShardCommand::Resync { shard: Some(shard), server: Some(server), change } => {
             session.change(change, |snapshot| shard::resync(snapshot, shard, server), |_| Ok(true))
@@ -126,7 +144,7 @@ pub(super) fn run(session: &AdminSession<'_>, command: &ShardCommand) -> NativeR
 
 /// Lists the shards about which `state` has something to say.
 fn list(
-    session: &AdminSession<'_>,
+    session: &Session<'_>,
     none: &str,
     state: impl Fn(&Snapshot, &Shard<'_>) -> Option<String>,
 ) -> NativeResult<ExitCode> {
@@ -148,9 +166,11 @@ fn list(
     Ok(ExitCode::OK)
 }
 
-fn run_rebalance(session: &AdminSession<'_>, args: &RebalanceArgs) -> NativeResult<ExitCode> {
+fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<ExitCode> {
     let snapshot = match &args.dump {
-        Some(dump) => session.snapshot(Some(dump))?,
+        Some(dump) => {
+            natives::open_source(session.run, Some(&dump.to_string_lossy()), None)?.snapshot()?
+        }
         None => session.client()?.snapshot_of_tree()?,
     };
     if !snapshot.tree.is_whole() {
@@ -203,7 +223,7 @@ fn run_rebalance(session: &AdminSession<'_>, args: &RebalanceArgs) -> NativeResu
 
 /// The moves of a rebalancing. Each is decided anew when its turn comes, as a change of its own.
 struct MoveQueue<'a> {
-    session: &'a AdminSession<'a>,
+    session: &'a Session<'a>,
     client: &'a AgencyClient,
     /// The cluster that the user has agreed to change.
     cluster_id: Option<String>,

@@ -32,6 +32,12 @@ use crate::natives::with_causes;
 /// Time for an orderly shutdown after the parent process has ended.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Command lines for the help.
+pub(super) const EXAMPLES: &[&str] = &[
+    "arangod --agency.activate true --server.jwt-secret-keyfile secret.txt ./agent",
+    "arangod --version",
+];
+
 type StartResult<T> = Result<T, Box<dyn Error>>;
 
 #[derive(Debug, thiserror::Error)]

@@ -230,6 +230,7 @@ pub(super) fn parse(args: Vec<OsString>) -> StartResult<(ArangodOptions, Vec<Str
     )
     // after `augment_args`, which sets the comment of `ArangodOptions`
     .about("Run one emulated server: an agent, a DB-server or a coordinator")
+    .after_help(crate::cli::help::examples(super::EXAMPLES))
     .mut_args(with_boolean_value);
     let may_omit_value =
         |arg: &Arg| arg.get_num_args().is_some_and(|number| number.min_values() == 0);
@@ -259,6 +260,14 @@ mod tests {
 
     fn parsed(line: &str) -> StartResult<(ArangodOptions, Vec<String>)> {
         parse(line.split_whitespace().map(OsString::from).collect())
+    }
+
+    #[test]
+    fn the_examples_parse() {
+        for line in super::super::EXAMPLES {
+            let (_, ignored) = parsed(line.strip_prefix("arangod ").unwrap()).unwrap();
+            assert!(ignored.is_empty(), "{line}");
+        }
     }
 
     #[test]

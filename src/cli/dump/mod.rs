@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 
+use super::help::examples;
 use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
 use crate::agency::timestamp;
 use crate::agency::{Store, Value as Tree, absolute_path};
@@ -52,6 +53,7 @@ enum ArchiveFormat {
 #[derive(Debug, Subcommand)]
 enum ReadCommand {
     /// Compare the trees of two dumps; exit code 5 if they differ
+    #[command(after_help = examples(&["dump diff before.zip after.zip"]))]
     Diff {
         /// The older dump
         before: PathBuf,
@@ -61,6 +63,7 @@ enum ReadCommand {
         source: SourceAgent,
     },
     /// Show the value at a path of the tree
+    #[command(after_help = examples(&["dump get dump.zip Plan/Version"]))]
     Get {
         /// The dump
         file: PathBuf,
@@ -70,6 +73,10 @@ enum ReadCommand {
         source: SourceAgent,
     },
     /// Show the log: time, client and operations of each write
+    #[command(after_help = examples(&[
+        "dump log dump.zip",
+        "dump log dump.zip Supervision/Health",
+    ]))]
     Log {
         /// The dump
         file: PathBuf,
@@ -79,6 +86,7 @@ enum ReadCommand {
         source: SourceAgent,
     },
     /// Show the agents in a dump, with their states and errors
+    #[command(after_help = examples(&["dump agents dump.zip"]))]
     Agents {
         /// The dump
         file: PathBuf,

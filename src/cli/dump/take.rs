@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::{ArchiveFormat, DumpArgs, report_error};
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
-use crate::client::{AgencyClient, ClientOptions};
+use crate::client::{AgencyClient, Agent, ClientOptions};
 use crate::cluster::Cluster;
 use crate::deadline::Deadline;
 use crate::dump::{
@@ -15,6 +15,9 @@ use crate::dump::{
 };
 use crate::host::Target;
 use crate::natives::escape_control_characters;
+
+/// Time for an agent that has just responded to name the members of the agency again.
+const MEMBERS_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     let (client, known) = match options.connection.target()? {
@@ -33,11 +36,15 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     let handle = deadline.clone();
     interrupt::on_first_ctrl_c(move || handle.interrupt());
     Ok(match take(options, args, *client, known, &dump_options, &deadline) {
-        Ok(dump) => report(options, &dump),
+        Ok((dump, lacks_leader)) => match report(options, &dump) {
+            ExitCode::OK if lacks_leader => ExitCode::UNREACHABLE,
+            code => code,
+        },
         Err(error) => report_error(options, &error),
     })
 }
 
+/// Returns the dump, and whether it lacks the leader because that is out of reach.
 fn take(
     options: &GlobalOptions,
     args: &DumpArgs,
@@ -45,12 +52,18 @@ fn take(
     known: Vec<DumpTarget>,
     dump_options: &DumpOptions,
     deadline: &Deadline,
-) -> Result<CompletedDump, DumpError> {
+) -> Result<(CompletedDump, bool), DumpError> {
     let client = AgencyClient::new(client, deadline.clone())?;
-    let mut agents = match known.is_empty() {
-        true => discover_agents(&client, dump_options.total_timeout),
-        false => known,
-    };
+    let is_discovered = known.is_empty();
+    let mut agents =
+        if is_discovered { discover_agents(&client, dump_options.total_timeout) } else { known };
+    let is_whole_agency = args.agent.is_empty() && is_discovered;
+    let missing = if is_whole_agency { agents_out_of_reach(&client, &agents) } else { Vec::new() };
+    for Agent { id, endpoint, is_leader } in &missing {
+        let advice = if *is_leader { "; it is the leader: forward its port" } else { "" };
+        output::note(&format!("{id} ({endpoint}) is out of reach, and not in the dump{advice}"));
+    }
+
     let is_called =
         |agent: &DumpTarget, name: &str| agent.name == name || agent.id.as_deref() == Some(name);
     for name in &args.agent {
@@ -69,7 +82,20 @@ fn take(
         progress.show(state)
     });
     progress.clear();
-    dump
+    Ok((dump?, missing.iter().any(|agent| agent.is_leader)))
+}
+
+/// The agents that are not among the targets, because the endpoints are forwarded ports.
+fn agents_out_of_reach(client: &AgencyClient, targets: &[DumpTarget]) -> Vec<Agent> {
+    let is_given =
+        |target: &DumpTarget| target.id.is_some() && client.endpoint_index(&target.url).is_some();
+    if !targets.iter().all(is_given) {
+        return Vec::new();
+    }
+
+    let mut agents = client.probe(MEMBERS_TIMEOUT).agents().unwrap_or_default();
+    agents.retain(|agent| targets.iter().all(|target| target.id.as_ref() != Some(&agent.id)));
+    agents
 }
 
 fn dump_options(options: &GlobalOptions, args: &DumpArgs) -> DumpOptions {

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use super::in_home;
 use super::tokens::{TokenKind, tokenize};
-use crate::cli::admin::AdminCommand;
 use crate::cli::output;
+use crate::cli::session::SessionCommand;
 use crate::host::stdlib;
 use agencysh_runtime::nearest;
 
@@ -67,14 +67,17 @@ pub(super) fn help_text() -> String {
     };
     let commands = program_commands();
     let own: String = COMMANDS.iter().map(line).collect();
-    format!("{own}Commands of the program, with their arguments:\n  {}\n", commands.join(" "))
+    format!(
+        "{own}Commands of the program; `:NAME --help` explains one:\n  {}\n",
+        commands.join(" ")
+    )
 }
 
 /// Names of the commands of the program that work in the REPL, with the colon.
 pub(super) fn program_commands() -> Vec<String> {
     let scripts = stdlib::command_names().into_iter().map(str::to_owned);
     let mut names: Vec<String> =
-        scripts.chain(AdminCommand::names()).map(|name| format!(":{name}")).collect();
+        scripts.chain(SessionCommand::names()).map(|name| format!(":{name}")).collect();
     names.sort();
     names
 }

@@ -13,7 +13,7 @@ use super::completion::REQUEST_TIMEOUT;
 use super::{prompt, show};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{
-    ExitCode, GlobalOptions, Reporter, admin, doc, interrupt, output, script_commands,
+    ExitCode, GlobalOptions, Reporter, doc, interrupt, output, script_commands, session,
 };
 use crate::client::truncated;
 use crate::host::{AgencyProbe, RunResult, Session, Target, stdlib};
@@ -251,7 +251,7 @@ impl<'o> EntryRunner<'o> {
         if stdlib::command_source(name).is_some() {
             return script_commands::run_words(session.host(), &self.reporter, name, words);
         }
-        admin::run_words(self.options, session.host(), [vec![name.to_owned()], words].concat())
+        session::run_words(self.options, session.host(), [vec![name.to_owned()], words].concat())
     }
 
     /// Prints endpoints, leader and term.

@@ -1,7 +1,6 @@
-//! Rows of servers and jobs.
+//! Rows of `model.servers()`.
 
 import "assert" as assert;
-import "overview" as overview;
 
 fn tree() {
     #{
@@ -44,16 +43,4 @@ fn test_a_row_combines_all_parts_of_the_tree() {
     assert::equal(b.logs, #{ led: 0, followed: 1 });
     assert::equal(b.shards, #{ led: 1, followed: 0 });
     assert::equal(row("CRDN-old").status, "FAILED");
-}
-
-fn test_jobs_are_newest_first_in_each_state() {
-    let job = |created| #{ "type": "moveShard", shard: "s1", timeCreated: created };
-    let target = #{ Finished: #{ "1": job.call("2025-01-01T00:00:00Z") }, ToDo: #{ "2": job.call("2025-01-01T00:00:00Z"), "3": job.call("2025-01-02T00:00:00Z"), "4": 17 } };
-    assert::equal(overview::jobs(target).map(|row| row.id), ["3", "2", "4", "1"]);
-}
-
-fn test_a_job_has_its_subject_and_servers() {
-    let operations = [#{ operation: "set-leader", participant: "PRMR-b" }];
-    let row = overview::jobs(#{ ToDo: #{ "1": #{ "type": "reconfigureReplicatedLog", logId: 12, operations: operations } } })[0];
-    assert::equal([row.subject, row.servers], ["log 12, set-leader PRMR-b", ["PRMR-b"]]);
 }

@@ -1,27 +1,26 @@
 //! `doctor`: the findings, and their fixes.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use agencysh_doctor::words::count;
 use agencysh_doctor::{Finding, Severity, diagnose, fix};
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
-use super::change::{ChangeOptions, ChangeOutcome};
-use super::{AdminSession, ExitCode, usage_error};
+use super::{ExitCode, Session, SourceArgs, usage_error};
+use crate::cli::admin::change::{ChangeOptions, ChangeOutcome};
 use crate::natives::{self, NativeResult};
 
 const AFTER_HELP: &str = "Examples:
   agencysh doctor --endpoint http://127.0.0.1:8531
-  agencysh doctor dump.json
+  agencysh doctor dump.zip --at 15:09:23
   agencysh doctor --only lock-stale --format json
   agencysh doctor --fix lock-stale
 
 Exit codes:
     0  no problems found; with --fix: all fixed, or only shown with --dry-run
     2  the dump cannot be read
-    3  no agent can be reached
+    3  no server can be reached, or the leader's tree cannot be read
     5  problems found, or not fixed
     6  the cluster has changed since it was read; nothing is written";
 
@@ -31,12 +30,8 @@ const DETAIL_INDENT: usize = 11;
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(in crate::cli) struct DoctorArgs {
-    /// Check this dump instead of a live agency; `-` is stdin
-    #[arg(conflicts_with_all = ["dump", "fix"])]
-    file: Option<PathBuf>,
-    /// The same
-    #[arg(short, long, value_name = "FILE", conflicts_with = "fix")]
-    dump: Option<PathBuf>,
+    #[command(flatten)]
+    source: SourceArgs,
     /// Minimum severity
     #[arg(long, value_enum, default_value_t = MinimumSeverity::Notice, conflicts_with = "fix")]
     severity: MinimumSeverity,
@@ -44,7 +39,7 @@ pub(in crate::cli) struct DoctorArgs {
     #[arg(long, value_name = "ID", value_parser = finding_id, conflicts_with = "fix")]
     only: Vec<String>,
     /// Fix the findings with this id in a live agency, after showing the change
-    #[arg(long, value_name = "ID", value_parser = finding_id)]
+    #[arg(long, value_name = "ID", value_parser = finding_id, conflicts_with_all = ["file", "dump", "at"])]
     fix: Vec<String>,
     #[command(flatten)]
     change: ChangeOptions,
@@ -75,7 +70,7 @@ fn as_strs(ids: &[String]) -> Vec<&str> {
     ids.iter().map(String::as_str).collect()
 }
 
-pub(super) fn run(session: &AdminSession<'_>, args: &DoctorArgs) -> NativeResult<ExitCode> {
+pub(super) fn run(session: &Session<'_>, args: &DoctorArgs) -> NativeResult<ExitCode> {
     if !args.fix.is_empty() {
         return run_fix(session, &as_strs(&args.fix), &args.change);
     }
@@ -86,7 +81,7 @@ pub(super) fn run(session: &AdminSession<'_>, args: &DoctorArgs) -> NativeResult
         ));
     }
 
-    let snapshot = session.snapshot(args.dump.as_deref().or(args.file.as_deref()))?;
+    let snapshot = session.source(&args.source)?.snapshot()?;
     let mut findings = diagnose(&snapshot, &as_strs(&args.only));
     findings.retain(|finding| finding.severity <= args.severity.into());
 
@@ -100,10 +95,12 @@ pub(super) fn run(session: &AdminSession<'_>, args: &DoctorArgs) -> NativeResult
     } else {
         session.emit(json!(findings))?
     }
-    Ok(if findings.is_empty() { ExitCode::OK } else { ExitCode::FINDINGS })
+
+    let code = if findings.is_empty() { ExitCode::OK } else { ExitCode::FINDINGS };
+    Ok(session.report_gaps(&snapshot.gaps, code))
 }
 
-fn show(session: &AdminSession<'_>, findings: &[Finding]) {
+fn show(session: &Session<'_>, findings: &[Finding]) {
     let mut by_impact = BTreeMap::new();
     for finding in findings {
         show_finding(session, finding);
@@ -121,7 +118,7 @@ fn show(session: &AdminSession<'_>, findings: &[Finding]) {
     }
 }
 
-fn show_finding(session: &AdminSession<'_>, finding: &Finding) {
+fn show_finding(session: &Session<'_>, finding: &Finding) {
     let others = match finding.paths.len() - 1 {
         0 => String::new(),
         others => format!(" and {others} more"),
@@ -137,16 +134,12 @@ fn show_finding(session: &AdminSession<'_>, finding: &Finding) {
     );
 }
 
-fn run_fix(
-    session: &AdminSession<'_>,
-    ids: &[&str],
-    options: &ChangeOptions,
-) -> NativeResult<ExitCode> {
+fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> NativeResult<ExitCode> {
     let client = session.client()?;
     let mut snapshot = client.snapshot(&[])?;
-    if !snapshot.tree.is_whole() {
-        // The agents name no leader: wait for one, or fail as any read does.
-        snapshot = client.snapshot_of_tree()?;
+    if !snapshot.gaps.is_empty() || snapshot.agents.is_indirect {
+        // A change needs the leading agent: wait for one, or fail as any read does.
+        snapshot.tree = client.snapshot_of_tree()?.tree;
     }
     let change = fix(&snapshot, ids);
     let remaining = diagnose(change.result(), ids);

@@ -1,0 +1,125 @@
+// agencysh run --simulated=3,3,1 --seed 1 scripts/incidents.rhai -- INCIDENT FOLDER
+//
+// Plays an incident of docs/runbooks.md on a small shop, and dumps the agency to FOLDER/INCIDENT.zip. Then it follows
+// the runbook's remedy, and dumps it again to FOLDER/INCIDENT-solved.zip.
+
+import "db" as db;
+
+/// Creates the database. `carts` has a single copy, `products` one on each of the three DB-servers.
+fn open_shop() {
+    db::create_database("shop", #{ replicationFactor: 2 });
+    db::use_database("shop");
+    let collections = [["orders", 3, 2], ["customers", 2, 2], ["products", 1, 3], ["carts", 1, 1]];
+    for entry in collections {
+        let collection = db::create(entry[0], #{ numberOfShards: entry[1], replicationFactor: entry[2] });
+        for number in 0..20 {
+            collection.insert(#{ _key: `${number}` });
+        }
+    }
+    time::sleep(60);
+}
+
+/// The first shard of a collection, with its servers: the leader first.
+fn first_shard(collection) {
+    let shards = db::collection(collection).shards();
+    let name = shards.keys()[0];
+    #{ name: name, servers: shards[name] }
+}
+
+/// The id of a DB-server that is none of these.
+fn other_server(servers) {
+    cluster::current().instances("dbserver").map(|server| server.id).find(|id| !servers.contains(id))
+}
+
+/// Asks for a move of the leader of a shard of `orders`, and returns both servers.
+fn move_orders() {
+    let shard = first_shard("orders");
+    let move = #{
+        database: "shop", collection: "orders", shard: shard.name,
+        fromServer: shard.servers[0], toServer: other_server(shard.servers),
+    };
+    arango::check(arango::post("/_db/_system/_admin/cluster/moveShard", move));
+    move
+}
+
+fn clean_out(server) {
+    arango::check(arango::post("/_db/_system/_admin/cluster/cleanOutServer", #{ server: server }));
+}
+
+// Each incident returns its remedy.
+
+fn only_copy_lost() {
+    let server = first_shard("carts").servers[0];
+    cluster::kill(server);
+    time::sleep(250);
+    || cluster::restart(server)
+}
+
+fn failover() {
+    let server = other_server(first_shard("carts").servers);
+    cluster::kill(server);
+    time::sleep(250);
+    || cluster::restart(server)
+}
+
+fn move_hangs() {
+    // The destination sends its heartbeats, but cannot fetch the documents.
+    let shard = first_shard("orders");
+    cluster::current().cut(other_server(shard.servers), shard.servers[0]);
+    move_orders();
+    time::sleep(970);
+    || cluster::current().heal()
+}
+
+fn no_free_server() {
+    let server = cluster::current().find("DBServer0003").id;
+    clean_out(server);
+    time::sleep(130);
+    || {
+        cluster::add_dbserver();
+        clean_out(server);
+    }
+}
+
+fn maintenance_left_on() {
+    arango::check(arango::put("/_db/_system/_admin/cluster/maintenance", 86400));
+    time::sleep(120);
+    move_orders();
+    time::sleep(970);
+    || agency::current().remove("Supervision/Maintenance")
+}
+
+fn no_quorum() {
+    let leader = agency::current().leader();
+    let lost = [leader, cluster::agents().find(|id| id != leader)];
+    for agent in lost {
+        cluster::kill(agent);
+    }
+    time::sleep(180);
+    || lost.for_each(|| cluster::restart(this))
+}
+
+fn save(folder, name) {
+    let taken = dump::agency(cluster::current(), #{ output: folder });
+    fs::rename(taken.archive, `${folder}/${name}.zip`);
+}
+
+let incidents = #{
+    "only-copy-lost": only_copy_lost, "failover": failover, "move-hangs": move_hangs,
+    "no-free-server": no_free_server, "maintenance-left-on": maintenance_left_on, "no-quorum": no_quorum,
+};
+let arguments = env::args();
+if arguments.len() != 2 || !incidents.contains(arguments[0]) {
+    term::note(`expected INCIDENT FOLDER; the incidents are ${incidents.keys().join(", ")}`);
+    exit(2);
+}
+let name = arguments[0];
+let folder = arguments[1];
+
+open_shop();
+let remedy = incidents[name].call();
+save(folder, name);
+
+remedy.call();
+time::sleep(30);
+save(folder, `${name}-solved`);

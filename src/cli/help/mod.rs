@@ -1,0 +1,223 @@
+//! The help: the overview, a page for each command, and the topics. `catalog` has their contents.
+//!
+//! clap would list every shared option in the help of every command, as each accepts all of them. So a page is rendered
+//! from a copy of its command that has only the options that it uses, and replaces clap's own.
+
+mod catalog;
+#[cfg(test)]
+mod tests;
+
+use std::ffi::OsString;
+use std::fmt::Write;
+
+use agencysh_runtime::nearest;
+use clap::builder::{Resettable, StyledStr};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{Arg, ArgAction, Command};
+
+use super::{full_command, root_command};
+use catalog::{COMMAND_GROUPS, OPTIONS_TOPIC, OptionGroup, RELATED_WORDS, TOPICS, Topic};
+
+/// Width of the help on wide terminals, and in pipes.
+pub(super) const MAX_COLUMNS: usize = 100;
+
+const OVERVIEW_USAGE: &str = "agencysh [OPTIONS] COMMAND [ARGUMENTS]...
+       agencysh [OPTIONS] [FILE [ARGUMENTS]...]    runs a script; without FILE, starts the REPL";
+
+const OVERVIEW_EXAMPLES: &[&str] = &[
+    "status --endpoint http://127.0.0.1:8531    # is anything unavailable?",
+    "doctor dump.zip                            # why, and what to do",
+    "events dump.zip                            # what has happened",
+    "test failover_test.rhai                    # on a simulated cluster",
+];
+
+/// The section with the examples of a command; each is what follows `agencysh`.
+pub(super) fn examples(lines: &[&str]) -> String {
+    lines.iter().fold("Examples:".to_owned(), |text, line| format!("{text}\n  agencysh {line}"))
+}
+
+/// Gives the program and its commands their pages, and adds the topics. Too slow for a start that shows no help.
+pub(super) fn add_pages(program: Command) -> Command {
+    // not those of `program`, which lack the environment variables that are empty
+    let shared: Vec<Arg> = root_command().get_arguments().cloned().collect();
+
+    let overview = overview(&program);
+    let topics = TOPICS
+        .map(|topic| Command::new(topic.name).hide(true).override_help(topic_page(topic, &shared)));
+    program
+        .mut_subcommands(|command| {
+            with_page(command, "", &|command, path| command_page(command, path, &shared))
+        })
+        .subcommands(topics)
+        .override_help(overview)
+}
+
+/// Gives a command of the REPL its page. It takes no shared options: those of the REPL apply.
+pub(super) fn add_repl_page(command: Command) -> Command {
+    with_page(command, "", &|command, path| {
+        let footer =
+            "Shared options such as --endpoint and --format are given when the REPL is started.";
+        render(command.clone().bin_name(format!(":{path}")), footer)
+    })
+}
+
+/// Replaces the help of a command and of its subcommands; `page` gets each with its path, such as `shard move`.
+fn with_page(
+    command: Command,
+    parent: &str,
+    page: &dyn Fn(&Command, &str) -> StyledStr,
+) -> Command {
+    let path = format!("{parent} {}", command.get_name()).trim_start().to_owned();
+    let text = page(&command, &path);
+    command.override_help(text).mut_subcommands(|child| with_page(child, &path, page))
+}
+
+/// The text of `agencysh --help`.
+fn overview(program: &Command) -> StyledStr {
+    let styles = program.get_styles();
+    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let width = program.get_subcommands().map(|command| command.get_name().len()).max();
+    let width = width.unwrap_or_default();
+
+    // writing to a string does not fail
+    let mut text = StyledStr::new();
+    for group in COMMAND_GROUPS {
+        let _ = write!(text, "{header}{}:{header:#}", group.heading);
+        if group.has_summaries {
+            for command in group.commands.iter().filter_map(|name| program.find_subcommand(name)) {
+                let (name, about) = (command.get_name(), command.get_about().unwrap_or_default());
+                let _ = write!(text, "\n  {literal}{name:width$}{literal:#}  {about}");
+            }
+        } else {
+            let _ = write!(text, " {literal}{}{literal:#}", group.commands.join(", "));
+        }
+        text.push_str("\n\n");
+    }
+    text.push_str(&examples(OVERVIEW_EXAMPLES));
+
+    let page = Command::new("agencysh")
+        .about(program.get_about().cloned().unwrap_or_default())
+        .override_usage(OVERVIEW_USAGE)
+        .help_template("{about}\n\n{usage-heading} {usage}{after-help}")
+        .after_help(text);
+    let footer =
+        "`agencysh COMMAND --help` explains a command; `agencysh --version` prints the version.";
+    render(page, &format!("{footer}\n{}", topics_line(&TOPICS)))
+}
+
+/// The text of `agencysh PATH --help`.
+fn command_page(command: &Command, path: &str, shared: &[Arg]) -> StyledStr {
+    // a command such as `shard` only leads to its subcommands, which show their options
+    let groups: &[OptionGroup] = if command.is_subcommand_required_set() {
+        &[]
+    } else {
+        catalog::used_options(path).unwrap_or_default()
+    };
+
+    let names = groups.iter().flat_map(|group| group.shown);
+    let options = names.filter_map(|name| shared.iter().find(|arg| arg.get_long() == Some(name)));
+    let options = options.enumerate().map(|(position, option)| {
+        option.clone().help_heading("Shared options").display_order(position).hide_env(true)
+    });
+    let page = command.clone().bin_name(format!("agencysh {path}")).args(options);
+
+    let mut topics = TOPICS.to_vec();
+    topics.retain(|topic| {
+        **topic == OPTIONS_TOPIC || groups.iter().any(|group| group.topic == Some(topic))
+    });
+    render(page, &topics_line(&topics))
+}
+
+/// The text of `agencysh help TOPIC`.
+fn topic_page(topic: &Topic, shared: &[Arg]) -> StyledStr {
+    let options = shared
+        .iter()
+        .filter(|option| topic.heading.is_none() || option.get_help_heading() == topic.heading);
+    let options = options.map(|option| {
+        let aliases = option.get_all_aliases().unwrap_or_default().into_iter().map(str::to_owned);
+        option.clone().alias(Resettable::Reset).visible_aliases(aliases)
+    });
+
+    let page = Command::new(topic.name)
+        .about(topic.about)
+        .disable_help_flag(true)
+        .help_template("{about}\n\n{all-args}{after-help}")
+        .args(options);
+    render(
+        page,
+        "They may stand before or after the command. Aliases with a dot are arangosh's spellings.",
+    )
+}
+
+/// The line that names help topics.
+fn topics_line(topics: &[&Topic]) -> String {
+    let commands: Vec<String> =
+        topics.iter().map(|topic| format!("`agencysh help {}`", topic.name)).collect();
+    format!("More options: {}", commands.join(", "))
+}
+
+/// Renders the whole text of a command in the compact layout of `-h`, followed by `footer`.
+fn render(command: Command, footer: &str) -> StyledStr {
+    let about = command.get_long_about().or(command.get_about()).cloned().unwrap_or_default();
+    let mut after_help =
+        command.get_after_long_help().or(command.get_after_help()).cloned().unwrap_or_default();
+    if after_help != StyledStr::new() {
+        after_help.push_str("\n\n");
+    }
+    after_help.push_str(footer);
+
+    let mut command = command
+        .about(about)
+        .after_help(after_help)
+        .max_term_width(MAX_COLUMNS)
+        .disable_help_subcommand(true)
+        .mut_args(|argument| {
+            let help = argument.get_long_help().or(argument.get_help()).cloned();
+            argument.help(help.unwrap_or_default()).hide_env_values(true)
+        });
+    if !command.is_disable_help_flag_set() {
+        // clap's own flag would promise more with `--help`
+        let flag = Arg::new("help").short('h').long("help").action(ArgAction::Help);
+        let flag =
+            flag.help("Print help").help_heading(Resettable::Reset).display_order(usize::MAX);
+        command = command.disable_help_flag(true).arg(flag);
+    }
+    command.render_help()
+}
+
+/// Adds a similar command to the error about `help WORD`, for which clap suggests nothing.
+pub(super) fn with_suggestion(mut error: clap::Error, args: &[OsString]) -> clap::Error {
+    if let [.., help, word] = args
+        && help == "help"
+        && error.kind() == ErrorKind::InvalidSubcommand
+        && let Some(command) = similar_command(&word.to_string_lossy())
+    {
+        error.insert(ContextKind::SuggestedSubcommand, ContextValue::String(command));
+    }
+    error
+}
+
+/// The command that a word which is none may stand for: `status` for `stauts`, `shard rebalance` for `rebalance`.
+pub(super) fn similar_command(word: &str) -> Option<String> {
+    let word = word.to_lowercase();
+    let program = full_command();
+    let names: Vec<&str> = program.get_subcommands().map(Command::get_name).collect();
+
+    // words and the commands that they lead to; the first of equal words wins
+    let commands = names.iter().map(|name| (*name, (*name).to_owned()));
+    let related = RELATED_WORDS
+        .iter()
+        .flat_map(|(name, words)| words.iter().map(|word| (*word, (*name).to_owned())));
+    let subcommands = program.get_subcommands().flat_map(|parent| {
+        let children = parent.get_subcommands().map(Command::get_name);
+        children.map(|name| (name, format!("{} {name}", parent.get_name())))
+    });
+    let known: Vec<(&str, String)> = commands.chain(related).chain(subcommands).collect();
+
+    let words = || known.iter().map(|(known, _)| *known);
+    let found = words()
+        .find(|known| *known == word)
+        .or_else(|| nearest(&word, names.iter().copied()))
+        .or_else(|| nearest(&word, words()))?;
+    known.iter().find(|(known, _)| *known == found).map(|(_, command)| command.clone())
+}

@@ -1,0 +1,318 @@
+//! `events`: what has happened, according to the agency's log.
+
+use std::ops::{Bound, ControlFlow};
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+use agencysh_client::detached::spawn_detached;
+use agencysh_doctor::{Event, EventFilter, EventRecorder, Severity};
+use agencysh_model::{Gap, Revision};
+use clap::Args;
+use serde_json::json;
+
+use super::layout::date_and_time;
+use super::{SourceArgs, SourceOptions};
+use crate::cli::session::{Session, usage_error};
+use crate::cli::{ExitCode, OutputFormat};
+use crate::natives::{self, NativeResult};
+use crate::source::{LogPosition, Moment, Source};
+
+const AFTER_HELP: &str = "Examples:
+  agencysh events dump.zip
+  agencysh events dump.zip --since 15:09 --until 15:12 --server DBServer0003
+  agencysh events --collection shop/orders --format json
+  agencysh events --since 10m --follow
+
+Exit codes:
+    0  the whole log was read
+    2  the dump cannot be read, or a server or collection is unknown
+    3  no server can be reached, or there is no log";
+
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(in crate::cli) struct EventsArgs {
+    /// Read this dump instead of a running cluster; `-` is stdin
+    #[arg(value_name = "DUMP", conflicts_with_all = ["dump", "follow"])]
+    file: Option<PathBuf>,
+    /// The same as DUMP
+    #[arg(short, long, value_name = "FILE", conflicts_with = "follow")]
+    dump: Option<PathBuf>,
+    /// Begin at this log index or time in UTC: 15:09:23, 2026-11-28T15:09:23Z, or 10m ago
+    #[arg(long, value_name = "TIME|INDEX")]
+    since: Option<Moment>,
+    /// End with this log index or time
+    #[arg(long, value_name = "TIME|INDEX", conflicts_with = "follow")]
+    until: Option<Moment>,
+    /// Only what concerns this server, by its short name, id or endpoint; repeatable
+    #[arg(long, value_name = "NAME")]
+    server: Vec<String>,
+    /// Only what concerns this collection, as NAME or DATABASE/NAME; repeatable
+    #[arg(long, value_name = "NAME")]
+    collection: Vec<String>,
+    /// Go on printing events as they happen; as JSON, one for each line
+    #[arg(short, long)]
+    follow: bool,
+}
+
+/// The part of the log that was read.
+#[derive(Default)]
+struct History {
+    recorder: EventRecorder,
+    first_index: u64,
+    first_time: Option<SystemTime>,
+    /// `None` if there is no log.
+    last: Option<Revision>,
+}
+
+impl History {
+    fn read(source: &Source) -> NativeResult<(Self, Option<Gap>)> {
+        let mut history = Self::default();
+        let gap = source.history(&mut |revision| history.add(revision.clone()))?;
+        Ok((history, gap))
+    }
+
+    fn add(&mut self, revision: Revision) {
+        if self.last.is_none() {
+            self.first_index = revision.index;
+        }
+        // The very first entry of an agency is empty, and may have the time 0.
+        let time = revision.time.filter(|time| *time > SystemTime::UNIX_EPOCH);
+        self.first_time = self.first_time.or(time);
+        self.recorder.observe(&revision);
+        self.last = Some(revision);
+    }
+
+    /// Says how far back the log reaches, since no event tells that there was nothing before it.
+    fn extent(&self) -> String {
+        let Some(last) = &self.last else {
+            return "there is no log; these are the timestamps of jobs and of servers that are not GOOD, in UTC"
+                .to_owned();
+        };
+        let entries = format!("entries {} to {}", self.first_index, last.index);
+        match self.first_time.zip(last.time) {
+            Some((first, last)) => {
+                let [first, last] = [first, last].map(date_and_time);
+                format!("the log reaches from {first} to {last} UTC ({entries})")
+            }
+            None => format!("the log has the {entries}"),
+        }
+    }
+}
+
+pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<ExitCode> {
+    let options = SourceOptions { dump: args.dump.clone(), at: None };
+    let source = session.source(&SourceArgs { file: args.file.clone(), options })?;
+    let (mut history, gap) = History::read(&source)?;
+    if history.last.is_none() && !args.follow {
+        history.recorder = EventRecorder::from_timestamps(&source.snapshot()?.tree);
+    }
+    let filter = filter(session, args, &source, &history)?;
+
+    let mut printer = Printer { session, date: None };
+    if session.is_text() {
+        session.say(&history.extent());
+        printer.date = history.first_time.map(|time| date_and_clock(time)[0].clone());
+    } else {
+        session.note(&history.extent());
+    }
+    if args.follow {
+        session.report_gaps(&gap, ExitCode::OK);
+        return follow(&source, history, &filter, printer);
+    }
+
+    let events = history.recorder.selected_events(&filter);
+    if !session.is_text() {
+        session.emit(json!(events))?;
+    } else if events.is_empty() {
+        session.say("no events");
+    } else {
+        events.iter().for_each(|event| printer.line(event));
+    }
+
+    // Freeing a long log takes a fifth of the time of reading it; without a thread it is freed here.
+    let _ = spawn_detached("agencysh-free", move || drop((source, history)));
+    Ok(session.report_gaps(&gap, ExitCode::OK))
+}
+
+fn follow(
+    source: &Source,
+    history: History,
+    filter: &EventFilter,
+    mut printer: Printer<'_>,
+) -> NativeResult<ExitCode> {
+    let History { mut recorder, last, .. } = history;
+    let environment = printer.session.run.deadline.environment();
+    let mut latest = (last.as_ref().map(|last| last.index), environment.system_now());
+    let age = last.as_ref().and_then(|last| latest.1.duration_since(last.time?).ok());
+    printer.stream(&recorder.take_settled(filter, age.unwrap_or_default()))?;
+    let mut printed = Ok(());
+
+    // An event becomes final through a time without changes, which the repeats of a revision measure.
+    let followed = source.follow_with_repeats(last.unwrap_or_default(), &mut |change| {
+        let now = environment.system_now();
+        match change {
+            Err(gap) => printer.session.note(&gap.to_string()),
+            Ok(revision) if latest.0 == Some(revision.index) || revision.index == 0 => {}
+            Ok(revision) => {
+                latest = (Some(revision.index), now);
+                recorder.observe(revision);
+            }
+        }
+
+        let idle = now.duration_since(latest.1).unwrap_or_default();
+        printed = printer.stream(&recorder.take_settled(filter, idle));
+        if printed.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    });
+
+    // The deadline or an interrupt must not swallow the last seconds.
+    printer.stream(&recorder.take_settled(filter, Duration::MAX))?;
+    followed?;
+    printed.map(|()| ExitCode::OK)
+}
+
+fn filter(
+    session: &Session<'_>,
+    args: &EventsArgs,
+    source: &Source,
+    history: &History,
+) -> NativeResult<EventFilter> {
+    let mut filter = EventFilter::default();
+    for name in &args.server {
+        let name = if source.is_live() { session.agency_name(name) } else { name.clone() };
+        filter.servers.extend(find_servers(&history.recorder, &name)?);
+    }
+    for name in &args.collection {
+        filter.collections.extend(find_collections(&history.recorder, name)?);
+    }
+
+    let position = |moment: Moment| -> NativeResult<LogPosition> {
+        let now = match (moment, source) {
+            (Moment::Index(_), _) if history.last.is_none() => {
+                return Err(usage_error(
+                    "moment",
+                    "without a log there are no indexes; give a time",
+                ));
+            }
+            (Moment::Index(_) | Moment::Time(_), _) => None,
+            (_, Source::Live(client)) => Some(client.deadline().environment().system_now()),
+            (_, Source::Dump(_)) => source.snapshot()?.now,
+        };
+        let now = now.max(history.last.as_ref().and_then(|last| last.time));
+        Ok(moment.position(history.first_time, now.unwrap_or(SystemTime::UNIX_EPOCH)))
+    };
+    let (since, until) =
+        (args.since.map(position).transpose()?, args.until.map(position).transpose()?);
+
+    let has_time_limit =
+        [since, until].iter().any(|limit| matches!(limit, Some(LogPosition::Time(_))));
+    if has_time_limit && history.last.is_some() && history.first_time.is_none() {
+        return Err(usage_error("moment", "the entries of this log have no times; give an index"));
+    }
+    match since {
+        Some(LogPosition::Index(index)) => filter.indexes.0 = Bound::Included(index),
+        Some(LogPosition::Time(time)) => filter.times.0 = Bound::Included(time),
+        None => {}
+    }
+    match until {
+        Some(LogPosition::Index(index)) => filter.indexes.1 = Bound::Included(index),
+        Some(position @ LogPosition::Time(time)) => {
+            // A time without a fraction is all of its second.
+            let end = time + Duration::from_millis(999);
+            let is_whole_second =
+                position.compare_entry(0, Some(end)).is_some_and(|order| order.is_eq());
+            filter.times.1 = Bound::Included(if is_whole_second { end } else { time });
+        }
+        None => {}
+    }
+    Ok(filter)
+}
+
+/// The ids of the servers that have had a name at any time in the log; after a replacement there are several.
+fn find_servers(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String>> {
+    // Commands print the same endpoint with `tcp://` and with `http://`.
+    let is_name = |known: &String| without_scheme(known).eq_ignore_ascii_case(without_scheme(name));
+    let servers = recorder.server_names();
+    let matching = servers.iter().filter(|(id, names)| is_name(id) || names.iter().any(is_name));
+    let ids: Vec<String> = matching.map(|(id, _)| id.clone()).collect();
+    if !ids.is_empty() {
+        return Ok(ids);
+    }
+
+    let known = servers.keys().chain(servers.values().flatten());
+    Err(unknown("server", name, known.map(String::as_str), "servers"))
+}
+
+fn without_scheme(name: &str) -> &str {
+    name.split_once("://").map_or(name, |(_, address)| address.trim_end_matches('/'))
+}
+
+/// The full names of the collections with a name, which may be in several databases.
+fn find_collections(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String>> {
+    let known = recorder.collection_names();
+    let spelling = |full_name: &'_ String| -> String {
+        let short = full_name.split_once('/').filter(|_| !name.contains('/'));
+        short.map_or(full_name.as_str(), |(_, short)| short).to_owned()
+    };
+
+    let found: Vec<String> =
+        known.iter().filter(|known| spelling(known) == name).cloned().collect();
+    if found.is_empty() {
+        let spellings: Vec<String> = known.iter().map(spelling).collect();
+        return Err(unknown("collection", name, spellings.iter().map(String::as_str), "shards"));
+    }
+    Ok(found)
+}
+
+fn unknown<'a>(
+    noun: &str,
+    name: &str,
+    known: impl Iterator<Item = &'a str>,
+    command: &str,
+) -> natives::NativeError {
+    let hint = agencysh_runtime::did_you_mean(name, known);
+    let hint = hint.unwrap_or_else(|| format!("`agencysh {command}` lists the present ones"));
+    usage_error("name", format!("the log knows no {noun} '{name}'; {hint}"))
+}
+
+/// Such as `2026-11-28` and `15:09:23`.
+fn date_and_clock(time: SystemTime) -> [String; 2] {
+    let both = date_and_time(time);
+    let (date, time) = both.split_once(' ').unwrap_or_default();
+    [date, time].map(str::to_owned)
+}
+
+struct Printer<'a> {
+    session: &'a Session<'a>,
+    /// The day that was printed last.
+    date: Option<String>,
+}
+
+impl Printer<'_> {
+    fn line(&mut self, event: &Event) {
+        let when = match event.time.map(date_and_clock) {
+            Some([date, time]) => {
+                if self.date.as_ref() != Some(&date) {
+                    self.session.say(&date);
+                    self.date = Some(date);
+                }
+                time
+            }
+            None => format!("#{}", event.index),
+        };
+        let severity = if event.severity == Severity::Notice { "" } else { event.severity.label() };
+        self.session.say(&format!("{when:8}  {severity:7}  {}", event.text));
+    }
+
+    /// Prints events so that a program can read each as soon as it is there.
+    fn stream(&mut self, events: &[Event]) -> NativeResult<()> {
+        for event in events {
+            match self.session.format {
+                OutputFormat::Json => self.session.run.write(&format!("{}\n", json!(event))),
+                // Arrays of one element add up to one array.
+                OutputFormat::Yaml => self.session.emit(json!([event]))?,
+                OutputFormat::Text | OutputFormat::Table => self.line(event),
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,177 @@
+//! `jobs`: the jobs of the supervision, and why they wait.
+
+use std::collections::HashMap;
+use std::time::SystemTime;
+
+use agencysh_doctor::words::count;
+use agencysh_doctor::{JobSummary, job_summaries};
+use agencysh_model::Snapshot;
+use clap::Args;
+use serde_json::{Value as Json, json};
+
+use super::layout::date_and_time;
+use super::{ExitCode, Session, SourceOptions};
+use crate::natives::NativeResult;
+
+const AFTER_HELP: &str = "Examples:
+  agencysh jobs --state ToDo --state Pending
+  agencysh jobs --kind moveShard --server DBServer0001
+  agencysh jobs dump.zip 9001
+
+Exit codes:
+    0  done
+    1  job not found
+    2  the dump cannot be read
+    3  no server can be reached, or the leader's tree cannot be read
+    5  the dump lacks the jobs of a state";
+
+const STATES: [&str; 4] = ["ToDo", "Pending", "Failed", "Finished"];
+
+/// Number of jobs of each state in the text, unless `--limit` is given.
+const DEFAULT_LIMIT: usize = 20;
+
+/// Width of `    waits: `.
+const DETAIL_INDENT: usize = 11;
+
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(in crate::cli) struct JobsArgs {
+    /// Jobs to show in detail; a dump, or `-` for stdin, may precede or follow them
+    #[arg(value_name = "ID")]
+    arguments: Vec<String>,
+    #[command(flatten)]
+    source: SourceOptions,
+    /// Only jobs in this state
+    #[arg(short, long, value_parser = STATES)]
+    state: Vec<String>,
+    /// Only jobs of this type, such as moveShard
+    #[arg(short, long, value_name = "TYPE")]
+    kind: Vec<String>,
+    /// Only jobs that involve this server
+    #[arg(long)]
+    server: Option<String>,
+    /// Maximum number per state, newest first [default: 20 as text, else all]
+    #[arg(long, value_name = "NUMBER")]
+    limit: Option<usize>,
+}
+
+pub(super) fn run(session: &Session<'_>, args: &JobsArgs) -> NativeResult<ExitCode> {
+    let (source, ids) = args.source.split(&args.arguments);
+    let snapshot = session.source(&source)?.snapshot()?;
+    let jobs = job_summaries(&snapshot);
+
+    let code = if ids.is_empty() {
+        list(session, &snapshot, jobs, args)?
+    } else {
+        show_details(session, &snapshot, &jobs, ids)?
+    };
+    Ok(session.report_gaps(&snapshot.gaps, code))
+}
+
+fn list(
+    session: &Session<'_>,
+    snapshot: &Snapshot,
+    mut jobs: Vec<JobSummary>,
+    args: &JobsArgs,
+) -> NativeResult<ExitCode> {
+    if let Some(name) = &args.server {
+        // Old jobs may name a server that has left the cluster.
+        let is_named = jobs.iter().any(|job| job.servers.contains(name));
+        let id = if is_named { name } else { session.named_server(snapshot, name, None)?.id };
+        jobs.retain(|job| job.servers.iter().any(|server| server == id));
+    }
+    let is_wanted =
+        |wanted: &[String], value: &str| wanted.is_empty() || wanted.iter().any(|it| it == value);
+    jobs.retain(|job| is_wanted(&args.state, &job.state) && is_wanted(&args.kind, &job.kind));
+
+    let (matching, mut numbers) = (jobs.len(), HashMap::new());
+    let limit = args.limit.or(session.is_text().then_some(DEFAULT_LIMIT));
+    jobs.retain(|job| {
+        let number = numbers.entry(job.state.clone()).or_insert(0);
+        *number += 1;
+        limit.is_none_or(|limit| *number <= limit)
+    });
+
+    if session.is_text() {
+        show_list(session, &jobs, matching)?;
+    } else {
+        session.emit(json!(jobs))?;
+    }
+
+    let states = STATES.iter().filter(|state| is_wanted(&args.state, state));
+    let paths: Vec<String> = states.map(|state| format!("Target/{state}")).collect();
+    let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
+    Ok(if session.note_missing(snapshot, &paths) { ExitCode::FINDINGS } else { ExitCode::OK })
+}
+
+/// Open jobs get a paragraph each, the others a row.
+fn show_list(session: &Session<'_>, jobs: &[JobSummary], matching: usize) -> NativeResult<()> {
+    let (open, ended): (Vec<_>, Vec<_>) = jobs.iter().partition(|job| job.waiting.is_some());
+    for (position, job) in open.iter().enumerate() {
+        show_job(session, job);
+        if position + 1 < jobs.len() {
+            session.say("");
+        }
+    }
+
+    let row = |job: &&JobSummary| {
+        json!({
+            "id": job.id, "state": job.state, "kind": job.kind, "subject": job.subject,
+            "ended_(utc)": job.finished.map(date_and_time), "reason": job.reason,
+        })
+    };
+    if !ended.is_empty() {
+        let columns = ["id", "state", "ended_(utc)", "kind", "subject", "reason"];
+        session.say_table(&columns, ended.iter().map(row).collect())?;
+    }
+
+    if matching == 0 {
+        session.say("no jobs");
+    } else if matching > jobs.len() {
+        let older = count(matching - jobs.len(), "older job");
+        session.say(&format!("and {older}; --limit {matching} shows all"));
+    }
+    Ok(())
+}
+
+fn show_job(session: &Session<'_>, job: &JobSummary) {
+    let since = |time: SystemTime| format!(" since {} UTC", date_and_time(time));
+    let since = job.finished.or(job.started).or(job.created).map(since).unwrap_or_default();
+    session.say_wrapped(&format!("job {}: {} {}", job.id, job.kind, job.subject), DETAIL_INDENT);
+    session.say(&format!("    state: {}{since}", job.state));
+
+    for (label, text) in
+        [("waits:", &job.waiting), ("next:", &job.next_step), ("cause:", &job.reason)]
+    {
+        if let Some(text) = text {
+            session.say_wrapped(&format!("    {label:6} {text}"), DETAIL_INDENT);
+        }
+    }
+}
+
+fn show_details(
+    session: &Session<'_>,
+    snapshot: &Snapshot,
+    jobs: &[JobSummary],
+    ids: &[String],
+) -> NativeResult<ExitCode> {
+    let mut code = ExitCode::OK;
+    for id in ids {
+        let Some(job) = jobs.iter().find(|job| job.id == *id) else {
+            session.note(&format!("job not found: '{id}'"));
+            code = ExitCode::FAILED;
+            continue;
+        };
+        let entry = snapshot.tree.node("Target").child(&job.state).child(id).value();
+        let entry = entry.map(Json::from).unwrap_or_default();
+
+        show_job(session, job);
+        for line in format!("{entry:#}").lines() {
+            session.say(line);
+        }
+        let mut record = json!(job);
+        record["job"] = entry;
+        session.emit(record)?;
+    }
+    Ok(code)
+}

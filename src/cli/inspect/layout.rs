@@ -1,0 +1,84 @@
+//! Tables, times and notes that the listing commands share.
+
+use std::time::SystemTime;
+
+use agencysh_doctor::repair::find_server;
+use agencysh_doctor::words::duration;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Role, Server, Snapshot};
+use serde_json::Value as Json;
+
+use super::{Session, usage_error};
+use crate::natives::{self, NativeResult};
+
+impl Session<'_> {
+    /// Prints the members `columns` of each row for people. A column without any value is left out.
+    pub(super) fn say_table(&self, columns: &[&str], rows: Vec<Json>) -> NativeResult<()> {
+        if !self.is_text() {
+            return Ok(());
+        }
+        let is_used = |column: &&&str| rows.iter().any(|row| !row[**column].is_null());
+        let columns = columns.iter().filter(is_used).map(|column| (*column).to_owned()).collect();
+
+        let rows = rows.into_iter().map(natives::from_json).collect();
+        self.run.write(&format!("{}\n", natives::table(&rows, Some(columns))?));
+        Ok(())
+    }
+
+    /// Says on stderr which of these paths a partial dump lacks. Returns whether it lacks any.
+    pub(super) fn note_missing(&self, snapshot: &Snapshot, paths: &[&str]) -> bool {
+        let tree = &snapshot.tree;
+        let is_missing = |path: &&str| !tree.is_whole() && !tree.node(*path).exists();
+        let missing: Vec<&str> = paths.iter().copied().filter(is_missing).collect();
+        if !missing.is_empty() {
+            self.note(&format!(
+                "only a part of the tree was read; missing: {}",
+                missing.join(", ")
+            ));
+        }
+        !missing.is_empty()
+    }
+
+    /// Says on stderr why the health of DB-servers and coordinators may be out of date.
+    pub(super) fn note_stale_health(&self, snapshot: &Snapshot) {
+        let agents = &snapshot.agents;
+        if !agents.agents.is_empty() && agents.leader_id.is_none() {
+            self.note(
+                "the agency has no leader, so that a failure of another server is not noticed",
+            );
+        } else if snapshot.tree.maintenance(snapshot.now).is_active() {
+            self.note(
+                "the supervision is in maintenance, so that a failure of a server is not noticed",
+            );
+        }
+    }
+
+    /// Finds a server by any of its names.
+    pub(super) fn named_server<'a>(
+        &self,
+        snapshot: &'a Snapshot,
+        name: &str,
+        role: Option<Role>,
+    ) -> NativeResult<Server<'a>> {
+        find_server(snapshot, &self.agency_name(name), role)
+            .map_err(|refusal| usage_error("name", refusal.to_string()))
+    }
+}
+
+/// Such as `2026-11-28 15:09:23`, in UTC.
+pub(super) fn date_and_time(time: SystemTime) -> String {
+    timestamp(time).replace('T', " ").replace('Z', "")
+}
+
+/// Such as `15:09:23 (4 min ago)`, in UTC; with the date unless that is the snapshot's.
+pub(super) fn time_and_age(snapshot: &Snapshot, time: SystemTime) -> String {
+    let full = date_and_time(time);
+    let present = snapshot.now.map(date_and_time).unwrap_or_default();
+    let same_day = full.split_once(' ').filter(|(date, _)| present.starts_with(date));
+    let shown = same_day.map_or(&*full, |(_, clock)| clock);
+
+    match snapshot.since(Some(time)) {
+        Some(age) => format!("{shown} ({} ago)", duration(age)),
+        None => shown.to_owned(),
+    }
+}

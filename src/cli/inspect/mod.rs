@@ -1,0 +1,65 @@
+//! The commands that only read a cluster, a file for each. They decide in `agencysh_doctor`; here they read and print.
+//!
+//! `source` has the arguments that select what they read: agents, a coordinator, or a dump at some moment.
+
+mod can_restart;
+mod doctor;
+mod events;
+mod jobs;
+mod layout;
+mod servers;
+mod shards;
+mod size;
+mod source;
+mod status;
+
+use clap::Subcommand;
+
+pub(super) use source::{SourceArgs, SourceOptions};
+
+use super::ExitCode;
+use super::session::{Session, usage_error};
+use crate::natives::NativeResult;
+
+#[derive(Clone, Debug, Subcommand)]
+pub(super) enum InspectCommand {
+    /// Tell whether anything is unavailable, since when, why, and what to do
+    Status(status::StatusArgs),
+    /// List agents, DB-servers and coordinators with their health
+    Servers(servers::ServersArgs),
+    /// List collections and shards with their replicas, the worst first
+    Shards(shards::ShardsArgs),
+    /// List the jobs of the supervision, and why they wait
+    Jobs(jobs::JobsArgs),
+    /// Show what makes an agency large
+    Size(size::SizeArgs),
+    /// List all problems with their causes, and fix those that can be fixed safely
+    ///
+    /// Each finding says what does not work, why, and what to do next; `agencysh doc FINDING` explains it. Nothing is
+    /// changed without --fix.
+    Doctor(doctor::DoctorArgs),
+    /// Tell what has happened, from the agency's log
+    ///
+    /// Servers, elections, jobs, leaders, outages, collections, maintenance and locks; a line for each cause.
+    Events(events::EventsArgs),
+    /// Tell whether servers can restart together without an outage
+    ///
+    /// Asks all servers whether they are alive, and lists the shards and logs that would get no new leader or could not
+    /// be written. For agents it tells whether a majority would be left.
+    CanRestart(can_restart::CanRestartArgs),
+}
+
+impl InspectCommand {
+    pub(super) fn execute(&self, session: &Session<'_>) -> NativeResult<ExitCode> {
+        match self {
+            Self::Status(args) => status::run(session, args),
+            Self::Servers(args) => servers::run(session, args),
+            Self::Shards(args) => shards::run(session, args),
+            Self::Jobs(args) => jobs::run(session, args),
+            Self::Size(args) => size::run(session, args),
+            Self::Doctor(args) => doctor::run(session, args),
+            Self::Events(args) => events::run(session, args),
+            Self::CanRestart(args) => can_restart::run(session, args),
+        }
+    }
+}

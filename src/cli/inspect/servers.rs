@@ -1,0 +1,113 @@
+//! `servers`: the health of agents, DB-servers and coordinators, and what they hold.
+
+use agencysh_doctor::{ReplicaCounts, ServerHealth, server_health};
+use agencysh_model::{AgentState, Agents};
+use clap::Args;
+use serde_json::{Value as Json, json};
+
+use super::layout::date_and_time;
+use super::{ExitCode, Session, SourceArgs};
+use crate::natives::NativeResult;
+
+const AFTER_HELP: &str = "SHARDS and LOGS are the numbers of leaders + followers on a server.
+
+Examples:
+  agencysh servers --endpoint http://127.0.0.1:8531
+  agencysh servers --role dbserver --format json
+  agencysh servers dump.zip
+
+Exit codes:
+    0  all listed servers are GOOD
+    2  the dump cannot be read
+    3  no server can be reached, or the leader's tree cannot be read
+    5  a listed server is not GOOD, or the dump has no health records";
+
+const COLUMNS: [&str; 9] =
+    ["name", "role", "status", "shards", "logs", "endpoint", "version", "id", "notes"];
+
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(in crate::cli) struct ServersArgs {
+    #[command(flatten)]
+    source: SourceArgs,
+    /// Only servers of this role
+    #[arg(short, long, value_parser = ["agent", "dbserver", "coordinator"])]
+    role: Vec<String>,
+}
+
+pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<ExitCode> {
+    let snapshot = session.source(&args.source)?.snapshot()?;
+    let is_wanted =
+        |row: &Json| args.role.is_empty() || args.role.iter().any(|it| row["role"] == **it);
+
+    let servers = server_health(&snapshot);
+    let agents =
+        || snapshot.agents.agents.iter().map(|agent| agent_record(&snapshot.agents, agent));
+    let records: Vec<Json> =
+        servers.iter().map(|server| json!(server)).chain(agents()).filter(is_wanted).collect();
+    let rows = servers.iter().map(server_row).chain(agents().map(agent_row));
+    let rows: Vec<Json> = rows.filter(is_wanted).collect();
+
+    if rows.is_empty() {
+        session.say("no servers");
+    } else {
+        session.say_table(&COLUMNS, rows)?;
+    }
+    // An agent that cannot be asked through a forwarded port may well be working.
+    let is_healthy = records.iter().all(|it| it["status"] == "GOOD" || it["status"] == "UNKNOWN");
+    session.emit(Json::Array(records))?;
+
+    let lacks_agents =
+        snapshot.agents.agents.is_empty() && args.role.iter().any(|it| it == "agent");
+    if lacks_agents {
+        session.note("the state of the agents is not known; only a dump of agents has it, and only without --at");
+    }
+    let lacks_health = args.role != ["agent"] && {
+        session.note_stale_health(&snapshot);
+        session.note_missing(&snapshot, &["Supervision/Health"])
+    };
+
+    let is_known = !lacks_agents && !lacks_health;
+    let code = if is_healthy && is_known { ExitCode::OK } else { ExitCode::FINDINGS };
+    Ok(session.report_gaps(&snapshot.gaps, code))
+}
+
+fn server_row(server: &ServerHealth) -> Json {
+    let counts = |counts: ReplicaCounts| {
+        (counts.led + counts.followed > 0).then(|| format!("{} + {}", counts.led, counts.followed))
+    };
+    let since = server.since.map(|time| format!("since {} UTC", date_and_time(time)));
+    let notes: Vec<String> = since.into_iter().chain(server.notes.clone()).collect();
+    json!({
+        "name": server.name, "role": server.role, "status": server.status, "shards": counts(server.shards),
+        "logs": counts(server.logs), "endpoint": server.endpoint, "version": server.version, "id": server.id,
+        "notes": (!notes.is_empty()).then(|| notes.join("; ")),
+    })
+}
+
+fn agent_record(agents: &Agents, agent: &AgentState) -> Json {
+    let (status, note) = match (&agent.error, &agent.leader_id) {
+        _ if agent.is_unknown() => ("UNKNOWN", "cannot be asked from here".to_owned()),
+        (Some(error), _) => ("BAD", format!("unreachable: {error}")),
+        _ if agent.leading => ("GOOD", "leader".to_owned()),
+        (None, Some(_)) if agent.leader_id == agents.leader_id => ("GOOD", "follower".to_owned()),
+        (None, Some(other)) => ("BAD", format!("responds, but follows {other} without a majority")),
+        (None, None) => ("BAD", "responds, but knows no leader".to_owned()),
+    };
+    json!({
+        "id": agent.id, "name": agent.id, "role": "agent", "status": status, "endpoint": agent.endpoint,
+        "version": agent.config.string("/version"), "leading": agent.leading, "term": agent.term,
+        "commit_index": agent.commit_index, "notes": [note],
+    })
+}
+
+fn agent_row(mut record: Json) -> Json {
+    let mut notes = record["notes"][0].as_str().unwrap_or_default().to_owned();
+    if let Some((term, index)) = record["term"].as_u64().zip(record["commit_index"].as_u64()) {
+        notes += &format!("; term {term}, commit index {index}");
+    }
+    record["notes"] = json!(notes);
+    // Agents have no short names, and their ids would make the first column wide.
+    record["name"] = json!("-");
+    record
+}

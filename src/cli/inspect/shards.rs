@@ -1,0 +1,304 @@
+//! `shards`: collections and shards with their replicas, the worst first.
+
+use std::collections::{BTreeSet, HashMap};
+
+use agencysh_doctor::words::count;
+use agencysh_doctor::{
+    CollectionHealth, Impact, Overview, Replica, ReplicaState, ShardHealth, overview,
+};
+use agencysh_model::{Role, Snapshot};
+use clap::{Args, ValueEnum};
+use serde::Serialize;
+use serde_json::{Value as Json, json};
+
+use super::{ExitCode, Session, SourceArgs, usage_error};
+use crate::natives::NativeResult;
+
+const AFTER_HELP: &str = "Examples:
+  agencysh shards --endpoint http://127.0.0.1:8531
+  agencysh shards --collection shop/orders
+  agencysh shards dump.zip --by server
+
+Exit codes:
+    0  no selected collection has a problem
+    2  the dump cannot be read, or a name is unknown
+    3  no server can be reached, or the leader's tree cannot be read
+    5  a selected collection has a problem, or the dump has only a part of the tree";
+
+/// Number of rows in the text, unless `--limit` is given.
+const DEFAULT_LIMIT: usize = 40;
+
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(in crate::cli) struct ShardsArgs {
+    #[command(flatten)]
+    source: SourceArgs,
+    /// Only this collection: shop/orders, orders in any database, or shop/ for a whole database
+    #[arg(long, value_name = "NAME")]
+    collection: Option<String>,
+    /// Only shards with a replica on this DB-server
+    #[arg(long)]
+    server: Option<String>,
+    /// What a row stands for [default: shard with --collection or --server, else collection]
+    #[arg(long, value_enum, value_name = "ROW")]
+    by: Option<Grouping>,
+    /// Also list the system collections that are healthy
+    #[arg(long)]
+    system: bool,
+    /// Maximum number of rows [default: 40 as text, else all]
+    #[arg(long, value_name = "NUMBER")]
+    limit: Option<usize>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Grouping {
+    Collection,
+    Shard,
+    Server,
+}
+
+/// The selected replicas on a DB-server.
+#[derive(Default, Serialize)]
+struct ServerLoad<'a> {
+    server: &'a str,
+    status: &'a str,
+    leaders: usize,
+    followers: usize,
+    not_in_sync: usize,
+    unavailable: usize,
+    degraded: usize,
+}
+
+/// Prints the selected collections of an overview.
+struct Listing<'a> {
+    session: &'a Session<'a>,
+    overview: &'a Overview,
+    /// The state of what has no finding.
+    unharmed: &'static str,
+    limit: usize,
+}
+
+pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<ExitCode> {
+    let snapshot = session.source(&args.source)?.snapshot()?;
+    let mut overview = overview(&snapshot, &[]);
+    select(session, &snapshot, &mut overview, args)?;
+
+    let is_filtered = args.collection.is_some() || args.server.is_some();
+    let grouping =
+        args.by.unwrap_or(if is_filtered { Grouping::Shard } else { Grouping::Collection });
+    let is_named = args.collection.as_ref().is_some_and(|name| !name.ends_with('/'));
+    let selected = overview.collections.len();
+    if session.is_text() && !args.system && !is_named && grouping != Grouping::Server {
+        overview.collections.retain(|it| !it.is_system || it.harm.is_some());
+    }
+
+    let is_whole = snapshot.tree.is_whole();
+    let limit = args.limit.unwrap_or(if session.is_text() { DEFAULT_LIMIT } else { usize::MAX });
+    let unharmed = if is_whole { "ok" } else { "unknown" };
+    let listing = Listing { session, overview: &overview, unharmed, limit };
+    match grouping {
+        _ if selected == 0 && session.is_text() => session.say("no shards"),
+        Grouping::Collection => listing.by_collection()?,
+        Grouping::Shard => listing.by_shard()?,
+        Grouping::Server => listing.by_server()?,
+    }
+    if selected > overview.collections.len() {
+        let folded = count(selected - overview.collections.len(), "system collection");
+        session.say(&format!("not listed: {folded} without problems; --system shows them"));
+    }
+
+    session.note_stale_health(&snapshot);
+    if !is_whole {
+        session.note(
+            "only a part of the tree was read; `agencysh doctor --only tree-incomplete` says which",
+        );
+    }
+    let is_healthy = is_whole && overview.collections.iter().all(|it| it.harm.is_none());
+    let code = if is_healthy { ExitCode::OK } else { ExitCode::FINDINGS };
+    Ok(session.report_gaps(&snapshot.gaps, code))
+}
+
+/// Keeps the collections and shards that the arguments ask for.
+fn select(
+    session: &Session<'_>,
+    snapshot: &Snapshot,
+    overview: &mut Overview,
+    args: &ShardsArgs,
+) -> NativeResult<()> {
+    let collections = &mut overview.collections;
+    if let Some(name) = &args.collection {
+        collections.retain(|it| {
+            it.name == *name
+                || name.strip_suffix('/') == Some(&it.database)
+                || it.name.split_once('/').is_some_and(|(_, own)| own == name)
+        });
+        if collections.is_empty() {
+            let message =
+                format!("unknown collection '{name}'; `agencysh shards --system` lists them");
+            return Err(usage_error("name", message));
+        }
+    }
+
+    let Some(name) = &args.server else { return Ok(()) };
+    let server = session.named_server(snapshot, name, Some(Role::DbServer))?.name();
+    for collection in collections.iter_mut() {
+        let is_of_shard = collection.shards.iter().any(|it| it.problem == collection.problem);
+        collection.shards.retain(|shard| shard.replicas.iter().any(|it| it.server == server));
+        if is_of_shard {
+            collection.problem = collection.shards.iter().filter_map(|shard| shard.problem).min();
+            collection.harm =
+                collection.problem.map(|index| overview.problems[index].finding.impact);
+        }
+    }
+    collections.retain(|collection| !collection.shards.is_empty());
+    collections.sort_by_key(|collection| (collection.harm.is_none(), collection.harm));
+    Ok(())
+}
+
+impl Listing<'_> {
+    fn by_collection(&self) -> NativeResult<()> {
+        let all = &self.overview.collections;
+        let shown = &all[..all.len().min(self.limit)];
+        if !self.session.is_text() {
+            let record = |collection: &CollectionHealth| {
+                let mut record = self.with_cause(json!(collection), collection.problem);
+                let shards = collection.shards.iter();
+                record["shards"] =
+                    shards.map(|it| self.with_cause(json!(it), it.problem)).collect();
+                record
+            };
+            return self.session.emit(shown.iter().map(record).collect());
+        }
+
+        let row = |collection: &CollectionHealth| {
+            let harmed = collection.shards.iter().filter(|shard| shard.harm.is_some()).count();
+            let factor = collection.replication_factor;
+            json!({
+                "collection": collection.name, "state": self.state(collection.harm, collection.problem),
+                "shards": collection.shards.len(), "harmed": (harmed > 0).then_some(harmed),
+                "replication_factor": if factor == Some(0) { json!("satellite") } else { json!(factor) },
+                "write_concern": collection.write_concern,
+            })
+        };
+        let columns =
+            ["collection", "state", "shards", "harmed", "replication_factor", "write_concern"];
+        self.say_rows(&columns, shown.iter().map(row).collect(), all.iter().map(|it| it.problem))
+    }
+
+    fn by_shard(&self) -> NativeResult<()> {
+        let collections = self.overview.collections.iter();
+        let shards = collections.flat_map(|it| it.shards.iter().map(move |shard| (it, shard)));
+        let mut all: Vec<_> = shards.collect();
+        all.sort_by_key(|(_, shard)| (shard.harm.is_none(), shard.harm));
+
+        let row = |&(collection, shard): &(&CollectionHealth, &ShardHealth)| {
+            if !self.session.is_text() {
+                let mut record = self.with_cause(json!(shard), shard.problem);
+                record["collection"] = json!(collection.name);
+                return record;
+            }
+            let followers: Vec<String> = shard.replicas.iter().skip(1).map(describe).collect();
+            json!({
+                "collection": collection.name, "shard": shard.name, "state": self.state(shard.harm, shard.problem),
+                "leader": shard.replicas.first().map(describe), "followers": followers.join(", "), "job": shard.job,
+            })
+        };
+        let rows: Vec<Json> = all.iter().take(self.limit).map(row).collect();
+        if !self.session.is_text() {
+            return self.session.emit(Json::Array(rows));
+        }
+        let columns = ["collection", "shard", "state", "leader", "followers", "job"];
+        self.say_rows(&columns, rows, all.iter().map(|(_, shard)| shard.problem))
+    }
+
+    fn by_server(&self) -> NativeResult<()> {
+        let servers = self.overview.servers.iter().filter(|it| it.role == Some(Role::DbServer));
+        let mut loads: HashMap<&str, ServerLoad<'_>> = servers
+            .map(|it| {
+                (
+                    &*it.name,
+                    ServerLoad { server: &it.name, status: &it.status, ..ServerLoad::default() },
+                )
+            })
+            .collect();
+
+        for shard in self.overview.collections.iter().flat_map(|collection| &collection.shards) {
+            for (position, Replica { server, state }) in shard.replicas.iter().enumerate() {
+                let removed = || ServerLoad { server, status: "removed", ..ServerLoad::default() };
+                let load = loads.entry(server).or_insert_with(removed);
+                load.leaders += usize::from(position == 0);
+                load.followers += usize::from(position > 0);
+                load.not_in_sync +=
+                    usize::from(matches!(state, ReplicaState::Behind | ReplicaState::Lost));
+                load.unavailable += usize::from(shard.harm == Some(Impact::Unavailable));
+                load.degraded += usize::from(shard.harm > Some(Impact::Unavailable));
+            }
+        }
+
+        let mut loads: Vec<_> = loads.into_values().collect();
+        loads.sort_by_key(|it| {
+            (it.unavailable == 0, it.status == "GOOD", it.not_in_sync == 0, it.server)
+        });
+        let rows: Vec<Json> = loads.iter().take(self.limit).map(|load| json!(load)).collect();
+        if !self.session.is_text() {
+            return self.session.emit(Json::Array(rows));
+        }
+        let columns =
+            ["server", "status", "leaders", "followers", "not_in_sync", "unavailable", "degraded"];
+        self.say_rows(&columns, rows, loads.iter().map(|_| None))
+    }
+
+    /// Such as `degraded [2]`, with the number of the problem below the table.
+    fn state(&self, harm: Option<Impact>, problem: Option<usize>) -> String {
+        let harmed = |(harm, index): (Impact, usize)| format!("{} [{}]", harm.label(), index + 1);
+        harm.zip(problem).map_or_else(|| self.unharmed.to_owned(), harmed)
+    }
+
+    /// Replaces the index of a problem, which means nothing without the overview, by its id and cause.
+    fn with_cause(&self, mut record: Json, problem: Option<usize>) -> Json {
+        let finding = problem.map(|index| &self.overview.problems[index].finding);
+        record["problem"] = json!(finding.map(|finding| finding.id));
+        record["cause"] = json!(finding.map(|finding| &finding.cause));
+        record
+    }
+
+    /// Prints the rows, what was left out, and the problems of the rows. `problems` is that of each row, shown or not.
+    fn say_rows(
+        &self,
+        columns: &[&str],
+        rows: Vec<Json>,
+        problems: impl Iterator<Item = Option<usize>>,
+    ) -> NativeResult<()> {
+        let problems: Vec<_> = problems.collect();
+        let (shown, omitted) = problems.split_at(rows.len());
+        if !rows.is_empty() {
+            self.session.say_table(columns, rows)?;
+        }
+        if !omitted.is_empty() {
+            let (more, harmed) = (omitted.len(), omitted.iter().flatten().count());
+            let harmed =
+                if harmed > 0 { format!(", {harmed} of them harmed") } else { String::new() };
+            self.session
+                .say(&format!("and {more} more{harmed}; --limit {} shows all", problems.len()));
+        }
+
+        let numbers: BTreeSet<usize> = shown.iter().flatten().copied().collect();
+        if !numbers.is_empty() {
+            self.session.say("");
+        }
+        for index in numbers {
+            let (label, finding) =
+                (format!("[{}] ", index + 1), &self.overview.problems[index].finding);
+            self.session.say_wrapped(&format!("{label}{}", finding.cause), label.len());
+        }
+        Ok(())
+    }
+}
+
+fn describe(replica: &Replica) -> String {
+    match replica.state {
+        ReplicaState::InSync | ReplicaState::Unknown => replica.server.clone(),
+        ReplicaState::Behind => format!("{} (not in sync)", replica.server),
+        ReplicaState::Lost => format!("{} (lost)", replica.server),
+    }
+}

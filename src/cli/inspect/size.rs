@@ -1,0 +1,146 @@
+//! `size`: what makes an agency large.
+
+use agencysh_doctor::words::count;
+use agencysh_doctor::{Subtree, TreeSize, tree_size};
+use agencysh_model::{Snapshot, Tree};
+use clap::Args;
+use serde::Serialize;
+use serde_json::json;
+
+use super::{ExitCode, Session, SourceArgs};
+use crate::natives::NativeResult;
+use crate::source::Source;
+
+const AFTER_HELP: &str = "Sizes are those of compact JSON.
+
+Examples:
+  agencysh size --endpoint http://127.0.0.1:8531
+  agencysh size dump.zip --path Plan/Collections
+
+Exit codes:
+    0  done
+    1  the path does not exist
+    2  the dump cannot be read
+    3  no server can be reached, or the leader's tree cannot be read";
+
+/// Share of the tree, in percent, from which a subtree gets advice.
+const MIN_ADVISED_PERCENT: usize = 10;
+
+/// Size below which a tree needs no advice.
+const MIN_ADVISED_BYTES: usize = 1_000_000;
+
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(in crate::cli) struct SizeArgs {
+    #[command(flatten)]
+    source: SourceArgs,
+    /// Measure the children of this key
+    #[arg(long)]
+    path: Option<String>,
+    /// Number of subtrees to list
+    #[arg(long, value_name = "NUMBER", default_value_t = 12)]
+    limit: usize,
+}
+
+/// The agency's log, as an agent reports it. Reading the log itself would burden an agency that is too large already.
+#[derive(Serialize)]
+struct LogLength {
+    commit_index: u64,
+    /// The entries since the last compaction, and those that it has kept.
+    entries: u64,
+    keep_size: u64,
+}
+
+pub(super) fn run(session: &Session<'_>, args: &SizeArgs) -> NativeResult<ExitCode> {
+    let source = session.source(&args.source)?;
+    // A snapshot has only the cluster's keys; others may be the large ones.
+    let (root, gap) = source.read(&["/"])?;
+    let Some(mut size) = tree_size(&Tree::new(root), args.path.as_deref()) else {
+        session.note(&format!("key not found: '{}'", args.path.as_deref().unwrap_or("/")));
+        return Ok(session.report_gaps(&gap, ExitCode::FAILED));
+    };
+    let omitted = size.subtrees.split_off(args.limit.min(size.subtrees.len()));
+
+    let snapshot = match &source {
+        _ if args.path.is_some() => None,
+        Source::Live(client) => Some(client.snapshot(&["Plan/Version"])?),
+        dump => Some(dump.snapshot()?),
+    };
+    let log = snapshot.as_ref().and_then(log_length);
+
+    session.emit(json!({ "bytes": size.bytes, "subtrees": size.subtrees, "log": log }))?;
+    session.say(&format!(
+        "{} has {}",
+        args.path.as_deref().unwrap_or("the tree"),
+        bytes(size.bytes)
+    ));
+    match &log {
+        Some(log) => show_log(session, log),
+        None if args.path.is_none() => {
+            session.say("the length of the log is unknown, as no agent has reported it")
+        }
+        None => {}
+    }
+    show_subtrees(session, &size, &omitted)?;
+
+    let gaps = gap.iter().chain(snapshot.iter().flat_map(|snapshot| &snapshot.gaps));
+    Ok(session.report_gaps(gaps, ExitCode::OK))
+}
+
+fn log_length(snapshot: &Snapshot) -> Option<LogLength> {
+    let agents = &snapshot.agents;
+    let agent =
+        agents.leader().into_iter().chain(&agents.agents).find(|it| it.commit_index.is_some())?;
+    let keep_size = agent.config.number("/configuration/compaction keep size")?;
+    let first = agent.config.number("/lastCompactionAt")?.saturating_sub(keep_size);
+    let commit_index = agent.commit_index?;
+    Some(LogLength { commit_index, entries: commit_index.saturating_sub(first), keep_size })
+}
+
+fn show_log(session: &Session<'_>, log: &LogLength) {
+    let LogLength { entries, keep_size, .. } = log;
+    session.say(&format!(
+        "the log has about {entries} entries; a compaction keeps {keep_size} (--agency.compaction-keep-size)"
+    ));
+}
+
+fn show_subtrees(session: &Session<'_>, size: &TreeSize, omitted: &[Subtree]) -> NativeResult<()> {
+    let percent = |subtree: &Subtree| subtree.bytes * 100 / size.bytes.max(1);
+    let row = |subtree: &Subtree| {
+        json!({
+            "path": subtree.path, "size": bytes(subtree.bytes), "%": percent(subtree),
+            "entries": (subtree.entries > 0).then(|| count(subtree.entries, subtree.noun)),
+            "largest_child": subtree.largest.as_ref().map(|(key, size)| format!("{key} ({})", bytes(*size))),
+        })
+    };
+    if !size.subtrees.is_empty() {
+        session.say("");
+        let columns = ["path", "size", "%", "entries", "largest_child"];
+        session.say_table(&columns, size.subtrees.iter().map(row).collect())?;
+    }
+    if !omitted.is_empty() {
+        let rest = bytes(omitted.iter().map(|subtree| subtree.bytes).sum());
+        session.say(&format!("and {} more with {rest}", omitted.len()));
+    }
+
+    let mut given = Vec::new();
+    let is_large =
+        |it: &&Subtree| size.bytes >= MIN_ADVISED_BYTES && percent(it) >= MIN_ADVISED_PERCENT;
+    for subtree in size.subtrees.iter().filter(is_large) {
+        if let Some(advice) = subtree.advice.filter(|advice| !given.contains(advice)) {
+            session.say("");
+            session.say_wrapped(&format!("{}: {advice}", subtree.path), 4);
+            given.push(advice);
+        }
+    }
+    Ok(())
+}
+
+/// Such as `1.5 MB`.
+fn bytes(number: usize) -> String {
+    let units = [(1e9, "GB"), (1e6, "MB"), (1e3, "kB")];
+    match units.into_iter().find(|(size, _)| number as f64 >= *size) {
+        Some((size, unit)) => format!("{:.1} {unit}", number as f64 / size),
+        None => format!("{number} B"),
+    }
+}

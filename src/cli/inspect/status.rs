@@ -1,0 +1,312 @@
+//! `status`: is anything unavailable, since when, why, and what to do.
+
+use std::collections::{BTreeMap, HashSet};
+use std::io::IsTerminal;
+use std::time::Duration;
+
+use agencysh_doctor::words::{count, listed};
+use agencysh_doctor::{EventRecorder, Impact, JobSummary, Overview, Problem, overview};
+use agencysh_model::{Role, Snapshot};
+use clap::Args;
+use serde_json::{Value as Json, json};
+
+use super::layout::{date_and_time, time_and_age};
+use super::{ExitCode, Session, SourceArgs};
+use crate::natives::{NativeError, NativeResult};
+use crate::source::Source;
+
+const AFTER_HELP: &str = "Examples:
+  agencysh status --endpoint http://127.0.0.1:8531
+  agencysh status --watch
+  agencysh status dump.zip --at 15:09:23
+
+Exit codes:
+    0  nothing is unavailable, blocked or degraded
+    2  the dump cannot be read
+    3  no server can be reached, or the leader's tree cannot be read
+    5  problems found, or the dump has only a part of the tree";
+
+/// Number of problems, and of open jobs, that are shown; `doctor` and `jobs` have all.
+const MAX_PROBLEMS: usize = 4;
+const MAX_JOBS: usize = 3;
+
+/// Width of `    cause: `, and of `supervision  `.
+const DETAIL_INDENT: usize = 11;
+const SUMMARY_INDENT: usize = 13;
+
+const WATCH_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Moves the cursor home, and erases the screen.
+const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
+
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(in crate::cli) struct StatusArgs {
+    #[command(flatten)]
+    source: SourceArgs,
+    /// Look again every 2 seconds until Ctrl-C; into a pipe, print only when something has changed
+    #[arg(short, long, conflicts_with_all = ["file", "dump", "at"])]
+    watch: bool,
+}
+
+pub(super) fn run(session: &Session<'_>, args: &StatusArgs) -> NativeResult<ExitCode> {
+    let source = session.source(&args.source)?;
+    if args.watch {
+        return watch(session, &source);
+    }
+
+    let snapshot = source.snapshot()?;
+    let mut overview = overview(&snapshot, &[]);
+    if overview.needs_events() {
+        overview.date_problems(&snapshot, &record_events(session, &source)?.events());
+    }
+    show(session, &snapshot, &overview)?;
+
+    let code = if has_problems(&snapshot, &overview) { ExitCode::FINDINGS } else { ExitCode::OK };
+    Ok(session.report_gaps(&snapshot.gaps, code))
+}
+
+fn has_problems(snapshot: &Snapshot, overview: &Overview) -> bool {
+    overview.problems.iter().any(Problem::is_harmful) || !snapshot.tree.is_whole()
+}
+
+/// Reads the log. Without it, the beginning of some problems is shown as unknown, and all else still holds.
+fn record_events(session: &Session<'_>, source: &Source) -> NativeResult<EventRecorder> {
+    let mut recorder = EventRecorder::default();
+    if !matches!(source.history(&mut |revision| recorder.observe(revision)), Ok(None)) {
+        session.run.deadline.check()?;
+        // A log that breaks off would date a problem by an earlier one.
+        return Ok(EventRecorder::default());
+    }
+    Ok(recorder)
+}
+
+fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
+    let redraws = session.is_text() && std::io::stdout().is_terminal();
+    let (mut shown, mut events) = (None, Vec::new());
+    loop {
+        let read = source.snapshot().map_err(NativeError::from).map(|snapshot| {
+            let overview = overview(&snapshot, &[]);
+            (snapshot, overview)
+        });
+        session.run.deadline.check()?;
+
+        let state = read.as_ref().map_or(Json::Null, |(snapshot, it)| essence(snapshot, it));
+        let (is_first, has_changed) = (shown.is_none(), shown.as_ref() != Some(&state));
+        shown = Some(state);
+        let begin_report = || {
+            if redraws {
+                session.run.write(CLEAR_SCREEN);
+            } else if !is_first {
+                session.say("");
+            }
+        };
+
+        match read {
+            // A wrong endpoint or password does not mend itself.
+            Err(error) if is_first => return Err(error),
+            _ if !has_changed && !redraws => {}
+            Err(error) => {
+                let headline =
+                    format!("Cannot tell whether anything is unavailable: {}", error.message());
+                begin_report();
+                session.say(&headline);
+                session.emit(json!({ "headline": headline, "healthy": false }))?;
+            }
+            Ok((snapshot, mut overview)) => {
+                if has_changed && overview.needs_events() {
+                    events = record_events(session, source)?.events().to_vec();
+                }
+                overview.date_problems(&snapshot, &events);
+                begin_report();
+                show(session, &snapshot, &overview)?;
+                session.report_gaps(&snapshot.gaps, ExitCode::OK);
+            }
+        }
+        session.run.deadline.sleep(WATCH_INTERVAL)?;
+    }
+}
+
+/// What counts as a change: the report without its ages and log indexes, which grow all the time.
+fn essence(snapshot: &Snapshot, overview: &Overview) -> Json {
+    let findings = overview.problems.iter().map(|problem| &problem.finding);
+    let agents = snapshot.agents.agents.iter();
+    json!([
+        overview.headline,
+        overview.supervision,
+        snapshot.agents.leader_id,
+        findings
+            .map(|finding| json!([finding.id, finding.impact, finding.paths]))
+            .collect::<Json>(),
+        agents.map(|agent| agent.reachable).collect::<Json>(),
+        overview.servers.iter().map(|server| json!([server.id, server.status])).collect::<Json>(),
+        open_jobs(overview).map(|job| json!([job.id, job.state])).collect::<Json>(),
+    ])
+}
+
+fn open_jobs(overview: &Overview) -> impl Iterator<Item = &JobSummary> {
+    overview.jobs.iter().filter(|job| job.waiting.is_some())
+}
+
+fn show(session: &Session<'_>, snapshot: &Snapshot, overview: &Overview) -> NativeResult<()> {
+    if !session.is_text() {
+        return session.emit(report(snapshot, overview));
+    }
+    session.say(&overview.headline);
+
+    let harmful = overview.problems.iter().filter(|problem| problem.is_harmful());
+    let shown: Vec<&Problem> = harmful.clone().take(MAX_PROBLEMS).collect();
+    for problem in &shown {
+        session.say("");
+        show_problem(session, snapshot, problem);
+    }
+
+    let others = [
+        (harmful.clone().count() - shown.len(), "more problem"),
+        (overview.problems.len() - harmful.count(), "notice"),
+    ];
+    let others = others.iter().filter(|(number, _)| *number > 0);
+    let others: Vec<String> = others.map(|(number, noun)| count(*number, noun)).collect();
+    if !others.is_empty() {
+        session.say("");
+        session.say(&format!("{}: agencysh doctor", listed(others)));
+    }
+
+    session.say("");
+    for (label, text) in summary(snapshot, overview) {
+        session.say_wrapped(&format!("{label:SUMMARY_INDENT$}{text}"), SUMMARY_INDENT + 2);
+    }
+    Ok(())
+}
+
+fn show_problem(session: &Session<'_>, snapshot: &Snapshot, problem: &Problem) {
+    let since = match (problem.since, problem.after) {
+        (Some(since), _) => time_and_age(snapshot, since),
+        (None, Some(after)) => {
+            format!("not recorded; after the last event, at {}", time_and_age(snapshot, after))
+        }
+        (None, None) => "unknown".to_owned(),
+    };
+
+    // Continued lines are indented further than the details, or a long name could pose as one of them.
+    let finding = &problem.finding;
+    let label = format!("{}: ", finding.impact.label());
+    session.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
+    session.say(&format!("    since: {since}"));
+    session.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
+    session.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
+}
+
+/// The lines about the agency, the servers, the collections and the jobs, each with its label.
+fn summary(snapshot: &Snapshot, overview: &Overview) -> Vec<(&'static str, String)> {
+    let mut lines = Vec::new();
+    lines.extend(overview.time.map(|time| ("as of", format!("{} UTC", date_and_time(time)))));
+
+    // A dump of the tree alone has no agents.
+    if !snapshot.agents.agents.is_empty() {
+        lines.push(("leader", leader_line(snapshot)));
+        lines.push(("agents", agents_line(snapshot)));
+    }
+    lines.extend(overview.supervision.clone().map(|state| ("supervision", state)));
+    lines.extend(servers_line(overview, Role::DbServer).map(|line| ("DB-servers", line)));
+    lines.extend(servers_line(overview, Role::Coordinator).map(|line| ("coordinators", line)));
+    lines.extend(collections_line(overview).map(|line| ("collections", line)));
+
+    // A parent says what its sub-jobs wait for.
+    let open: HashSet<&String> = open_jobs(overview).map(|job| &job.id).collect();
+    let is_open = |id: &String| open.contains(id);
+    let mut jobs = open_jobs(overview).filter(|job| !job.parent.as_ref().is_some_and(is_open));
+    for job in jobs.by_ref().take(MAX_JOBS) {
+        let reason = job.waiting.as_deref().unwrap_or_default();
+        lines.push(("job", format!("{} {} {}: {reason}", job.id, job.kind, job.subject)));
+    }
+    if jobs.next().is_some() {
+        lines.push(("jobs", format!("{} are open: agencysh jobs", open_jobs(overview).count())));
+    }
+    lines
+}
+
+fn leader_line(snapshot: &Snapshot) -> String {
+    let mut line = snapshot.agents.leader_id.clone().unwrap_or_else(|| "none".to_owned());
+    let progress = snapshot.agents.leader().and_then(|leader| leader.term.zip(leader.commit_index));
+    if let Some((term, index)) = progress {
+        line += &format!(", term {term}, commit index {index}");
+    }
+    line
+}
+
+fn agents_line(snapshot: &Snapshot) -> String {
+    let agents = &snapshot.agents.agents;
+    let working = agents.iter().filter(|agent| agent.reachable).count();
+    let line = format!("{working} of {} respond", agents.len());
+    match agents.iter().filter(|agent| agent.is_unknown()).count() {
+        0 => line,
+        unknown => format!("{line}; {unknown} cannot be asked from here"),
+    }
+}
+
+fn servers_line(overview: &Overview, role: Role) -> Option<String> {
+    let all: Vec<_> = overview.servers.iter().filter(|server| server.role == Some(role)).collect();
+    let others = all.iter().filter(|server| server.status != "GOOD");
+    let others: Vec<_> =
+        others.map(|server| format!("{} is {}", server.name, server.status)).collect();
+
+    let is_stale = overview.supervision.as_ref().is_some_and(|state| state != "running");
+    let doubt = if is_stale { " when last checked" } else { "" };
+    let line = format!("{} of {} GOOD{doubt}", all.len() - others.len(), all.len());
+    let line = if others.is_empty() { line } else { format!("{line}; {}", listed(others)) };
+    (!all.is_empty()).then_some(line)
+}
+
+fn collections_line(overview: &Overview) -> Option<String> {
+    let all = &overview.collections;
+    let system = all.iter().filter(|collection| collection.is_system).count();
+    let mut line = format!("{} ({system} system)", all.len());
+
+    let harmed: Vec<_> = harm_counts(overview)
+        .iter()
+        .map(|(harm, number)| format!("{number} {}", harm.label()))
+        .collect();
+    if !harmed.is_empty() {
+        line += &format!("; {}: agencysh shards", harmed.join(", "));
+    }
+    (!all.is_empty()).then_some(line)
+}
+
+fn harm_counts(overview: &Overview) -> BTreeMap<Impact, usize> {
+    let mut counts = BTreeMap::new();
+    for harm in overview.collections.iter().filter_map(|collection| collection.harm) {
+        *counts.entry(harm).or_default() += 1;
+    }
+    counts
+}
+
+/// The report for programs.
+fn report(snapshot: &Snapshot, overview: &Overview) -> Json {
+    let mut servers: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
+    for server in &overview.servers {
+        let role = if server.role == Some(Role::DbServer) { "dbservers" } else { "coordinators" };
+        *servers.entry(role).or_default().entry(&server.status).or_default() += 1;
+    }
+
+    let leader = snapshot.agents.leader();
+    let time = overview.time.and_then(|time| time.duration_since(std::time::UNIX_EPOCH).ok());
+    json!({
+        "headline": overview.headline,
+        "healthy": !has_problems(snapshot, overview) && snapshot.gaps.is_empty(),
+        "impact": overview.impact,
+        "time": time.map(|time| time.as_secs()),
+        "problems": overview.problems,
+        "gaps": snapshot.gaps,
+        "leader": snapshot.agents.leader_id,
+        "term": leader.and_then(|leader| leader.term),
+        "commit_index": leader.and_then(|leader| leader.commit_index),
+        "agents": snapshot.agents.agents,
+        "supervision": overview.supervision,
+        "plan_version": snapshot.tree.node("Plan/Version").number(),
+        "current_version": snapshot.tree.node("Current/Version").number(),
+        "servers": servers,
+        "harmed_collections": harm_counts(overview),
+        "open_jobs": open_jobs(overview).collect::<Vec<_>>(),
+    })
+}

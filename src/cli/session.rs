@@ -1,0 +1,191 @@
+//! What the commands that inspect and change a cluster share: their agency, their output, and how they are run.
+
+use std::sync::Arc;
+
+use clap::{Command, FromArgMatches, Subcommand};
+use serde_json::Value as Json;
+
+use super::admin::AdminCommand;
+use super::inspect::InspectCommand;
+use super::{
+    CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output, script_commands,
+};
+use crate::client::AgencyClient;
+use crate::cluster::Role;
+use crate::host::Host;
+use crate::natives::cluster::Clusters;
+use crate::natives::{self, NativeContext, NativeError, NativeResult, escape_control_characters};
+
+/// Width of text on wide terminals, and in pipes.
+const MAX_COLUMNS: usize = 100;
+
+/// The commands that run in a [`Session`], on the command line and in the REPL.
+#[derive(Clone, Debug, Subcommand)]
+pub(super) enum SessionCommand {
+    #[command(flatten)]
+    Inspect(InspectCommand),
+    #[command(flatten)]
+    Admin(AdminCommand),
+}
+
+impl SessionCommand {
+    /// The names of all commands.
+    pub(super) fn names() -> Vec<String> {
+        let commands = Self::augment_subcommands(Command::new(""));
+        commands.get_subcommands().map(|command| command.get_name().to_owned()).collect()
+    }
+
+    fn execute(&self, session: &Session<'_>) -> NativeResult<ExitCode> {
+        match self {
+            Self::Inspect(command) => command.execute(session),
+            Self::Admin(command) => command.execute(session),
+        }
+    }
+}
+
+/// Runs a command of the command line; `name` is its first word.
+pub(super) fn run(options: &GlobalOptions, name: &str, command: &SessionCommand) -> CommandResult {
+    script_commands::run_in_host(options, name, |host| {
+        interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
+            host.run_native(|run| command.execute(&Session { run, format: options.format }))
+        })
+    })
+}
+
+/// Runs a command of the REPL; `words` begin with its name.
+pub(super) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>) -> ExitCode {
+    let root = Command::new("").no_binary_name(true).subcommand_required(true);
+    let root = SessionCommand::augment_subcommands(root).mut_subcommands(help::add_repl_page);
+    let matches = root.try_get_matches_from(words);
+    match matches.and_then(|matches| SessionCommand::from_arg_matches(&matches)) {
+        Ok(command) => {
+            let result =
+                host.run_native(|run| command.execute(&Session { run, format: options.format }));
+            result.unwrap_or_else(|error| script_commands::report(&options.reporter(), &error))
+        }
+        Err(error) => script_commands::report_usage(&error),
+    }
+}
+
+/// The agency, the output and the permissions of a command.
+pub(super) struct Session<'a> {
+    pub(super) run: &'a Arc<NativeContext>,
+    pub(super) format: OutputFormat,
+}
+
+impl Session<'_> {
+    pub(super) fn client(&self) -> NativeResult<AgencyClient> {
+        natives::agency::current_client(self.run)
+    }
+
+    /// Replaces a name such as `dbserver1`, which only the run's cluster knows, by that in the agency's tree.
+    pub(super) fn agency_name(&self, name: &str) -> String {
+        let is_numbered = |role: Role| {
+            let number = name.strip_prefix(&role.to_string());
+            number.is_some_and(|number| !number.starts_with('0') && number.parse::<u16>().is_ok())
+        };
+
+        // anything else is a name of the agency already, or a dump
+        if Role::ALL.into_iter().any(is_numbered)
+            && let Ok(cluster) = self.run.extension::<Clusters>().current()
+            && let Ok(server) = cluster.find(name)
+            && let Some(known) = cluster.short_name(&server).or(server.id)
+        {
+            return known;
+        }
+        name.to_owned()
+    }
+
+    /// Returns whether the output is for people.
+    pub(super) fn is_text(&self) -> bool {
+        matches!(self.format, OutputFormat::Text | OutputFormat::Table)
+    }
+
+    /// Prints a line for people. Names in it come from the agency, so that control characters are escaped.
+    pub(super) fn say(&self, line: &str) {
+        if self.is_text() {
+            self.run.write(&format!("{}\n", escape_control_characters(line)));
+        }
+    }
+
+    /// Like [`Self::say`], in lines that fit the terminal; those after the first are indented.
+    pub(super) fn say_wrapped(&self, text: &str, indent: usize) {
+        // One line of a broken command could be pasted alone, which would run a quoted name.
+        if text.contains("agencysh ") && text.contains('\'') {
+            return self.say(text);
+        }
+        for line in wrap(&escape_control_characters(text), indent, columns()) {
+            self.say(&line);
+        }
+    }
+
+    /// Prints the result for programs, if the format asks for it.
+    pub(super) fn emit(&self, value: Json) -> NativeResult<()> {
+        match self.format {
+            OutputFormat::Json => self.run.write(&format!("{}\n", output::json_text(&value))),
+            OutputFormat::Yaml => self.run.write(&natives::to_yaml(&natives::from_json(value))?),
+            OutputFormat::Text | OutputFormat::Table => {}
+        }
+        Ok(())
+    }
+
+    /// Prints a line to stderr.
+    pub(super) fn note(&self, line: &str) {
+        self.run.note(&escape_control_characters(line));
+    }
+}
+
+/// The width of text.
+pub(super) fn columns() -> usize {
+    let terminal = terminal_size::terminal_size_of(std::io::stdout());
+    terminal.map_or(MAX_COLUMNS, |(width, _)| usize::from(width.0).min(MAX_COLUMNS))
+}
+
+/// Breaks text at spaces. The first line keeps its own indentation; a word that is too long has a line of its own.
+pub(super) fn wrap(text: &str, indent: usize, columns: usize) -> Vec<String> {
+    let words = text.trim_start_matches(' ');
+    let mut lines = Vec::new();
+    let (mut line, mut has_word) = (text[..text.len() - words.len()].to_owned(), false);
+    let mut rest = words;
+    for word in words.split(' ') {
+        // a command that does not fit begins a new line, so that it can be pasted
+        let unit = if word == "agencysh" { rest.split(';').next().unwrap_or(word) } else { word };
+        rest = rest.get(word.len() + 1..).unwrap_or_default();
+
+        if has_word && line.chars().count() + 1 + unit.chars().count() > columns {
+            lines.push(std::mem::replace(&mut line, " ".repeat(indent)));
+        } else if has_word {
+            line.push(' ');
+        }
+        line.push_str(word);
+        has_word = true;
+    }
+    lines.push(line);
+    lines
+}
+
+/// An error in the arguments, with exit code 2.
+pub(super) fn usage_error(subject: &str, message: impl Into<String>) -> NativeError {
+    NativeError::without_number(format!("usage.{subject}"), natives::ErrorName::Error, message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_is_broken_at_spaces_only() {
+        assert_eq!(
+            wrap("  a: bb ccc unbreakable d", 5, 11),
+            ["  a: bb ccc", "     unbreakable", "     d"]
+        );
+    }
+
+    #[test]
+    fn a_command_stays_on_one_line() {
+        assert_eq!(
+            wrap("or else: agencysh rm a; wait", 2, 20),
+            ["or else:", "  agencysh rm a;", "  wait"]
+        );
+    }
+}

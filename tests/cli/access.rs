@@ -1,0 +1,270 @@
+//! The ways into a cluster: forwarded ports, a coordinator, an agency without a leader, dumps at a moment.
+
+use std::ops::ControlFlow;
+
+use agencysh::cluster::Role;
+use agencysh::deadline::Deadline;
+use agencysh::http::{Endpoint, HttpClient, HttpOptions, Request};
+use agencysh::source::Source;
+use agencysh::{AgencyClient, Cluster};
+use agencysh_model::{Revision, Tree};
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use serde_json::{Value, json};
+
+use crate::server::{MockResponse, MockServer, respond};
+use crate::support::{Folder, ProgramOutput, agencysh, embedded};
+use crate::wait::wait_until;
+
+/// The commands that read a whole cluster.
+const INSPECTING: [&str; 7] = ["status", "doctor", "servers", "shards", "jobs", "events", "size"];
+
+/// Forwards a port. The addresses in the responses are those of a network in which nothing responds.
+fn forward(url: &str) -> MockServer {
+    let (url, http) = (url.to_owned(), HttpClient::new(HttpOptions::default()).unwrap());
+    let internal = |text: &str| text.replace("127.0.0.1", "127.0.0.2");
+
+    MockServer::start(move |received| {
+        let request = Request::new(&received.method, format!("{url}{}", received.target));
+        let request = request.body(received.bytes.clone()).max_redirects(0);
+        let Ok(response) = http.send(request, &Deadline::default()) else {
+            return MockResponse::Reset;
+        };
+        let location = internal(response.header("location").unwrap_or_default());
+        let body = internal(&String::from_utf8_lossy(&response.body));
+        respond(response.status, &[("Location", &location)], &body)
+    })
+}
+
+fn run(url: &str, words: &str) -> ProgramOutput {
+    agencysh(&[vec!["--endpoint", url], words.split(' ').collect()].concat())
+}
+
+#[track_caller]
+fn assert_output(output: &ProgramOutput, code: i32, stdout: &str, stderr: &str) {
+    assert!(
+        output.code == Some(code)
+            && output.stdout.contains(stdout)
+            && output.stderr.contains(stderr),
+        "expected {code}, {stdout:?} and {stderr:?}: {output:?}"
+    );
+}
+
+/// A healthy cluster of three agents with the key `Note`; its leader's id, and the URLs of the agents, the leader's first.
+fn healthy_cluster() -> (Cluster, String, Vec<String>) {
+    let cluster = embedded(3, 2, 1);
+    let client = cluster.agency().unwrap();
+    client.set("Note", json!("first")).unwrap();
+
+    let leader = client.leader().unwrap().id;
+    let mut agents = cluster.servers_with(Role::Agent).unwrap();
+    agents.sort_by_key(|agent| agent.id.as_ref() != Some(&leader));
+    let urls: Vec<String> = agents.into_iter().map(|agent| agent.url).collect();
+
+    wait_until("a healthy cluster", || run(&urls[0], "doctor").code == Some(0));
+    (cluster, leader, urls)
+}
+
+#[test]
+fn a_forwarded_leader_is_the_way_in() {
+    let (_cluster, leader, urls) = healthy_cluster();
+    let port = forward(&urls[0]);
+
+    for command in INSPECTING {
+        assert_output(&run(&port.url, command), 0, "", "");
+    }
+    assert_output(&run(&port.url, "servers"), 0, "DBServer0002", "");
+    assert_output(&run(&port.url, "eval agency::current().leader()"), 0, &leader, "");
+    assert_output(&run(&port.url, "set Note second"), 0, "", "");
+    assert_output(&run(&port.url, &format!("can-restart {leader}")), 5, "cannot be asked", "");
+
+    let folder = Folder::new();
+    let dump = folder.path().join("dump.zip").display().to_string();
+    assert_output(&run(&port.url, &format!("dump --output {dump}")), 0, "", "out of reach");
+    assert_output(&agencysh(&["doctor", &dump]), 0, "no problems found", "");
+}
+
+#[test]
+fn a_forwarded_leader_tells_of_an_agent_that_has_died() {
+    let (cluster, _, urls) = healthy_cluster();
+    let port = forward(&urls[0]);
+    let agents = cluster.servers_with(Role::Agent).unwrap();
+    let follower = agents.iter().find(|agent| agent.url == urls[2]).unwrap();
+
+    cluster.kill(&follower.name).unwrap();
+    assert_output(&run(&port.url, "set Note second"), 0, "", "");
+
+    let finding = || run(&port.url, "doctor --only agent-unreachable --format json").stdout;
+    wait_until("a finding", || finding().contains(follower.id.as_ref().unwrap()));
+    assert_eq!(serde_json::from_str::<Vec<Value>>(&finding()).unwrap().len(), 1);
+}
+
+#[test]
+fn a_forwarded_follower_shows_its_copy_and_names_the_leader() {
+    let (_cluster, leader, urls) = healthy_cluster();
+    let ports: Vec<MockServer> = urls.iter().map(|url| forward(url)).collect();
+    let follower = &ports[1].url;
+    let advice = format!("{leader} (tcp://127.0.0.2:");
+
+    for command in INSPECTING {
+        assert_output(&run(follower, command), 3, "", &advice);
+    }
+    assert_output(&run(follower, "doctor"), 3, "no problems found", "may be stale");
+    assert_output(&run(follower, "get Note"), 3, "first", &advice);
+    assert_output(&run(follower, "set Note second"), 3, "", &advice);
+
+    let folder = Folder::new();
+    let dump = folder.path().join("dump.zip").display().to_string();
+    assert_output(&run(follower, &format!("dump --output {dump}")), 3, "", "it is the leader");
+    assert_output(&agencysh(&["doctor", &dump]), 3, "", "may be stale");
+
+    // With the leader's port among them, the order does not matter.
+    let others = format!("--endpoint {} --endpoint {}", ports[2].url, ports[0].url);
+    assert_output(&run(follower, &format!("{others} doctor")), 0, "no problems found", "");
+    assert_output(&run(follower, &format!("{others} set Note second")), 0, "", "");
+    assert_output(&run(follower, &format!("{others} can-restart {leader}")), 0, "can restart", "");
+}
+
+#[test]
+fn without_a_quorum_the_tree_of_a_living_agent_is_shown() {
+    let (cluster, _, urls) = healthy_cluster();
+    for agent in cluster.servers_with(Role::Agent).unwrap() {
+        if agent.url != urls[1] {
+            cluster.kill(&agent.name).unwrap();
+        }
+    }
+    let port = forward(&urls[1]);
+    wait_until("the loss of the leader", || run(&port.url, "doctor").stderr.contains("no leader"));
+
+    for url in [&urls[1], &port.url] {
+        let servers = run(url, "servers");
+        assert!(servers.code != Some(0) && servers.stdout.contains("DBServer0002"), "{servers:?}");
+        assert_output(&run(url, "doctor"), 5, "agency-without-leader", "no leader");
+        assert_output(&run(url, "--timeout 1 get Note"), 3, "first", "may be stale");
+    }
+    assert!(!run(&port.url, "doctor").stdout.contains("agent-unreachable"));
+}
+
+#[test]
+fn a_coordinator_is_the_way_in_for_reading() {
+    let (cluster, leader, _) = healthy_cluster();
+    let port = forward(&cluster.find("coordinator1").unwrap().url);
+
+    for command in INSPECTING {
+        assert_output(&run(&port.url, command), 0, "", "");
+    }
+    for (command, expected) in [
+        ("servers --format json", &*leader),
+        ("get Note", "first"),
+        ("ls Plan", "DBServers/"),
+        ("search first", "/arango/Note"),
+        ("watch Note --count 1", "first"),
+        ("eval agency::current().get(\"Note\")", "first"),
+    ] {
+        assert_output(&run(&port.url, command), 0, expected, "");
+    }
+    for change in ["set Note second", "maintenance on --yes"] {
+        assert_output(&run(&port.url, change), 1, "", "a change needs the endpoint of an agent");
+    }
+
+    let dbserver = cluster.find("dbserver1").unwrap().url;
+    for command in ["status", "events", "get Note"] {
+        assert_output(&run(&dbserver, command), 1, "", "is not an agent");
+    }
+}
+
+#[test]
+fn following_continues_the_history_at_every_kind_of_server() {
+    let (cluster, _, urls) = healthy_cluster();
+    let agency = cluster.agency().unwrap();
+    let coordinator = cluster.find("coordinator1").unwrap().url;
+
+    for (url, has_gap) in [(&urls[0], false), (&urls[1], true), (&coordinator, false)] {
+        let port = forward(url);
+        let options = AgencyClient::builder().endpoint(Endpoint::parse(&port.url).unwrap());
+        let deadline = Deadline::after(Some(std::time::Duration::from_secs(60)));
+        let source = Source::Live(options.build(deadline).unwrap());
+        let mut last = Revision::default();
+        let gap = source.history(&mut |revision| last = revision.clone()).unwrap();
+        assert_eq!(gap.is_some(), has_gap, "{gap:?}");
+
+        let note = format!("after {}", last.index);
+        let written = agency.set("Note", json!(note)).unwrap();
+        let mut indexes = Vec::new();
+        let followed = source.follow(last.clone(), &mut |revision| {
+            let Ok(revision) = revision else { return ControlFlow::Continue(()) };
+            indexes.push(revision.index);
+            if Tree::new(revision.tree.clone()).string("/arango/Note") == Some(&note) {
+                return ControlFlow::Break(());
+            }
+            ControlFlow::Continue(())
+        });
+        followed.unwrap();
+        assert_eq!(indexes, (last.index + 1..=written).collect::<Vec<_>>());
+    }
+}
+
+/// The state of an agency in which `Note` is 1 at 10:00:01, 2 at 10:00:02, and 3 at 10:00:09.
+fn recorded_state() -> Value {
+    let entry = |index: u64, second: u64| {
+        json!({"_key": index.to_string(), "term": 1, "timestamp": format!("2026-03-01 10:00:0{second}.5"),
+            "request": {"/arango/Note": index}})
+    };
+    json!({"index": 3, "agency": {"arango": {"Note": 3}}, "log": [entry(1, 1), entry(2, 2), entry(3, 9)]})
+}
+
+#[test]
+fn a_dump_is_read_at_a_moment() {
+    let folder = Folder::new();
+    let dump = folder.file("dump.json", recorded_state().to_string());
+    let eval = |at, code| agencysh(&["eval", "--dump", &dump, "--at", at, code]);
+
+    for (at, note) in
+        [("1", "1\n"), ("10:00:02", "2\n"), ("5s", "2\n"), ("2026-03-01T10:00:09Z", "3\n")]
+    {
+        assert_eq!(agencysh(&["get", &dump, "Note", "--at", at]).stdout, note, "{at}");
+        assert_eq!(eval(at, r#"agency::current().get("Note")"#).stdout, note, "{at}");
+    }
+    assert_output(&eval("1", r#"agency::current().set("Note", 7)"#), 1, "", "is a dump");
+
+    let covered = "covers 2026-03-01T10:00:01Z to 2026-03-01T10:00:09Z";
+    for (at, message) in [("10:00:00", covered), ("10:00:10", covered), ("4", "out of range")] {
+        assert_output(&agencysh(&["doctor", &dump, "--at", at]), 2, "", message);
+    }
+    assert_output(&agencysh(&["doctor", "--embedded=1", "--at", "1"]), 2, "", "--at needs a dump");
+}
+
+fn debug_package(files: &[(&str, &str)]) -> Vec<u8> {
+    let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
+    for (name, text) in [("pods/agent-1/logs/server", "a log")].iter().chain(files) {
+        let mut header = tar::Header::new_ustar();
+        header.set_size(text.len() as u64);
+        let path = format!("kubernetes/arango/deployments/{name}");
+        archive.append_data(&mut header, path, text.as_bytes()).unwrap();
+    }
+    archive.into_inner().unwrap().finish().unwrap()
+}
+
+#[test]
+fn the_debug_package_of_the_operator_is_a_dump() {
+    let folder = Folder::new();
+    let get = |files: &[(&str, &str)], options: &[&str]| {
+        let package = folder.file("out.tar.gz", debug_package(files));
+        agencysh(&[&["get", &package, "Note"], options].concat())
+    };
+    let state = recorded_state().to_string();
+    let dump = ("shop/agency/dump.json", &*state);
+    let tree = ("shop/agency/state.json", r#"[{"arango": {"Note": 4}}]"#);
+
+    assert_output(&get(&[tree, dump], &["--at", "2"]), 0, "2", "");
+    assert_output(&get(&[(dump.0, ""), tree], &[]), 0, "4", "");
+    assert_output(&get(&[dump, ("blog/agency/dump.json", &state)], &[]), 2, "", "2 deployments");
+    assert_output(&get(&[], &[]), 2, "", "without agency/dump.json");
+
+    let mut archive = tar::Builder::new(Vec::new());
+    let mut header = tar::Header::new_gnu();
+    header.set_size(0);
+    archive.append_data(&mut header, "a".repeat(2 << 20), &b""[..]).unwrap();
+    let bomb = folder.file("bomb.tar", archive.into_inner().unwrap());
+    assert_output(&agencysh(&["status", &bomb]), 2, "", "header is too large");
+}
