@@ -15,6 +15,7 @@ pub mod owner;
 pub mod proc_stat;
 pub mod process_identity;
 pub mod replay;
+pub mod server_log;
 pub mod source;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -1,11 +1,11 @@
-//! `jwt`: tokens signed with a shared secret. Error messages never contain keys.
+//! `jwt`: tokens signed with a shared secret or a private key. Error messages never contain keys.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey};
 use serde_json::Value;
 
-use agencysh_client::auth::JwtSecret;
+use agencysh_client::auth::{JwtKey, JwtSecret, is_der_public_key, is_pem};
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 
@@ -14,6 +14,8 @@ const ALGORITHMS: &[(&str, Option<Algorithm>)] = &[
     ("HS256", Some(Algorithm::HS256)),
     ("HS384", Some(Algorithm::HS384)),
     ("HS512", Some(Algorithm::HS512)),
+    ("RS256", Some(Algorithm::RS256)),
+    ("ES256", Some(Algorithm::ES256)),
     ("none", None),
 ];
 
@@ -26,25 +28,90 @@ fn error(kind: &str, message: impl Into<String>) -> NativeError {
 fn algorithm(name: &str) -> Result<NamedAlgorithm> {
     let found = ALGORITHMS.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
     found.copied().ok_or_else(|| {
-        let message = format!("unknown algorithm '{name}', expected HS256, HS384, HS512 or none");
+        let known = ALGORITHMS.iter().map(|(known, _)| *known).collect::<Vec<_>>().join(", ");
+        let message = format!("unknown algorithm '{name}', expected one of {known}");
         error("unknown_algorithm", message)
     })
 }
 
-fn encode(key: &Dynamic, claims: &Value, (name, algorithm): NamedAlgorithm) -> Result<String> {
-    let key = bytes(key, "the key")?;
+/// A script's key. Its form decides which algorithms it serves, never a token: otherwise anybody could forge tokens by
+/// using a public key as the secret of HMAC.
+enum Key {
+    Secret(Vec<u8>),
+    Pem(JwtKey),
+}
+
+impl Key {
+    fn parse(key: &[u8]) -> Result<Self> {
+        if is_pem(key) {
+            let key = JwtKey::from_pem(key);
+            return key.map(Self::Pem).map_err(|problem| error("bad_key", problem.to_string()));
+        }
+        if is_der_public_key(key) {
+            let message =
+                "the key is a public key in DER; convert it with `openssl pkey -pubin -inform DER`";
+            return Err(error("bad_key", message));
+        }
+        Ok(Self::Secret(key.to_vec()))
+    }
+
+    fn default_algorithm(&self) -> &'static str {
+        match self {
+            Self::Secret(_) => "HS256",
+            Self::Pem(key) if key.algorithm() == Algorithm::RS256 => "RS256",
+            Self::Pem(_) => "ES256",
+        }
+    }
+
+    /// Fails unless this is a key for the algorithm.
+    fn check_algorithm(&self, (name, algorithm): NamedAlgorithm) -> Result<()> {
+        let problem = match (self, algorithm) {
+            (Self::Secret(_), Some(Algorithm::RS256 | Algorithm::ES256)) => {
+                format!("{name} needs a key in PEM, not a shared secret")
+            }
+            (Self::Pem(key), _) if algorithm != Some(key.algorithm()) => {
+                format!("this key in PEM is for {}, not for {name}", self.default_algorithm())
+            }
+            _ => return Ok(()),
+        };
+        Err(error("wrong_algorithm", problem))
+    }
+
+    fn signing(&self) -> Result<EncodingKey> {
+        match self {
+            Self::Secret(secret) => check_secret(secret).map(|()| EncodingKey::from_secret(secret)),
+            Self::Pem(key) => key
+                .signing()
+                .cloned()
+                .ok_or_else(|| error("bad_key", "a public key cannot sign; use the private key")),
+        }
+    }
+
+    fn verifying(&self) -> Result<DecodingKey> {
+        match self {
+            Self::Secret(secret) => check_secret(secret).map(|()| DecodingKey::from_secret(secret)),
+            Self::Pem(key) => Ok(key.verifying().clone()),
+        }
+    }
+}
+
+fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<String> {
+    let is_empty = key.is_empty();
+    let key = Key::parse(key)?;
+    let (name, algorithm) = algorithm(algorithm_name.unwrap_or(key.default_algorithm()))?;
+
     let header = format!(r#"{{"typ":"JWT","alg":"{name}"}}"#);
     let [header, claims] = [header, claims.to_string()].map(|text| URL_SAFE_NO_PAD.encode(text));
     let content = format!("{header}.{claims}");
+
     let signature = match algorithm {
-        None if key.is_empty() => String::new(),
+        None if is_empty => String::new(),
         None => {
             return Err(error("key_unused", "algorithm none signs nothing: the key must be empty"));
         }
         Some(algorithm) => {
-            check_key(&key)?;
-            let key = EncodingKey::from_secret(&key);
-            jsonwebtoken::crypto::sign(content.as_bytes(), &key, algorithm)
+            key.check_algorithm((name, Some(algorithm)))?;
+            jsonwebtoken::crypto::sign(content.as_bytes(), &key.signing()?, algorithm)
                 .map_err(|_| error("not_signed", format!("the key cannot sign with {name}")))?
         }
     };
@@ -52,7 +119,7 @@ fn encode(key: &Dynamic, claims: &Value, (name, algorithm): NamedAlgorithm) -> R
 }
 
 /// Rejects keys that anybody could sign with; NUL bytes are the padding of HMAC.
-fn check_key(key: &[u8]) -> Result<()> {
+fn check_secret(key: &[u8]) -> Result<()> {
     if key.iter().all(|byte| *byte == 0) {
         return Err(error("empty_key", "the key is empty, so that anybody could sign with it"));
     }
@@ -85,8 +152,12 @@ pub(super) mod natives {
     ///
     /// `jwt::encode(key: string | blob, claims: map, algorithm?: string) -> string`
     ///
-    /// `algorithm` is `HS256` (default), `HS384`, `HS512` or `none`, case-insensitive; `none` requires an empty key.
-    /// Errors: `jwt.unknown_algorithm`; `jwt.empty_key`; `jwt.key_unused` for `none` with a key; `argument.invalid` for claims that JSON cannot represent.
+    /// `algorithm` is case-insensitive. A shared secret signs with `HS256` (default), `HS384` or `HS512`. The text of an
+    /// unencrypted private key in PEM signs with `RS256` (RSA, at least 2048 bits) or `ES256` (EC on P-256), which is
+    /// then the default. `none` requires an empty key.
+    /// Errors: `jwt.unknown_algorithm`; `jwt.wrong_algorithm` if the key is for another one; `jwt.bad_key` for a public
+    /// or unusable key; `jwt.empty_key`; `jwt.key_unused` for `none` with a key; `argument.invalid` for claims that JSON
+    /// cannot represent.
     /// arangosh equivalent: `crypto.jwtEncode(key, claims, algorithm)`.
     ///
     /// ```rhai
@@ -95,16 +166,18 @@ pub(super) mod natives {
     /// assert_eq(jwt::decode("secret", token).user, "root");
     /// ```
     fn encode(key: Dynamic, claims: Map, algorithm: Option<&str>) -> Result<String> {
-        let algorithm = self::algorithm(algorithm.unwrap_or("HS256"))?;
-        super::encode(&key, &to_json(&claims.into())?, algorithm)
+        super::encode(&bytes(&key, "the key")?, &to_json(&claims.into())?, algorithm)
     }
 
     /// Verifies a JWT and returns its claims.
     ///
     /// `jwt::decode(key: string | blob, token: string, algorithm?: string) -> any`
     ///
-    /// `algorithm` is the only one to accept; by default any of the HS algorithms, never `none`. Claims such as `exp` are not compared with the clock.
-    /// Errors: `jwt.malformed`, `jwt.unknown_algorithm`, `jwt.wrong_algorithm`, `jwt.bad_signature`, `jwt.empty_key`.
+    /// `key` is a shared secret, which verifies only the HS algorithms, or the text of a public or private key in PEM,
+    /// which verifies only `RS256` (RSA) or `ES256` (EC). `algorithm` is the only one to accept; by default any of the
+    /// key, never `none`. Claims such as `exp` are not compared with the clock.
+    /// Errors: `jwt.malformed`, `jwt.unknown_algorithm`, `jwt.wrong_algorithm`, `jwt.bad_signature`, `jwt.bad_key`,
+    /// `jwt.empty_key`.
     /// arangosh equivalent: `crypto.jwtDecode(key, token)`.
     ///
     /// ```rhai
@@ -115,8 +188,9 @@ pub(super) mod natives {
     /// assert_eq(refused, "jwt.wrong_algorithm");
     /// ```
     fn decode(key: Dynamic, token: &str, algorithm: Option<&str>) -> Result<Dynamic> {
-        let key = bytes(&key, "the key")?;
+        let key = Key::parse(&bytes(&key, "the key")?)?;
         let token = split(token)?;
+
         let named = token.header["alg"].as_str().unwrap_or_default();
         let (name, signed_with) = self::algorithm(named)?;
         let allowed = match algorithm {
@@ -127,11 +201,12 @@ pub(super) mod natives {
             let message = format!("the token uses {name}, which is not accepted");
             return Err(error("wrong_algorithm", message));
         }
+        key.check_algorithm((name, signed_with))?;
+
         let genuine = match signed_with {
             None => token.signature.is_empty(),
             Some(algorithm) => {
-                check_key(&key)?;
-                let (key, content) = (DecodingKey::from_secret(&key), token.content.as_bytes());
+                let (key, content) = (key.verifying()?, token.content.as_bytes());
                 jsonwebtoken::crypto::verify(token.signature, content, &key, algorithm)
                     .unwrap_or(false)
             }
@@ -163,9 +238,10 @@ pub(super) mod natives {
     ///
     /// `jwt::server_token(secret: string) -> string`
     ///
-    /// `secret` is the shared secret; leading and trailing whitespace is removed. Signed with HS256, claims `server_id` `none` and `iss` `arangodb`; it does
-    /// not expire.
-    /// Errors: `auth.empty_secret`; `auth.secret_too_long` beyond 64 bytes; `auth.bad_key` for an unusable PEM key.
+    /// `secret` is the shared secret; leading and trailing whitespace is removed. Signed with HS256, or with the
+    /// algorithm of a private key in PEM; claims `server_id` `none` and `iss` `arangodb`; it does not expire.
+    /// Errors: `auth.empty_secret`; `auth.secret_too_long` beyond 64 bytes; `auth.bad_key` for an unusable PEM key;
+    /// `jwt.bad_key` for a public key.
     /// arangosh equivalent: `crypto.jwtEncode(secret, {"server_id": "none", "iss": "arangodb"}, "HS256")`.
     ///
     /// ```rhai
@@ -176,18 +252,14 @@ pub(super) mod natives {
         JwtSecret::new(secret.as_bytes())
             .map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
         let claims = serde_json::json!({"server_id": "none", "iss": "arangodb"});
-        super::encode(
-            &secret.trim_matches([' ', '\t', '\r', '\n']).into(),
-            &claims,
-            ("HS256", Some(Algorithm::HS256)),
-        )
+        super::encode(secret.trim_matches([' ', '\t', '\r', '\n']).as_bytes(), &claims, None)
     }
 
     /// Returns the canonical name of a JWT algorithm.
     ///
     /// `jwt::algorithm_name(name: string) -> string`
     ///
-    /// One of `HS256`, `HS384`, `HS512` and `none`; `name` is case-insensitive.
+    /// One of `HS256`, `HS384`, `HS512`, `RS256`, `ES256` and `none`; `name` is case-insensitive.
     /// Errors: `jwt.unknown_algorithm`.
     /// arangosh equivalent: `crypto.jwtCanonicalAlgorithmName(name)`, `crypto.jwtAlgorithms`.
     ///

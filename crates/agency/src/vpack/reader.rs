@@ -18,9 +18,21 @@ pub fn decode(bytes: &[u8]) -> Result<Value> {
     decode_with_max_values(MAX_VALUES, bytes)
 }
 
+/// [`decode`] with another maximum number of levels, for which the caller's stack must be large enough.
+///
+/// # Errors
+/// As [`decode`].
+pub fn decode_with_max_depth(max_depth: usize, bytes: &[u8]) -> Result<Value> {
+    decode_within(max_depth, MAX_VALUES, bytes)
+}
+
 /// [`decode`] with another maximum number of values.
 pub(super) fn decode_with_max_values(max_values: usize, bytes: &[u8]) -> Result<Value> {
-    let mut reader = VpackReader { bytes, at: 0, depth: 0, values_left: max_values };
+    decode_within(MAX_DEPTH, max_values, bytes)
+}
+
+fn decode_within(max_depth: usize, max_values: usize, bytes: &[u8]) -> Result<Value> {
+    let mut reader = VpackReader { bytes, at: 0, depth: 0, max_depth, values_left: max_values };
     let value = reader.value()?;
     if reader.at < bytes.len() {
         return Err(VpackError::Trailing { offset: reader.at });
@@ -37,6 +49,7 @@ struct VpackReader<'a> {
     at: usize,
     /// Number of open arrays and objects.
     depth: usize,
+    max_depth: usize,
     /// Number of values that may follow.
     values_left: usize,
 }
@@ -159,7 +172,7 @@ impl<'a> VpackReader<'a> {
         header: ValueHead,
         mut member: impl FnMut(&mut Self) -> Result<()>,
     ) -> Result<()> {
-        if self.depth == MAX_DEPTH {
+        if self.depth == self.max_depth {
             return Err(header.error(VpackProblem::TooDeep));
         }
         if matches!(header.head, head::EMPTY_ARRAY | head::EMPTY_OBJECT) {

@@ -4,7 +4,9 @@ use std::io::Cursor;
 
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey};
 use p256::elliptic_curve::sec1::ToEncodedPoint;
-use rsa::pkcs1::{DecodeRsaPrivateKey, EncodeRsaPrivateKey, EncodeRsaPublicKey};
+use rsa::pkcs1::{
+    DecodeRsaPrivateKey, DecodeRsaPublicKey, EncodeRsaPrivateKey, EncodeRsaPublicKey,
+};
 use rsa::pkcs8::{DecodePrivateKey, DecodePublicKey, EncodePrivateKey};
 use rsa::traits::PublicKeyParts;
 use rsa::{RsaPrivateKey, RsaPublicKey};
@@ -18,8 +20,9 @@ const MAX_PEM_BYTES: usize = 16 << 10;
 const MIN_RSA_BYTES: usize = 2048 / 8;
 
 /// A shared secret, or a public key with its private key if known. The keys are erased from memory when dropped.
-#[derive(Clone)]
-pub(super) struct JwtKey {
+#[derive(Clone, derive_more::Debug)]
+#[debug("JwtKey({algorithm:?})")]
+pub struct JwtKey {
     pub(super) algorithm: Algorithm,
     pub(super) verifying: DecodingKey,
     pub(super) signing: Option<EncodingKey>,
@@ -38,8 +41,15 @@ pub enum KeyError {
 }
 
 /// Returns whether bytes look like PEM. They are never a shared secret: otherwise anybody with a public key could sign.
-pub(super) fn is_pem(bytes: &[u8]) -> bool {
+pub fn is_pem(bytes: &[u8]) -> bool {
     bytes.windows(PEM_MARKER.len()).any(|window| window == PEM_MARKER)
+}
+
+/// Returns whether bytes are a public key in DER, the binary form of PEM, which is no shared secret either.
+pub fn is_der_public_key(bytes: &[u8]) -> bool {
+    p256::PublicKey::from_public_key_der(bytes).is_ok()
+        || RsaPublicKey::from_public_key_der(bytes).is_ok()
+        || RsaPublicKey::from_pkcs1_der(bytes).is_ok()
 }
 
 impl JwtKey {
@@ -50,7 +60,10 @@ impl JwtKey {
     }
 
     /// Parses a PEM key. The key alone determines the algorithm, never the token.
-    pub(super) fn from_pem(pem: &[u8]) -> Result<Self, KeyError> {
+    ///
+    /// # Errors
+    /// [`KeyError`].
+    pub fn from_pem(pem: &[u8]) -> Result<Self, KeyError> {
         if pem.len() > MAX_PEM_BYTES {
             return Err(KeyError::Unsupported);
         }
@@ -83,6 +96,21 @@ impl JwtKey {
             }
             _ => Err(KeyError::Unsupported),
         }
+    }
+
+    /// The only algorithm of this key.
+    pub fn algorithm(&self) -> Algorithm {
+        self.algorithm
+    }
+
+    /// The key that verifies signatures.
+    pub fn verifying(&self) -> &DecodingKey {
+        &self.verifying
+    }
+
+    /// The key that signs; `None` for a public key.
+    pub fn signing(&self) -> Option<&EncodingKey> {
+        self.signing.as_ref()
     }
 
     fn from_ec(key: &p256::SecretKey) -> Result<Self, KeyError> {

@@ -11,7 +11,7 @@ mod token;
 #[cfg(test)]
 mod tests;
 
-pub use key::KeyError;
+pub use key::{JwtKey, KeyError, is_der_public_key, is_pem};
 pub use secret::{JwtSecret, JwtSecretError};
 pub(crate) use token::token_problem;
 pub use token::{

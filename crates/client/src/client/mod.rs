@@ -6,6 +6,7 @@
 //! * `request`: any request to the leader or to one agent
 //! * `retry`: sends a request with retries, within timeout and backoff of one operation
 //! * `response`: classifies responses
+//! * `velocypack`: converts requests and responses, if the client speaks VelocyPack
 //! * `endpoints`: known agents, the likely leader first
 //! * `write`: transactions with client ids; `once`: applies each at most once, also after a lost response
 //! * `operations`: a method for each everyday operation
@@ -32,6 +33,7 @@ mod retry;
 mod route;
 mod snapshot;
 mod status;
+mod velocypack;
 mod watch;
 mod write;
 
@@ -76,6 +78,7 @@ pub struct AgencyClient {
     transport: Option<Arc<dyn AsyncTransport>>,
     inner: Arc<ClientInner>,
     read_only: bool,
+    uses_velocypack: bool,
     /// Overrides [`ClientOptions::timeout`].
     timeout: Option<Duration>,
     redirect_listener: Option<RedirectListener>,
@@ -130,6 +133,7 @@ impl AgencyClient {
             transport: None,
             inner,
             read_only: false,
+            uses_velocypack: false,
             timeout: None,
             redirect_listener: None,
             recorded: None,
@@ -154,6 +158,14 @@ impl AgencyClient {
         listener: impl Fn(&Endpoint, &Endpoint, &str) + Send + Sync + 'static,
     ) -> Self {
         self.redirect_listener = Some(Arc::new(listener));
+        self
+    }
+
+    /// Sets whether requests and responses are VelocyPack instead of JSON, the default. The results are the same; the
+    /// bodies of [`AgencyClient::send`] remain JSON for its caller.
+    #[must_use]
+    pub fn with_velocypack(mut self, on: bool) -> Self {
+        self.uses_velocypack = on;
         self
     }
 

@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::write::unknown_outcome;
-use super::{AgencyClient, ClientError, Result, Runtime, classify};
+use super::{AgencyClient, ClientError, Result, Runtime, classify, velocypack};
 use crate::Stop;
 use crate::http::{Endpoint, HttpError, Request, Response};
 
@@ -256,7 +256,9 @@ impl AgencyClient {
             .max_body_bytes(MAX_RESPONSE_BYTES)
             .timeout(timeout.min(remaining))
             .connect_timeout(self.inner.options.connect_timeout.min(MAX_CONNECT_TIMEOUT));
-        if !call.body.is_empty() {
+        if self.uses_velocypack {
+            request = velocypack::encode_request(request, call.body);
+        } else if !call.body.is_empty() {
             request = request.header("content-type", "application/json").body(call.body);
         }
 
@@ -264,6 +266,12 @@ impl AgencyClient {
             Some(transport) => transport.send(request).await,
             None => self.http.send(request, &self.inner.deadline),
         };
+        let result = if self.uses_velocypack {
+            result.and_then(velocypack::decode_response)
+        } else {
+            result
+        };
+
         Ok(match result {
             Ok(response) => classify(call, &self.inner.options.auth, response),
             Err(HttpError::Stopped(stop)) => return Err(stop.into()),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Value as Json, json};
 
-use super::{CompactionRule, PoolMembers, Storage, pool_json};
+use super::{CompactionRule, HostLogs, PoolMembers, Storage, pool_json};
 use crate::web::{JwtSecrets, LogControl, ServerCertificate, ServerLimits};
 
 /// Configuration of an agent. The defaults are those of `arangod`; id, endpoint and pool are required.
@@ -40,6 +40,10 @@ pub struct AgentConfig {
     pub limits: ServerLimits,
     /// Log levels of the process.
     pub log: LogControl,
+    /// Also receive the trace of Raft.
+    pub host_logs: HostLogs,
+    /// Names of the agents in the trace of Raft, by id; the default is the beginning of the id.
+    pub names: BTreeMap<String, String>,
     /// JWT secrets; without them every request is allowed.
     pub authentication: Option<JwtSecrets>,
     /// Enables TLS, which clients have to use then.
@@ -103,6 +107,8 @@ impl AgentConfig {
             supervision: SupervisionConfig::default(),
             limits: ServerLimits::default(),
             log: LogControl::default(),
+            host_logs: HostLogs::default(),
+            names: BTreeMap::new(),
             authentication: None,
             certificate: None,
         }

@@ -38,7 +38,9 @@ use pool::pool_json;
 use raft::network::{self, AgentNetwork, Outboxes};
 use raft::proposer::{self, Batch};
 use raft::storage::OpenedStorage;
-use raft::{AgentNode, NodeId, PeerContacts, Raft, RaftLog, StateMachine, compaction, node_id};
+use raft::{
+    AgentNode, NodeId, PeerContacts, Raft, RaftLog, RaftTrace, StateMachine, compaction, node_id,
+};
 use rejoin::Rejoin;
 use spearhead::{
     PATH_TOO_DEEP, Spearhead, TransactionResult, WritesInProgress, client_id, has_too_deep_path,
@@ -58,6 +60,7 @@ pub use raft::committed_state::CompactionRule;
 pub(crate) use raft::disk::agent_id_or_create;
 pub use raft::disk::{DataDirectoryError, agent_id, new_agent_id};
 pub use raft::storage::Storage;
+pub use raft::trace::HostLogs;
 pub(crate) use supervision_handle::{Leadership, LeadershipLost, SupervisionHandle};
 
 /// Background tasks that run longer than this after a shutdown are aborted.
@@ -96,6 +99,7 @@ pub(crate) struct Agent {
     raft_address: String,
     raft: Raft,
     raft_log: RaftLog,
+    trace: RaftTrace,
     /// True if the data directory was in use before.
     restarted: bool,
     machine: StateMachine,
@@ -138,6 +142,7 @@ impl Agent {
     fn resign(&self, term: u64) {
         self.resigned_term.send_replace(Some(term));
         if self.role().leader_term() == Some(term) {
+            self.trace.resigned(term);
             self.set_role(RaftRole::Leaderless);
         }
     }
@@ -245,11 +250,15 @@ pub async fn start(
     let peers = Arc::new(PeerContacts::default());
     let own_id = node_id(&config.id);
     let OpenedStorage { log: raft_log, machine, restarted } = open_storage(&config).await?;
+    let trace = RaftTrace::new(&config);
+    let raft_log = raft_log.with_trace(trace.clone());
+    machine.set_trace(trace.clone());
+
     let outboxes = Outboxes::default();
     raft_log.enable_early_replication(own_id, outboxes.clone());
     let pool = Pool::new(config.pool.clone());
     machine.keep_pool_updated(pool.clone(), &raft_log);
-    let network = AgentNetwork::new(peers.clone(), outboxes, pool.clone(), &config);
+    let network = AgentNetwork::new(peers.clone(), outboxes, pool.clone(), trace.clone(), &config);
     let raft_config = Arc::new(raft_config);
     let raft = Raft::new(own_id, raft_config, network, raft_log.clone(), machine.clone());
     let raft = raft.await.map_err(|e| AgentError::Raft(Box::new(e)))?;
@@ -271,6 +280,7 @@ pub async fn start(
         raft_address: network::raft_address(&config.pool, own_id),
         raft,
         raft_log,
+        trace,
         restarted,
         machine,
         peers,

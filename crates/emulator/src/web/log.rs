@@ -4,6 +4,7 @@
 //! its own log.
 
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -23,11 +24,15 @@ pub use agencysh_client::log_levels::{LogLevel, LogLevelError, TopicLevels};
 #[derive(Clone, derive_more::Debug)]
 pub struct LogControl {
     levels: Arc<Mutex<TopicLevels>>,
+    /// The level of the topic `agency`, which is asked for at every step of Raft.
+    agency_level: Arc<AtomicU8>,
     initial_levels: TopicLevels,
     #[debug(skip)]
     on_change: Arc<dyn Fn(&TopicLevels) + Send + Sync>,
     #[debug(skip)]
     messages: LogMessages,
+    /// True if the owner of the process adds all events of `tracing` to `messages`.
+    has_process_log: bool,
 }
 
 impl LogControl {
@@ -37,10 +42,12 @@ impl LogControl {
         on_change: impl Fn(&TopicLevels) + Send + Sync + 'static,
     ) -> Self {
         Self {
+            agency_level: Arc::new(AtomicU8::new(levels.level_of("agency") as u8)),
             initial_levels: levels.clone(),
             levels: Arc::new(Mutex::new(levels)),
             on_change: Arc::new(on_change),
             messages: LogMessages::default(),
+            has_process_log: false,
         }
     }
 
@@ -52,7 +59,24 @@ impl LogControl {
     /// Uses messages that the log of the process is added to already.
     #[must_use]
     pub fn with_messages(self, messages: LogMessages) -> Self {
-        Self { messages, ..self }
+        Self { messages, has_process_log: true, ..self }
+    }
+
+    /// Returns whether the topic `agency` has at least this level.
+    pub(crate) fn is_agency_enabled(&self, level: LogLevel) -> bool {
+        level as u8 <= self.agency_level.load(Ordering::Relaxed)
+    }
+
+    /// Logs a message of the topic `agency` at the level `Debug` or `Trace`, and keeps it for clients.
+    pub(crate) fn log_agency_detail(&self, level: LogLevel, text: &str) {
+        if level == LogLevel::Trace {
+            tracing::trace!("{text}");
+        } else {
+            tracing::debug!("{text}");
+        }
+        if !self.has_process_log {
+            self.messages.add(level, "agency", text.to_owned());
+        }
     }
 
     /// The current levels.
@@ -72,13 +96,14 @@ impl LogControl {
         let mut changed = levels.clone();
         change(&mut changed)?;
         (self.on_change)(&changed);
+        self.agency_level.store(changed.level_of("agency") as u8, Ordering::Relaxed);
         levels.clone_from(&changed);
         Ok(changed)
     }
 }
 
 impl Default for LogControl {
-    /// Levels that can be changed, but have no effect.
+    /// Levels that can be changed, and affect only the trace of Raft.
     fn default() -> Self {
         Self::new(TopicLevels::default(), |_| {})
     }

@@ -25,6 +25,7 @@ pub(super) const CONNECT_OPTIONS: &[&str] = &[
     "ca_file",
     "insecure",
     "learn_leaders",
+    "velocypack",
 ];
 
 /// Applies the permissions of the run to a client, and logs each redirect.
@@ -86,7 +87,8 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
         hosts,
         ..defaults
     };
-    Ok(AgencyClient::new(client, run.deadline.clone())?)
+    let client = AgencyClient::new(client, run.deadline.clone())?;
+    Ok(client.with_velocypack(options.bool("velocypack", false)?))
 }
 
 #[expect(

@@ -56,7 +56,8 @@ pub mod natives {
     ///
     /// Options: `endpoints` (string or array, required); `jwt_secret`, `jwt_secret_file` (a file, or a directory whose first file is used)
     /// or `jwt_token`; `username`, `password`; `timeout` (30, seconds for one operation with all its retries); `connect_timeout` (5,
-    /// seconds); `ca_file`; `insecure` (false); `learn_leaders` (true; otherwise a leader that is not among the endpoints is an error).
+    /// seconds); `ca_file`; `insecure` (false); `learn_leaders` (true; otherwise a leader that is not among the endpoints is an error);
+    /// `velocypack` (false; see `agency.with_velocypack`).
     /// Errors: `argument.invalid`, `argument.type`, `agency.no_endpoints`, `endpoint.invalid`, `auth.empty_secret`, `auth.secret_too_long`,
     /// `auth.secret_unreadable`, `http.ca_file` (all 10); `permission.network`, `permission.files` (11).
     ///
@@ -229,6 +230,23 @@ pub mod natives {
         let timeout = super::seconds(&seconds, "the timeout")?;
         ensure!(!timeout.is_zero(), "the timeout must be positive");
         Ok(agency.clone().with_timeout(timeout))
+    }
+
+    /// Returns a client of the same agency that sends and accepts VelocyPack, or JSON again.
+    ///
+    /// `agency.with_velocypack(on: boolean) -> Agency`
+    ///
+    /// JSON is the default. The format applies to all requests and responses, and changes no result.
+    ///
+    /// ```rhai
+    /// let binary = agency::current().with_velocypack(true);
+    /// binary.set("Test/binary", #{ n: 1 });
+    /// assert_eq(binary.get("Test/binary"), #{ n: 1 });
+    /// let response = binary.request(#{ path: "/_api/agency/config" });
+    /// assert_eq(response.headers["content-type"], "application/x-velocypack");
+    /// ```
+    fn with_velocypack(agency: &mut AgencyClient, on: bool) -> AgencyClient {
+        agency.clone().with_velocypack(on)
     }
 
     /// Lists the known endpoints of the agency, configured and discovered, the presumed leader first.

@@ -26,7 +26,9 @@ pub(super) async fn request_vote(agent: &Agent, request: ApiRequest) -> ApiResul
     if !agent.may_vote(message.last_log_id).await {
         return Err(ApiError::Starting);
     }
-    respond(agent.raft.vote(message).await)
+
+    let response = agent.raft.vote(message.clone()).await;
+    respond(response.inspect(|response| agent.trace.vote_requested(&message, response)))
 }
 
 /// The position of the last log entry, for an agent that has lost its data.

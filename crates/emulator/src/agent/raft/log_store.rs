@@ -14,7 +14,9 @@ use tokio::sync::oneshot;
 
 use super::disk::{LogContents, WriteCallback, WriteJob};
 use super::network::Outboxes;
-use super::{AppendRequest, Entry, LogId, NodeId, RaftCommand, StorageResult, TypeConfig, Vote};
+use super::{
+    AppendRequest, Entry, LogId, NodeId, RaftCommand, RaftTrace, StorageResult, TypeConfig, Vote,
+};
 use crate::lock;
 
 /// Maximum number of agency entries per message, unless one Raft entry has more.
@@ -26,6 +28,7 @@ pub struct RaftLog {
     state: Arc<Mutex<RaftLogState>>,
     /// Writes to disk; absent without a data directory.
     writer: Option<UnboundedSender<WriteJob>>,
+    trace: RaftTrace,
 }
 
 #[derive(Debug, Default)]
@@ -70,7 +73,18 @@ impl RaftLog {
             _ => Vote::new(vote.leader_id.term, own_id),
         });
         let state = RaftLogState { log, vote, outboxes: None };
-        Self { state: Arc::new(Mutex::new(state)), writer: Some(writer) }
+        Self {
+            state: Arc::new(Mutex::new(state)),
+            writer: Some(writer),
+            trace: RaftTrace::default(),
+        }
+    }
+
+    /// Traces the log as it is at the start of the agent, and its changes through this handle and its clones.
+    pub(crate) fn with_trace(self, trace: RaftTrace) -> Self {
+        let vote = self.lock().vote;
+        trace.started(vote, self.last_log_id());
+        Self { trace, ..self }
     }
 
     /// Enables early replication: a leader sends new entries while it still writes them to its own disk.
@@ -180,7 +194,8 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
     async fn save_vote(&mut self, vote: &Vote) -> StorageResult {
         let vote = *vote;
         self.write_durably(ErrorSubject::Vote, |done| WriteJob::Vote { vote, done }).await?;
-        self.lock().vote = Some(vote);
+        let before = self.lock().vote.replace(vote);
+        self.trace.vote_saved(before, vote, self.last_log_id());
         Ok(())
     }
 
@@ -207,6 +222,8 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
         I::IntoIter: OptionalSend,
     {
         let entries: Vec<Entry> = entries.into_iter().collect();
+        self.trace.appended(&entries);
+
         let request = {
             let mut state = self.lock();
             let request = state.append_request(&entries);
@@ -231,6 +248,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
     }
 
     async fn truncate(&mut self, log_id: LogId) -> StorageResult {
+        self.trace.truncated(log_id);
         let from = log_id.index;
         self.lock().log.entries.split_off(&from);
         self.write_durably(ErrorSubject::Log(log_id), |done| WriteJob::Truncate { from, done })
@@ -238,6 +256,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
     }
 
     async fn purge(&mut self, log_id: LogId) -> StorageResult {
+        self.trace.purged(log_id);
         self.lock().log.purge(log_id);
         let subject = ErrorSubject::Log(log_id);
         self.write_durably(subject, |done| WriteJob::Purge { upto: log_id, done }).await

@@ -11,6 +11,7 @@ pub mod proposer;
 pub mod runtime;
 pub mod state_machine;
 pub mod storage;
+pub mod trace;
 pub mod types;
 
 #[cfg(test)]
@@ -23,6 +24,7 @@ pub(super) use log_store::RaftLog;
 pub(super) use peer_contacts::PeerContacts;
 use state_machine::{CompactionPosition, encode_state};
 pub(super) use state_machine::{StateMachine, decode_any_depth, decode_state};
+pub(super) use trace::RaftTrace;
 pub(super) use types::{
     AgentNode, LogId, NO_NODE, NodeId, Raft, RaftCommand, Snapshot, TypeConfig, Vote, node_id,
 };

@@ -18,7 +18,7 @@ use super::disk::{SnapshotDescription, SnapshotFiles};
 use super::emulated_disk::AgentDisk;
 use super::{
     AgencyLogPosition, CommittedState, CompactionRule, Entry, LogId, RaftCommand, RaftLog,
-    Snapshot, SnapshotMeta, StorageResult, StoredMembership, TypeConfig,
+    RaftTrace, Snapshot, SnapshotMeta, StorageResult, StoredMembership, TypeConfig,
 };
 use crate::lock;
 
@@ -36,6 +36,7 @@ struct StateMachineInner {
     rule: CompactionRule,
     snapshots: Option<SnapshotStore>,
     pool_updates: OnceLock<PoolUpdates>,
+    trace: OnceLock<RaftTrace>,
 }
 
 /// Applies committed endpoints to the pool. Entries up to `after` in openraft's log are ignored: they
@@ -113,7 +114,17 @@ impl StateMachine {
             rule,
             snapshots,
             pool_updates: OnceLock::new(),
+            trace: OnceLock::new(),
         }))
+    }
+
+    /// Traces commits, compactions and snapshots; must be called before the first of them.
+    pub(crate) fn set_trace(&self, trace: RaftTrace) {
+        self.0.trace.get_or_init(|| trace);
+    }
+
+    fn trace(&self) -> &RaftTrace {
+        self.0.trace.get_or_init(RaftTrace::default)
     }
 
     /// Applies endpoints that are committed from now on to `pool`; those that are in `log` already are older than it.
@@ -325,6 +336,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         I::IntoIter: OptionalSend,
     {
         let mut state = lock(&self.0.state);
+        let earlier_compaction = state.committed.last_compaction_at();
         let mut responses = Vec::new();
         for entry in entries {
             state.last_applied = Some(entry.log_id);
@@ -346,6 +358,15 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             state.indices.push_back((entry.log_id.index, commit_index));
             responses.push(());
         }
+
+        if let Some(last) = state.last_applied {
+            self.trace().committed(last, state.committed.commit_index());
+        }
+        let compaction = state.committed.last_compaction_at();
+        if compaction != earlier_compaction {
+            self.trace().compacted(compaction, state.committed.first_index());
+        }
+
         self.0.progress.send_replace(state.committed.position());
         Ok(responses)
     }
@@ -372,6 +393,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let mut state = lock(&self.0.state);
         state.committed = committed;
         state.reset_to_snapshot(meta, *snapshot);
+        self.trace().snapshot_installed(meta.last_log_id);
         self.0.progress.send_replace(state.committed.position());
         Ok(())
     }
@@ -389,6 +411,8 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
         if let Some(snapshots) = &self.0.snapshots {
             snapshots.write(description, Arc::new(snapshot.without_earlier_entries())).await?;
         }
+        self.trace().snapshot_taken(meta.last_log_id);
+
         let mut state = lock(&self.0.state);
         // the leader may have sent a newer one meanwhile
         if state.snapshot.as_ref().is_none_or(|(of, _)| of.last_log_id <= meta.last_log_id) {

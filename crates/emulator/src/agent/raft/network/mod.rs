@@ -17,8 +17,8 @@ use tokio::task::JoinHandle;
 
 use super::super::{AgentConfig, Pool};
 use super::{
-    AgentNode, AppendRequest, CommittedState, LogId, NodeId, PeerContacts, Snapshot, SnapshotMeta,
-    TypeConfig, Vote, decode_any_depth, encode_state,
+    AgentNode, AppendRequest, CommittedState, LogId, NodeId, PeerContacts, RaftTrace, Snapshot,
+    SnapshotMeta, TypeConfig, Vote, decode_any_depth, encode_state,
 };
 use crate::environment;
 use crate::tasks::run_blocking;
@@ -68,6 +68,7 @@ pub struct AgentNetwork {
     peers: Arc<PeerContacts>,
     pool: Pool,
     outboxes: Outboxes,
+    trace: RaftTrace,
 }
 
 impl AgentNetwork {
@@ -76,10 +77,11 @@ impl AgentNetwork {
         peers: Arc<PeerContacts>,
         outboxes: Outboxes,
         pool: Pool,
+        trace: RaftTrace,
         config: &AgentConfig,
     ) -> Self {
         let client = PeerClient::new(config.authentication.as_ref());
-        Self { client, heartbeat_interval: config.heartbeat(), peers, pool, outboxes }
+        Self { client, heartbeat_interval: config.heartbeat(), peers, pool, outboxes, trace }
     }
 }
 
@@ -96,7 +98,7 @@ impl RaftNetworkFactory<TypeConfig> for AgentNetwork {
             endpoint: node.endpoint.clone(),
             address: raft_address(&self.pool.members(), target),
         });
-        RaftPeer { outbox, heartbeat: None }
+        RaftPeer { outbox, heartbeat: None, trace: self.trace.clone() }
     }
 }
 
@@ -112,6 +114,7 @@ struct PendingHeartbeat {
 pub struct RaftPeer {
     outbox: Arc<Outbox>,
     heartbeat: Option<PendingHeartbeat>,
+    trace: RaftTrace,
 }
 
 impl RaftPeer {
@@ -191,10 +194,17 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         message: AppendRequest,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<NodeId>, RaftPeerError> {
-        let response = match message.entries.is_empty() {
-            true => self.send_heartbeat(message).await,
-            false => self.send_entries(message).await,
+        let (previous, last) =
+            (message.prev_log_id, message.entries.last().map(|entry| entry.log_id));
+        let response = if last.is_none() {
+            self.send_heartbeat(message).await
+        } else {
+            self.send_entries(message).await
         };
+
+        if let Ok(response) = &response {
+            self.trace.append_answered(self.outbox.connection.target, previous, last, response);
+        }
         if matches!(response, Ok(AppendEntriesResponse::Conflict)) {
             self.outbox.reset_match_position();
         }
@@ -208,6 +218,7 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
+        let last = snapshot.meta.last_log_id;
         let header = SnapshotHeader { vote, meta: snapshot.meta };
         let connection = &self.outbox.connection;
         let sent = Instant::now();
@@ -223,6 +234,7 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         let response = response.map_err(|e| StreamingError::Unreachable(Unreachable::new(&e)))?;
         // an agent with a higher vote follows another leader
         if response.vote == vote {
+            self.trace.snapshot_sent(connection.target, last);
             connection.peers.record_response(connection.target, sent, None);
         }
         Ok(response)

@@ -1,0 +1,279 @@
+//! The trace of Raft: what an agent does, in the words of the Raft paper, as log lines of the topic `agency`.
+//!
+//! `debug` has elections, snapshots and compactions; `trace` adds what happens to each entry. A line has names, terms
+//! and indices, and never the contents of an entry, which may be secrets. Tracing neither waits nor takes random
+//! numbers, so a simulation runs the same with and without it.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, Weak};
+
+use openraft::EntryPayload;
+use openraft::raft::{AppendEntriesResponse, VoteRequest, VoteResponse};
+
+use super::{Entry, LogId, NO_NODE, NodeId, RaftCommand, Vote, node_id};
+use crate::agent::AgentConfig;
+use crate::web::{LogControl, LogLevel};
+use crate::{environment, lock};
+use agencysh_client::server_log::{ServerLog, ServerLogLine};
+
+/// Length of `AGNT-` and the first group of a UUID.
+const SHORT_ID_CHARS: usize = 13;
+
+/// The logs of the hosts that use agents in this process. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub struct HostLogs(Arc<Mutex<Vec<Weak<ServerLog>>>>);
+
+impl HostLogs {
+    /// Adds a log for as long as its host exists.
+    pub fn add(&self, log: Weak<ServerLog>) {
+        let mut logs = lock(&self.0);
+        logs.retain(|known| known.strong_count() > 0);
+        logs.push(log);
+    }
+
+    /// The one log that gets a line, as hosts often share their sink: the newest that wants this level, or else the
+    /// newest of all if the agent's own level asks for the line.
+    fn receiver(&self, level: LogLevel, is_agent_enabled: bool) -> Option<Arc<ServerLog>> {
+        let logs = lock(&self.0);
+        let newest_first = || logs.iter().rev().filter_map(Weak::upgrade);
+        let enabled = newest_first().find(|log| log.is_enabled(level));
+        enabled.or_else(|| newest_first().find(|_| is_agent_enabled))
+    }
+}
+
+/// Writes the trace of one agent; the default one writes nothing.
+#[derive(Clone, Debug, Default)]
+pub struct RaftTrace(Arc<RaftTraceInner>);
+
+#[derive(Debug, Default)]
+struct RaftTraceInner {
+    own_id: NodeId,
+    names: BTreeMap<NodeId, String>,
+    log: LogControl,
+    host_logs: HostLogs,
+}
+
+impl RaftTrace {
+    pub(crate) fn new(config: &AgentConfig) -> Self {
+        let ids = config.pool.iter().map(|(id, _)| id).chain([&config.id]);
+        let names = ids.map(|id| {
+            let name = config.names.get(id).cloned();
+            (node_id(id), name.unwrap_or_else(|| id.chars().take(SHORT_ID_CHARS).collect()))
+        });
+
+        Self(Arc::new(RaftTraceInner {
+            own_id: node_id(&config.id),
+            names: names.collect(),
+            log: config.log.clone(),
+            host_logs: config.host_logs.clone(),
+        }))
+    }
+
+    /// Writes a line that begins with this agent's name; `action` is called only if somebody wants the line.
+    fn write(&self, level: LogLevel, action: impl FnOnce() -> String) {
+        let is_enabled = self.0.log.is_agency_enabled(level);
+        let host_log = self.0.host_logs.receiver(level, is_enabled);
+        if !is_enabled && host_log.is_none() {
+            return;
+        }
+
+        let text = format!("{} {}", self.name(self.0.own_id), action());
+        if is_enabled {
+            self.0.log.log_agency_detail(level, &text);
+        }
+        if let Some(host_log) = host_log {
+            host_log.push(ServerLogLine { time: environment::system_now(), level, text });
+        }
+    }
+
+    fn name(&self, agent: NodeId) -> &str {
+        self.0.names.get(&agent).map_or("an unknown agent", String::as_str)
+    }
+
+    /// The agent starts, with what it has stored.
+    pub(crate) fn started(&self, vote: Option<Vote>, last: Option<LogId>) {
+        self.write(LogLevel::Debug, || {
+            let term = vote.map_or(0, |vote| vote.leader_id.term);
+            format!("starts as a follower in term {term}; {}", log_end(last))
+        });
+    }
+
+    /// The term, the vote or the leader has changed. openraft keeps all three in one value.
+    pub(crate) fn vote_saved(&self, before: Option<Vote>, vote: Vote, last: Option<LogId>) {
+        let term = vote.leader_id.term;
+        let is_new_term = before.map_or(0, |before| before.leader_id.term) < term;
+
+        match vote.leader_id.voted_for {
+            Some(agent) if agent == self.0.own_id && vote.committed => {
+                self.write(LogLevel::Debug, || format!("becomes the leader of term {term}"));
+            }
+            Some(agent) if agent == self.0.own_id => self.write(LogLevel::Debug, || {
+                format!("becomes a candidate in term {term} and requests votes; {}", log_end(last))
+            }),
+            Some(leader) if vote.committed => self.write(LogLevel::Debug, || {
+                format!("follows {}, the leader of term {term}", self.name(leader))
+            }),
+            _ if is_new_term => {
+                self.write(LogLevel::Debug, || format!("becomes a follower in term {term}"));
+            }
+            _ => {}
+        }
+    }
+
+    /// The agent has responded to a candidate.
+    pub(crate) fn vote_requested(
+        &self,
+        request: &VoteRequest<NodeId>,
+        response: &VoteResponse<NodeId>,
+    ) {
+        self.write(LogLevel::Debug, || {
+            let term = request.vote.leader_id.term;
+            let candidate = self.name(request.vote.leader_id.voted_for.unwrap_or(NO_NODE));
+            if response.vote_granted {
+                return format!("votes for {candidate} in term {term}");
+            }
+            let reason = self.denial_reason(request, response);
+            format!("denies {candidate} its vote in term {term}: {reason}")
+        });
+    }
+
+    fn denial_reason(
+        &self,
+        request: &VoteRequest<NodeId>,
+        response: &VoteResponse<NodeId>,
+    ) -> String {
+        let (own, term) = (response.vote.leader_id, request.vote.leader_id.term);
+        if own.term > term {
+            return format!("it is in term {} already", own.term);
+        }
+        if response.last_log_id > request.last_log_id {
+            return "its own log is more up-to-date".to_owned();
+        }
+
+        match own.voted_for.filter(|agent| *agent != NO_NODE) {
+            Some(agent) if agent == self.0.own_id && response.vote.committed => {
+                format!("it is the leader of term {}", own.term)
+            }
+            Some(agent) if response.vote.committed => {
+                format!("it follows {}, the leader of term {}", self.name(agent), own.term)
+            }
+            Some(agent) if agent == self.0.own_id => {
+                format!("it has voted for itself in term {}", own.term)
+            }
+            Some(agent) => format!("it has voted for {} in term {}", self.name(agent), own.term),
+            None => format!("it has stepped down into term {}", own.term),
+        }
+    }
+
+    pub(crate) fn resigned(&self, term: u64) {
+        self.write(LogLevel::Debug, || {
+            format!("steps down as the leader of term {term}: no majority responds")
+        });
+    }
+
+    pub(crate) fn appended(&self, entries: &[Entry]) {
+        for entry in entries {
+            self.write(LogLevel::Trace, || {
+                format!("appends {}: {}", position(entry.log_id), contents(entry))
+            });
+        }
+    }
+
+    /// A follower has responded to the entries after `previous`; `last` is `None` for a heartbeat.
+    pub(crate) fn append_answered(
+        &self,
+        follower: NodeId,
+        previous: Option<LogId>,
+        last: Option<LogId>,
+        response: &AppendEntriesResponse<NodeId>,
+    ) {
+        match (response, previous, last) {
+            (AppendEntriesResponse::Success, _, Some(matched))
+            | (&AppendEntriesResponse::PartialSuccess(Some(matched)), _, Some(_)) => {
+                self.write(LogLevel::Trace, || {
+                    let follower = self.name(follower);
+                    format!("has replicated its log to {follower} up to entry {}", matched.index)
+                });
+            }
+            (AppendEntriesResponse::Conflict, Some(previous), _) => {
+                self.write(LogLevel::Trace, || {
+                    format!("learns that {} lacks {}", self.name(follower), position(previous))
+                });
+            }
+            _ => {}
+        }
+    }
+
+    /// The entries up to `last` are committed, and applied to the tree.
+    pub(crate) fn committed(&self, last: LogId, agency_index: u64) {
+        self.write(LogLevel::Trace, || {
+            format!("commits up to {} (agency index {agency_index})", position(last))
+        });
+    }
+
+    pub(crate) fn truncated(&self, from: LogId) {
+        self.write(LogLevel::Debug, || {
+            format!("deletes its entries from {} on: they conflict with the leader's", from.index)
+        });
+    }
+
+    /// The agency's log, which clients see, was compacted.
+    pub(crate) fn compacted(&self, index: u64, first_index: u64) {
+        self.write(LogLevel::Debug, || {
+            format!("compacts at agency index {index}, and keeps the log from agency index {first_index} on")
+        });
+    }
+
+    pub(crate) fn purged(&self, last: LogId) {
+        self.write(LogLevel::Debug, || {
+            format!("discards its entries up to {}: a snapshot covers them", last.index)
+        });
+    }
+
+    pub(crate) fn snapshot_taken(&self, last: Option<LogId>) {
+        self.write(LogLevel::Debug, || format!("takes {}", snapshot(last)));
+    }
+
+    pub(crate) fn snapshot_sent(&self, follower: NodeId, last: Option<LogId>) {
+        self.write(LogLevel::Debug, || {
+            format!("has sent {} {}", self.name(follower), snapshot(last))
+        });
+    }
+
+    pub(crate) fn snapshot_installed(&self, last: Option<LogId>) {
+        self.write(LogLevel::Debug, || format!("installs {}", snapshot(last)));
+    }
+}
+
+fn position(entry: LogId) -> String {
+    format!("entry {} of term {}", entry.index, entry.leader_id.term)
+}
+
+fn log_end(last: Option<LogId>) -> String {
+    match last {
+        Some(last) => format!("its log ends with {}", position(last)),
+        None => "its log is empty".to_owned(),
+    }
+}
+
+fn snapshot(last: Option<LogId>) -> String {
+    match last {
+        Some(last) => format!("a snapshot up to {}", position(last)),
+        None => "an empty snapshot".to_owned(),
+    }
+}
+
+/// The kind of an entry, without its keys and values.
+fn contents(entry: &Entry) -> String {
+    match &entry.payload {
+        EntryPayload::Blank => "no-op".to_owned(),
+        EntryPayload::Membership(_) => "the set of agents".to_owned(),
+        EntryPayload::Normal(RaftCommand::Lead { .. }) => "the new leadership".to_owned(),
+        EntryPayload::Normal(RaftCommand::Write { first_index, entries, .. }) => {
+            match entries.len() {
+                1 => format!("1 transaction (agency index {first_index})"),
+                count => format!("{count} transactions (from agency index {first_index})"),
+            }
+        }
+    }
+}
