@@ -115,21 +115,25 @@ impl Attachment {
     /// # Errors
     /// The secret cannot be read.
     pub fn attach(self, deadline: Deadline) -> Result<Cluster> {
-        let secret = self.jwt_secret_file.map(|file| JwtSecret::from_file(&file)).transpose()?;
+        let secret = self.jwt_secret_file.as_deref().map(JwtSecret::from_file).transpose()?;
         let access = ServerAccess {
             auth: secret.map_or(ClientAuth::None, ClientAuth::secret),
             tls: self.tls,
         };
-        Ok(Cluster::new(
-            Arc::new(Attached { servers: self.servers, topology: self.topology, access }),
-            deadline,
-        ))
+        let attached = Attached {
+            servers: self.servers,
+            topology: self.topology,
+            jwt_secret_file: self.jwt_secret_file,
+            access,
+        };
+        Ok(Cluster::new(Arc::new(attached), deadline))
     }
 }
 
 struct Attached {
     servers: Vec<Server>,
     topology: Option<PathBuf>,
+    jwt_secret_file: Option<PathBuf>,
     access: ServerAccess,
 }
 
@@ -157,6 +161,10 @@ impl Backend for Attached {
             control: can_control,
             ..Capabilities::default()
         }
+    }
+
+    fn jwt_secret_file(&self) -> Option<PathBuf> {
+        self.jwt_secret_file.clone()
     }
 
     fn access(&self) -> Result<ServerAccess> {

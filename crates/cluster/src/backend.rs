@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::path::PathBuf;
+use std::sync::Weak;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -9,6 +10,7 @@ use serde_json::{Map, Value};
 
 use crate::{Action, ClusterError, Crash, Fault, Result, Role, Server};
 use agencysh_client::http::TlsOptions;
+use agencysh_client::server_log::ServerLog;
 use agencysh_client::{ClientAuth, Deadline};
 
 /// The place where the servers of a cluster run.
@@ -107,6 +109,11 @@ pub trait Backend: Send + Sync {
         None
     }
 
+    /// File with that secret.
+    fn jwt_secret_file(&self) -> Option<PathBuf> {
+        self.options().get("jwt_secret_file")?.as_str().map(PathBuf::from)
+    }
+
     /// Credentials for requests to the servers.
     fn access(&self) -> Result<ServerAccess>;
 
@@ -132,6 +139,9 @@ pub trait Backend: Send + Sync {
             "cannot add servers to a cluster that another process has started".to_owned(),
         ))
     }
+
+    /// Passes the trace of Raft to the log of a host. Only agents in this process do; others have log files.
+    fn add_host_log(&self, _log: Weak<ServerLog>) {}
 
     /// Servers that have crashed so far.
     fn crashes(&self) -> Vec<Crash> {

@@ -1,7 +1,7 @@
 //! The backends `simulated` and `embedded`: emulated servers inside this process. They differ in their environment only.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use serde_json::{Map, Value};
@@ -13,8 +13,9 @@ use crate::{
     Result, Role, Server, ServerAccess, State,
 };
 use agencysh_client::http::Endpoint;
+use agencysh_client::server_log::ServerLog;
 use agencysh_client::{AgencyClient, ClientOptions, Deadline, lock};
-use agencysh_emulator::agent::{AgentConfig, Storage, new_agent_id};
+use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment, Simulation};
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig};
 use agencysh_emulator::web::to_url;
@@ -69,6 +70,7 @@ pub(crate) struct InProcess {
     settings: EmulatorSettings,
     simulation: Option<Arc<Simulation>>,
     phase: Mutex<Phase>,
+    host_logs: HostLogs,
     /// In the order in which they were noticed.
     crashes: Mutex<Vec<Crash>>,
 }
@@ -240,6 +242,7 @@ impl InProcess {
             settings,
             simulation,
             phase: Mutex::new(Phase::New),
+            host_logs: HostLogs::default(),
             crashes: Mutex::default(),
         }
     }
@@ -254,7 +257,8 @@ impl InProcess {
                 && !crashes.iter().any(|crash| crash.pid == slot.pid)
             {
                 let server = slot.status(*key).name;
-                crashes.push(Crash { server, pid: slot.pid, exit, log, files: Vec::new() });
+                let (files, program) = (Vec::new(), None);
+                crashes.push(Crash { server, pid: slot.pid, exit, log, files, program });
             }
         }
     }
@@ -318,6 +322,12 @@ impl InProcess {
             .zip(addresses.iter().map(|address| address.endpoint().to_owned()))
             .collect();
 
+        let names = pool
+            .iter()
+            .zip(1..)
+            .map(|((id, _), number)| (id.clone(), format!("{}{number}", Role::Agent)));
+        let names: BTreeMap<_, _> = names.collect();
+
         // the first agent of the pool calls the election, so it starts last; the seed decides which one that is
         let first = self
             .simulation
@@ -333,6 +343,8 @@ impl InProcess {
                 wait_for_sync: self.options.wait_for_sync,
                 storage: Storage::Emulated(EmulatedDisk::default()),
                 supervision: self.options.supervision_config(),
+                host_logs: self.host_logs.clone(),
+                names: names.clone(),
                 ..AgentConfig::new(id, endpoint, ordered_pool.clone())
             };
             (self.settings.configure_agent)(&mut config);
@@ -517,6 +529,10 @@ impl Backend for InProcess {
         self.start_members(&running, &new, deadline)?;
         self.wait_good(&running, &new, deadline)?;
         Ok(format!("{}{number}", Role::DbServer))
+    }
+
+    fn add_host_log(&self, log: Weak<ServerLog>) {
+        self.host_logs.add(log);
     }
 
     fn crashes(&self) -> Vec<Crash> {

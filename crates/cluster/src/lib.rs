@@ -12,12 +12,14 @@
 mod attached;
 mod backend;
 mod cluster;
+mod crash_analysis;
 mod dump;
 mod error;
 #[cfg(feature = "emulator")]
 mod in_process;
 #[cfg(feature = "emulator")]
 mod launch;
+mod layout;
 #[cfg(feature = "emulator")]
 mod options;
 #[cfg(feature = "emulator")]
@@ -27,17 +29,20 @@ mod readiness;
 mod server;
 #[cfg(feature = "emulator")]
 mod snapshot;
+mod tool;
 
 #[cfg(feature = "emulator")]
 pub use attached::Attachment;
 pub use backend::{Backend, BackendKind, Capabilities, ServerAccess};
 pub use cluster::Cluster;
+pub use crash_analysis::{Incident, IncidentKind, IncidentMonitor};
 pub use error::ClusterError;
 #[cfg(feature = "emulator")]
 pub use in_process::EmulatorSettings;
 #[cfg(feature = "emulator")]
 pub use options::{LaunchError, LaunchOptions, OnCrash, program_from_environment};
 pub use server::{Action, Crash, Exit, Fault, Role, Server, State};
+pub use tool::{ToolCall, ToolError, ToolProcess};
 
 /// Result of this crate's functions, by default with [`ClusterError`].
 type Result<T, E = ClusterError> = std::result::Result<T, E>;

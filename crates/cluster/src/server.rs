@@ -230,6 +230,8 @@ pub struct Crash {
     pub log: String,
     /// Core files and sanitizer reports.
     pub files: Vec<PathBuf>,
+    /// Executable of its process, which a debugger needs for the core file.
+    pub program: Option<PathBuf>,
 }
 
 impl fmt::Display for Crash {

@@ -209,9 +209,8 @@ impl Backend for Processes {
             return Ok(());
         }
         let running = self.start(deadline)?;
-        let crashes = crashes(&running);
         running.cluster().shutdown(timeout);
-        let servers = servers(&running);
+        let (servers, crashes) = (servers(&running), crashes(&running));
         let mut state = lock(&self.state);
         state.ended = Some((servers, crashes));
         state.running = None;

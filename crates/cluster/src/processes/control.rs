@@ -51,13 +51,23 @@ pub struct ServerStatus {
     /// Core files and sanitizer reports.
     #[serde(default)]
     pub crash_files: Vec<PathBuf>,
+    /// Executable of the process.
+    #[serde(default)]
+    pub program: Option<PathBuf>,
 }
 
 impl ServerStatus {
     /// Status of a running server.
     pub fn running(server: TopologyServer) -> Self {
         let state = State::Running;
-        Self { server, state, exit: None, was_killed: false, crash_files: Vec::new() }
+        Self {
+            server,
+            state,
+            exit: None,
+            was_killed: false,
+            crash_files: Vec::new(),
+            program: None,
+        }
     }
 
     /// The crash, if the server has crashed; `log` has the last lines of its log.
@@ -68,13 +78,14 @@ impl ServerStatus {
             exit: self.exit.unwrap_or_default(),
             log,
             files: self.crash_files,
+            program: self.program,
         })
     }
 }
 
 impl From<ServerStatus> for Server {
     fn from(status: ServerStatus) -> Self {
-        let ServerStatus { server, state, exit, was_killed, crash_files } = status;
+        let ServerStatus { server, state, exit, was_killed, crash_files, .. } = status;
         Self {
             name: server.name,
             role: server.role,

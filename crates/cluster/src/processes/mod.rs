@@ -2,6 +2,7 @@
 //!
 //! * `backend`: these clusters as a [`Backend`](crate::Backend)
 //! * `options`: all settings of a cluster, and command lines of its servers
+//! * `installation`: version and folders of a real arangod
 //! * `parent_lock`: lets the servers notice the end of their parent process
 //! * `certificates`, `ports`: TLS certificates and ports
 //! * `server`: one process, with its core files and sanitizer reports
@@ -13,6 +14,7 @@ mod backend;
 mod certificates;
 mod control;
 pub(crate) mod import;
+mod installation;
 mod options;
 pub mod parent_lock;
 mod ports;
@@ -29,6 +31,7 @@ use crate::{Exit, LaunchOptions, Role, State};
 
 pub(crate) use backend::Processes;
 pub use control::{ControlRequest, ServerStatus, WatchedCluster, send_request};
+pub use installation::Installation;
 pub use options::{ClusterOptions, ServerSettings, server_arguments};
 pub use process_cluster::ProcessCluster;
 pub(crate) use process_cluster::parse_signal;
@@ -93,6 +96,17 @@ pub enum ProcessClusterError {
     /// The program of the servers cannot be started.
     #[error("cannot start '{program}'")]
     Start { program: String, source: std::io::Error },
+    /// The program of the servers does not tell its version.
+    #[error("'{} --version' fails, so this is no working arangod: {problem}", .program.display())]
+    NoVersion { program: PathBuf, problem: String },
+    /// The scripts that a coordinator with V8 needs are missing.
+    #[error(
+        "cannot find the folder 'js' of '{}', neither in ../share/arangodb3 nor among its sources: name the arangod \
+         inside its installation, work in the top folder of its sources, or give coordinators the argument \
+         --javascript.startup-directory",
+        .program.display()
+    )]
+    NoJavaScript { program: PathBuf },
     /// The monitoring thread cannot be started.
     #[error("cannot start a thread to monitor the cluster")]
     Thread(#[source] std::io::Error),
@@ -149,7 +163,9 @@ impl ProcessClusterError {
             Self::AgentsMismatch { .. } => "cluster.other_agents",
             Self::TlsMismatch { .. } => "cluster.other_tls",
             Self::Interrupted => "cluster.interrupted",
-            Self::Start { .. } => "cluster.start",
+            Self::Start { .. } | Self::NoVersion { .. } | Self::NoJavaScript { .. } => {
+                "cluster.start"
+            }
             Self::Thread(_) => "cluster.no_thread",
             Self::Port(_) => "cluster.port",
             Self::EndedAtStart { .. } => "cluster.ended_at_start",

@@ -1,14 +1,13 @@
 //! Options of a cluster of processes, and the command lines that follow from them: arangod's options, which the
-//! emulator accepts, too.
+//! emulator accepts, too. They follow those of the starter (`arangodb-helper/arangodb`) and of ArangoDB's test runner.
 
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::server::ServerCommand;
-use super::{LaunchOptions, Role, TopologyServer, parent_lock};
+use super::{Installation, LaunchOptions, Role, TopologyServer, parent_lock};
 use agencysh_client::process_identity::own_identity;
-use agencysh_emulator::MemberRole;
 use agencysh_emulator::agent::SupervisionConfig;
 use agencysh_emulator::system_replication_factor;
 use agencysh_emulator::web::to_url;
@@ -99,6 +98,7 @@ impl ClusterOptions {
     /// Command that starts a server, given by role and number.
     pub(super) fn server_command(
         &self,
+        installation: &Installation,
         (role, number): (Role, usize),
         endpoint: &str,
         agents: &[String],
@@ -107,6 +107,7 @@ impl ClusterOptions {
         let home = self.home_directory(role, number);
         let server = self.topology_server((role, number), endpoint);
         let mut defaults = server_arguments(&ServerSettings {
+            installation: installation.clone(),
             role,
             endpoint: endpoint.to_owned(),
             agents: agents.to_vec(),
@@ -131,12 +132,15 @@ impl ClusterOptions {
 
         let custom = self.launch.arguments.get(&role.to_string()).into_iter().flatten();
         let custom: Vec<OsString> = custom.map(OsString::from).collect();
+        let mut environment = environment(&self.data, &home, self.memory_of(role));
+        environment.extend(installation.variables.iter().cloned());
+
         let mut program = self.program.iter().cloned();
         ServerCommand {
             server,
             program: absolute_program(program.next().unwrap_or_default()),
             arguments: program.chain(replace_options(&defaults, &custom)).collect(),
-            environment: environment(&self.data, &home, self.memory_of(role)),
+            environment,
             hidden_variables: self.launch.hidden_variables.clone(),
             home,
             output: self.output.clone(),
@@ -166,19 +170,7 @@ fn environment(root: &Path, home: &Path, memory: Option<u64>) -> Vec<(&'static s
         (parent_lock::ENV_VARIABLE, parent_lock::lock_file(root).into()),
         (parent_lock::PROCESS_VARIABLE, own_identity().unwrap_or_default().into()),
     ];
-    for (name, file) in [
-        ("ASAN_OPTIONS", "alubsan.log"),
-        ("LSAN_OPTIONS", "alubsan.log"),
-        ("UBSAN_OPTIONS", "alubsan.log"),
-        ("TSAN_OPTIONS", "tsan.log"),
-    ] {
-        let default = format!("log_path={}:log_exe_name=true", home.join(file).display());
-        let given = std::env::var(name).ok().filter(|given| !given.is_empty());
-        environment.push((
-            name,
-            given.map_or(default.clone(), |given| format!("{given}:{default}")).into(),
-        ));
-    }
+    environment.extend(crate::crash_analysis::sanitizer::environment(home));
     if let Some(bytes) = memory {
         environment.push(("ARANGODB_OVERRIDE_DETECTED_TOTAL_MEMORY", bytes.to_string().into()));
     }
@@ -188,6 +180,8 @@ fn environment(root: &Path, home: &Path, memory: Option<u64>) -> Vec<(&'static s
 /// Settings of a server on its command line.
 #[derive(Debug, Clone)]
 pub struct ServerSettings {
+    /// Version and folders of the program.
+    pub installation: Installation,
     /// Role of the server.
     pub role: Role,
     /// Endpoint on which the server listens and which it advertises.
@@ -221,9 +215,6 @@ pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
         for endpoint in &settings.agents {
             add("cluster.agency-endpoint", endpoint);
         }
-        if role == MemberRole::Coordinator {
-            add("foxx.force-update-on-startup", &"true");
-        }
     } else {
         add("agency.activate", &"true");
         add("agency.size", &settings.agents.len().to_string());
@@ -241,21 +232,43 @@ pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
         add("agency.election-timeout-min", &seconds(settings.election_timeout.0));
         add("agency.election-timeout-max", &seconds(settings.election_timeout.1));
     }
+
+    let installation = &settings.installation;
     add("server.endpoint", &settings.endpoint);
     if let Some(file) = &settings.key_file {
-        add("ssl.keyfile", file);
+        add(if installation.version >= (4, 0) { "tls.keyfile" } else { "ssl.keyfile" }, file);
     }
     match &settings.jwt_secret_file {
         Some(file) => add("server.jwt-secret-keyfile", file),
         None => add("server.authentication", &"false"),
     }
-    // ignore configuration files of this machine
+
+    // the file of a package has the folders and the user of the system service
     add("configuration", &"none");
     add("database.directory", &settings.home.join("data"));
     add("temp.path", &settings.home.join("tmp"));
-    add("temp.intermediate-results-path", &settings.home.join("tmp/rocksdb"));
-    add("javascript.app-path", &settings.home.join("apps"));
-    add("javascript.copy-installation", &"false");
+    if installation.version >= (3, 10) {
+        add("temp.intermediate-results-path", &settings.home.join("tmp/rocksdb"));
+    }
+
+    if installation.has_javascript {
+        if let Some(folder) = &installation.startup_directory {
+            add("javascript.startup-directory", folder);
+        }
+        if let Some(folder) = &installation.module_directory {
+            add("javascript.module-directory", folder);
+        }
+        add("javascript.app-path", &settings.home.join("apps"));
+        // the starter copies the scripts, to survive an upgrade of the package; that would slow down every test
+        add("javascript.copy-installation", &"false");
+
+        let is_coordinator = settings.role == Role::Coordinator;
+        add("foxx.queues", &is_coordinator.to_string());
+        if is_coordinator {
+            add("foxx.force-update-on-startup", &"true");
+        }
+    }
+
     add("http.trusted-origin", &"all");
     add("log.file", &settings.home.join("log"));
     add("log.level", &"agency=info");
@@ -306,7 +319,9 @@ mod tests {
             .zip(1..)
             .map(|(own, number)| {
                 let server = (Role::Agent, number);
-                options.server_command(server, own, &agents, None).arguments
+                options
+                    .server_command(&Installation::default(), server, own, &agents, None)
+                    .arguments
             })
             .collect();
         let values = |words: &[OsString], option: &str| -> Vec<String> {
@@ -335,7 +350,8 @@ mod tests {
         let more =
             [("agent".to_owned(), vec!["--log.level".to_owned(), "agency=trace".to_owned()])];
         let options = options(LaunchOptions { arguments: more.into(), ..LaunchOptions::default() });
-        let command = options.server_command((Role::Agent, 1), "tcp://127.0.0.1:1", &[], None);
+        let (emulator, agent) = (Installation::default(), (Role::Agent, 1));
+        let command = options.server_command(&emulator, agent, "tcp://127.0.0.1:1", &[], None);
         let levels = command.arguments.iter().filter(|word| *word == "--log.level").count();
         assert_eq!((levels, command.arguments.last().unwrap().to_str()), (1, Some("agency=trace")));
     }
@@ -364,6 +380,7 @@ mod command_line_tests {
 
     fn settings(role: Role) -> ServerSettings {
         ServerSettings {
+            installation: Installation::default(),
             role,
             endpoint: "tcp://127.0.0.1:2".to_owned(),
             agents: vec!["tcp://127.0.0.1:1".to_owned(), "tcp://127.0.0.1:2".to_owned()],
@@ -394,7 +411,6 @@ mod command_line_tests {
              --server.endpoint tcp://127.0.0.1:2 --server.jwt-secret-keyfile /d/secret \
              --configuration none --database.directory /d/agent2/data --temp.path /d/agent2/tmp \
              --temp.intermediate-results-path /d/agent2/tmp/rocksdb \
-             --javascript.app-path /d/agent2/apps --javascript.copy-installation false \
              --http.trusted-origin all --log.file /d/agent2/log --log.level agency=info"
         );
         settings.jwt_secret_file = None;
@@ -418,12 +434,15 @@ mod command_line_tests {
              --server.endpoint tcp://127.0.0.1:2 --server.jwt-secret-keyfile /d/secret \
              --configuration none --database.directory /d/agent2/data --temp.path /d/agent2/tmp \
              --temp.intermediate-results-path /d/agent2/tmp/rocksdb \
-             --javascript.app-path /d/agent2/apps --javascript.copy-installation false \
              --http.trusted-origin all --log.file /d/agent2/log --log.level agency=info"
         );
         settings.role = Role::Coordinator;
+        settings.installation.has_javascript = true;
+        settings.installation.startup_directory = Some("/js".into());
         let coordinator = line(&settings);
-        let own = "--foxx.force-update-on-startup true --server";
+        let own = "--javascript.startup-directory /js --javascript.app-path /d/agent2/apps \
+                   --javascript.copy-installation false --foxx.queues true \
+                   --foxx.force-update-on-startup true";
         assert!(coordinator.contains(own), "{coordinator}");
     }
 

@@ -11,7 +11,7 @@ use super::options::{ClusterOptions, replace_options, server_name};
 use super::server::{Process, UnexpectedExit};
 use super::startup::START_TIMEOUT;
 use super::topology::Topology;
-use super::{ProcessClusterError, Result, ports};
+use super::{Installation, ProcessClusterError, Result, ports};
 use crate::backend::no_faults;
 use crate::{Action, ClusterError, Role, State};
 use agencysh_emulator::directory_lock::DirectoryLock;
@@ -26,6 +26,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub struct ProcessCluster {
     pub(super) options: ClusterOptions,
+    pub(super) installation: Installation,
     pub(super) certificates: Option<Certificates>,
     pub(super) processes: Vec<Process>,
     /// Unexpected exits so far.
@@ -108,6 +109,9 @@ impl ProcessCluster {
     /// Returns the servers that have ended unexpectedly since the last call.
     pub(super) fn check_processes(&mut self) -> &[UnexpectedExit] {
         let known = self.exits.len();
+        for process in &mut self.processes {
+            self.exits.append(&mut process.crashes_at_stop);
+        }
         self.exits.extend(self.processes.iter_mut().filter_map(Process::unexpected_exit));
         &self.exits[known..]
     }
@@ -137,9 +141,12 @@ impl ProcessCluster {
                 process.status.state = State::Running;
             }
             Action::Kill(number) => {
+                let is_suspended = process.status.state == State::Suspended;
                 process.signal(parse_signal(*number)?);
-                // a suspended process handles most signals only after SIGCONT
-                process.signal(Signal::SIGCONT);
+                // a suspended process handles most signals only after SIGCONT; see `stop` for why no other gets it
+                if is_suspended {
+                    process.signal(Signal::SIGCONT);
+                }
                 process.wait_stopped();
             }
             Action::PowerOff => return Err(no_faults()),
@@ -181,9 +188,10 @@ pub(crate) fn parse_signal(number: i32) -> crate::Result<Signal> {
 fn stop(mut processes: Vec<&mut Process>, timeout: Duration) {
     processes.retain(|process| process.is_alive());
     for process in &mut processes {
-        process.signal(Signal::SIGTERM);
-        // a suspended process handles SIGTERM only after SIGCONT
+        // A suspended process needs SIGCONT to handle SIGTERM. Sent later, it could discard the SIGSTOP by which
+        // LeakSanitizer stops the threads at exit, and the process would hang.
         process.signal(Signal::SIGCONT);
+        process.signal(Signal::SIGTERM);
     }
     let begin = Instant::now();
     for process in &mut processes {

@@ -14,6 +14,7 @@ use nix::unistd::Pid;
 use super::{
     Exit, ProcessClusterError, Result, Role, ServerStatus, State, TopologyServer, file_error,
 };
+use crate::crash_analysis::{core_file, sanitizer};
 use agencysh_emulator::port_reservation::PortReservation;
 
 #[cfg(target_os = "linux")]
@@ -68,12 +69,11 @@ impl ServerCommand {
             .stdout(file.try_clone().map_err(file_error(log))?)
             .stderr(file)
             // Ctrl-C must reach only the parent, which then stops the servers gracefully
-            .process_group(0)
-            .spawn()
-            .map_err(|source| {
-                let program = self.program.to_string_lossy().into_owned();
-                ProcessClusterError::Start { program, source }
-            })
+            .process_group(0);
+        core_file::with_core_files(|| command.spawn()).map_err(|source| {
+            let program = self.program.to_string_lossy().into_owned();
+            ProcessClusterError::Start { program, source }
+        })
     }
 }
 
@@ -82,6 +82,8 @@ impl ServerCommand {
 pub(super) struct Process {
     pub(super) status: ServerStatus,
     pub(super) command: ServerCommand,
+    /// Crashes during a graceful shutdown that the cluster has not taken yet.
+    pub(super) crashes_at_stop: Vec<UnexpectedExit>,
     child: Child,
     /// Keeps the port while the process starts, and for a restart.
     _port: PortReservation,
@@ -95,7 +97,9 @@ impl Process {
         }
         let child = command.spawn()?;
         let server = TopologyServer { pid: child.id(), ..command.server.clone() };
-        Ok(Self { status: ServerStatus::running(server), command, child, _port: port })
+        let program = Some(PathBuf::from(&command.program));
+        let status = ServerStatus { program, ..ServerStatus::running(server) };
+        Ok(Self { status, command, crashes_at_stop: Vec::new(), child, _port: port })
     }
 
     pub(super) fn name(&self) -> &str {
@@ -169,7 +173,13 @@ impl Process {
         if !self.is_alive() {
             return None;
         }
-        let status = self.child.try_wait().ok()??;
+        let Some(status) = self.child.try_wait().ok()? else {
+            // the program that was started may be a script that executes the server
+            if let Ok(program) = std::fs::read_link(format!("/proc/{}/exe", self.child.id())) {
+                self.status.program = Some(program);
+            }
+            return None;
+        };
         // a server exits with status 0 only after a request or signal to stop
         let state = if status.success() { State::Stopped } else { State::Crashed };
         self.record_exit(status, state);
@@ -185,10 +195,16 @@ impl Process {
         }
     }
 
-    /// Returns whether a process has ended after a signal.
+    /// Returns whether a process has ended after SIGTERM. If a signal such as SIGSEGV has ended it, it has crashed.
     pub(super) fn has_stopped(&mut self) -> bool {
         let Ok(Some(status)) = self.child.try_wait() else { return false };
-        self.record_exit(status, State::Stopped);
+        if status.signal().is_some_and(core_file::dumps_core) {
+            self.record_exit(status, State::Crashed);
+            let log = log_tail(&self.status.server.log);
+            self.crashes_at_stop.push(UnexpectedExit { status: self.status.clone(), log });
+        } else {
+            self.record_exit(status, State::Stopped);
+        }
         true
     }
 
@@ -220,7 +236,7 @@ pub fn log_tail(log: &Path) -> String {
 const MIN_REPORT_BYTES: u64 = 10;
 
 fn is_crash_file(name: &str, size: u64) -> bool {
-    let is_report = name.starts_with("alubsan.log") || name.starts_with("tsan.log");
+    let is_report = sanitizer::report_name(name).is_some();
     let is_core = name == "core" || name.starts_with("core.") || name.starts_with("core-");
     (is_report && size > MIN_REPORT_BYTES) || (is_core && size > 0)
 }

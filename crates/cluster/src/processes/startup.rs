@@ -7,13 +7,14 @@ use std::time::{Duration, Instant};
 
 use super::certificates::Certificates;
 use super::control::{ControlSocket, PendingRequest};
+use super::installation::Installation;
 use super::options::ClusterOptions;
 use super::process_cluster::{POLL_INTERVAL, ProcessCluster};
 use super::readiness::{PROBE_TIMEOUT, ReadinessProbe};
 use super::server::{Process, UnexpectedExit};
 use super::topology::TopologyServer;
 use super::{ProcessClusterError, Result, control, file_error, import, ports, topology};
-use crate::Role;
+use crate::{Role, layout};
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret};
 use agencysh_emulator::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
@@ -42,6 +43,7 @@ impl ProcessCluster {
         interrupted: &dyn Fn() -> bool,
     ) -> Result<Self> {
         let mut cluster = Self::prepare(options, requests)?;
+        cluster.inspect_arangod(interrupted)?;
         cluster.start_all(interrupted)?;
         Ok(cluster)
     }
@@ -73,7 +75,20 @@ impl ProcessCluster {
         let control = ControlSocket::listen(requests)?;
         let certificates = options.launch.tls.then(|| Certificates::create(data)).transpose()?;
         let (processes, exits) = (Vec::new(), Vec::new());
-        Ok(Self { options, certificates, processes, exits, control, _lock: lock })
+        let installation = Installation::default();
+        Ok(Self { options, installation, certificates, processes, exits, control, _lock: lock })
+    }
+
+    /// Finds the program, the version and the folders of a real arangod.
+    fn inspect_arangod(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
+        let Some(arangod) = &self.options.launch.arangod else { return Ok(()) };
+
+        // for a program that is not found, the system gives the reason when it is started
+        let found = layout::find_program(arangod, std::env::var_os("PATH").as_deref());
+        let program = found.unwrap_or_else(|| arangod.clone());
+        self.installation = Installation::inspect(&program, &self.options.launch, interrupted)?;
+        self.options.program = vec![program.into()];
+        Ok(())
     }
 
     fn start_all(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
@@ -170,7 +185,8 @@ impl ProcessCluster {
     ) -> Result<()> {
         let endpoint = self.options.endpoint(port.port());
         let key_file = self.certificates.as_ref().map(|certificates| certificates.key_file.clone());
-        let mut command = self.options.server_command(server, &endpoint, agents, key_file);
+        let mut command =
+            self.options.server_command(&self.installation, server, &endpoint, agents, key_file);
         let agents = agents.iter().zip(1..).map(|(endpoint, number)| {
             self.options.topology_server((Role::Agent, number), endpoint)
         });

@@ -1,0 +1,241 @@
+//! Finds the core file of a process by the system's core pattern; see core(5). No setting of the system is changed.
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use nix::sys::resource::{Resource, getrlimit};
+use nix::sys::signal::Signal;
+
+use super::tool::{self, TimeLimit};
+use crate::Crash;
+
+/// systemd-coredump compresses and stores a core after the process has gone.
+const SYSTEMD_TIMEOUT: Duration = Duration::from_secs(30);
+const SYSTEMD_POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+const PATTERN_REMEDY: &str = "`sudo sysctl kernel.core_pattern=core` (for a container: on its host) puts \
+                              core files into the server's folder";
+
+/// Calls `spawn` while the soft limit for core files is raised to the hard one, so that the child inherits it.
+#[cfg(feature = "emulator")]
+pub(crate) fn with_core_files<T>(spawn: impl FnOnce() -> T) -> T {
+    use nix::sys::resource::setrlimit;
+
+    // the limit belongs to the whole process; setting it only in the child would need unsafe code
+    static LIMIT: std::sync::Mutex<()> = std::sync::Mutex::new(());
+    let _guard = agencysh_client::lock(&LIMIT);
+    let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_CORE) else { return spawn() };
+
+    // if this fails, the report of a crash says that there is no core file
+    let _ = setrlimit(Resource::RLIMIT_CORE, hard, hard);
+    let child = spawn();
+    let _ = setrlimit(Resource::RLIMIT_CORE, soft, hard);
+    child
+}
+
+/// Returns whether the default action of a signal writes a core file; see signal(7).
+pub(crate) fn dumps_core(signal: i32) -> bool {
+    use Signal::{
+        SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGQUIT, SIGSEGV, SIGSYS, SIGTRAP, SIGXCPU, SIGXFSZ,
+    };
+    [SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGQUIT, SIGSEGV, SIGSYS, SIGTRAP, SIGXCPU, SIGXFSZ]
+        .iter()
+        .any(|known| *known as i32 == signal)
+}
+
+/// The core file of a crashed server whose working directory was `home`. One that systemd has is copied to `output`.
+/// The error says why there is none, and names the remedy.
+pub(super) fn find(
+    crash: &Crash,
+    home: &Path,
+    output: &Path,
+    limit: TimeLimit<'_>,
+) -> Result<PathBuf, String> {
+    // a core in the server's folder was moved when it ended
+    let prefix = format!("{}_{}_core", crash.server, crash.pid);
+    if let Some(moved) = crash.files.iter().find(|file| file_name(file).starts_with(&prefix)) {
+        return Ok(moved.clone());
+    }
+
+    let pattern = system_pattern();
+    if pattern.contains("systemd-coredump") {
+        let core = output.join(prefix);
+        return from_systemd(Path::new("coredumpctl"), crash.pid, &core, limit).map(|()| core);
+    }
+    if pattern.starts_with(['|', '@']) {
+        let handler = pattern[1..].split_whitespace().next().unwrap_or_default();
+        return Err(format!("the system passes core files to {handler}; {PATTERN_REMEDY}"));
+    }
+
+    find_by_pattern(&pattern, home, crash.pid).ok_or_else(|| {
+        if getrlimit(Resource::RLIMIT_CORE).is_ok_and(|(_, hard)| hard == 0) {
+            return "there is no core file, as the hard limit for their size is 0; raise it (`ulimit -H -c`, \
+                    /etc/security/limits.conf, `docker run --ulimit core=-1`)"
+                .to_owned();
+        }
+        format!(
+            "there is no core file for the system's pattern '{pattern}': its folder must exist, be writable and have \
+             space, and sanitizers need disable_coredump=0; {PATTERN_REMEDY}"
+        )
+    })
+}
+
+/// Linux's pattern, or else the default of macOS.
+fn system_pattern() -> String {
+    let pattern = std::fs::read_to_string("/proc/sys/kernel/core_pattern");
+    pattern.map_or_else(|_| "/cores/core.%P".to_owned(), |pattern| pattern.trim().to_owned())
+}
+
+fn file_name(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// The newest file that matches a pattern, which may be relative to `home`.
+fn find_by_pattern(pattern: &str, home: &Path, pid: i64) -> Option<PathBuf> {
+    let pid = pid.to_string();
+    let root = if pattern.starts_with('/') { Path::new("/") } else { home };
+
+    // `kernel.core_uses_pid` appends the pid
+    [format!("{pattern}.%p"), pattern.to_owned()].iter().find_map(|pattern| {
+        let mut paths = vec![root.to_owned()];
+        for part in pattern.split('/').filter(|part| !part.is_empty()) {
+            paths = paths.iter().flat_map(|folder| entries(folder, part, &pid)).collect();
+        }
+
+        let files = paths.into_iter().filter_map(|path| {
+            let file = path.metadata().ok().filter(|file| file.is_file() && file.len() > 0)?;
+            Some((file.modified().ok()?, path))
+        });
+        files.max().map(|(_, path)| path)
+    })
+}
+
+/// The entries of a folder that match one part of a pattern.
+fn entries(folder: &Path, pattern: &str, pid: &str) -> Vec<PathBuf> {
+    if !pattern.contains('%') {
+        return vec![folder.join(pattern)];
+    }
+    let paths = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    paths.filter(|path| matches(pattern, &file_name(path), pid)).collect()
+}
+
+/// Returns whether the kernel can have made `name` of `pattern` for the process `pid`.
+fn matches(pattern: &str, name: &str, pid: &str) -> bool {
+    let Some((literal, field)) = pattern.split_once('%') else { return pattern == name };
+    let Some(name) = name.strip_prefix(literal) else { return false };
+
+    let mut characters = field.chars();
+    let (field, rest) = (characters.next(), characters.as_str());
+    let after = |text: &str| name.strip_prefix(text).is_some_and(|name| matches(rest, name, pid));
+    let after_any = |is_allowed: fn(char) -> bool| {
+        let allowed = name.char_indices().take_while(|(_, character)| is_allowed(*character));
+        allowed
+            .map(|(index, character)| &name[index + character.len_utf8()..])
+            .any(|name| matches(rest, name, pid))
+    };
+    match field {
+        Some('%') => after("%"),
+        Some('p') => after(pid),
+        // outside of a container, the process has another pid, which is not known here
+        Some('P') if Path::new("/.dockerenv").exists() => after_any(|digit| digit.is_ascii_digit()),
+        Some('P') => after(pid),
+        Some('c' | 'C' | 'd' | 'g' | 'i' | 'I' | 's' | 't' | 'u') => {
+            after_any(|digit| digit.is_ascii_digit())
+        }
+        Some('e' | 'E' | 'f' | 'h') => after_any(|_| true),
+        // the kernel drops unknown fields
+        _ => after(""),
+    }
+}
+
+/// Lets `coredumpctl` write the newest core of a process to `core`.
+fn from_systemd(program: &Path, pid: i64, core: &Path, limit: TimeLimit<'_>) -> Result<(), String> {
+    let messages = core.with_extension("log");
+    let waiting = limit.at_most(SYSTEMD_TIMEOUT);
+    loop {
+        let mut command = Command::new(program);
+        // an older process may have had the same pid
+        command.args(["--no-pager", "--since=-1h", "--output"]).arg(core);
+        command.args(["dump", &pid.to_string()]);
+        let status = tool::run(&mut command, &tool::create_output(&messages)?, limit);
+        let text = tool::read_output(&messages);
+        let _ = std::fs::remove_file(&messages);
+
+        match status {
+            Ok(Some(status)) if status.success() => return Ok(()),
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                return Err(format!(
+                    "systemd-coredump has the core file, but coredumpctl is not installed; {PATTERN_REMEDY}"
+                ));
+            }
+            Err(error) => return Err(format!("cannot start coredumpctl: {error}")),
+            Ok(_) if waiting.has_ended() => {
+                return Err(format!(
+                    "`coredumpctl dump {pid}` gives no core file ({}); see ProcessSizeMax and ExternalSizeMax in \
+                     coredump.conf(5), and join the group systemd-journal",
+                    text.lines().next_back().unwrap_or("no response in time")
+                ));
+            }
+            Ok(_) => std::thread::sleep(SYSTEMD_POLL_INTERVAL),
+        }
+    }
+}
+
+#[cfg(all(test, feature = "emulator"))]
+mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
+    use super::*;
+
+    #[test]
+    fn fields_of_patterns_match_what_the_kernel_writes() {
+        for (pattern, name, expected) in [
+            ("core-%e-%p-%t", "core-Sched-Worker-17-1700000000", true),
+            ("core-%e-%p-%t", "core-arangod-171-1700000000", false),
+            ("core.%p", "core.17", true),
+            ("core.%p", "core.170", false),
+            ("%E.%s.%h.core", "!usr!sbin!arangod.11.büro.core", true),
+            ("core.%t", "core.txt", false),
+            ("100%%.%z%p%", "100%.17", true),
+        ] {
+            assert_eq!(matches(pattern, name, "17"), expected, "{pattern} {name}");
+        }
+    }
+
+    #[test]
+    fn patterns_are_absolute_or_relative_to_the_server() {
+        let folder = tempfile::tempdir().unwrap();
+        let home = folder.path();
+        std::fs::create_dir(home.join("1000")).unwrap();
+        for name in ["1000/arangod.17", "1000/arangod.18", "dump.17", "dump"] {
+            std::fs::write(home.join(name), "x").unwrap();
+        }
+
+        let absolute = format!("{}/%u/%e.%p", home.display());
+        let found = find_by_pattern(&absolute, Path::new("/nowhere"), 17);
+        assert_eq!(found, Some(home.join("1000/arangod.17")));
+        assert_eq!(find_by_pattern(&absolute, home, 19), None);
+        assert_eq!(find_by_pattern("dump", home, 17), Some(home.join("dump.17")));
+        assert_eq!(find_by_pattern("dump", home, 19), Some(home.join("dump")));
+    }
+
+    #[test]
+    fn coredumpctl_is_asked_until_it_has_the_core() {
+        let folder = tempfile::tempdir().unwrap();
+        let (program, core) = (folder.path().join("ctl"), folder.path().join("out/core"));
+        let limit = TimeLimit::new(Duration::from_secs(60), &|| false);
+        let missing = from_systemd(&program, 17, &core, limit).unwrap_err();
+        assert!(missing.contains("coredumpctl is not installed"), "{missing}");
+
+        // written by another process: a file that this one has had open may be busy after a concurrent fork
+        let script = "#!/bin/sh\n[ -e $0.asked ] || { : >$0.asked; exit 1; }\necho $5 $6 >$4";
+        let mut write = Command::new("sh");
+        write.args(["-c", r#"printf %s "$1" >"$0""#]).arg(&program).arg(script).status().unwrap();
+        std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
+
+        from_systemd(&program, 17, &core, limit).unwrap();
+        assert_eq!(std::fs::read_to_string(core).unwrap(), "dump 17\n");
+    }
+}

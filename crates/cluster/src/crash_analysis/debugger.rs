@@ -1,0 +1,166 @@
+//! Gets the stacks of all threads from gdb or lldb.
+
+use std::io::ErrorKind;
+use std::path::Path;
+use std::process::Command;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+
+use super::parse;
+use super::stacks::Thread;
+use super::tool::{self, TimeLimit};
+
+/// Frames of each thread in the full text; a stack overflow has many thousands.
+const MAX_FRAMES: usize = 200;
+
+/// lldb's defaults differ between its versions, and lack the id of the thread.
+const LLDB_THREAD_FORMAT: &str =
+    r#""thread #${thread.index}, tid = ${thread.id%tid}{, name = '${thread.name}'}\n""#;
+const LLDB_FRAME_FORMAT: &str = concat!(
+    r#""frame #${frame.index}: ${frame.pc} {${function.name}}{ from ${module.file.basename}}"#,
+    r#"{ at ${line.file.basename}:${line.number}}\n""#
+);
+
+/// What a debugger looks at.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Debuggee<'a> {
+    Core {
+        program: &'a Path,
+        core: &'a Path,
+    },
+    /// A process that is not suspended. It pauses while the debugger is attached.
+    Process(u32),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Debugger {
+    Gdb,
+    Lldb,
+}
+
+impl Debugger {
+    /// In the order of preference.
+    const ALL: [Self; 2] =
+        if cfg!(target_os = "macos") { [Self::Lldb, Self::Gdb] } else { [Self::Gdb, Self::Lldb] };
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Gdb => "gdb",
+            Self::Lldb => "lldb",
+        }
+    }
+
+    fn command(self, debuggee: Debuggee<'_>) -> Command {
+        let mut command = Command::new(self.name());
+        // downloads of debug information can take minutes
+        command.env_remove("DEBUGINFOD_URLS");
+
+        match self {
+            Self::Gdb => {
+                command.args(["-batch", "-nx", "-iex", "set width 0"]);
+                command.args(["-iex", "set print frame-arguments none"]);
+                command.args(["-ex", &format!("thread apply all bt {MAX_FRAMES}")]);
+            }
+            Self::Lldb => {
+                command.args(["--batch", "--no-lldbinit", "--no-use-colors"]);
+                for (setting, format) in [
+                    ("thread-format", LLDB_THREAD_FORMAT),
+                    ("thread-stop-format", LLDB_THREAD_FORMAT),
+                    ("frame-format", LLDB_FRAME_FORMAT),
+                ] {
+                    command.args(["-O", &format!("settings set {setting} {format}")]);
+                }
+                command.args(["-o", &format!("thread backtrace all -c {MAX_FRAMES}")]);
+            }
+        }
+
+        match debuggee {
+            Debuggee::Core { program, core } => command.arg("-c").arg(core).arg(program),
+            Debuggee::Process(pid) => command.args(["-p", &pid.to_string()]),
+        };
+        if self == Self::Lldb && matches!(debuggee, Debuggee::Process(_)) {
+            command.args(["-o", "detach"]);
+        }
+        command
+    }
+}
+
+/// The threads of a process, and the name of the debugger, whose whole output is written to `file`. The error says why
+/// there are none, and names the remedy.
+pub(super) fn threads(
+    debuggee: Debuggee<'_>,
+    file: &Path,
+    limit: TimeLimit<'_>,
+) -> Result<(Vec<Thread>, &'static str), String> {
+    if limit.has_ended() {
+        return Err("the time for the analysis is used up".to_owned());
+    }
+    let output = tool::create_output(file)?;
+
+    for debugger in Debugger::ALL {
+        let name = debugger.name();
+        let status = match tool::run(&mut debugger.command(debuggee), &output, limit) {
+            Ok(status) => status,
+            Err(error) if error.kind() == ErrorKind::NotFound => continue,
+            Err(error) => return Err(format!("cannot start {name}: {error}")),
+        };
+
+        if status.is_none() {
+            if let Debuggee::Process(pid) = debuggee
+                && let Ok(pid) = i32::try_from(pid)
+            {
+                // a debugger that is killed can leave its SIGSTOP behind
+                let _ = kill(Pid::from_raw(pid), Signal::SIGCONT);
+            }
+            return Err(format!(
+                "{name} did not finish in time, see {}; `gdb-add-index PROGRAM` speeds up the loading of symbols",
+                file.display()
+            ));
+        }
+
+        let text = tool::read_output(file);
+        let threads = match debugger {
+            Debugger::Gdb => parse::gdb(&text),
+            Debugger::Lldb => parse::lldb(&text),
+        };
+        if threads.is_empty() {
+            return Err(failure(name, &text, file));
+        }
+        return Ok((threads, name));
+    }
+
+    let _ = std::fs::remove_file(file);
+    Err("neither gdb nor lldb is in the PATH; install one of them".to_owned())
+}
+
+/// Explains the output of a debugger that has no stacks.
+fn failure(debugger: &str, text: &str, file: &Path) -> String {
+    if ["Operation not permitted", "Not allowed to attach"].iter().any(|sign| text.contains(sign)) {
+        return format!(
+            "{debugger} has no permission to attach; allow it with `sudo sysctl kernel.yama.ptrace_scope=0`, in a \
+             container with `--cap-add SYS_PTRACE`, and end other debuggers of the process"
+        );
+    }
+    let last = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("no output");
+    format!("{debugger} shows no threads ({last}), see {}", file.display())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refused_attach_names_the_remedy() {
+        for text in [
+            "Could not attach to process.\nptrace: Operation not permitted.\n",
+            "(lldb) process attach --pid 17\nerror: attach failed: Operation not permitted\n",
+        ] {
+            assert!(parse::gdb(text).is_empty() && parse::lldb(text).is_empty());
+            assert!(failure("gdb", text, Path::new("f")).contains("kernel.yama.ptrace_scope=0"));
+        }
+
+        let other = failure("gdb", "ptrace: No such process.\n\n", Path::new("f"));
+        assert_eq!(other, "gdb shows no threads (ptrace: No such process.), see f");
+    }
+}

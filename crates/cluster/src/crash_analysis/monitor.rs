@@ -1,0 +1,338 @@
+//! Finds the crashes, hangs and sanitizer reports of clusters, and describes them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use nix::sys::signal::Signal;
+
+use super::core_file;
+use super::debugger::{self, Debuggee};
+use super::sanitizer::{self, ReportReader};
+use super::stacks::{self, Thread};
+use super::tool::{self, TimeLimit};
+use crate::{BackendKind, Cluster, Crash, Server, State};
+
+/// Time for all debuggers of one call; loading the symbols of arangod can take half a minute.
+const ANALYSIS_TIMEOUT: Duration = Duration::from_secs(180);
+const DEBUGGER_TIMEOUT: Duration = Duration::from_secs(90);
+/// Time for a process to write its core file.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// A server that does not respond in this time hangs.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// What has happened to a server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum IncidentKind {
+    /// It has crashed.
+    Crash,
+    /// It does not respond, or has threads that are busy or blocked.
+    Hang,
+    /// It responds, and no thread is known to be busy or blocked. This is no failure.
+    Idle,
+    /// A sanitizer has reported an error.
+    Sanitizer,
+}
+
+/// Something that has happened to a server, described for a report.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Incident {
+    /// What has happened.
+    pub kind: IncidentKind,
+    /// One line, which begins with the name of the server.
+    pub message: String,
+    /// Titles (`stacks`, `sanitizer`, `core file`, `log`, …) and texts, each of limited size. Where stacks are missing,
+    /// `no stacks` has the reason and the remedy.
+    pub details: Vec<(&'static str, String)>,
+}
+
+/// Reports each crash and each error of a sanitizer once, and analyses servers that hang.
+///
+/// Debuggers get three minutes for each call, and end when `interrupted` returns true. Their whole output goes to
+/// `SERVER_PID_stacks.txt` in the output directory, and that of sanitizers to `SERVER_PID_sanitizer.txt`.
+///
+/// ```
+/// # use agencysh_cluster::{Cluster, IncidentMonitor};
+/// # #[cfg(feature = "emulator")] {
+/// let clusters = [Cluster::simulated(3, 0, 0, 42)?];
+/// let mut monitor = IncidentMonitor::new("out".into());
+///
+/// clusters[0].kill("agent1")?;
+/// assert_eq!(monitor.new_incidents(&clusters, &|| false), [], "an intended kill is no crash");
+/// # }
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug)]
+pub struct IncidentMonitor {
+    output: PathBuf,
+    /// Number of the cluster, name and pid of the crashes that have been reported.
+    crashes: BTreeSet<(i64, String, i64)>,
+    /// By number of the cluster and name of the server.
+    readers: BTreeMap<(i64, String), ReportReader>,
+}
+
+impl IncidentMonitor {
+    /// A monitor that writes to the folder `output`, which is created when it is needed.
+    pub fn new(output: PathBuf) -> Self {
+        Self { output, crashes: BTreeSet::new(), readers: BTreeMap::new() }
+    }
+
+    /// Ignores all that has happened so far, in clusters that others have used before.
+    pub fn ignore_past(&mut self, clusters: &[Cluster]) {
+        for cluster in clusters {
+            self.new_crashes(cluster);
+            self.new_reports(cluster, &processes(cluster));
+        }
+    }
+
+    /// The crashes and the errors of sanitizers since the last call. Leaks appear when a server has stopped.
+    pub fn new_incidents(
+        &mut self,
+        clusters: &[Cluster],
+        interrupted: &dyn Fn() -> bool,
+    ) -> Vec<Incident> {
+        let limit = TimeLimit::new(ANALYSIS_TIMEOUT, interrupted);
+        let mut incidents = Vec::new();
+        for cluster in clusters {
+            let servers = settled_processes(cluster, limit);
+            let crashes = self.new_crashes(cluster);
+            let mut reports = self.new_reports(cluster, &servers);
+
+            for crash in crashes {
+                let server = servers.iter().find(|server| server.name == crash.server);
+                let report = reports.remove(&crash.server);
+                incidents.push(self.crash(&crash, server, report.as_deref(), limit));
+            }
+            for server in &servers {
+                let reader = self.readers.get(&(cluster.number(), server.name.clone()));
+                let pid = reader.and_then(|reader| reader.pid).or(server.pid).unwrap_or_default();
+                incidents.extend(reports.remove(&server.name).map(|report| Incident {
+                    kind: IncidentKind::Sanitizer,
+                    message: format!("{}: {}", server.name, sanitizer::headline(&report)),
+                    details: self.report_details(&server.name, pid, &report),
+                }));
+            }
+        }
+        incidents
+    }
+
+    /// The stacks of running server processes, after a timeout. Suspended servers are left alone.
+    ///
+    /// A deadlocked arangod may still respond to simple requests, so all real servers that this process has started are
+    /// analysed. Others are only if they do not respond, as the debugger pauses them.
+    pub fn hangs(&self, clusters: &[Cluster], interrupted: &dyn Fn() -> bool) -> Vec<Incident> {
+        let limit = TimeLimit::new(ANALYSIS_TIMEOUT, interrupted);
+        let mut suspects = Vec::new();
+        for cluster in clusters {
+            let backend = cluster.backend();
+            let wants_all =
+                backend.kind() == BackendKind::Processes && backend.capabilities().real_servers;
+            for server in settled_processes(cluster, limit) {
+                let Some(pid) = server.process_id() else { continue };
+                if server.state != State::Running || is_suspended(pid) || interrupted() {
+                    continue;
+                }
+                let responds = responds(cluster, &server);
+                if wants_all || !responds {
+                    suspects.push((responds, server.name, pid));
+                }
+            }
+        }
+
+        // those that do not respond come first, in case the time runs out
+        suspects.sort_by_key(|(responds, ..)| *responds);
+        suspects
+            .iter()
+            .map(|(responds, name, pid)| self.hang(name, *pid, *responds, limit))
+            .collect()
+    }
+
+    fn new_crashes(&mut self, cluster: &Cluster) -> Vec<Crash> {
+        let mut crashes = cluster.crashes();
+        crashes.retain(|crash| {
+            self.crashes.insert((cluster.number(), crash.server.clone(), crash.pid))
+        });
+        crashes
+    }
+
+    /// New errors of sanitizers, by the name of the server.
+    fn new_reports(&mut self, cluster: &Cluster, servers: &[Server]) -> BTreeMap<String, String> {
+        let reports = servers.iter().filter_map(|server| {
+            let reader = self.readers.entry((cluster.number(), server.name.clone())).or_default();
+            Some((server.name.clone(), reader.read_new(server)?))
+        });
+        reports.collect()
+    }
+
+    fn crash(
+        &self,
+        crash: &Crash,
+        server: Option<&Server>,
+        report: Option<&str>,
+        limit: TimeLimit<'_>,
+    ) -> Incident {
+        let mut details = Vec::new();
+        if let Some(report) = report {
+            details.extend(self.report_details(&crash.server, crash.pid, report));
+        }
+
+        let home = server.and_then(|server| server.log_file.as_deref()?.parent());
+        match (crash.exit.signal, home, &crash.program) {
+            (Some(signal), Some(home), Some(program)) if core_file::dumps_core(signal) => {
+                details.extend(self.core_details(crash, home, program, limit));
+            }
+            (Some(signal), Some(_), _) if signal == Signal::SIGKILL as i32 => {
+                let reason = "SIGKILL leaves no core file; `dmesg` shows whether the system was out of memory";
+                details.push(("no stacks", reason.to_owned()));
+            }
+            _ => {}
+        }
+
+        if !crash.log.is_empty() {
+            details.push(("log", crash.log.clone()));
+        }
+        Incident { kind: IncidentKind::Crash, message: crash.to_string(), details }
+    }
+
+    fn core_details(
+        &self,
+        crash: &Crash,
+        home: &Path,
+        program: &Path,
+        limit: TimeLimit<'_>,
+    ) -> Vec<(&'static str, String)> {
+        let core = match core_file::find(crash, home, &self.output, limit) {
+            Ok(core) => core,
+            Err(reason) => return vec![("no stacks", reason)],
+        };
+
+        let file = self.file(&crash.server, crash.pid, "stacks");
+        let debuggee = Debuggee::Core { program, core: &core };
+        let mut details = match debugger::threads(debuggee, &file, limit.at_most(DEBUGGER_TIMEOUT))
+        {
+            Ok((threads, _)) if is_other_process(&threads, crash.pid) => {
+                let reason = format!(
+                    "the core file {} is that of another process; add %p to the system's kernel.core_pattern",
+                    core.display()
+                );
+                return vec![("no stacks", reason)];
+            }
+            Ok((threads, debugger)) => stack_details(&threads, true, debugger, &file),
+            Err(reason) => vec![("no stacks", reason)],
+        };
+        details.push(("core file", format!("{}, of {}", core.display(), program.display())));
+        details
+    }
+
+    fn hang(&self, server: &str, pid: u32, responds: bool, limit: TimeLimit<'_>) -> Incident {
+        let file = self.file(server, pid.into(), "stacks");
+        let (details, is_busy) =
+            match debugger::threads(Debuggee::Process(pid), &file, limit.at_most(DEBUGGER_TIMEOUT))
+            {
+                Ok((threads, debugger)) => {
+                    let is_busy = !threads.iter().all(Thread::is_idle);
+                    (stack_details(&threads, false, debugger, &file), is_busy)
+                }
+                Err(reason) => (vec![("no stacks", reason)], false),
+            };
+
+        let (kind, state) = match (responds, is_busy) {
+            (false, _) => (IncidentKind::Hang, "does not respond"),
+            (true, true) => (IncidentKind::Hang, "responds, but has busy or blocked threads"),
+            (true, false) => (IncidentKind::Idle, "responds"),
+        };
+        Incident { kind, message: format!("{server} (process {pid}) {state}"), details }
+    }
+
+    /// Appends a report to the server's file in the output directory, as its own folder may be removed.
+    fn report_details(&self, server: &str, pid: i64, report: &str) -> Vec<(&'static str, String)> {
+        let path = self.file(server, pid, "sanitizer");
+        let written = std::fs::create_dir_all(&self.output)
+            .and_then(|()| std::fs::File::options().create(true).append(true).open(&path))
+            .and_then(|mut file| writeln!(file, "{report}"));
+        let place = match written {
+            Ok(()) => path.display().to_string(),
+            Err(error) => format!("cannot write '{}': {error}", path.display()),
+        };
+        vec![("sanitizer", sanitizer::excerpt(report)), ("whole report", place)]
+    }
+
+    fn file(&self, server: &str, pid: i64, content: &str) -> PathBuf {
+        self.output.join(format!("{server}_{pid}_{content}.txt"))
+    }
+}
+
+fn stack_details(
+    threads: &[Thread],
+    has_crashed: bool,
+    debugger: &str,
+    file: &Path,
+) -> Vec<(&'static str, String)> {
+    let source = format!("{}, by {debugger}", file.display());
+    vec![("stacks", stacks::summary(threads, has_crashed)), ("all stacks", source)]
+}
+
+/// On Linux the main thread has the id of the process.
+fn is_other_process(threads: &[Thread], pid: i64) -> bool {
+    cfg!(target_os = "linux") && threads.iter().all(|thread| thread.id.is_some_and(|id| id != pid))
+}
+
+/// The servers of a cluster if they are processes of this machine. None is started for this.
+fn processes(cluster: &Cluster) -> Vec<Server> {
+    let backend = cluster.backend();
+    let has_run = backend.is_started() || backend.is_shut_down();
+    if !has_run || backend.kind().is_in_process() || !backend.capabilities().control {
+        return Vec::new();
+    }
+    with_own_deadline(cluster).servers().unwrap_or_default()
+}
+
+/// Like [`processes`], but waits for those that are about to end: their crash belongs to the test that has just run.
+fn settled_processes(cluster: &Cluster, limit: TimeLimit<'_>) -> Vec<Server> {
+    let limit = limit.at_most(EXIT_TIMEOUT);
+    loop {
+        let servers = processes(cluster);
+        let mut running = servers.iter().filter(|server| server.state == State::Running);
+        if limit.has_ended() || !running.any(|server| server.process_id().is_some_and(is_ending)) {
+            return servers;
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}
+
+/// The deadline of the test may have passed.
+fn with_own_deadline(cluster: &Cluster) -> Cluster {
+    cluster.with_deadline(cluster.deadline().independent_after(PROBE_TIMEOUT * 2))
+}
+
+fn responds(cluster: &Cluster, server: &Server) -> bool {
+    with_own_deadline(cluster)
+        .request(&server.name, "GET", "/_api/version", None, PROBE_TIMEOUT)
+        .is_ok()
+}
+
+/// A field of `/proc/PID/status`; `None` on other systems than Linux.
+fn process_status(pid: u32, field: &str) -> Option<String> {
+    let status = tool::read_output(Path::new(&format!("/proc/{pid}/status")));
+    status.lines().find_map(|line| Some(line.strip_prefix(field)?.trim().to_owned()))
+}
+
+/// Also true if another process than the cluster's owner has sent SIGSTOP.
+fn is_suspended(pid: u32) -> bool {
+    process_status(pid, "State:").is_some_and(|state| state.starts_with('T'))
+}
+
+/// Returns whether a process writes its core file, or has released its memory, which it does before its sockets.
+fn is_ending(pid: u32) -> bool {
+    let has_no_program = || {
+        let program = std::fs::read_link(format!("/proc/{pid}/exe"));
+        program.is_err_and(|error| error.kind() == ErrorKind::NotFound)
+    };
+    // a zombie waits for its parent, which may be another process
+    let is_alive = process_status(pid, "State:").is_some_and(|state| !state.starts_with('Z'));
+    let has_threads = process_status(pid, "Threads:").is_some_and(|threads| threads != "1");
+    process_status(pid, "CoreDumping:").is_some_and(|flag| flag == "1")
+        || ((is_alive || has_threads) && has_no_program())
+}

@@ -1,0 +1,260 @@
+//! The stacks of the threads of a process, and their summary for a report.
+
+use std::fmt;
+
+/// Stacks that a summary shows frame by frame.
+const MAX_STACKS: usize = 8;
+const MAX_FRAMES: usize = 24;
+/// Lines for idle threads, and the frames in each.
+const MAX_IDLE_LINES: usize = 12;
+const MAX_IDLE_FRAMES: usize = 3;
+/// Names of C++ templates can fill pages.
+const MAX_FUNCTION_CHARS: usize = 140;
+const MAX_THREAD_IDS: usize = 4;
+
+/// Parts of the names of system functions in which a thread waits for work or for time to pass.
+const IDLE_WAITS: [&str; 12] = [
+    "cond_wait",
+    "cond_timedwait",
+    "cond_clockwait",
+    "condition_variable",
+    "Condvar",
+    "park",
+    "poll",
+    "select",
+    "sleep",
+    "accept",
+    "sigtimedwait",
+    "sem_wait",
+];
+
+/// Beginnings of the names of functions of the C library and of the runtimes of C++ and Rust.
+const RUNTIME_PREFIXES: [&str; 14] = [
+    "_",
+    "??",
+    "pthread_",
+    "futex_",
+    "lll_",
+    "std::",
+    "std[",
+    "<std",
+    "tokio::",
+    "core::",
+    "alloc::",
+    "boost::asio::",
+    "mio::",
+    "parking_lot",
+];
+
+const RUNTIME_FUNCTIONS: [&str; 16] = [
+    "accept",
+    "accept4",
+    "clock_nanosleep",
+    "clone",
+    "clone3",
+    "do_futex_wait",
+    "epoll_pwait",
+    "epoll_wait",
+    "execute_native_thread_routine",
+    "nanosleep",
+    "poll",
+    "select",
+    "sleep",
+    "start_thread",
+    "syscall",
+    "usleep",
+];
+
+/// One call on a stack.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Frame {
+    /// `??` without symbols.
+    pub(super) function: String,
+    /// File and line, or the library; without folders.
+    pub(super) location: Option<String>,
+}
+
+impl Frame {
+    pub(super) fn new(function: &str, location: Option<&str>) -> Self {
+        let location = location.and_then(|path| path.rsplit('/').next()).map(str::to_owned);
+        Self { function: function.to_owned(), location }
+    }
+
+    fn is_runtime(&self) -> bool {
+        RUNTIME_PREFIXES.iter().any(|prefix| self.function.starts_with(prefix))
+            || RUNTIME_FUNCTIONS.contains(&self.function.as_str())
+    }
+}
+
+impl fmt::Display for Frame {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.function.char_indices().nth(MAX_FUNCTION_CHARS) {
+            Some((end, _)) => write!(formatter, "{}…", &self.function[..end])?,
+            None => formatter.write_str(&self.function)?,
+        }
+        self.location.as_ref().map_or(Ok(()), |location| write!(formatter, " ({location})"))
+    }
+}
+
+/// A thread with its stack.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Thread {
+    /// Its number in the debugger.
+    pub(super) number: i64,
+    /// Its id in the system; for the main thread on Linux, the pid.
+    pub(super) id: Option<i64>,
+    pub(super) name: Option<String>,
+    /// Selected by the debugger; in a core file, the thread that got the signal.
+    pub(super) is_current: bool,
+    /// The innermost first.
+    pub(super) frames: Vec<Frame>,
+}
+
+impl Thread {
+    /// Returns whether it waits for work. One that waits for a lock, or for another thread to end, is not idle.
+    pub(super) fn is_idle(&self) -> bool {
+        let mut runtime = self.frames.iter().take_while(|frame| frame.is_runtime());
+        !self.handles_signal()
+            && runtime.any(|frame| IDLE_WAITS.iter().any(|wait| frame.function.contains(wait)))
+    }
+
+    /// A crash handler may let the thread with the fault wait, while another one ends the process.
+    fn handles_signal(&self) -> bool {
+        let handlers = ["<signal handler called>", "__restore_rt", "_sigtramp"];
+        self.frames.iter().any(|frame| handlers.contains(&frame.function.as_str()))
+    }
+}
+
+/// A text of limited size: the thread that has crashed, then the busy and blocked ones with equal stacks merged, then
+/// one line for each kind of idle thread.
+pub(super) fn summary(threads: &[Thread], has_crashed: bool) -> String {
+    let (crashed, others): (Vec<_>, Vec<_>) =
+        threads.iter().partition(|thread| has_crashed && thread.is_current);
+    let (idle, mut busy): (Vec<_>, Vec<_>) =
+        others.into_iter().partition(|thread| thread.is_idle());
+    busy.sort_by_key(|thread| !thread.handles_signal());
+
+    let mut lines = Vec::new();
+    for thread in crashed {
+        lines.push(format!("{} crashed:", title(&[thread])));
+        lines.extend(frame_lines(&thread.frames, 0));
+    }
+
+    let busy = group_by(busy, |thread| thread.frames.clone());
+    for (frames, threads) in busy.iter().take(MAX_STACKS) {
+        // of the runtime's innermost frames, only the one that the server has called is of interest
+        let own = frames.iter().position(|frame| !frame.is_runtime());
+        lines.push(format!("{}:", title(threads)));
+        lines.extend(frame_lines(frames, own.unwrap_or_default().saturating_sub(1)));
+    }
+    lines.extend(omitted(&busy, MAX_STACKS, "other"));
+
+    // a thread that waits for ever on a condition variable looks idle: rare stacks come first
+    let mut idle = group_by(idle, idle_place);
+    idle.sort_by_key(|(_, threads)| threads.len());
+    for (place, threads) in idle.iter().take(MAX_IDLE_LINES) {
+        lines.push(format!("{} in {place}", count(threads.len(), "idle")));
+    }
+    lines.extend(omitted(&idle, MAX_IDLE_LINES, "other idle"));
+    lines.join("\n")
+}
+
+/// Threads with equal keys, in the order of the first of each.
+fn group_by<K: PartialEq>(
+    threads: Vec<&Thread>,
+    key: impl Fn(&Thread) -> K,
+) -> Vec<(K, Vec<&Thread>)> {
+    let mut groups: Vec<(K, Vec<&Thread>)> = Vec::new();
+    for thread in threads {
+        let key = key(thread);
+        match groups.iter_mut().find(|(known, _)| *known == key) {
+            Some((_, group)) => group.push(thread),
+            None => groups.push((key, vec![thread])),
+        }
+    }
+    groups
+}
+
+fn omitted<K>(groups: &[(K, Vec<&Thread>)], shown: usize, adjective: &str) -> Option<String> {
+    let threads: usize = groups.iter().skip(shown).map(|(_, threads)| threads.len()).sum();
+    (threads > 0).then(|| format!("… and {}", count(threads, adjective)))
+}
+
+fn count(threads: usize, adjective: &str) -> String {
+    format!("{threads} {adjective} thread{}", if threads == 1 { "" } else { "s" })
+}
+
+fn title(threads: &[&Thread]) -> String {
+    let mut ids: Vec<i64> =
+        threads.iter().map(|thread| thread.id.unwrap_or(thread.number)).collect();
+    if let ([Thread { name, .. }], [id]) = (threads, ids.as_slice()) {
+        return name
+            .as_ref()
+            .map_or(format!("thread {id}"), |name| format!("thread {id} \"{name}\""));
+    }
+
+    ids.sort_unstable();
+    let shown: Vec<String> = ids.iter().take(MAX_THREAD_IDS).map(i64::to_string).collect();
+    let more = if ids.len() > MAX_THREAD_IDS { ", …" } else { "" };
+    format!("{} threads ({}{more})", ids.len(), shown.join(", "))
+}
+
+/// The frames from `first` on, without those of the runtime that start the thread.
+fn frame_lines(frames: &[Frame], first: usize) -> Vec<String> {
+    let end =
+        frames.iter().rposition(|frame| !frame.is_runtime()).map_or(frames.len(), |last| last + 1);
+    let shown = frames.iter().enumerate().take(end).skip(first).take(MAX_FRAMES);
+    let mut lines: Vec<String> =
+        shown.map(|(index, frame)| format!("  #{index} {frame}")).collect();
+    if end > first + MAX_FRAMES {
+        lines.push(format!("  … and {} more", end - first - MAX_FRAMES));
+    }
+    lines
+}
+
+/// The innermost frames of the server's own code.
+fn idle_place(thread: &Thread) -> String {
+    let own = thread.frames.iter().filter(|frame| !frame.is_runtime()).take(MAX_IDLE_FRAMES);
+    let own: Vec<String> = own.map(Frame::to_string).collect();
+    if own.is_empty() { "the runtime, or code without symbols".to_owned() } else { own.join(" < ") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn thread(number: i64, functions: &[&str]) -> Thread {
+        let frames = functions.iter().map(|function| Frame::new(function, None)).collect();
+        Thread { number, frames, ..Thread::default() }
+    }
+
+    #[test]
+    fn only_waits_for_work_are_idle() {
+        for (functions, expected) in [
+            (&["??", "pthread_cond_wait", "work"][..], true),
+            (&["epoll_wait", "boost::asio::detail::epoll_reactor::run", "io"], true),
+            (&["syscall", "<std[e2]::sys::sync::condvar::futex::Condvar>::wait", "run"], true),
+            (&["??", "pthread_mutex_lock", "work"], false),
+            (&["select_shard", "poll"], false),
+            (&["__sleep", "on_crash", "<signal handler called>", "work"], false),
+        ] {
+            assert_eq!(thread(1, functions).is_idle(), expected, "{functions:?}");
+        }
+    }
+
+    #[test]
+    fn the_crashed_thread_comes_first_and_the_size_is_limited() {
+        let mut threads: Vec<Thread> = (1..=500)
+            .map(|number| thread(number, &[format!("f{number:0900}").as_str(); 200]))
+            .collect();
+        threads.push(Thread { is_current: true, ..thread(501, &["__sleep", "last"]) });
+
+        let text = summary(&threads, true);
+        assert!(
+            text.starts_with("thread 501 crashed:\n  #0 __sleep\n  #1 last\nthread 1:"),
+            "{text}"
+        );
+        assert!(text.ends_with("  … and 176 more\n… and 492 other threads"), "{text}");
+        assert!(text.len() < 32_000, "{}", text.len());
+    }
+}

@@ -1,0 +1,94 @@
+//! Runs a debugger or `coredumpctl` with a time limit.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::{Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// A tool that writes more is killed.
+const MAX_OUTPUT_BYTES: u64 = 32 << 20;
+
+/// The time that an analysis may take.
+#[derive(Clone, Copy)]
+pub(super) struct TimeLimit<'a> {
+    end: Instant,
+    interrupted: &'a dyn Fn() -> bool,
+}
+
+impl<'a> TimeLimit<'a> {
+    pub(super) fn new(timeout: Duration, interrupted: &'a dyn Fn() -> bool) -> Self {
+        Self { end: Instant::now() + timeout, interrupted }
+    }
+
+    /// A limit that ends after `timeout`, or with this one.
+    pub(super) fn at_most(self, timeout: Duration) -> Self {
+        Self { end: self.end.min(Instant::now() + timeout), ..self }
+    }
+
+    pub(super) fn has_ended(self) -> bool {
+        Instant::now() >= self.end || (self.interrupted)()
+    }
+}
+
+/// Runs a command with stdout and stderr in `output`. Returns `None` if it had to be killed.
+pub(super) fn run(
+    command: &mut Command,
+    output: &File,
+    limit: TimeLimit<'_>,
+) -> io::Result<Option<ExitStatus>> {
+    let mut child = command
+        .env("LC_ALL", "C")
+        .stdin(Stdio::null())
+        .stdout(output.try_clone()?)
+        .stderr(output.try_clone()?)
+        // lldb has a child process, which must end with it
+        .process_group(0)
+        .spawn()?;
+
+    while !limit.has_ended() && output.metadata().is_ok_and(|file| file.len() < MAX_OUTPUT_BYTES) {
+        if let Some(status) = child.try_wait()? {
+            return Ok(Some(status));
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+
+    if let Ok(group) = i32::try_from(child.id()) {
+        // fails if it has ended at this moment
+        let _ = killpg(Pid::from_raw(group), Signal::SIGKILL);
+    }
+    child.wait().map(|_| None)
+}
+
+/// The text that [`run`] has written; empty if it cannot be read.
+pub(super) fn read_output(path: &Path) -> String {
+    let mut bytes = Vec::new();
+    let _ = File::open(path).and_then(|file| file.take(MAX_OUTPUT_BYTES).read_to_end(&mut bytes));
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+/// Creates a file and its folder. The error is a sentence for a report.
+pub(super) fn create_output(path: &Path) -> Result<File, String> {
+    let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+    folder.and_then(|()| File::create(path)).map_err(|error| {
+        format!("cannot write '{}': {error}; choose another output directory", path.display())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tool_is_killed_at_the_limit() {
+        let output = File::options().write(true).open("/dev/null").unwrap();
+        let limit = TimeLimit::new(Duration::from_millis(50), &|| false);
+        assert_eq!(run(Command::new("sleep").arg("600"), &output, limit).unwrap(), None);
+    }
+}

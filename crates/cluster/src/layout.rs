@@ -1,0 +1,72 @@
+//! Finds the programs and data files of ArangoDB, given the path of one of its programs.
+//!
+//! | Layout | arangod | Client tools | JavaScript, ICU and timezone data |
+//! |---|---|---|---|
+//! | package | `usr/sbin` | `usr/bin` | `usr/share/arangodb3` |
+//! | tar archive | the same, and a script in `bin` | the same, and scripts in `bin` | `usr/share/arangodb3` |
+//! | build tree | `build/bin` | `build/bin` | `js` among the sources; the data in `build/bin` |
+//!
+//! Sources: the starter (`arangodb-helper/arangodb`), and the manual's page on environment variables.
+
+use std::ffi::{OsStr, OsString};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+/// Folders of arangod in packages, which are not on the `PATH` of most users.
+const SYSTEM_FOLDERS: [&str; 2] = ["/usr/sbin", "/usr/local/sbin"];
+
+/// Folders of shared files, relative to that of a program.
+const SHARE_FOLDERS: [&str; 2] = ["../share", "../usr/share"];
+/// Names of ArangoDB's folder there; not every package has the major version in it.
+const PACKAGE_NAMES: [&str; 3] = ["arangodb3", "arangodb4", "arangodb"];
+
+/// Absolute path of a program. A name without a slash is looked up in `search_path`, then where packages put arangod.
+pub(crate) fn find_program(program: &Path, search_path: Option<&OsStr>) -> Option<PathBuf> {
+    if program.as_os_str().as_encoded_bytes().contains(&b'/') {
+        return std::path::absolute(program).ok().filter(|path| is_executable(path));
+    }
+
+    let folders = search_path.into_iter().flat_map(std::env::split_paths);
+    let folders = folders.chain(SYSTEM_FOLDERS.map(PathBuf::from));
+    let found = folders.map(|folder| folder.join(program)).find(|path| is_executable(path))?;
+    std::path::absolute(found).ok()
+}
+
+pub(crate) fn is_executable(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+}
+
+/// Folder of a program. For a symbolic link, that of its target comes first.
+pub(crate) fn program_folders(program: &Path) -> Vec<PathBuf> {
+    let paths = program.canonicalize().into_iter().chain([program.to_owned()]);
+    let mut folders: Vec<PathBuf> = paths.filter_map(|path| Some(path.parent()?.into())).collect();
+    folders.dedup();
+    folders
+}
+
+/// Existing folders with the shared files of the package or archive that a program belongs to.
+pub(crate) fn package_folders(program: &Path) -> Vec<PathBuf> {
+    let mut found = Vec::new();
+    for folder in program_folders(program) {
+        for share in SHARE_FOLDERS {
+            let candidates = PACKAGE_NAMES.map(|name| folder.join(share).join(name));
+            found.extend(candidates.iter().filter_map(|path| path.canonicalize().ok()));
+        }
+    }
+    found
+}
+
+/// Environment variables that lead a program to its ICU and timezone data. Without them, it finds these only in the
+/// place for which it was built, or relative to the working directory.
+pub(crate) fn data_variables(program: &Path) -> Vec<(&'static str, OsString)> {
+    let folders = [program_folders(program), package_folders(program)].concat();
+    let folder_with = |name: &str| folders.iter().find(|folder| folder.join(name).exists());
+
+    let mut variables = Vec::new();
+    for (variable, file) in [("ICU_DATA", "icudtl.dat"), ("ICU_DATA_LEGACY", "icudtl_legacy.dat")] {
+        // with a slash at the end, as in the manual
+        variables.extend(folder_with(file).map(|folder| (variable, folder.join("").into())));
+    }
+    variables.extend(folder_with("tzdata").map(|folder| ("TZ_DATA", folder.join("tzdata").into())));
+    variables
+}

@@ -1,0 +1,174 @@
+//! The version of a real arangod and its folders, on which its command line depends.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use super::process_cluster::POLL_INTERVAL;
+use super::{LaunchOptions, ProcessClusterError, Result, Role};
+use crate::layout;
+use crate::tool::ToolProcess;
+
+/// Time limit for `arangod --version`; a debug build has several gigabytes to load.
+const VERSION_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Levels between the sources and the folder of a built program: `build/bin`, or `build-presets/NAME/bin`.
+const MAX_BUILD_DEPTH: usize = 3;
+
+/// Properties of the servers' program. The default is that of the emulator.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Installation {
+    /// Major and minor version, such as `(3, 12)`.
+    pub version: (u32, u32),
+    /// True if the program contains V8, and so has the options `--javascript.*` and `--foxx.*`.
+    pub has_javascript: bool,
+    /// Folder `js` with the server's own scripts.
+    pub startup_directory: Option<PathBuf>,
+    /// Folder `enterprise/js` of a build tree; packages have its files in the startup directory.
+    pub module_directory: Option<PathBuf>,
+    /// Environment variables that name the ICU and timezone data.
+    pub variables: Vec<(&'static str, OsString)>,
+}
+
+impl Default for Installation {
+    fn default() -> Self {
+        Self {
+            version: (3, 12),
+            has_javascript: false,
+            startup_directory: None,
+            module_directory: None,
+            variables: Vec::new(),
+        }
+    }
+}
+
+impl Installation {
+    /// Asks `program`, an absolute path, for its version, and finds its folders.
+    pub(super) fn inspect(
+        program: &Path,
+        launch: &LaunchOptions,
+        interrupted: &dyn Fn() -> bool,
+    ) -> Result<Self> {
+        // the user's own variables take precedence
+        let is_inherited = |name: &str| {
+            std::env::var_os(name).is_some()
+                && launch.hidden_variables.iter().all(|hidden| hidden != name)
+        };
+        let mut variables = layout::data_variables(program);
+        variables.retain(|(name, _)| !is_inherited(name));
+
+        let mut command = Command::new(program);
+        for name in &launch.hidden_variables {
+            command.env_remove(name);
+        }
+        command.envs(variables.iter().cloned());
+        let output = version_output(program, command, interrupted)?;
+        let Some(version) = parse_version(&output) else {
+            let problem = format!("it prints no line `server-version: …`:\n{}", output.trim_end());
+            return Err(ProcessClusterError::NoVersion { program: program.into(), problem });
+        };
+
+        let v8_version = detail(&output, "v8-version").unwrap_or_default();
+        let has_javascript = v8_version.starts_with(|first: char| first.is_ascii_digit());
+        let mut installation = Self { version, has_javascript, variables, ..Self::default() };
+        if !has_javascript {
+            return Ok(installation);
+        }
+
+        installation.find_javascript(program, detail(&output, "license") == Some("enterprise"));
+        if installation.startup_directory.is_none() && needs_startup_directory(launch) {
+            return Err(ProcessClusterError::NoJavaScript { program: program.into() });
+        }
+        Ok(installation)
+    }
+
+    fn find_javascript(&mut self, program: &Path, is_enterprise: bool) {
+        let has_scripts = |folder: &PathBuf| folder.join("js/server").is_dir();
+        if let Some(package) = layout::package_folders(program).into_iter().find(has_scripts) {
+            self.startup_directory = Some(package.join("js"));
+            return;
+        }
+
+        // the starter expects a build to be run from the top of its sources, which covers builds outside of them
+        let folders = layout::program_folders(program);
+        let above = folders.iter().flat_map(|folder| folder.ancestors().take(MAX_BUILD_DEPTH + 1));
+        let mut candidates = above.map(Path::to_owned).chain(std::env::current_dir().ok());
+        let Some(sources) = candidates.find(has_scripts) else { return };
+
+        self.startup_directory = Some(sources.join("js"));
+        self.module_directory =
+            Some(sources.join("enterprise/js")).filter(|folder| is_enterprise && folder.is_dir());
+    }
+}
+
+/// Only coordinators run JavaScript by default, and their own arguments may name the folder.
+fn needs_startup_directory(launch: &LaunchOptions) -> bool {
+    let options = ["--javascript.startup-directory", "--javascript.enabled", "--configuration"];
+    let mut given = launch.arguments.get(&Role::Coordinator.to_string()).into_iter().flatten();
+    let is_given = given.any(|argument| options.iter().any(|name| argument.starts_with(name)));
+    launch.coordinators > 0 && !is_given
+}
+
+fn version_output(
+    program: &Path,
+    mut command: Command,
+    interrupted: &dyn Fn() -> bool,
+) -> Result<String> {
+    let not_started =
+        |source| ProcessClusterError::Start { program: program.display().to_string(), source };
+    let failed = |problem| ProcessClusterError::NoVersion { program: program.into(), problem };
+
+    // as the starter does: without the second option, a message can get lost when the program exits
+    command.args(["--version", "--log.force-direct=true"]);
+    let mut process = ToolProcess::start(command).map_err(not_started)?;
+
+    let begin = Instant::now();
+    let exit = loop {
+        if let Some(exit) = process.exit().map_err(not_started)? {
+            break exit;
+        }
+        if interrupted() {
+            return Err(ProcessClusterError::Interrupted);
+        }
+        if begin.elapsed() > VERSION_TIMEOUT {
+            return Err(failed(format!("it does not end within {} s", VERSION_TIMEOUT.as_secs())));
+        }
+        std::thread::sleep(POLL_INTERVAL / 5);
+    };
+
+    let output = process.output().map_err(not_started)?;
+    if exit.code != Some(0) {
+        return Err(failed(format!("{exit}\n{output}").trim_end().to_owned()));
+    }
+    Ok(output)
+}
+
+/// Value of a line `NAME: VALUE` in the output of `--version`.
+fn detail<'a>(output: &'a str, name: &str) -> Option<&'a str> {
+    let mut details = output.lines().filter_map(|line| line.split_once(':'));
+    details.find(|(key, _)| key.trim() == name).map(|(_, value)| value.trim())
+}
+
+fn parse_version(output: &str) -> Option<(u32, u32)> {
+    let mut numbers = detail(output, "server-version")?.split(['.', '-']);
+    Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_version_is_that_of_the_server() {
+        for (output, expected) in [
+            ("3.11.14\n\nboost-version: 1.78.0\nserver-version: 3.11.14\n", Some((3, 11))),
+            ("build-date: 2026-01-01 10:00:00\n server-version : 4.0-devel\r\n", Some((4, 0))),
+            ("server-version: 3.12.4-1", Some((3, 12))),
+            ("server-version: devel", None),
+            ("true (GNU coreutils) 9.1", None),
+        ] {
+            assert_eq!(parse_version(output), expected, "{output}");
+        }
+    }
+}

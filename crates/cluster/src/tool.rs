@@ -1,0 +1,266 @@
+//! ArangoDB's client tools, such as `arangodump`, connected to a cluster.
+
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+
+use nix::sys::signal::{Signal, kill, killpg};
+use nix::unistd::Pid;
+
+use crate::{BackendKind, Cluster, ClusterError, Exit, Result, Role, Server, State, layout};
+
+/// The client tools, and whether each has the option `--server.jwt-secret-keyfile` (the manual, 3.11 to 4.x).
+const TOOLS: [(&str, bool); 5] = [
+    ("arangobench", false),
+    ("arangodump", true),
+    ("arangoexport", false),
+    ("arangoimport", false),
+    ("arangorestore", true),
+];
+
+/// Folders of the tools, relative to that of arangod.
+const TOOL_FOLDERS: [&str; 2] = [".", "../bin"];
+
+/// The tools replace `@NAME@` in an option by this variable, which keeps the password out of the list of processes.
+const PASSWORD_VARIABLE: &str = "AGENCYSH_TOOL_PASSWORD";
+
+/// Of a longer output, only the end is returned.
+const MAX_OUTPUT_BYTES: u64 = 16 << 20;
+
+/// A call of a client tool.
+#[derive(Clone, Default)]
+pub struct ToolCall {
+    /// Name such as `arangodump`, or the path of such a program.
+    pub tool: String,
+    /// Arguments of the tool; they replace connection options of the same names.
+    pub arguments: Vec<String>,
+    /// Any name of the server to connect to; by default the first running coordinator.
+    pub server: Option<String>,
+    /// User; by default the superuser where the tool accepts the JWT secret, else `root`.
+    pub username: Option<String>,
+    /// Password of the user; by default the empty one of a new cluster.
+    pub password: Option<String>,
+    /// All environment variables of the tool; its `PATH` is searched for the tool.
+    pub environment: BTreeMap<OsString, OsString>,
+}
+
+/// Reason why a client tool does not start.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the messages name the fields")]
+pub enum ToolError {
+    /// The name is not that of a client tool.
+    #[error("'{tool}' is no client tool; these are {}", TOOLS.map(|(name, _)| name).join(", "))]
+    Unknown { tool: String },
+    /// The tool is not installed.
+    #[error(
+        "'{tool}' is neither beside arangod nor on the PATH: install ArangoDB's client tools, or give the path"
+    )]
+    NotFound { tool: String },
+    /// The system does not start the program.
+    #[error("cannot start '{}': {error}", .program.display())]
+    Start { program: PathBuf, error: io::Error },
+    /// The cluster has no server for the tool.
+    #[error(transparent)]
+    Cluster(#[from] ClusterError),
+}
+
+impl Cluster {
+    /// Starts a client tool with the endpoint and the credentials of this cluster, and returns at once.
+    ///
+    /// # Errors
+    /// The tool is unknown or not installed, the cluster is simulated, or it has no running coordinator.
+    pub fn start_tool(&self, call: &ToolCall) -> Result<ToolProcess, ToolError> {
+        let name = Path::new(&call.tool).file_name().unwrap_or_default();
+        let Some((_, accepts_secret)) = TOOLS.into_iter().find(|(known, _)| name == *known) else {
+            return Err(ToolError::Unknown { tool: call.tool.clone() });
+        };
+        let server = self.tool_server(call)?;
+        let not_found = || ToolError::NotFound { tool: call.tool.clone() };
+        let program = self.find_tool(call).ok_or_else(not_found)?;
+
+        let mut command = Command::new(&program);
+        command.env_clear().envs(layout::data_variables(&program)).envs(&call.environment);
+        if let Some(password) = &call.password {
+            command.env(PASSWORD_VARIABLE, password);
+        }
+
+        let secret_file = self.backend().jwt_secret_file().filter(|_| accepts_secret);
+        for (name, value) in call.connection_options(&server, secret_file) {
+            if !call.has_argument(name) {
+                command.arg(name).arg(value);
+            }
+        }
+        command.args(&call.arguments);
+
+        ToolProcess::start(command).map_err(|error| ToolError::Start { program, error })
+    }
+
+    fn tool_server(&self, call: &ToolCall) -> Result<Server> {
+        if self.backend().kind() == BackendKind::Simulated {
+            return Err(ClusterError::Unsupported(
+                "client tools cannot reach a simulated cluster: choose the backend embedded or processes",
+            ));
+        }
+        if let Some(name) = &call.server {
+            return self.find(name);
+        }
+
+        let mut coordinators = self.servers_with(Role::Coordinator)?.into_iter();
+        let running = coordinators.find(|server| server.state == State::Running);
+        running.ok_or(ClusterError::Unsupported(
+            "client tools need a running coordinator: start one, or name another server with the option 'server'",
+        ))
+    }
+
+    /// The tools beside arangod come first, because they have its version.
+    fn find_tool(&self, call: &ToolCall) -> Option<PathBuf> {
+        let search_path = call.environment.get(OsStr::new("PATH")).map(OsString::as_os_str);
+        let options = self.backend().options();
+        let arangod = options.get("arangod").and_then(|path| path.as_str());
+        let arangod = arangod.and_then(|path| layout::find_program(path.as_ref(), search_path));
+
+        if let Some(arangod) = arangod.filter(|_| !call.tool.contains('/')) {
+            for folder in layout::program_folders(&arangod) {
+                let paths = TOOL_FOLDERS.map(|relative| folder.join(relative).join(&call.tool));
+                if let Some(path) = paths.into_iter().find(|path| layout::is_executable(path)) {
+                    return Some(path);
+                }
+            }
+        }
+        layout::find_program(call.tool.as_ref(), search_path)
+    }
+}
+
+impl ToolCall {
+    fn has_argument(&self, option: &str) -> bool {
+        self.arguments.iter().any(|argument| argument.split('=').next() == Some(option))
+    }
+
+    fn connection_options(
+        &self,
+        server: &Server,
+        secret_file: Option<PathBuf>,
+    ) -> Vec<(&'static str, OsString)> {
+        let mut options = vec![("--server.endpoint", OsString::from(&server.endpoint))];
+        if !self.has_argument("-c") {
+            // the files of this machine may have the credentials of another deployment
+            options.push(("--configuration", "none".into()));
+        }
+
+        // the tools reject a user together with a secret or token
+        if self.has_argument("--server.jwt-secret-keyfile")
+            || self.has_argument("--server.jwt-token")
+        {
+            return options;
+        }
+        let has_user = self.username.is_some()
+            || self.password.is_some()
+            || self.has_argument("--server.username")
+            || self.has_argument("--server.password");
+        if let Some(file) = secret_file.filter(|_| !has_user) {
+            options.push(("--server.jwt-secret-keyfile", file.into()));
+            return options;
+        }
+
+        // without a password, even an empty one, the tool would prompt for it
+        let password = match self.password.as_deref() {
+            None | Some("") => String::new(),
+            Some(_) => format!("@{PASSWORD_VARIABLE}@"),
+        };
+        let username = self.username.as_deref().unwrap_or("root").replace('@', "@@");
+        options.push(("--server.username", username.into()));
+        options.push(("--server.password", password.into()));
+        options
+    }
+}
+
+/// A program whose output is collected. It is killed, with the processes that it has started, when this is dropped or
+/// this process ends, even by SIGKILL.
+#[derive(Debug)]
+pub struct ToolProcess {
+    child: Child,
+    /// Leader of the process group: a shell that kills the group when its stdin, a pipe from this process, closes.
+    guard: Child,
+    /// Stdout and stderr; a file, because a pipe that nobody reads would block a tool in the background.
+    output: File,
+}
+
+impl ToolProcess {
+    pub(crate) fn start(mut command: Command) -> io::Result<Self> {
+        let output = tempfile::tempfile()?;
+        command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output.try_clone()?);
+
+        let mut guard = Command::new("/bin/sh")
+            .args(["-c", "read line; kill -s KILL 0"])
+            .env_clear()
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .process_group(0)
+            .spawn()?;
+
+        match command.process_group(guard.id().cast_signed()).spawn() {
+            Ok(child) => Ok(Self { child, guard, output }),
+            Err(error) => {
+                // closes its stdin
+                guard.wait()?;
+                Err(error)
+            }
+        }
+    }
+
+    /// Process id.
+    pub fn pid(&self) -> u32 {
+        self.child.id()
+    }
+
+    /// Exit code or signal; `None` while the program is running.
+    ///
+    /// # Errors
+    /// Another part of this process has waited for the program.
+    pub fn exit(&mut self) -> io::Result<Option<Exit>> {
+        let status = self.child.try_wait()?;
+        Ok(status.map(|status| Exit { code: status.code(), signal: status.signal() }))
+    }
+
+    /// Sends SIGTERM, unless the program has ended.
+    pub fn terminate(&mut self) {
+        if matches!(self.child.try_wait(), Ok(None)) {
+            // fails if it ends at this moment
+            let _ = kill(Pid::from_raw(self.child.id().cast_signed()), Signal::SIGTERM);
+        }
+    }
+
+    /// Kills the program and the processes that it has started, and waits for its end.
+    pub fn kill(&mut self) {
+        // the id of the group is not reused before `drop` has waited for the guard; errors mean that all have ended
+        let _ = killpg(Pid::from_raw(self.guard.id().cast_signed()), Signal::SIGKILL);
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+
+    /// Stdout and stderr so far, at most the last 16 MiB; invalid UTF-8 is replaced.
+    ///
+    /// # Errors
+    /// The temporary file cannot be read.
+    pub fn output(&self) -> io::Result<String> {
+        let length = self.output.metadata()?.len();
+        let start = length.saturating_sub(MAX_OUTPUT_BYTES);
+        let mut bytes = vec![0; usize::try_from(length - start).map_err(io::Error::other)?];
+        self.output.read_exact_at(&mut bytes, start)?;
+        Ok(String::from_utf8_lossy(&bytes).into_owned())
+    }
+}
+
+impl Drop for ToolProcess {
+    fn drop(&mut self) {
+        self.kill();
+        let _ = self.guard.wait();
+    }
+}

@@ -1,0 +1,299 @@
+//! Installations of ArangoDB, played by strict stubs: the command lines of arangod, and the client tools.
+
+use std::io::{BufRead, BufReader};
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::process::{Command, Stdio};
+
+use nix::unistd::Pid;
+
+use crate::support::{Folder, ProgramOutput, agencysh_in, is_running, output_of, program};
+use crate::wait::wait_until;
+
+const ARANGOD_STUB: &str = include_str!("../support/arangod_stub.sh");
+const TOOL_STUB: &str = include_str!("../support/client_tool_stub.sh");
+const AGENCYSH: &str = env!("CARGO_BIN_EXE_agencysh");
+
+/// Version and layout of an installation; paths are relative to the test's folder.
+#[derive(Clone, Copy)]
+struct Stub {
+    version: &'static str,
+    v8: &'static str,
+    arangod: &'static str,
+    js: &'static str,
+    enterprise_js: Option<&'static str>,
+    data: &'static str,
+}
+
+const PACKAGE: Stub = Stub {
+    version: "3.11.14",
+    v8: "7.9.317",
+    arangod: "top/usr/sbin/arangod",
+    js: "top/usr/share/arangodb3/js",
+    enterprise_js: None,
+    data: "top/usr/share/arangodb3",
+};
+
+const BUILD: Stub = Stub {
+    version: "3.12.5-devel",
+    v8: "12.1.165",
+    arangod: "sources/build/bin/arangod",
+    js: "sources/js",
+    enterprise_js: Some("sources/enterprise/js"),
+    data: "sources/build/bin",
+};
+
+fn executable(folder: &Folder, name: &str, script: &str) -> String {
+    let path = folder.file(name, format!("#!/bin/sh\n{script}"));
+    std::fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
+    path
+}
+
+fn install_tool(folder: &Folder, name: &str) {
+    executable(folder, name, &format!("agencysh='{AGENCYSH}'\n{TOOL_STUB}"));
+}
+
+impl Stub {
+    fn install(self) -> Folder {
+        let folder = Folder::new();
+        folder.file(&format!("{}/icudtl.dat", self.data), "");
+        folder.file(&format!("{}/tzdata/europe", self.data), "");
+        if self.v8 != "none" {
+            for js in self.enterprise_js.into_iter().chain([self.js]) {
+                folder.file(&format!("{js}/server/initialize.js"), "");
+            }
+        }
+
+        let absolute = |path: &str| folder.path().join(path).display().to_string();
+        let license = if self.enterprise_js.is_some() { "enterprise" } else { "community" };
+        let known = concat!(env!("CARGO_MANIFEST_DIR"), "/src/cli/arangod/known_options.txt");
+        let variables = [
+            ("version", self.version),
+            ("v8", self.v8),
+            ("license", license),
+            ("js", &absolute(self.js)),
+            ("modules", &self.enterprise_js.map(absolute).unwrap_or_default()),
+            ("data", &absolute(self.data)),
+            ("known", known),
+            ("agencysh", AGENCYSH),
+        ];
+        let variables = variables.map(|(name, value)| format!("{name}='{value}'\n")).concat();
+        executable(&folder, self.arangod, &(variables + ARANGOD_STUB));
+        folder
+    }
+}
+
+/// Runs `code` with a cluster `c` of one server for each role.
+fn with_cluster(folder: &Folder, options: &str, code: &str) -> ProgramOutput {
+    let script = format!(
+        "let c = cluster::launch(#{{ agents: 1, dbservers: 1, coordinators: 1, {options} }}); {code}"
+    );
+    let mut command = program();
+    command.current_dir(folder.path()).env_remove("ICU_DATA").env_remove("TZ_DATA");
+    output_of(command.args(["--endpoint", "none", "eval", &script]))
+}
+
+#[track_caller]
+fn assert_succeeds(result: &ProgramOutput) {
+    assert_eq!(result.code, Some(0), "{}{}", result.stdout, result.stderr);
+}
+
+#[track_caller]
+fn assert_fails(result: &ProgramOutput, part: &str) {
+    assert!(result.code != Some(0) && result.stderr.contains(part), "{}", result.stderr);
+}
+
+#[track_caller]
+fn assert_starts(folder: &Folder, arangod: &str) {
+    let code = r#"print(c.find("coordinator1").state)"#;
+    let result = with_cluster(folder, &format!("tls: true, arangod: {arangod:?}"), code);
+    assert_succeeds(&result);
+    assert_eq!(result.stdout, "running\n");
+}
+
+#[test]
+fn a_package_of_3_11_starts_through_a_link() {
+    let folder = PACKAGE.install();
+    symlink(PACKAGE.arangod, folder.path().join("link")).unwrap();
+    assert_starts(&folder, "./link");
+}
+
+#[test]
+fn a_tar_archive_of_3_12_starts_through_its_script() {
+    let folder = Stub { version: "3.12.4-3", ..PACKAGE }.install();
+    executable(&folder, "top/bin/arangod", r#"exec "${0%/*}/../usr/sbin/arangod" "$@""#);
+    assert_starts(&folder, "top/bin/arangod");
+}
+
+#[test]
+fn an_enterprise_build_tree_starts() {
+    assert_starts(&BUILD.install(), BUILD.arangod);
+}
+
+#[test]
+fn a_build_without_v8_starts() {
+    assert_starts(&Stub { v8: "none", ..BUILD }.install(), BUILD.arangod);
+}
+
+#[test]
+fn a_package_of_4_starts() {
+    assert_starts(&Stub { version: "4.0.0", v8: "none", ..PACKAGE }.install(), PACKAGE.arangod);
+}
+
+#[test]
+fn the_stub_rejects_what_a_real_server_would() {
+    let folder = PACKAGE.install();
+    for (arguments, part) in [
+        (r#"agent: ["--tls.keyfile", "x"]"#, "unknown option '--tls.keyfile'"),
+        (r#"coordinator: ["--javascript.startup-directory", "/"]"#, "wrong javascript.startup"),
+    ] {
+        let options = format!("arangod: {:?}, root: \"{}\"", PACKAGE.arangod, &arguments[..5]);
+        let options = format!("{options}, arguments: #{{ {arguments} }}");
+        assert_fails(&with_cluster(&folder, &options, ""), part);
+    }
+}
+
+#[test]
+fn scripts_in_an_unusual_place_must_be_named() {
+    let folder = Stub { js: "elsewhere", ..PACKAGE }.install();
+    let options = format!("arangod: {:?}", PACKAGE.arangod);
+    assert_fails(&with_cluster(&folder, &options, ""), "cannot find the folder 'js'");
+
+    let js = folder.path().join("elsewhere");
+    let named =
+        format!(r#"arguments: #{{ coordinator: ["--javascript.startup-directory", {js:?}] }}"#);
+    assert_succeeds(&with_cluster(&folder, &format!("{options}, {named}"), ""));
+}
+
+#[test]
+fn a_program_without_a_version_is_no_arangod() {
+    let folder = Folder::new();
+    executable(&folder, "other", "echo something else");
+    let result = with_cluster(&folder, r#"arangod: "./other""#, "");
+    assert_fails(&result, "no line `server-version");
+    assert_fails(&result, "something else");
+}
+
+#[test]
+fn an_included_file_is_tried_in_the_working_directory_first() {
+    let folder = Folder::new();
+    folder.file("etc/main.conf", "@include common\n");
+    folder.file("etc/common.conf", "beside = 1\n");
+    let start = || agencysh_in(&folder, &["arangod", "-c", "etc/main.conf"]);
+    assert_fails(&start(), "there is no option 'beside'");
+
+    folder.file("common.conf", "[tls]\nkeyfile = known\nhere = 1\n");
+    assert_fails(&start(), "there is no option 'tls.here'");
+}
+
+#[test]
+fn tools_beside_arangod_get_endpoint_and_credentials() {
+    let folder = PACKAGE.install();
+    folder.file("secret", "s3cret");
+    install_tool(&folder, "top/usr/bin/arangodump");
+    install_tool(&folder, "top/usr/bin/arangoimport");
+
+    let code = r#"
+        let create = `arango::post("/_api/collection", #{ name: "imported" }); ()`;
+        print(c.run_tool("arangoimport", ["--script", create]).output);
+
+        let add_user = `arango::post("/_api/user", #{ user: "ann", passwd: "pa55word" });
+            arango::put("/_api/user/ann/database/_system", #{ grant: "rw" }); ()`;
+        c.run_tool("./top/usr/bin/arangoimport", ["--script", add_user]);
+
+        let read = ["--script", `print("found " + arango::get("/_api/collection/imported").name)`];
+        print(c.run_tool("arangodump", read).output);
+        print(c.run_tool("arangodump", read, #{ username: "ann", password: "pa55word" }).output);
+        let status = ["--script", `print("status " + arango::get("/_api/collection/imported").code)`];
+        print(c.run_tool("arangodump", status, #{ password: "wrong" }).output);
+    "#;
+    let options = format!("arangod: {:?}, jwt_secret_file: \"secret\"", PACKAGE.arangod);
+    let result = with_cluster(&folder, &options, code);
+    assert_succeeds(&result);
+
+    let output = result.stdout;
+    assert_eq!(output.matches("found imported").count(), 2, "{output}");
+    assert_eq!(output.matches("--server.jwt-secret-keyfile").count(), 1, "{output}");
+    assert!(output.contains("status 401"), "{output}");
+    assert!(!output.contains("s3cret") && !output.contains("pa55word"), "{output}");
+}
+
+/// A command that runs `code` with an embedded cluster `c`, and with `arangobench` on the `PATH`.
+fn with_tool_on_path(folder: &Folder, options: &[&str], code: &str) -> Command {
+    install_tool(folder, "tools/arangobench");
+    let mut command = Command::new(AGENCYSH);
+    command.env_clear().env("PATH", format!("{}/tools:/usr/bin:/bin", folder.path().display()));
+    command.args(options).arg("eval").arg(format!("let c = cluster::current(); {code}"));
+    command
+}
+
+fn run_with_tool_on_path(options: &[&str], code: &str) -> ProgramOutput {
+    let folder = Folder::new();
+    output_of(&mut assert_cmd::Command::from_std(with_tool_on_path(&folder, options, code)))
+}
+
+const EMBEDDED: &[&str] = &["--embedded=1,1,1"];
+
+#[cfg(target_os = "linux")]
+#[test]
+fn load_runs_in_the_background_and_is_checked_later() {
+    let code = r#"
+        import "assert" as assert;
+        let work = `print("working"); arango::post("/_api/database", #{ name: "load" }); sleep(600)`;
+        let load = c.start_tool("arangobench", ["--script", work]);
+        while !c.agency().exists("Plan/Databases/load") { sleep(0.05); }
+        let result = c.stop_tool(load);
+        assert::equal([result.stopped, result.output.contains("\nworking\n")], [true, true]);
+
+        let short = c.start_tool("arangobench", ["--script", "exit(7)"]);
+        assert::equal(c.wait_tool(short, #{ check: false }).exit, 7);
+        try { c.stop_tool(short); } catch (error) { print(error.kind); }
+        try { c.run_tool("arangobench", ["--script", "sleep(600)"], #{ timeout: 0.1 }); }
+        catch (error) { print(error.kind); }
+
+        let failing = c.start_tool("arangobench", ["--nope", 1]);
+        while !fs::read(`/proc/${failing.pid}/stat`).contains(") Z") { sleep(0.05); }
+        c.stop_tool(failing);
+    "#;
+    let options = [EMBEDDED, &["--deadline", "120"]].concat();
+    let result = run_with_tool_on_path(&options, code);
+    assert_eq!(result.stdout, "argument.invalid\ncluster.tool_timeout\n", "{}", result.stderr);
+    assert_fails(&result, "arangobench failed with exit status 3");
+    assert_fails(&result, "unknown option '--nope'");
+}
+
+#[test]
+fn load_ends_with_the_run_even_if_that_is_killed() {
+    for is_killed in [false, true] {
+        let folder = Folder::new();
+        let pause = if is_killed { 600 } else { 0 };
+        let code = format!(
+            r#"print(c.start_tool("arangobench", ["--script", "sleep(600)"]).pid); sleep({pause})"#
+        );
+        let mut command = with_tool_on_path(&folder, EMBEDDED, &code);
+        let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+
+        let mut line = String::new();
+        BufReader::new(child.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
+        let tool = Pid::from_raw(line.trim().parse().unwrap());
+        if is_killed {
+            assert!(is_running(tool));
+            child.kill().unwrap();
+        }
+        child.wait().unwrap();
+        wait_until("the end of the tool", || !is_running(tool));
+    }
+}
+
+#[test]
+fn tools_that_cannot_run_name_the_reason() {
+    for (options, tool, part) in [
+        (&["--simulated"][..], "arangobench", "cannot reach a simulated cluster"),
+        (&["--embedded=1,0,0"], "arangobench", "need a running coordinator"),
+        (&["--embedded=1,1,1", "--no-exec"], "arangobench", "permission.processes"),
+        (EMBEDDED, "./none/arangodump", "neither beside arangod nor on the PATH"),
+        (EMBEDDED, "sh", "is no client tool"),
+    ] {
+        let code = format!("c.run_tool({tool:?}, [])");
+        assert_fails(&run_with_tool_on_path(options, &code), part);
+    }
+}
