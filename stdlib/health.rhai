@@ -186,12 +186,7 @@ fn failed_pred(m, server) {
 /// wait::wait_for(health::all_healthy_pred(a), #{ timeout: 5 });
 /// ```
 fn all_healthy_pred(m) {
-    #{
-        check: || all_healthy(m),
-        agency: calls::agency_of(m, #{}),
-        paths: ["Supervision/Health"],
-        label: "all servers are GOOD",
-    }
+    wait::predicate("all servers are GOOD", calls::agency_of(m, #{}), ["Supervision/Health"], || all_healthy(m))
 }
 
 /// Waits until `Plan/Version` is at least `version`, and returns it.
@@ -231,15 +226,11 @@ fn wait_plan_version(m, version, options) {
 private fn status_pred(m, server, expected) {
     let id = id_of(m, server);
     let key = status_key(id);
-    #{
-        check: || {
-            let actual = am::get_at(m, key);
-            if actual == expected { true } else if actual == () { `${id} has no health record` } else { `${id} is ${actual}, expected ${expected}` }
-        },
-        agency: calls::agency_of(m, #{}),
-        paths: [key],
-        label: `${server} is ${expected}`,
-    }
+    let check = || {
+        let actual = am::get_at(m, key);
+        if actual == expected { true } else if actual == () { `${id} has no health record` } else { `${id} is ${actual}, expected ${expected}` }
+    };
+    wait::predicate(`${server} is ${expected}`, calls::agency_of(m, #{}), [key], check)
 }
 
 /// `true`, or the servers that are not GOOD.

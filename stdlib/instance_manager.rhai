@@ -10,7 +10,6 @@
 import "agency_agents" as agents;
 import "agency_keys" as keys;
 import "coordinator" as coordinator;
-import "health" as health;
 import "jobs" as jobs;
 import "options" as options;
 import "wait" as wait;
@@ -44,7 +43,7 @@ fn suspend_and_wait_failed(c, server, options) {
         throw errors::of_kind("usage.role", `${instance.name} is an agent; only DB-servers and coordinators have a health status`);
     }
     instance.suspend();
-    wait_status(cluster, instance, "FAILED", timeout);
+    instance.wait_until_failed(#{ timeout: timeout });
     instance
 }
 
@@ -83,7 +82,7 @@ fn resume_and_wait_healthy(c, server, options) {
         if instance.role == "agent" {
             wait_response(instance, timeout);
         } else {
-            wait_status(cluster, instance, "GOOD", timeout);
+            instance.wait_until_healthy(#{ timeout: timeout });
         }
     }
     resumed
@@ -433,16 +432,6 @@ private fn manager_of(cluster) {
 
 private fn instance_of(cluster, server) {
     if type_of(server) == "Instance" { server } else { cluster.find(server) }
-}
-
-private fn wait_status(cluster, instance, status, timeout) {
-    let predicate = if status == "GOOD" {
-        health::healthy_pred(cluster.agency(), instance.id)
-    } else {
-        health::failed_pred(cluster.agency(), instance.id)
-    };
-    predicate.label = `${instance.name} is ${status}`;
-    wait::wait_for(predicate, #{ timeout: timeout });
 }
 
 private fn wait_response(instance, timeout) {

@@ -139,7 +139,7 @@ fn in_state_pred(m, job, state) {
         let actual = job_status(m, job).state;
         if actual == state { true } else { `job ${job} ${if actual == () { "does not exist" } else { "is " + actual }}, expected ${state}` }
     };
-    #{ check: check, agency: m, paths: job_keys(job), label: `job ${job} is ${state}` }
+    wait::predicate(`job ${job} is ${state}`, m, job_keys(job), check)
 }
 
 /// Waits until a job is finished, and returns its record.

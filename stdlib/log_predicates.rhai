@@ -10,6 +10,7 @@
 //! `m` is as in `agency_manager`. A log is given by the name of its database and its id.
 
 import "log_parts" as parts;
+import "wait" as wait;
 
 /// Returns a predicate: all participants are ready in a term, and optionally `leader` is established.
 ///
@@ -365,5 +366,5 @@ private fn log_predicate(m, database, id, label, problem_of) {
         let problem = problem_of.call(#{ target: found[0], plan: found[1], current: found[2] });
         if problem == () { true } else { `log ${database}/${id}: ${problem}` }
     };
-    #{ check: check, agency: m, paths: keys, label: `log ${database}/${id} ${label}` }
+    wait::predicate(`log ${database}/${id} ${label}`, m, keys, check)
 }

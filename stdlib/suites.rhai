@@ -1,4 +1,4 @@
-//! Suites as maps of functions: run and report. Tests use them through `testing`.
+//! Suites as maps of functions: their results and reports. Tests use them through `testing`.
 
 import "agency_keys" as keys;
 import "agency_manager" as am;
@@ -19,25 +19,27 @@ fn run(name, suite, options) {
     let tests = tests_of(suite, options);
     let start = time::monotonic();
     let before = existing_things(options);
-    let set_up = attempt(suite, "set_up_all", []);
-    let results = #{};
-    for (test, order) in tests {
-        let result = if set_up.messages.is_empty() {
-            run_test(suite, test, test + options.suffix)
-        } else {
-            #{ messages: set_up.messages, duration: 0.0, set_up: 0.0, tear_down: 0.0 }
-        };
-        result.status = result.messages.is_empty();
-        result.order = order;
-        results[test + options.suffix] = result;
+    let hooks = #{};
+    for member in suite.keys().filter(|member| !member.starts_with("test_")) {
+        hooks[member] = suite[member];
     }
-    let tear_down = attempt(suite, "tear_down_all", []);
-    let messages = set_up.messages + tear_down.messages + left_behind(options, before);
+
+    let results = #{};
+    let ended = test::run_suite(tests.map(|test| [test + options.suffix, suite[test]]), hooks, |test| {
+        let order = results.len();
+        results[test.name] = #{
+            status: test.verdict != "failed", order: order, messages: messages_of(test.failures),
+            duration: test.duration, set_up: test.set_up, tear_down: test.tear_down,
+        };
+    });
+
+    let messages = messages_of(ended.failures) + left_behind(options, before);
     let failed_tests = results.values().filter(|test| !test.status).len();
     // a failed `set_up_all` counts only if there are no tests, as each of them has failed by it
-    let other_failures = messages.len() - if tests.is_empty() { 0 } else { set_up.messages.len() };
+    let is_counted = !tests.is_empty() && ended.failures.some(|failure| failure.phase == "set_up_all");
+    let other_failures = messages.len() - if is_counted { 1 } else { 0 };
     let result = #{
-        name: name, messages: messages, tests: results, set_up_all: set_up.duration, tear_down_all: tear_down.duration,
+        name: name, messages: messages, tests: results, set_up_all: ended.set_up_all, tear_down_all: ended.tear_down_all,
         total: tests.len(), failed: failed_tests + other_failures, status: failed_tests + other_failures == 0,
         duration: time::monotonic() - start,
     };
@@ -65,35 +67,8 @@ private fn tests_of(suite, options) {
     ordered.filter(|name| filter == "" || test::is_found(name, filter))
 }
 
-private fn run_test(suite, test, name) {
-    let set_up = attempt(suite, "set_up", [name]);
-    let body = if set_up.messages.is_empty() { attempt(suite, test, []) } else { #{ messages: [], duration: 0.0 } };
-    let tear_down = attempt(suite, "tear_down", [name]);
-    // messages of the body begin with `test:` instead of its name
-    let messages = body.messages.map(|message| "test" + message.sub_string(test.len()));
-    #{
-        messages: set_up.messages + messages + tear_down.messages,
-        duration: body.duration, set_up: set_up.duration, tear_down: tear_down.duration,
-    }
-}
-
-/// Calls a function of a suite, if it exists.
-private fn attempt(suite, member, arguments) {
-    let start = time::monotonic();
-    let messages = [];
-    if member in suite {
-        let function = suite[member];
-        try {
-            if arguments.is_empty() {
-                function.call();
-            } else {
-                function.call(arguments[0]);
-            }
-        } catch (error) {
-            messages.push(`${member}: ${message_of(error)}`);
-        }
-    }
-    #{ messages: messages, duration: time::monotonic() - start }
+private fn messages_of(failures) {
+    failures.map(|failure| `${failure.phase}: ${message_of(failure.error)}`)
 }
 
 /// The message of an error; any other value that was thrown as JSON.

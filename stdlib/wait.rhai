@@ -45,6 +45,7 @@ fn wait_for(predicate, options) {
     // throws for an unknown policy
     pause_of(options.policy, 0);
     let progress = #{ label: condition.label, tries: 0, start: time::monotonic(), reasons: [], last_error: () };
+    let waiting = test::note_wait(`${condition.label}`, ());
     let changes = ();
     // tries after a pause; those that a change triggered do not count towards `max_tries`
     let rounds = 0;
@@ -56,6 +57,7 @@ fn wait_for(predicate, options) {
         if result.done {
             return true;
         }
+        waiting = test::note_wait(`${condition.label}`, result.reason);
         progress.last_error = result.error;
         let elapsed = time::monotonic() - progress.start;
         progress.reasons = with_reason(progress.reasons, result.reason, elapsed);
@@ -94,6 +96,28 @@ fn wait_for(predicate, options) {
     replacement
 }
 
+/// Returns a predicate for `wait_for`. A test that builds one and never tries it fails, as it has checked nothing.
+///
+/// `wait::predicate(label: string, agency: map | Agency, paths: array, check: function) -> map`
+///
+/// `check` has no parameters; a change below one of `paths` triggers its next try.
+/// Errors: none.
+///
+/// ```rhai
+/// import "wait" as wait;
+/// let a = agency::current();
+/// a.set("Test/ready", true);
+/// wait::wait_for(wait::predicate("the test is ready", a, ["Test/ready"], || a.get("Test/ready") == true));
+/// ```
+fn predicate(label, agency, paths, check) {
+    test::note_predicate(label, false);
+    let noted_check = || {
+        test::note_predicate(label, true);
+        check.call()
+    };
+    #{ check: noted_check, agency: agency, paths: paths, label: label }
+}
+
 /// Calls a function until it succeeds or throws an error that is not temporary, and returns its result.
 ///
 /// `wait::retry(action: function, options?: map) -> any`
@@ -116,6 +140,7 @@ fn retry(action, options) {
     pause_of(options.policy, 0);
     if options.max_tries != () { check_max_tries(options.max_tries); }
     let progress = #{ label: options.label ?? "the retried call", tries: 0, start: time::monotonic(), reasons: [], last_error: () };
+    let waiting = test::note_wait(`${progress.label}`, ());
     loop {
         check_deadline(progress);
         let failure = ();
@@ -135,6 +160,7 @@ fn retry(action, options) {
         if options.label != () {
             failure.context.label = options.label;
         }
+        waiting = test::note_wait(`${progress.label}`, failure.message);
         progress.last_error = failure;
         if failure.kind == "deadline.script" {
             check_deadline(progress);

@@ -289,7 +289,7 @@ char *agencysh_call(const agencysh_host *host,
  * Runs the tests in scripts and returns the results as JSON; failed tests are not errors of this function.
  *
  * The options are a JSON object: `paths` of files and folders, which is required, and optionally `filters`
- * (patterns such as "test_a*"), `only` (tests as "file::test"), `shard` ("1/3"), `skip_markers`, `only_markers`, `jobs`,
+ * (words, or patterns such as "test_a*"), `only` (tests as "file::test"), `shard` ("1/3"), `skip_markers`, `only_markers`, `jobs`,
  * `timeout` of each test and `deadline` of all (in seconds), `retries`, `rounds`, `marks`, `strict`, `skipped_checks`,
  * `dumps` (a folder).
  *

@@ -81,11 +81,11 @@ impl TestsOptions {
             ends_at: deadline.and_then(|limit| Instant::now().checked_add(limit)),
             retries: self.retries,
             rounds: at_least_one("rounds", self.rounds.unwrap_or(defaults.rounds))?,
-            seeds: defaults.seeds,
             marks: self.marks,
             strict: self.strict,
             skipped_checks: self.skipped_checks.clone(),
             dumps: self.dumps.clone(),
+            ..defaults
         })
     }
 }

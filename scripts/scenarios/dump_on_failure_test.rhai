@@ -130,7 +130,7 @@ fn check_reports(folder, timeout) {
     let results = json::parse(read.call("UNITTEST_RESULT.json")).agencysh["small_test.rhai"];
     assert::equal([results.total, results.failed], [3, 2]);
     assert::equal(results.test_a_passes.status, true);
-    assert::matches(results.test_b_fails.message, "first failure: 1 is not 2");
+    assert::matches(results.test_b_fails.message, "first failure: 1 is not the expected 2");
     assert::is_false("timeout" in results.test_b_fails);
     assert::equal(results.test_c_does_not_end.timeout, true);
     assert::matches(results.test_c_does_not_end.message, `test_c_does_not_end took longer than ${timeout} s`);
@@ -164,7 +164,7 @@ fn test_z4_each_failure_leaves_a_dump_and_no_secret() {
 
     let archives = fs::list(folder + "/out").filter(|name| name.ends_with(".zip"));
     archives.sort();
-    assert::equal(archives, ["agencydump_1.zip", "agencydump_1_1.zip"]);
+    assert::equal(archives, ["small_test-test_b_fails.zip", "small_test-test_c_does_not_end.zip"]);
     let failed = ["test_b_fails", "test_c_does_not_end"];
     for i in 0..2 {
         let files = files_of(`${folder}/out/${archives[i]}`, `${folder}/${failed[i]}`);

@@ -300,6 +300,11 @@ fn take_script(
 /// Returns whether an argument is an option of ours or of `run`, with or without a value.
 fn is_known_option(text: &str, command: &clap::Command) -> bool {
     let (option, _) = split_option(text);
+    // clap adds these only when it parses
+    if ["--help", "-h"].contains(&option) {
+        return true;
+    }
+
     let run = command.find_subcommand("run").into_iter().flat_map(clap::Command::get_arguments);
     command.get_arguments().chain(run).any(|argument| is_named(argument, option))
 }
@@ -366,6 +371,8 @@ mod tests {
             ("a x.rhai --endpoint x", "a run x.rhai -- --endpoint x"),
             ("a run --watch x.rhai --watch", "a run --watch x.rhai -- --watch"),
             ("a run --color never x.rhai -o x", "a run --color never x.rhai -- -o x"),
+            ("a run x.rhai --help", "a run x.rhai -- --help"),
+            ("a x.rhai -h", "a run x.rhai -- -h"),
             ("a -- run", "a run -- run"),
         ] {
             assert_eq!(args(short), long);

@@ -65,11 +65,7 @@ impl ConfigFiles {
                 continue;
             }
             if let Some(file) = line.strip_prefix("@include") {
-                let folder = path.parent().unwrap_or(Path::new(""));
-                let mut file = folder.join(self.expand(file.trim()));
-                if file.extension().is_none() {
-                    file.set_extension("conf");
-                }
+                let file = included_file(self.expand(file.trim()).into(), path);
                 self.read_file(&file, known, depth + 1, options)?;
                 continue;
             }
@@ -109,6 +105,17 @@ impl ConfigFiles {
         }
         expanded + text
     }
+}
+
+/// Path of the file in an `@include`: in the working directory if it is there, else beside the including file.
+fn included_file(mut file: PathBuf, including: &Path) -> PathBuf {
+    if file.extension().is_none() {
+        file.set_extension("conf");
+    }
+    if file.is_file() {
+        return file;
+    }
+    including.parent().unwrap_or(Path::new("")).join(file)
 }
 
 #[cfg(test)]

@@ -40,7 +40,7 @@ pub(super) fn print_source(name: &str) -> ExitCode {
     let known: Vec<String> = stdlib::command_names()
         .into_iter()
         .map(str::to_owned)
-        .chain(stdlib::module_names())
+        .chain(stdlib::public_module_names())
         .collect();
     let problem = format!("the standard library has no script '{name}'");
     unknown(&problem, nearest(name, &known), format!("expected one of {}", known.join(", ")))
@@ -61,10 +61,13 @@ fn nearest_name(name: &str) -> Option<String> {
     nearest(name.trim(), &known).map(str::to_owned)
 }
 
-/// Documentation of all built-in functions and of the standard library.
+/// Documentation of all built-in functions and of the public modules of the standard library.
 pub(super) fn functions() -> &'static [NativeDoc] {
-    static DOCS: LazyLock<Vec<NativeDoc>> =
-        LazyLock::new(|| [reference::reference(), &reference::stdlib_reference()].concat());
+    static DOCS: LazyLock<Vec<NativeDoc>> = LazyLock::new(|| {
+        let mut library = reference::stdlib_reference();
+        library.retain(|doc| !stdlib::is_internal(&doc.namespace));
+        [reference::reference(), &library].concat()
+    });
     &DOCS
 }
 

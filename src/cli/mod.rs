@@ -12,6 +12,7 @@ mod dump;
 mod exit;
 mod fmt;
 mod help;
+mod init;
 mod inspect;
 mod interrupt;
 mod lsp;
@@ -26,6 +27,7 @@ mod report;
 mod restrictions;
 mod run;
 mod script_commands;
+mod script_files;
 mod session;
 mod test;
 mod ui;
@@ -79,7 +81,7 @@ enum Command {
         watch: bool,
         /// The script, in Rhai or in arangosh's JavaScript, or `-` for stdin
         file: PathBuf,
-        /// Arguments of the script: everything after FILE
+        /// Arguments of the script: everything after FILE, also --help
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
@@ -108,24 +110,27 @@ enum Command {
     ///
     /// The exit code is 0 if all passed, 1 if something failed, 7 if there was no test.
     #[command(after_help = examples(&[
-        "test                                      # all test scripts below this folder",
-        "test failover_test.rhai --seeds 100       # under 100 schedules",
-        "test --backend processes --filter '*leader*'",
-        "test tests --report junit=out/junit.xml",
+        "test --report junit=out/junit.xml         # all tests below this folder",
+        "test failover_test.rhai::test_leader      # one test, named as in the report",
+        "test --filter leader --seeds 100          # tests with this word, under 100 schedules",
     ]))]
     Test(Box<test::TestArgs>),
     /// Find mistakes in scripts without running them
-    #[command(after_help = examples(&["check first.rhai", "check --json tests/*.rhai"]))]
+    #[command(after_help = examples(&["check", "check first.rhai", "check --json tests"]))]
     Check {
-        /// The scripts
-        #[arg(required = true)]
-        files: Vec<PathBuf>,
+        /// Scripts, and folders with scripts [default: the working directory]
+        paths: Vec<PathBuf>,
     },
     /// Format scripts: indentation and spacing; line breaks and comments stay
     ///
     /// Without files, formats stdin to stdout.
-    #[command(after_help = examples(&["fmt first.rhai", "fmt --check scripts tests"]))]
+    #[command(after_help = examples(&["fmt first.rhai", "fmt --check scripts tests", "fmt --diff ."]))]
     Fmt(fmt::FmtArgs),
+    /// Start a project of tests: a first test, agencysh.toml and a CI file
+    ///
+    /// Files that exist are not changed.
+    #[command(after_help = examples(&["init", "init cluster-tests"]))]
+    Init(init::InitArgs),
     /// Serve an editor that speaks the Language Server Protocol, over stdin and stdout
     #[command(after_help = examples(&["lsp --module-path lib"]))]
     Lsp,
@@ -360,8 +365,9 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
             run::eval(&options, &source, &code, &arguments, of_outcome)
         }
         Some(Command::Test(test)) => test::run(&options, &test),
-        Some(Command::Check { files }) => run::check(&options, &files),
+        Some(Command::Check { paths }) => run::check(&options, &paths),
         Some(Command::Fmt(fmt)) => Ok(fmt::run(&options, &fmt)),
+        Some(Command::Init(init)) => Ok(init::run(&options, &init)),
         Some(Command::Lsp) => lsp::run(&options),
         Some(Command::Port(port)) => port::run(&options, &port),
         Some(Command::Dump(dump)) => dump::run(&options, &dump),

@@ -14,6 +14,12 @@ use crate::natives::{self, NativeResult, escape_control_characters, escape_withi
 /// The exit code that shells report for a process killed by SIGPIPE.
 const BROKEN_PIPE: ExitCode = ExitCode(141);
 
+/// Moves the cursor of a terminal to the first column, and erases its line.
+const ERASE_LINE: &str = "\r\x1b[K";
+
+/// Set while the last line of the terminal is that of [`show_status`].
+static HAS_STATUS: AtomicBool = AtomicBool::new(false);
+
 /// Writes to stdout. Exits if that fails: silently on a closed pipe, otherwise with an error.
 pub(super) fn write(text: &str) {
     if let Err(code) = try_write(text) {
@@ -50,6 +56,8 @@ pub(super) fn json_text(json: &serde_json::Value) -> String {
 /// # Errors
 /// The exit code; the error has been reported.
 pub(super) fn try_write(text: &str) -> Result<(), ExitCode> {
+    erase_status();
+
     let mut stdout = io::stdout().lock();
     let written = stdout.write_all(text.as_bytes()).and_then(|()| match text.ends_with('\n') {
         true => Ok(()),
@@ -153,8 +161,29 @@ pub(super) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
 
 /// Writes a line to stderr.
 pub(super) fn eprintln(line: &str) {
+    erase_status();
+
     // a closed stderr is not an error
     let _ = writeln!(io::stderr(), "{line}");
+}
+
+/// Shows a line on stderr, which has to be a terminal, until the next output replaces it.
+pub(super) fn show_status(line: &str) {
+    let size = terminal_size::terminal_size_of(io::stderr());
+    let width = size.map_or(80, |(width, _)| usize::from(width.0));
+    let line: String =
+        escape_control_characters(line).chars().take(width.saturating_sub(1)).collect();
+
+    // a wrapped line could not be erased, and characters may be two columns wide: so wrapping is off meanwhile
+    let _ = io::stderr().write_all(format!("{ERASE_LINE}\x1b[?7l{line}\x1b[?7h").as_bytes());
+    HAS_STATUS.store(true, Ordering::SeqCst);
+}
+
+/// Erases the line of [`show_status`], if there is one.
+pub(super) fn erase_status() {
+    if HAS_STATUS.swap(false, Ordering::SeqCst) {
+        let _ = io::stderr().write_all(ERASE_LINE.as_bytes());
+    }
 }
 
 /// Formats a script's value; returns `None` for `()`, except as JSON or YAML.

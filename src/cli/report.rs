@@ -2,15 +2,27 @@
 
 use std::fmt::Display;
 
+use agencysh_runtime::difference::without_middle;
+use agencysh_runtime::script::FoldedFrame;
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
 
 use super::output;
-use crate::host::{Frame, HostError, Location, ScriptError};
+use crate::host::{HostError, Location, ScriptError};
 use crate::natives::{escape_control_characters, escape_within_lines, with_causes};
 
 /// Number of calls shown at either end of a long call stack.
 const SHOWN_FRAMES: usize = 8;
+
+/// Characters of the source line of a call.
+const MAX_CALL_CHARS: usize = 100;
+
+/// What the call stack shows of each call.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Calls {
+    Locations,
+    SourceLines,
+}
 
 /// Prints all errors of the program.
 pub(super) struct Reporter {
@@ -41,34 +53,44 @@ impl Reporter {
 
     /// Prints a runtime error of a script, or a finding of `check`.
     pub(super) fn script_error(&self, error: &ScriptError) {
-        output::eprintln(&self.render(error));
-    }
-
-    /// The text that [`Self::script_error`] prints.
-    pub(super) fn render(&self, error: &ScriptError) -> String {
         // a script's own message may have several lines, such as the difference of two values
-        self.render_escaped(error, escape_within_lines)
+        output::eprintln(&self.render_escaped(error, escape_within_lines, Calls::Locations));
     }
 
-    fn render_escaped(&self, error: &ScriptError, escape: fn(&str) -> String) -> String {
+    /// The text of an error in a test's report. It has the source line of each call, because it is often read where
+    /// the files are not at hand.
+    pub(super) fn render(&self, error: &ScriptError) -> String {
+        self.render_escaped(error, escape_within_lines, Calls::SourceLines)
+    }
+
+    fn render_escaped(
+        &self,
+        error: &ScriptError,
+        escape: fn(&str) -> String,
+        calls: Calls,
+    ) -> String {
         let note = |text: String| Level::NOTE.message(escape(&text));
+        let message = escape(&error.message);
+
+        // the differences that an assertion lists stand below its source line
+        let split = message.split_once("\n  ").filter(|_| error.is_assertion());
+        let (headline, details) = split.unwrap_or((&message, ""));
         let title = match error.error_num {
-            Some(number) => format!("{} (error {number})", error.message),
-            None => error.message.clone(),
+            Some(number) => format!("{headline} (error {number})"),
+            None => headline.to_owned(),
         };
+
         let level = if error.is_warning() { Level::WARNING } else { Level::ERROR };
         let mut group: Group<'_> =
-            level.primary_title(escape(&title)).id(error.kind.as_str()).elements(excerpt(error));
+            level.primary_title(title).id(error.kind.as_str()).elements(excerpt(error));
+        if !details.is_empty() {
+            group = group.element(Level::NOTE.no_name().message(details.replace("\n  ", "\n")));
+        }
         for cause in error.causes() {
             group = group.element(note(format!("caused by: {cause}")));
         }
-        for line in call_stack(&error.trace) {
+        for line in call_stack(error, calls).into_iter().chain(error.context_lines()) {
             group = group.element(note(line));
-        }
-        for (key, value) in &error.context {
-            if key != "func" && !error.message.contains(&bare(value)) {
-                group = group.element(note(format!("{key}: {}", bare(value))));
-            }
         }
         if let Some(hint) = &error.hint {
             group = group.element(Level::HELP.message(escape(hint)));
@@ -78,7 +100,7 @@ impl Reporter {
 
     /// Prints an error of a built-in command. Line breaks in it come from data, and are escaped.
     pub(super) fn command_error(&self, error: &ScriptError) {
-        output::eprintln(&self.render_escaped(error, escape_control_characters));
+        output::eprintln(&self.render_escaped(error, escape_control_characters, Calls::Locations));
     }
 
     /// Prints an error in the command line.
@@ -121,21 +143,23 @@ fn byte_offset(text: &str, column: usize) -> usize {
 }
 
 /// The call stack, a line per call, innermost first.
-fn call_stack(trace: &[Frame]) -> Vec<String> {
-    let line = |frame: &Frame| match &frame.location {
-        Some(location) => format!("in {}, called at {location}", frame.function),
-        None => format!("in {}", frame.function),
+fn call_stack(error: &ScriptError, calls: Calls) -> Vec<String> {
+    let line = |call: FoldedFrame<'_>| {
+        let location =
+            call.frame.location.as_ref().filter(|at| Some(*at) != error.location.as_ref());
+        match location.and_then(|location| location.text.as_deref()) {
+            Some(text) if calls == Calls::SourceLines => {
+                format!("{call}\n    {}", without_middle(text.trim(), MAX_CALL_CHARS))
+            }
+            _ => call.to_string(),
+        }
     };
-    let all: Vec<String> = trace.iter().rev().map(line).collect();
+
+    let all: Vec<String> = error.folded_trace().into_iter().map(line).collect();
     if all.len() <= 2 * SHOWN_FRAMES {
         return all;
     }
     let (first, last) = (&all[..SHOWN_FRAMES], &all[all.len() - SHOWN_FRAMES..]);
     let omitted = format!("… {} more calls …", all.len() - 2 * SHOWN_FRAMES);
     [first, &[omitted], last].concat()
-}
-
-/// JSON text of a value; strings without quotes.
-fn bare(value: &serde_json::Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }

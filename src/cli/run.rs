@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::inspect::SourceOptions;
 use super::project::{Project, ProjectHosts};
+use super::script_files::scripts_below;
 use super::watch::FileWatch;
 use super::{
     CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, options, output,
@@ -12,13 +13,15 @@ use super::{
 use crate::client::AgencyClient;
 use crate::cluster::Cluster;
 use crate::cluster::{BackendKind, LaunchOptions};
-use crate::host::testing::{ClusterRequirements, LaunchOverrides, is_ported_suite};
+use crate::host::testing::{ClusterRequirements, LaunchOverrides, find_files, is_ported_suite};
 use crate::host::{
     Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from,
 };
 use crate::natives::agency::AgencyTarget;
-use crate::natives::{from_json, open_source};
+use crate::natives::{from_json, open_source, with_causes};
+use agencysh_runtime::script::read_script_bytes;
 use agencysh_runtime::script::translation::is_javascript;
+use agencysh_syntax::index::ScriptIndex;
 
 const STDIN: &str = "<stdin>";
 
@@ -31,6 +34,10 @@ pub(super) fn run_file(
     if file == Path::new("-") {
         return run_stdin(options, arguments);
     }
+    if is_test_file(file) {
+        return Ok(reject_test_file(options, file));
+    }
+
     let host = options::build(file_builder(options, file)?.leak_data())?;
     let result = read_and_run(
         options,
@@ -38,6 +45,7 @@ pub(super) fn run_file(
         || read_file(&host, file),
         |text| host.run_script(file, text, arguments),
     );
+    let has_failed_tests = host.has_failed_suites();
     drop(host);
 
     if let Err(error) = &result
@@ -53,7 +61,49 @@ pub(super) fn run_file(
         options.reporter().without_location(error, Some(&hint));
         return Ok(ExitCode::of_error(error));
     }
-    Ok(exit_code(options, &result, ExitCode::of_exit_call))
+    Ok(exit_code(options, &result, |outcome| match outcome.exit_code {
+        None if has_failed_tests => ExitCode::FAILED,
+        _ => ExitCode::of_exit_call(outcome),
+    }))
+}
+
+/// Returns whether a file is meant for `agencysh test`, so that `run` would pass without running its tests.
+fn is_test_file(file: &Path) -> bool {
+    // a pipe can be read only once; ported suites run their tests themselves, as in arangosh
+    if !file.is_file() || is_javascript(file) || is_ported_suite(file) {
+        return false;
+    }
+    let Ok(bytes) = read_script_bytes(file) else { return false };
+    let index = ScriptIndex::new(String::from_utf8_lossy(&bytes).into_owned());
+
+    // the script may call a function `test_…` itself
+    let is_used =
+        |name: &str| (0..index.code.len()).filter(|at| index.token(*at) == name).count() > 1;
+    let has_tests = index
+        .functions()
+        .any(|function| function.name.starts_with("test_") && !is_used(&function.name))
+        || index.has_tokens(&["test", "::", "add_suite"]);
+    if !has_tests {
+        return false;
+    }
+
+    // under another name it is an ordinary script, unless it does nothing
+    let is_call_at_top_level = |at: usize| {
+        let offset = index.token_range(at).start;
+        index.token(at) == "("
+            && !index.functions().any(|function| function.full_range.contains(&offset))
+    };
+    file.to_string_lossy().ends_with("_test.rhai")
+        || !(0..index.code.len()).any(is_call_at_top_level)
+}
+
+fn reject_test_file(options: &GlobalOptions, file: &Path) -> ExitCode {
+    let name = file.to_string_lossy();
+    let command = shlex::try_join(["agencysh", "test", &name]).unwrap_or_default();
+
+    let message = format!("'{name}' is a test file, and `run` does not run its tests");
+    options.reporter().message(&message, Some(&format!("use `{command}`")));
+    ExitCode::USAGE
 }
 
 /// The builder of the host for a script file, with the settings of its project.
@@ -114,6 +164,7 @@ pub(super) fn watch_file(
         Ok(data) if !data.is_file() => {
             return Err(format!("--watch: '{}' is not a regular file", file.display()));
         }
+        Ok(_) if is_test_file(file) => return Ok(reject_test_file(options, file)),
         Ok(_) => {}
         // the error of a missing script suggests commands
         Err(_) => return run_file(options, file, arguments),
@@ -255,15 +306,44 @@ pub(super) fn exit_code(
     }
 }
 
-/// Reports all findings in all files; those of readable files as data if `--format` requests it.
-pub(super) fn check(options: &GlobalOptions, files: &[PathBuf]) -> CommandResult {
+/// The named files, and the scripts and suites in JavaScript below the named folders or the working directory.
+fn files_to_check(paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
+    let working_directory = [PathBuf::from(".")];
+    let mut files = Vec::new();
+    for path in if paths.is_empty() { &working_directory } else { paths } {
+        if !path.is_dir() {
+            files.push(path.clone());
+            continue;
+        }
+
+        let name = path.display();
+        let mut found =
+            scripts_below(path).map_err(|error| format!("cannot read '{name}': {error}"))?;
+        // definitions for editors are no scripts
+        found.retain(|file| !file.to_string_lossy().ends_with(".d.rhai"));
+        let suites = find_files(std::slice::from_ref(path)).map_err(|error| with_causes(&error))?;
+        found.extend(suites.into_iter().filter(|suite| is_javascript(suite)));
+        if found.is_empty() {
+            return Err(format!(
+                "there are no scripts in '{name}'; name files, or a folder with files *.rhai"
+            ));
+        }
+
+        files.extend(found.iter().map(|file| file.strip_prefix(".").unwrap_or(file).to_owned()));
+    }
+    Ok(files)
+}
+
+/// Reports all findings in all files and folders; those of readable files as data if `--format` requests it.
+pub(super) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult {
+    let files = files_to_check(paths)?;
     let hosts = ProjectHosts::new(options.target_builder()?);
     let reporter = options.reporter();
     let mut code = ExitCode::OK;
     let mut rows = Vec::new();
     // files may import the same modules
     let (mut checked, mut reported) = (HashSet::new(), HashSet::new());
-    for file in files {
+    for file in &files {
         match hosts.host_for(file)?.check_new_files(file, &mut checked) {
             Ok(findings) => {
                 for finding in &findings {

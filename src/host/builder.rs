@@ -324,6 +324,7 @@ impl HostBuilder {
         let permissions = self.context.permissions.unwrap_or_else(Permissions::none);
         let adapt_message: Option<fn(&str, &mut String)> =
             if self.uses_cli_option_names { None } else { Some(hints::replace_in_message) };
+        let server_log = Arc::downgrade(self.log_levels.server_log());
         let mut context = NativeContextBuilder {
             deadline,
             permissions: Some(permissions.clone()),
@@ -339,7 +340,8 @@ impl HostBuilder {
         if let Some(folder) = self.temp_dir {
             context = context.extension(Arc::new(TempDirectory::persistent(folder)));
         }
-        let settings = SharedTargetSettings { hosts: permissions.hosts(), ..self.target_settings };
+        let settings =
+            SharedTargetSettings { hosts: permissions.hosts(), server_log, ..self.target_settings };
         let context = self.target.register(context, settings)?.build();
 
         #[cfg(feature = "cli")]

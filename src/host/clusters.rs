@@ -29,8 +29,10 @@ impl SharedTargetSettings {
         if options.program.is_none() && program_from_environment().is_none() {
             options.program.clone_from(&self.server_program);
         }
-        Ok(Cluster::prepare(options, emulator, deadline.clone())?
-            .with_operation_timeout(self.operation_timeout))
+
+        let cluster = Cluster::prepare(options, emulator, deadline.clone())?;
+        cluster.backend().add_host_log(self.server_log.clone());
+        Ok(cluster.with_operation_timeout(self.operation_timeout))
     }
 }
 

@@ -55,6 +55,11 @@ impl Host {
         self.context.extension::<Clusters>().crashes()
     }
 
+    /// Returns whether something has failed in a suite that a script has run itself, as those of jsunity do.
+    pub fn has_failed_suites(&self) -> bool {
+        self.context.extension::<crate::natives::test::TestRegistry>().has_failed_suites()
+    }
+
     /// Handle that interrupts the runs of this host, including later ones.
     ///
     /// ```

@@ -199,7 +199,11 @@ impl Host {
         work: impl FnOnce(&Interpreter) -> T + 'static,
     ) -> Result<T, HostError> {
         let interpreter = Arc::clone(&self.interpreter);
-        self.stack.run(move || work(&interpreter))
+        let result = self.stack.run(move || work(&interpreter));
+
+        // those since the last operation of the script
+        agencysh_runtime::log::log_server_lines(&self.context);
+        result
     }
 }
 

@@ -19,8 +19,14 @@ use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 
-/// Global variables of arangosh; each is the module of its name in `arangosh/`.
-const ARANGOSH_GLOBALS: [&str; 2] = ["db", "arango"];
+/// The variables that inputs can use without a declaration, and their values. They are declared on first use, which may
+/// start servers. `arango` and `db` are those of arangosh.
+const PREDEFINED_VARIABLES: [(&str, &str); 4] = [
+    ("agency", "agency::current()"),
+    ("arango", "js::require(\"arangosh/arango\")"),
+    ("cluster", "cluster::current()"),
+    ("db", "js::require(\"arangosh/db\")"),
+];
 
 /// The module of the standard library that inputs can use without an import.
 const DB_MODULE: &str = "db";
@@ -86,12 +92,17 @@ impl Session {
         matches!(self.parse(text), Ok((_, Err(error))) if is_error_at_end(text, &error))
     }
 
-    /// Returns the inputs that declare the variables of arangosh, `db` and `arango`, that `text` uses without a
-    /// declaration, and the one that imports the module `db`.
+    /// The names of the variables that [`Self::missing_declarations`] declares.
+    pub fn predefined_variables() -> impl Iterator<Item = &'static str> {
+        PREDEFINED_VARIABLES.into_iter().map(|(name, _)| name)
+    }
+
+    /// Returns the inputs that declare the variables `agency`, `arango`, `cluster` and `db` if `text` uses them without
+    /// a declaration, and the one that imports the module `db`.
     pub fn missing_declarations(&self, text: &str) -> Vec<String> {
         let (globals, _) = self.parse(text).unwrap_or((Vec::new(), Ok(())));
-        let variables =
-            globals.iter().map(|name| format!("let {name} = js::require(\"arangosh/{name}\");"));
+        let used = PREDEFINED_VARIABLES.iter().filter(|(name, _)| globals.contains(name));
+        let variables = used.map(|(name, value)| format!("let {name} = {value};"));
         let import =
             self.lacks_db_module(text).then(|| format!("import \"{DB_MODULE}\" as {DB_MODULE};"));
         variables.chain(import).collect()
@@ -105,7 +116,7 @@ impl Session {
             && !self.modules.contains_key(DB_MODULE)
     }
 
-    /// Parses an input as if the variables of arangosh were declared, and returns those that it needs.
+    /// Parses an input as if the predefined variables were declared, and returns those that it needs.
     fn parse(&self, text: &str) -> Result<(Vec<&'static str>, Result<(), ParseError>), HostError> {
         if self.lacks_db_module(text) {
             self.host.interpreter.resolver.parser.declare_module(DB_MODULE);
@@ -259,7 +270,7 @@ impl Session {
 
 fn undeclared_global(error: &ParseError) -> Option<&'static str> {
     let ParseErrorType::VariableUndefined(name) = error.err_type() else { return None };
-    ARANGOSH_GLOBALS.into_iter().find(|global| global == name)
+    Session::predefined_variables().find(|global| global == name)
 }
 
 /// Returns whether the parser failed at the end of the text, so that more input may complete it.

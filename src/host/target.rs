@@ -1,8 +1,10 @@
 //! The agency and the cluster that scripts use.
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
+
+use agencysh_client::server_log::ServerLog;
 
 use super::HostError;
 #[cfg(feature = "emulator")]
@@ -68,6 +70,8 @@ pub(super) struct SharedTargetSettings {
     pub(super) force_json: bool,
     /// Servers besides the target that scripts may connect to; `None` means all.
     pub(super) hosts: Option<Arc<AllowedHosts>>,
+    /// Receives the trace of Raft from agents in this process.
+    pub(super) server_log: Weak<ServerLog>,
 }
 
 impl SharedTargetSettings {
@@ -170,6 +174,7 @@ impl Target {
             #[cfg(feature = "emulator")]
             Self::Shared(cluster) => {
                 let cluster = cluster.with_deadline(context.deadline.clone());
+                cluster.backend().add_host_log(settings.server_log.clone());
                 clusters::register(context, settings, cluster)
             }
         })

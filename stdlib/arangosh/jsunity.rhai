@@ -23,7 +23,7 @@ const HOOKS = #{ set_up: "setUp", set_up_all: "setUpAll", tear_down: "tearDown",
 /// `set_up_all`, `set_up`, `tear_down` and `tear_down_all` run as in `agencysh test`. A test is printed with its name
 /// in arangosh: `testSum` for `test_sum`, or the name in backquotes in the comment of the function. Does nothing when
 /// `agencysh test` loads the script, because it runs the tests itself.
-/// Errors: those of `set_up_all` and `tear_down_all`. A test that throws has failed; the reason goes to stderr.
+/// Errors: none. A test that throws has failed; the reason goes to stderr, and `agencysh run` exits with 1.
 fn run_tests() {
     if test::is_loading() {
         return;
@@ -33,9 +33,10 @@ fn run_tests() {
     for one in test::functions() {
         let function = one.function;
         if one.name in global::HOOKS {
-            hooks[one.name] = if one.parameters == 1 { |name| function.call(name) } else { |name| function.call() };
+            let ignores_name = one.parameters == 0 && !one.name.ends_with("_all");
+            hooks[one.name] = if ignores_name { |name| function.call() } else { function };
         } else {
-            tests.push([title_of(one), function]);
+            tests.push([title_of(one), || function.call()]);
         }
     }
     run_all(tests, hooks);
@@ -48,7 +49,7 @@ fn run_tests() {
 /// `suite` returns an object; its members that begin with `test` are run in their order. `setUp` runs before and
 /// `tearDown` after each one, with its name; `setUpAll` and `tearDownAll` run once. When `agencysh test` loads the
 /// script, the tests are added to those that it runs.
-/// Errors: those of `setUpAll` and `tearDownAll`. A test that throws has failed; the reason goes to stderr.
+/// Errors: those of `suite`. A test that throws has failed; the reason goes to stderr, and `agencysh run` exits with 1.
 fn run(suite) {
     let members = js::invoke(suite);
     let tests = [];
@@ -61,7 +62,11 @@ fn run(suite) {
     for hook in global::HOOKS.keys() {
         let name = global::HOOKS[hook];
         if name in members {
-            hooks[hook] = |test| js::apply_method(members, name, [test]);
+            hooks[hook] = if hook.ends_with("_all") {
+                || js::apply_method(members, name, [])
+            } else {
+                |test| js::apply_method(members, name, [test])
+            };
         }
     }
     if test::is_loading() {
@@ -89,28 +94,18 @@ fn done() {
 /// Runs tests, which are arrays of a name and a function.
 private fn run_all(tests, hooks) {
     let counts = global::COUNTS;
-    call_hook(hooks, "set_up_all", ());
-    for test in tests {
-        let name = test[0];
-        let passed = attempt(name, || {
-            call_hook(hooks, "set_up", name);
-            test[1].call();
-        });
-        passed = attempt(name, || call_hook(hooks, "tear_down", name)) && passed;
-        if passed {
-            counts.passed += 1;
-            print(`PASSED ${name}`);
-        } else {
-            counts.failed += 1;
-            print(`FAILED ${name}`);
+    let result = test::run_suite(tests, hooks, |test| {
+        note_failures(test.name, test.failures);
+        if test.verdict != "skipped" {
+            counts[test.verdict] += 1;
         }
-    }
-    call_hook(hooks, "tear_down_all", ());
-}
+        print(`${test.verdict.to_upper()} ${test.name}`);
+    });
 
-private fn call_hook(hooks, hook, test) {
-    if hook in hooks {
-        hooks[hook].call(test);
+    // a failure of `set_up_all` has been counted for each test
+    for failure in result.failures.filter(|failure| failure.phase == "tear_down_all" || tests.is_empty()) {
+        note_failures(global::HOOKS[failure.phase], [failure]);
+        counts.failed += 1;
     }
 }
 
@@ -127,13 +122,8 @@ private fn title_of(test) {
     title
 }
 
-/// Returns whether an action ends without an error.
-private fn attempt(name, action) {
-    try {
-        action.call();
-        return true;
-    } catch (error) {
-        term::note(`${name}: ${js::text(js::caught(error))}`);
+private fn note_failures(name, failures) {
+    for failure in failures {
+        term::note(`${name}: ${js::text(js::caught(failure.error))}`);
     }
-    false
 }

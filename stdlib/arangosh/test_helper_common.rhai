@@ -407,7 +407,7 @@ fn transactionFailure(spec, errorNum, message, crash) {
     1
 }
 
-/// Like `internal.executeExternalAndWait`; reports of sanitizers stay where the program writes them.
+/// Like `internal.executeExternalAndWait`; a report of the program's sanitizers fails the running test.
 ///
 /// `test_helper_common::executeExternalAndWaitWithSanitizer(program, words: List, name?, options?) -> Object`
 fn executeExternalAndWaitWithSanitizer(program, words) { executeExternalAndWaitWithSanitizer(program, words, (), ()) }
@@ -415,7 +415,24 @@ fn executeExternalAndWaitWithSanitizer(program, words, name) {
     executeExternalAndWaitWithSanitizer(program, words, name, ())
 }
 fn executeExternalAndWaitWithSanitizer(program, words, name, options) {
-    internal::executeExternalAndWait(program, words)
+    let folder = fs::temp_file();
+    fs::create_dir(folder);
+    let variables = ["ASAN", "LSAN", "UBSAN", "TSAN"].map(|sanitizer| {
+        let variable = sanitizer + "_OPTIONS";
+        `${variable}=${env::get(variable, "")}:log_path="${folder}/report"`
+    });
+
+    let status = internal::executeExternalAndWait(program, words, false, (), variables);
+    let reports = fs::list(folder).map(|file| fs::read(folder + "/" + file));
+    fs::remove_dir_all(folder);
+
+    for report in reports {
+        // notices, such as the suppressions that were used, are no errors
+        if report.contains("SUMMARY: ") || report.contains("runtime error: ") {
+            check::fail(`a sanitizer of ${program} reports:` + "\n" + report);
+        }
+    }
+    status
 }
 
 /// A text that sorts like the number that a revision id encodes, which has at most 11 digits.

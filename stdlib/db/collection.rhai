@@ -42,6 +42,7 @@ fn of(handle) {
         truncate: Fn("truncate"),
         properties: Fn("properties"),
         shards: Fn("shards"),
+        shard: Fn("shard"),
         shard_of: Fn("shard_of"),
         figures: Fn("figures"),
         checksum: Fn("checksum"),
@@ -137,7 +138,14 @@ fn properties(changes) { adapter::value(this._handle, "properties", [changes]) }
 /// `collection.shards() -> map`
 fn shards() { adapter::value(this._handle, "shards", [true]) }
 
-/// Returns the shard that a document or a key belongs to.
+/// Returns the shard of a document or a key in `cluster::current()`, with its leader, followers and waits.
+///
+/// `collection.shard(document: map | string) -> Shard`
+///
+/// The document need not exist. `agencysh doc shard` lists the methods.
+fn shard(document) { cluster::shard(cluster::current(), this.shard_of(document)) }
+
+/// Returns the name of the shard that a document or a key belongs to.
 ///
 /// `collection.shard_of(document: map | string) -> string`
 fn shard_of(document) { adapter::value(this._handle, "getResponsibleShard", [document]) }

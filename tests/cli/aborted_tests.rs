@@ -243,7 +243,7 @@ fn servers_of_another_program_get_cluster_options() {
     let wrapper = folder.file(
         "arangod",
         format!(
-            "#!/bin/sh\nprintf %s \"$INSTANCEINFO\" > \"$ARANGODB_SERVER_DIR/info\"\nexec {} arangod \"$@\"\n",
+            "#!/bin/sh\n[ \"$1\" = --version ] || printf %s \"$INSTANCEINFO\" > \"$ARANGODB_SERVER_DIR/info\"\nexec {} arangod \"$@\"\n",
             env!("CARGO_BIN_EXE_agencysh")
         ),
     );

@@ -328,3 +328,23 @@ fn the_warnings_of_the_page_are_reported_and_true() {
     }
     assert!(sections.len() > 10);
 }
+
+#[test]
+fn folders_and_the_working_directory_are_checked() {
+    let folder = Folder::new();
+    let check = |args: &[&str]| crate::support::agencysh_in(&folder, &[&["check"], args].concat());
+    assert!(check(&[]).stderr.contains("there are no scripts in '.'"));
+
+    folder.file("good/a.rhai", "print(1);");
+    folder.file("good/.hidden/b.rhai", "tiem::now();");
+    folder.file("bad/deep/c.rhai", "tiem::now();");
+
+    assert_eq!(check(&["good"]).code, Some(0));
+    for args in [&[][..], &["bad"]] {
+        let result = check(args);
+        assert!(
+            result.code == Some(1) && result.stderr.contains("--> bad/deep/c.rhai:1"),
+            "{result:?}"
+        );
+    }
+}

@@ -247,6 +247,21 @@ fn log_levels_can_be_changed_at_runtime() {
 }
 
 #[test]
+fn an_agent_process_writes_the_trace_of_raft_to_its_log() {
+    let cluster = RunningCluster::start(&["--agents", "1"]);
+    let agent = &cluster.agents()[0];
+    let log = || std::fs::read_to_string(agent["log"].as_str().unwrap()).unwrap();
+    let commit = format!("TRACE {} commits up to entry", &agent["id"].as_str().unwrap()[..13]);
+
+    cluster.eval("agency::current().set(\"x\", 1); ()");
+    assert!(!log().contains(&commit), "{}", log());
+
+    assert_eq!(request(&cluster, "PUT", "/_admin/log/level", r#"{"agency":"trace"}"#).0, 200);
+    cluster.eval("agency::current().set(\"x\", \"hunter2\"); ()");
+    assert!(log().contains(&commit) && !log().contains("hunter2"), "{}", log());
+}
+
+#[test]
 fn an_agent_stopped_by_sigterm_has_not_crashed() {
     let cluster = RunningCluster::start(&[]);
     assert_eq!(request(&cluster, "DELETE", "/_admin/shutdown", ""), (200, "\"OK\"".to_owned()));
@@ -498,7 +513,9 @@ fn a_cluster_can_be_stopped_during_startup() {
     let folder = Folder::new();
     // a program that never becomes ready
     let program = folder.path().join("arangod");
-    std::fs::write(&program, "#!/bin/sh\nexec sleep 1000\n").unwrap();
+    let script =
+        "#!/bin/sh\necho server-version: 3.12.0\n[ \"$1\" = --version ] || exec sleep 1000\n";
+    std::fs::write(&program, script).unwrap();
     std::fs::set_permissions(&program, std::os::unix::fs::PermissionsExt::from_mode(0o755))
         .unwrap();
     let data = folder.path().join("data");

@@ -28,6 +28,18 @@ fn the_declared_options_are_listed() {
 }
 
 #[test]
+fn internal_modules_are_not_in_the_reference() {
+    let all = agencysh(&["doc"]).stdout;
+    let is_listed = |module: &str| all.lines().any(|line| line == module);
+    assert!(is_listed("db/collection") && is_listed("arangosh/db"), "{all}");
+    assert!(
+        !["agency_keys", "db/adapter", "arangosh/support/api"].into_iter().any(is_listed),
+        "{all}"
+    );
+    assert_eq!(agencysh(&["doc", "agency_keys", "--source"]).code, Some(0));
+}
+
+#[test]
 fn namespaces_and_the_whole_reference_are_listed() {
     let namespace = agencysh(&["doc", "assert"]).stdout;
     assert!(namespace.contains("assert::equal(") && !namespace.contains("failed("), "{namespace}");

@@ -54,7 +54,7 @@ fn failed_assertions_show_both_values_and_the_line_of_the_script() {
     let script =
         folder.file("a.rhai", "import \"assert\" as assert;\n\nassert::equal([1], [2], \"list\");");
     let stderr = agencysh(&[&script]).stderr;
-    assert!(stderr.contains("list: [ 1 ] is not [ 2 ]"), "{stderr}");
+    assert!(stderr.contains("list: [ 1 ] is not the expected [ 2 ]"), "{stderr}");
     assert!(stderr.contains("a.rhai:3:"), "{stderr}");
 }
 
@@ -177,10 +177,14 @@ fn import_cycles_are_reported_with_their_modules() {
 fn all_assertions_show_their_values_and_the_line_of_the_script() {
     for (assertion, kind, text) in [
         ("is_true(1)", "assert.is_true", "1 is not true"),
-        ("is_true(false, \"ready\")", "assert.is_true", "ready: false is not true"),
+        ("is_true(false, \"ready\")", "assert.is_true", "ready: the condition is false"),
         ("is_false(())", "assert.is_false", "null is not false"),
-        ("equal(#{ a: 1 }, [\"x\"])", "assert.equal", "{ \"a\" : 1 } is not [ \"x\" ]"),
-        ("equal(1, 1.5, \"sum\")", "assert.equal", "sum: 1 is not 1.5"),
+        (
+            "equal(#{ a: 1 }, [\"x\"])",
+            "assert.equal",
+            "{ \"a\" : 1 } is not the expected [ \"x\" ]",
+        ),
+        ("equal(1, 1.5, \"sum\")", "assert.equal", "sum: 1 is not the expected 1.5"),
         ("not_equal([1], [1.0])", "assert.not_equal", "both values are [ 1 ]"),
         ("throws(|| 1)", "assert.throws", "nothing was thrown"),
         ("throws(|| 1, \"fs.failed\")", "assert.throws", "nothing was thrown, not fs.failed"),

@@ -55,3 +55,26 @@ fn devices_and_pipes_in_a_folder_are_not_read() {
     let endless = run(&["fmt", "zero.rhai"]);
     assert!(endless.stderr.contains("is longer than"), "{}", endless.stderr);
 }
+
+#[test]
+fn a_diff_shows_the_changes_and_writes_nothing() {
+    let folder = Folder::new();
+    let script = folder.file("a.rhai", "let x = 1;\nprint( x );\n");
+    folder.file("target/b.rhai", "f( 1 )");
+
+    let result = output_of(program().current_dir(folder.path()).args(["fmt", "--diff", "."]));
+
+    let diff =
+        "--- ./a.rhai\n+++ ./a.rhai\n@@ -1,2 +1,2 @@\n let x = 1;\n-print( x );\n+print(x);\n";
+    assert_eq!((result.code, result.stdout.as_str()), (Some(1), diff));
+    assert_eq!(std::fs::read_to_string(script).unwrap(), "let x = 1;\nprint( x );\n");
+}
+
+#[test]
+fn a_check_of_nothing_does_not_pass() {
+    let result = output_of(program().args(["fmt", "--check"]).write_stdin(""));
+    assert!(
+        result.code == Some(1) && result.stderr.contains("name files or folders"),
+        "{result:?}"
+    );
+}

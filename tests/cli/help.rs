@@ -42,7 +42,7 @@ fn the_overview_has_a_line_for_each_command_in_its_group() {
     assert_eq!(help(&["-h"]), overview);
     assert_eq!(help(&["help"]), overview);
     for (heading, commands) in [
-        ("Scripts", "run eval test check fmt port doc lsp"),
+        ("Scripts", "run eval test check fmt port doc init lsp"),
         ("Inspect", "status doctor servers shards jobs events size can-restart ui dump replay"),
         ("Change", "shard server collection maintenance"),
         ("Keys", "get ls search watch set rm cas txn"),
@@ -67,8 +67,13 @@ fn the_help_of_each_inspecting_command_fits_a_screen() {
 }
 
 #[test]
+fn the_help_of_test_fits_a_screen() {
+    assert_fits(&help(&["test", "--help"]));
+}
+
+#[test]
 fn a_command_shows_the_options_that_it_uses() {
-    assert_eq!(options(&help(&["fmt", "--help"])), ["--check", "--help"]);
+    assert_eq!(options(&help(&["fmt", "--help"])), ["--check", "--diff", "--help"]);
     assert!(options(&help(&["help", "arangod"])).contains(&"--agency.size"));
 
     for (command, used, unused) in [

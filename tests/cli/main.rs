@@ -17,18 +17,27 @@ mod cluster;
 mod cluster_members;
 #[cfg(feature = "emulator")]
 mod commands_page;
+#[cfg(feature = "emulator")]
+mod crashes;
 mod doc;
 mod dump;
 mod errors;
 #[cfg(feature = "emulator")]
 mod events;
+mod failed_tests;
+#[cfg(feature = "emulator")]
+mod failures;
 #[path = "../support/files.rs"]
 mod files;
 mod fmt;
 mod foreign_data;
 mod help;
 #[cfg(feature = "emulator")]
+mod init;
+#[cfg(feature = "emulator")]
 mod inspect;
+#[cfg(feature = "emulator")]
+mod installations;
 mod invalid_input;
 mod javascript;
 mod lsp;
@@ -58,6 +67,8 @@ mod server;
 mod simulation;
 mod support;
 mod terminal;
+#[cfg(feature = "emulator")]
+mod test_options;
 #[cfg(feature = "emulator")]
 mod testing;
 #[cfg(feature = "emulator")]

@@ -32,7 +32,6 @@ fn unknown_options_and_bad_values_are_usage_errors() {
         (&["--log-level", "nothing=info", "eval", "1"], "nothing"),
         (&["--color", "blue", "eval", "1"], "blue"),
         (&["eval"], "<CODE>"),
-        (&["check"], "<FILES>"),
     ] {
         let result = agencysh(args);
         assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);

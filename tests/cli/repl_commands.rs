@@ -113,7 +113,7 @@ fn entries_can_be_saved_and_loaded() {
     assert!(!script.contains("not kept"), "{script}");
     let mut other = Repl::start();
     other.run(&format!(":load {path}"));
-    assert!(other.run("assert::equal(map.a, 43)").contains("42 is not 43"));
+    assert!(other.run("assert::equal(map.a, 43)").contains("42 is not the expected 43"));
     assert!(other.run("twice(500) + map.a").contains("1042"));
     assert!(other.run(":load /no/such/file.rhai").contains("script.missing"));
     leave(other);
@@ -261,6 +261,33 @@ fn the_module_db_is_imported_on_first_use() {
     assert!(repl.run("orders.insert(#{ _key: \"a\" })._id").contains("\"orders/a\""));
     assert!(repl.run("db::query(\"RETURN 6 * 7\")").contains("42"));
     leave(repl);
+}
+
+#[test]
+fn agency_and_cluster_are_declared_on_first_use() {
+    let mut repl = Repl::start_with(&["--embedded=1,1,1"]);
+    assert!(repl.run(":doc shard.leader").contains("-> Instance"));
+    assert!(repl.run(":target").contains("not started yet"));
+
+    assert!(repl.run("cluster.lea\t).role").contains("\"agent\""));
+    assert!(repl.run("cluster.shards(\"_users\")[0]").contains(" of _system/_users]"));
+    assert!(repl.run("agency.se\t\"x\", 41); agency.get(\"x\") + 1001").contains("1042"));
+    leave(repl);
+}
+
+#[test]
+fn lines_are_indented_by_their_open_brackets() {
+    let folder = Folder::new();
+    let saved = folder.path().join("saved.rhai");
+    let mut repl = Repl::start();
+
+    repl.run("fn f(x) {\rif x {\r1\r}\r}");
+    assert!(repl.run("f(\r\r").contains("error"), "two empty lines end an entry");
+    repl.run(&format!(":save {}", saved.display()));
+    leave(repl);
+
+    let script = std::fs::read_to_string(saved).unwrap();
+    assert_eq!(script, "fn f(x) {\n    if x {\n        1\n    }\n};\n");
 }
 
 #[test]

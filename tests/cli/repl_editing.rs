@@ -38,8 +38,8 @@ fn tab_completes_variables_functions_imports_and_keys_along_a_path() {
     assert!(repl.run("settings[\"two words\"].ga\t + 1").contains("2001"));
     repl.run("fn tripled(x) { x * 3 }");
     assert!(repl.run("trip\t1001)").contains("3003"));
-    repl.run("import \"ass\t\" as claims;");
-    assert!(repl.run("cla\tequ\t1, 2)").contains("1 is not 2"));
+    repl.run("import \"wai\t\" as patience;");
+    assert!(repl.run("pati\tretr\t|| 6 * 1001)").contains("6006"));
     assert!(repl.run("\"abc\".starts_w\t\"ab\")").contains("true"));
     leave(repl);
 }

@@ -324,3 +324,13 @@ fn waiting_during_the_cleanup_after_a_deadline_raises_no_further_error() {
     let result = agencysh(&["eval", script]);
     assert_eq!(result.stdout, "1000\n", "{}", result.stderr);
 }
+
+#[test]
+fn help_after_the_file_is_for_the_script() {
+    let folder = Folder::new();
+    let script = folder.file("a.rhai", "print(env::args()[0]);");
+
+    assert_eq!(agencysh(&["run", &script, "--help"]).stdout, "--help\n");
+    assert_eq!(agencysh(&[&script, "-h"]).stdout, "-h\n");
+    assert!(agencysh(&["run", "--help", &script]).stdout.starts_with("Run a script"));
+}

@@ -650,7 +650,7 @@ fn the_source_of_a_command_runs_as_a_script() {
     let help = agencysh(&["run", &file, "--", "--help"]);
     assert!(help.stdout.contains("Usage: agencysh run mine.rhai"), "{help:?}");
     assert_output(&agencysh(&["run", &file]), 2, "", "<PATH>");
-    assert!(agencysh(&["doc", "assert", "--source"]).stdout.contains("fn equal("));
+    assert!(agencysh(&["doc", "wait", "--source"]).stdout.contains("fn wait_for("));
     assert_output(&agencysh(&["doc", "gett", "--source"]), 1, "", "did you mean 'get'?");
 }
 

@@ -260,7 +260,7 @@ fn the_command_names_the_tests_that_failed_before() {
     test(&folder, &["--no-dump"]);
 
     let result = test(&folder, &["--no-dump", "--failed", "--filter", "test_*", "--seed", "3"]);
-    let expected = ["--no-dump", "a_test.rhai", "--seed", "3", "--filter=test_b"];
+    let expected = ["--no-dump", "a_test.rhai::test_b", "--seed", "3"];
     assert_eq!(command_to_repeat(&result)[2..], expected);
 }
 

@@ -57,7 +57,7 @@ fn a_failure_shows_line_and_values_and_the_other_tests_run() {
     assert_eq!(result.code, Some(1), "{result:?}");
     for expected in [
         "FAILED  a_test.rhai::test_a",
-        "error[assert.equal]: 1 is not \"1\"",
+        "error[assert.equal]: 1 is not the expected \"1\"",
         "--> a_test.rhai:3:38",
         "    seen",
         "ok      a_test.rhai::test_b",
@@ -288,8 +288,8 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
         .filter(|name| name.ends_with(".zip"))
         .collect();
     names.sort();
-    assert_eq!(names, ["agencydump_1.zip", "agencydump_1_1.zip"], "{}", result.stdout);
-    for (name, test) in [("agencydump_1.zip", "test_b"), ("agencydump_1_1.zip", "test_c")] {
+    assert_eq!(names, ["a_test-test_b.zip", "a_test-test_c.zip"], "{}", result.stdout);
+    for (name, test) in [("a_test-test_b.zip", "test_b"), ("a_test-test_c.zip", "test_c")] {
         let file = std::fs::File::open(folder.path().join("out").join(name)).unwrap();
         let mut archive = zip::ZipArchive::new(file).unwrap();
         let manifest: serde_json::Value =

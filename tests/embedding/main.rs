@@ -14,12 +14,14 @@ mod leaks;
 mod natives;
 mod panics;
 mod process_state;
+mod raft_trace;
 mod resources;
 mod run;
 mod settings;
 mod shared;
 mod test_runs;
 mod threads;
+mod velocypack;
 mod waits;
 
 #[path = "../support/wait.rs"]

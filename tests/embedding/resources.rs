@@ -1,5 +1,5 @@
-//! The places where the host opens files and starts programs. In the crates below it clippy guards them; the host
-//! shares its settings of clippy with the program, which opens whatever its user names.
+//! The places where the host and its test runner open files and start programs. In the crates below them clippy guards
+//! these; the host shares its settings of clippy with the program, which opens whatever its user names.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -31,8 +31,8 @@ const REVIEWED: &[(&str, usize, &str)] = &[
     ("run.rs", 1, "the host names the script"),
     ("settings/mod.rs", 2, "settings of the host"),
     ("target.rs", 2, "options of the host, or after `restrict_launch`"),
-    ("testing/discovery.rs", 3, "the user names the tests"),
-    ("testing/failure_dump.rs", 1, "`permitted_host_path`"),
+    ("discovery.rs", 3, "the user names the tests"),
+    ("failure_dump.rs", 1, "`permitted_host_path`"),
 ];
 
 fn root() -> &'static Path {
@@ -41,8 +41,8 @@ fn root() -> &'static Path {
 
 #[test]
 fn the_host_takes_resources_in_reviewed_places_only() {
-    let host = root().join("src/host");
-    let (mut pending, mut found) = (vec![host.clone()], BTreeMap::new());
+    let folders = ["src/host", "crates/testing/src"].map(|folder| root().join(folder));
+    let (mut pending, mut found) = (folders.to_vec(), BTreeMap::new());
     while let Some(path) = pending.pop() {
         if path.is_dir() {
             pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
@@ -53,7 +53,8 @@ fn the_host_takes_resources_in_reviewed_places_only() {
         let code = code.filter(|line| !line.trim_start().starts_with("//"));
         let count = code.filter(|line| CALLS.iter().any(|call| line.contains(call))).count();
         if count > 0 {
-            found.insert(path.strip_prefix(&host).unwrap().display().to_string(), count);
+            let name = folders.iter().find_map(|folder| path.strip_prefix(folder).ok()).unwrap();
+            found.insert(name.display().to_string(), count);
         }
     }
 

@@ -63,7 +63,19 @@ async fn status(Path(code): Path<u16>) -> impl IntoResponse {
 fn needs_real_time(doc: &NativeDoc) -> bool {
     let signs =
         ["fixture_url", "process::", "net::", "http::", "127.0.0.1", "backend: \"embedded\""];
-    signs.iter().any(|sign| doc.example.contains(sign))
+    uses_client_tools(doc) || signs.iter().any(|sign| doc.example.contains(sign))
+}
+
+fn uses_client_tools(doc: &NativeDoc) -> bool {
+    doc.example.contains("_tool(")
+}
+
+/// Returns a statement that puts programs without effect in place of ArangoDB's client tools.
+fn replace_client_tools(folder: &std::path::Path) -> String {
+    for tool in ["arangobench", "arangodump", "arangorestore"] {
+        std::os::unix::fs::symlink("/usr/bin/true", folder.join(tool)).unwrap();
+    }
+    format!("env::set(\"PATH\", {folder:?});")
 }
 
 /// Runs an example in its own host, whose cluster starts only if the example uses it.
@@ -71,6 +83,7 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
     let directory = tempfile::tempdir().unwrap();
     let (agents, dbservers, coordinators) = match &*doc.namespace {
         "cluster" | "instance" => (3, 1, 1),
+        "shard" => (1, 3, 1),
         "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => (1, 3, 1),
         "arangosh/cursor" | "arangosh/example_cursor" | "arangosh/statement" => (1, 1, 1),
         "arangosh/cluster_info" => (1, 1, 1),
@@ -84,8 +97,10 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
 
     let host =
         Host::builder().permissions(Permissions::all()).target(target).seed(1).build().unwrap();
+    let tools = uses_client_tools(doc).then(|| replace_client_tools(directory.path()));
+    let tools = tools.unwrap_or_default();
     let script = format!(
-        "let fixture_dir = {:?}; let fixture_url = {url:?};\n{}\n",
+        "{tools}let fixture_dir = {:?}; let fixture_url = {url:?};\n{}\n",
         directory.path().to_string_lossy(),
         doc.example,
     );

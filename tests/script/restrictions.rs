@@ -274,8 +274,7 @@ fn adopted_clusters_have_the_restrictions_of_the_run() {
 fn launched_servers_get_only_the_permitted_variables() {
     let folder = tempfile::tempdir().unwrap();
     let (program, seen) = (folder.path().join("arangod"), folder.path().join("seen"));
-    let script =
-        format!("#!/bin/sh\n/usr/bin/env > {seen:?}.part; /bin/mv {seen:?}.part {seen:?}\n");
+    let script = format!("#!/bin/sh\necho server-version: 3.12.0\n/usr/bin/env >> {seen:?}\n");
     std::fs::write(&program, script).unwrap();
     let executable = std::os::unix::fs::PermissionsExt::from_mode(0o700);
     std::fs::set_permissions(&program, executable).unwrap();
@@ -516,6 +515,7 @@ fn call_of(doc: &NativeDoc) -> String {
                 "string",
             ) => "f + \"/\" + s",
             ("options", _) if doc.namespace == "dump" => "#{ output: f }",
+            ("options", _) if doc.name.starts_with("wait_") => "#{ timeout: 0.1 }",
             (_, "string") => "s",
             (_, "integer" | "number") => "1",
             (_, "float") => "0.5",
@@ -537,6 +537,7 @@ fn call_of(doc: &NativeDoc) -> String {
         Some(("changes", _)) => "agency::current().changes(s)",
         Some(("cluster", _)) => "cluster::current()",
         Some(("instance", _)) => "cluster::current().find(\"dbserver1\")",
+        Some(("shard", _)) => "cluster::current().shards(\"_users\")[0]",
         Some(("dump", _)) => "dump::open(f)",
         Some(("model", _)) => "model::read(#{})",
         Some((other, _)) => panic!("{}: what is a '{other}'?", doc.signature),

@@ -38,7 +38,10 @@ fn test_f1_numbers_are_compared_by_value_at_any_depth() {
 
 fn test_a_failure_shows_both_values_and_the_message() {
     let error = fails("assert.equal", || assert::equal(#{ a: 1 }, #{ a: "1" }, "the answer"));
-    assert::equal(error.message, "the answer: { \"a\" : 1 } is not { \"a\" : \"1\" }");
+    assert::equal(error.message.split("\n"), [
+        "the answer: { \"a\" : 1 } is not the expected { \"a\" : \"1\" }",
+        "  .a: 1 (a number), expected \"1\" (a string)",
+    ]);
     assert::equal(error.context.actual, #{ a: 1 });
     assert::equal(error.context.expected, #{ a: "1" });
 }
@@ -90,13 +93,116 @@ fn test_units_and_nan() {
     fails("assert.is_nan", || assert::is_nan(1.5));
     fails("assert.is_nan", || assert::is_nan("NaN"));
     fails("assert.not_nan", || assert::not_nan(0.0 / 0.0));
+    fails("assert.equal", || assert::equal(0.0 / 0.0, 0));
+    fails("assert.less_or_equal", || assert::less_or_equal(0.0 / 0.0, 0));
+    fails("assert.close", || assert::close(9007199254740993, 9007199254740992, 0));
 }
 
 fn test_throws_checks_the_kind_and_returns_the_error() {
     let error = assert::throws(|| fs::read("/no/such/file"), "fs.not_found");
     assert::equal(error.error_num, 14);
-    assert::equal(fails("assert.throws", || assert::throws(|| 1)).message, "nothing was thrown");
+    assert::equal(fails("assert.throws", || assert::throws(|| ())).message, "nothing was thrown");
     fails("assert.throws", || assert::throws(|| fs::read("/no/such/file"), "agency.no_leader"));
     fails("assert.throws", || assert::throws(1));
     assert::equal(fails("assert.fail", || assert::fail("why")).message, "why");
+}
+
+private fn message_of(action) {
+    assert::throws(action).message
+}
+
+/// The lines below the first one.
+private fn differences(actual, expected) {
+    message_of(|| assert::equal(actual, expected)).split("\n  ").extract(1)
+}
+
+fn test_differences_are_listed_by_path() {
+    assert::equal(differences(#{ a: [1, #{ "b c": 2 }], d: 1 }, #{ a: [1, #{ "b c": 3 }], e: () }), [
+        ".a[1][\"b c\"]: 2, expected 3",
+        ".d: not expected, but is 1",
+        ".e: missing, expected null",
+    ]);
+    assert::equal(differences([0, 1, 2], [1, 2]), ["length 3, expected 2", "[0]: not expected, but is 0"]);
+    assert::equal(differences(json::tree(`{"a":{"b":1}}`), js::object(#{ a: #{ b: 2 } })), [".a.b: 1, expected 2"]);
+    assert::equal(differences("a\nbc", "a\nbd")[0], "first difference at line 2, column 2; length 4, expected 4");
+}
+
+fn test_the_number_of_differences_is_bounded() {
+    let ones = [];
+    let twos = [];
+    ones.pad(500, 1);
+    twos.pad(500, 2);
+    assert::equal(differences(ones, twos).extract(9), ["[9]: 1, expected 2", "… and 490 more"]);
+}
+
+fn test_a_condition_shows_its_operands() {
+    let n = 3;
+    assert::equal(message_of(|| assert(n + 1 > 5)), "4 > 5 is false");
+    assert::equal(message_of(|| assert::is_false(n !in [1], "why")), "why: 3 !in [ 1 ] is true");
+    assert::equal(message_of(|| assert([n] == [4])), "[ 3 ] == [ 4 ] is false\n  [0]: 3, expected 4");
+    assert::equal(
+        message_of(|| assert(n > 0 && n < 2 && n == 1)),
+        "the condition is false\n  3 > 0 is true\n  3 < 2 is false"
+    );
+    assert::equal(message_of(|| assert(n.is_even)), "the condition is false");
+}
+
+fn test_operands_are_evaluated_once_and_in_order() {
+    let list = [1, 2, 3, 4];
+    assert(list.shift() < list.shift());
+    assert(list.pop() !in list);
+    assert::equal(list, [3]);
+}
+
+fn test_operators_mean_in_an_assertion_what_they_mean_elsewhere() {
+    let values = [1, 1.0, 0.1 + 0.2, 0.3, 0.0, 0.0 / 0.0, 1.0 / 0.0, "a", 'a', (), true, [1], #{ a: 1 }];
+    for a in values {
+        for b in values {
+            let outside = [a == b, a != b, a in [b]];
+            if outside[0] { assert(a == b); } else { assert(!(a == b)); }
+            if outside[1] { assert(a != b); } else { assert(!(a != b)); }
+            if outside[2] { assert(a in [b]); } else { assert(a !in [b]); }
+        }
+    }
+    for a in values.extract(0, 9) {
+        for b in values.extract(0, 9) {
+            if a < b { assert(a < b); } else { assert(!(a < b)); }
+            if a >= b { assert(a >= b); } else { assert(!(a >= b)); }
+        }
+    }
+}
+
+fn test_order_and_tolerance() {
+    assert::less_or_equal(2, 2.0);
+    assert::greater(1.0 / 0.0, 2);
+    assert::equal(message_of(|| assert::less(2, 2)), "2 is not less than 2");
+    fails("assert.less_or_equal", || assert::less_or_equal(0.0 / 0.0, 2));
+    fails("assert.greater", || assert::greater("3", 2));
+    fails("assert.greater_or_equal", || assert::greater_or_equal(1, 2));
+    fails("assert.close", || assert::close(0.0 / 0.0, 1, 0.5));
+    fails("argument.invalid", || assert::close(1, 1, -1));
+}
+
+fn test_membership_and_length() {
+    assert::contains([#{ a: 1 }], #{ a: 1.0 });
+    assert::equal(message_of(|| assert::not_contains("äbc", "c")), "\"äbc\" contains \"c\" at index 2");
+    fails("assert.contains", || assert::contains([1], "1"));
+    fails("assert.not_contains", || assert::not_contains((), 1));
+    fails("assert.has_no_key", || assert::has_no_key(#{ a: () }, "a"));
+    fails("assert.has_no_key", || assert::has_no_key((), "a"));
+    assert::equal(message_of(|| assert::has_length([7], 2)), "[ 7 ] has length 1, expected 2");
+    fails("assert.is_empty", || assert::is_empty(" "));
+    fails("assert.not_empty", || assert::not_empty(#{}));
+}
+
+fn test_jsunity_and_chai_list_differences_by_their_own_equality() {
+    import "arangosh/chai" as chai;
+
+    let actual = js::object(#{ a: 1, b: 2 });
+    let expected = js::object(#{ a: "1", b: 3 });
+    assert::equal(message_of(|| js::assert_equal(expected, actual)).split("\n  ").extract(1), [".b: 2, expected 3"]);
+    assert::equal(message_of(|| chai::expect(actual).to.eql(expected)).split("\n  ").extract(1), [
+        ".a: 1 (a number), expected \"1\" (a string)",
+        ".b: 2, expected 3",
+    ]);
 }

@@ -1,15 +1,19 @@
 //! The assertions of jsunity, which compare as those do: a test that passes there has to pass here.
+//!
+//! They and those of chai report differences as the namespace `assert` does.
 
 use std::collections::HashMap;
 
 use agencysh_macros::natives;
 use agencysh_runtime::compact;
-use rhai::{Dynamic, EvalAltResult};
+use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief};
+use rhai::{Array, Dynamic, EvalAltResult};
 
 use crate::class::is_instance;
 use crate::coercion::{to_number, to_string, truthy, type_of};
 use crate::collection::own_entries;
 use crate::convert::{is_function, printable, to_js};
+use crate::deep::is_equal;
 use crate::equality::is_strictly_equal;
 use crate::function::call;
 use crate::methods::call_method;
@@ -79,10 +83,24 @@ fn has_type(name: &Dynamic, value: &Dynamic) -> bool {
 }
 
 fn shown(value: &Dynamic) -> String {
-    compact(&printable(value.clone()))
+    abbreviated(&printable(value.clone()), LONG_VALUE_CHARS)
 }
 
-/// The error of the assertion `name`. Its kind is that of the module `assert`, and so are the names of its `values`.
+/// Formats a value that shares its line with another one.
+fn shown_briefly(value: &Dynamic) -> String {
+    brief(&printable(value.clone()))
+}
+
+/// Adds the paths at which two values differ to the text of an assertion that has failed.
+fn with_differences(
+    headline: &str,
+    [actual, expected]: [&Dynamic; 2],
+    mut is_equal: impl FnMut(&Dynamic, &Dynamic) -> bool,
+) -> String {
+    Differences::between(actual, expected, &mut is_equal).below(headline)
+}
+
+/// The error of the assertion `name`. Its kind is that of the namespace `assert`, and so are the names of its `values`.
 fn failure(
     ctx: &Call,
     name: &str,
@@ -93,7 +111,7 @@ fn failure(
     let text = match message.filter(truthy).map(to_js) {
         None => problem.to_owned(),
         Some(message) if message.is_string() => format!("{message}: {problem}"),
-        Some(message) => format!("{}: {problem}", shown(&message)),
+        Some(message) => format!("{}: {problem}", compact(&printable(message))),
     };
 
     let failure = error::create(ctx, "Error", &text);
@@ -132,7 +150,15 @@ fn compare(
     if holds(&expected, &actual)? {
         return Ok(());
     }
-    let problem = format!("{} {problem} {}", shown(&actual), shown(&expected));
+
+    let headline = format!("{} {problem} {}", shown_briefly(&actual), shown_briefly(&expected));
+    let problem = match name {
+        "equal" => with_differences(&headline, [&actual, &expected], |one, other| {
+            is_flatly_equal(ctx, one, other).unwrap_or(false)
+        }),
+        "identical" => with_differences(&headline, [&actual, &expected], is_equal),
+        _ => headline,
+    };
     Err(failure(ctx, name, message, &problem, &[("actual", &actual), ("expected", &expected)]))
 }
 
@@ -497,6 +523,32 @@ pub mod natives {
             Some(Err(_)) => Ok(()),
             _ => Err(failure(ctx, "exception", message, "nothing was thrown", &[])),
         }
+    }
+
+    /// Returns the text of a failed assertion of chai, with abbreviated values.
+    ///
+    /// `js::expectation_text(subject: any, claim: string, operands: array) -> string`
+    ///
+    /// The claims "to equal" and "to deeply equal" get a line for each path at which the subject differs from the
+    /// operand.
+    ///
+    /// ```rhai
+    /// assert_eq(js::expectation_text(3, "to be above", [5]), "expected 3 to be above 5");
+    /// ```
+    fn expectation_text(ctx: &Call, subject: Dynamic, claim: Dynamic, operands: Dynamic) -> Result {
+        let claim = to_string(ctx, &claim)?;
+        let operands: Array =
+            own_entries(ctx, &to_js(operands))?.into_iter().map(|(_, value)| value).collect();
+
+        let mut words = vec!["expected".to_owned(), brief(&subject), claim.to_string()];
+        words.extend(operands.iter().map(brief));
+        let text = match (claim.as_str(), &operands[..]) {
+            ("to equal" | "to deeply equal", [expected]) => {
+                with_differences(&words.join(" "), [&subject, expected], is_equal)
+            }
+            _ => words.join(" "),
+        };
+        Ok(text.into())
     }
 
     /// Throws an error.

@@ -456,7 +456,10 @@ fn assertions_compare_as_those_of_jsunity() {
         ("assert_equal([], #{})", ""),
         ("assert_equal(#{ a: #{ b: 1 }, c: 2 }, #{ a: #{ b: 1, c: 2 } })", ""),
         ("assert_equal(js::NULL, ())", "undefined is not the expected null"),
-        ("assert_equal([1, 2], [2, 1], `order`)", "order: [ 2, 1 ] is not the expected [ 1, 2 ]"),
+        (
+            "assert_equal([1, 2, 3], [2, `2`, 3], `first`)",
+            "first: [ 2, \"2\", 3 ] is not the expected [ 1, 2, 3 ]\n  [0]: 2, expected 1",
+        ),
         ("assert_true(#{})", ""),
         ("assert_true()", "undefined is not true"),
         ("assert_false(`0`, #{ n: 1 })", r#"{ "n" : 1 }: "0" is not false"#),

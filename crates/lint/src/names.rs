@@ -3,8 +3,9 @@
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_natives::reference::constants;
+use agencysh_natives::reference::{constants, reference};
 use agencysh_runtime::DataHandle;
+use agencysh_runtime::script::stdlib;
 use agencysh_runtime::tree::{ArrayTree, MapTree};
 use agencysh_syntax::index::{Declaration, DeclarationKind, Target};
 use rhai::{Engine, FnNamespace, FuncInfo};
@@ -84,6 +85,11 @@ impl<'a> Names<'a> {
             self.add_function("", declaration);
 
             if let DeclarationKind::Import { path } = &declaration.kind
+                && stdlib::is_assert(path)
+            {
+                self.add_assertions(&declaration.name);
+            }
+            if let DeclarationKind::Import { path } = &declaration.kind
                 && let Ok((name, text)) =
                     self.linter.interpreter.resolver.read_module(&source.name, path)
             {
@@ -92,6 +98,19 @@ impl<'a> Names<'a> {
                 module.index.exports().for_each(|export| self.add_function(&prefix, export));
                 self.modules.push((declaration.name.clone(), module));
             }
+        }
+    }
+
+    /// Adds the functions of the namespace `assert`, which a script has imported under this alias.
+    fn add_assertions(&mut self, alias: &str) {
+        for doc in reference().iter().filter(|doc| doc.namespace == stdlib::ASSERT) {
+            let list = doc.signature.split(['(', ')']).nth(1).unwrap_or_default();
+            let names = list.split(", ").filter_map(|parameter| parameter.split([':', '?']).next());
+            let names: Vec<String> = names.map(str::to_owned).collect();
+
+            let counts = self.host_functions().get(&doc.full_name()).into_iter().flatten();
+            let overloads = counts.map(|count| names.iter().take(*count).cloned().collect());
+            self.scripted.entry(format!("{alias}::{}", doc.name)).or_default().extend(overloads);
         }
     }
 

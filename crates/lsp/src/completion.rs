@@ -173,7 +173,7 @@ fn modules(document: &Path) -> Vec<CompletionItem> {
     let names = files.filter_map(|path| {
         Some(path.to_str()?.strip_suffix(".rhai")?.rsplit('/').next()?.to_owned())
     });
-    let names = stdlib::module_names().into_iter().chain(names);
+    let names = stdlib::public_module_names().into_iter().chain(names);
     names.map(|name| plain(name, CompletionItemKind::Module)).collect()
 }
 

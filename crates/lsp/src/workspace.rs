@@ -30,7 +30,7 @@ pub(crate) type ScriptRanges = (String, Arc<ScriptIndex>, Vec<Range<usize>>);
 
 /// An imported module.
 pub(crate) struct Module {
-    /// Its file, or a name such as `<stdlib>/assert.rhai`.
+    /// Its file, or a name such as `<stdlib>/wait.rhai`.
     pub(crate) name: String,
     pub(crate) index: Arc<ScriptIndex>,
 }

@@ -6,7 +6,7 @@ use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
 use agencysh_runtime::script::stdlib;
 use rhai::Engine;
 
-use super::{DECLARED_OPTIONS, DeclaredOptions, NAMESPACES, arangosh_names, errors};
+use super::{DECLARED_OPTIONS, DeclaredOptions, NAMESPACES, arangosh_names, assertions, errors};
 
 /// The documentation of one built-in or library function, read from its doc comment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -129,9 +129,9 @@ impl NativeDoc {
     }
 }
 
-/// Returns an example that calls the assertions of the standard library by their full names.
+/// Returns an example that calls the assertions by their full names.
 fn with_assertions(example: String) -> String {
-    let mut changed = example.clone();
+    let mut changed = example;
     for (short, whole) in [("assert_eq(", "assert::equal("), ("assert(", "assert::is_true(")] {
         let mut parts = changed.split(short);
         let mut text = parts.next().unwrap_or_default().to_owned();
@@ -142,10 +142,7 @@ fn with_assertions(example: String) -> String {
         }
         changed = text;
     }
-    match changed == example || changed.contains(" as assert;") {
-        true => changed,
-        false => format!("import \"assert\" as assert;\n{changed}"),
-    }
+    changed
 }
 
 /// Returns the documentation of all built-in functions, sorted by namespace and name.
@@ -156,7 +153,10 @@ pub fn reference() -> &'static [NativeDoc] {
         let mut engine = Engine::new_raw();
         register_metadata(&mut engine);
         let read = |info: rhai::FuncInfo| {
-            let comment = info.metadata.comments.join("\n");
+            let mut comment = info.metadata.comments.join("\n");
+            if info.namespace == assertions::CHECK {
+                comment = assertions::comment_for_check(&comment);
+            }
             Some(NativeDoc::parse(&info.namespace, &info.metadata.name, &comment))
         };
         let mut docs = engine.collect_fn_metadata(None, read, false);

@@ -30,6 +30,7 @@ const NATIVE_PERMISSIONS: &[Row] = &[
     ("arango", &[Network], &[], "reconnect"),
     ("cluster", &[Processes], &[], "add_dbserver heal kill launch partition pause restart resume"),
     ("cluster", &[Processes], &[], "cut delay lose_responses shutdown stop suspend"),
+    ("cluster", &[Processes], &[], "run_tool start_tool stop_tool wait_tool"),
     ("cluster", &[Network, Processes], &[Files], "adopt"),
     ("cluster", &[AgencyWrites], &[], "configure_agents set_log_level"),
     ("dump", &[Files], &[], "agency agent if_not_yet open"),

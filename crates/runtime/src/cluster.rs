@@ -1,5 +1,6 @@
-//! The clusters of a run, and the values with which scripts refer to their servers.
+//! The clusters of a run, and the values with which scripts refer to their servers and shards.
 
+use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
@@ -37,6 +38,35 @@ impl Instance {
     /// `cluster.unknown_server` if it is no longer part of the cluster.
     pub fn server(&self) -> Result<Server> {
         Ok(self.cluster.find(&self.name)?)
+    }
+}
+
+/// One shard of a cluster in a script.
+#[derive(Clone, Debug)]
+pub struct Shard {
+    /// The cluster it belongs to.
+    pub cluster: Cluster,
+    /// Such as `s1234`.
+    pub name: String,
+    /// The name of its database.
+    pub database: String,
+    /// The name of its collection.
+    pub collection: String,
+    /// The key of its collection in the Plan.
+    pub collection_id: String,
+    /// The id of the leader that the script knows of; a failover is a change from this one. Copies share it.
+    pub known_leader: Arc<Mutex<Option<String>>>,
+}
+
+impl PartialEq for Shard {
+    fn eq(&self, other: &Self) -> bool {
+        self.cluster == other.cluster && self.name == other.name
+    }
+}
+
+impl fmt::Display for Shard {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "shard {} of {}/{}", self.name, self.database, self.collection)
     }
 }
 

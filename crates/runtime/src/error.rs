@@ -6,6 +6,7 @@ use rhai::{Dynamic, EvalAltResult, Map, Position};
 
 use super::NativeContext;
 use super::prelude::{Call, map_of};
+use super::script::TimeoutTrace;
 use agencysh_client::deadline::Stop;
 
 /// The `name` of an error map.
@@ -237,6 +238,14 @@ fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAlt
     {
         let ErrorFields { kind, message, .. } = &mut *error.0;
         adapt(kind, message);
+    }
+    if let Some(stop) = &error.0.stop
+        && let Ok(run) = NativeContext::of(call)
+        && let trace = run.extension::<TimeoutTrace>()
+        && trace.traces(stop)
+    {
+        trace.record(&run, call, func);
+        return TimeoutTrace::error(call.call_position());
     }
     error.with_context("func", func).into_engine_error(call.call_position())
 }

@@ -6,7 +6,7 @@
 //! | [`prelude`] | names that most files of built-in functions use |
 //! | [`argument`], [`convert`], [`dispatch`] | arguments, JSON, the module of a namespace |
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
-//! | [`error`], [`printing`] | errors and values as text |
+//! | [`error`], [`printing`], [`difference`] | errors, values and their differences as text |
 //! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
 //! | [`link`], [`tree`] | lexical scope across modules; read-only views of large JSON |
 //! | `data_handle`, [`cluster`], `query` | values that refer to shared data, handles of clusters, jq |
@@ -44,6 +44,7 @@ mod context;
 pub mod convert;
 mod data_handle;
 pub mod decimals;
+pub mod difference;
 pub mod dispatch;
 mod engine_error;
 pub mod error;
@@ -103,6 +104,7 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
         sorting::register(&mut module);
         tree::register(&mut module);
         link::register_functions(&mut module);
+        script::operands::register(&mut module);
         module.into()
     });
     engine.register_global_module(Shared::clone(&FUNCTIONS));

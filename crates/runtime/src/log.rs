@@ -3,9 +3,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
+use crate::NativeContext;
 use crate::prelude::*;
 use crate::printing::{compact, escape_control_characters};
 use agencysh_client::log_levels::TopicLevels;
+use agencysh_client::server_log::{self, ServerLog, ServerLogLine};
 
 pub use agencysh_client::log_levels::{LogLevel, LogLevelError};
 
@@ -65,6 +67,10 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
         return Ok(());
     }
     let Some(sink) = &sink.0 else { return Ok(()) };
+
+    // they are older than this message
+    log_server_lines(run);
+
     let write = |message: &Dynamic| {
         let text = message.read_lock::<ImmutableString>().map(|text| text.to_string());
         let message = text.unwrap_or_else(|| compact(message));
@@ -80,16 +86,37 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
     Ok(())
 }
 
+/// Logs the lines that servers in this process have written since the last call. Must be called on the thread of the
+/// script, like everything that reaches the sink.
+#[cold]
+pub fn log_server_lines(run: &NativeContext) {
+    let lines = run.extension::<LogLevels>().servers.take();
+    let Some(sink) = &run.extension::<LogSink>().0 else { return };
+
+    for ServerLogLine { time, level, text } in lines {
+        if run.count_output(text.len()) {
+            sink(&LogRecord { time, level, topic: server_log::TOPIC.to_owned(), message: text });
+        }
+    }
+}
+
 /// Default topic.
 pub const GENERAL_TOPIC: &str = "general";
 
 /// The log levels of a run.
 #[derive(Debug, Default)]
-pub struct LogLevels(Mutex<TopicLevels>);
+pub struct LogLevels {
+    topics: Mutex<TopicLevels>,
+    /// Knows the level of its topic, so that servers need no lock to ask for it.
+    servers: Arc<ServerLog>,
+}
 
 impl Clone for LogLevels {
     fn clone(&self) -> Self {
-        Self(Mutex::new(lock(&self.0).clone()))
+        let topics = lock(&self.topics).clone();
+        let servers = Arc::new(ServerLog::default());
+        servers.set_level(topics.level_of(server_log::TOPIC));
+        Self { topics: Mutex::new(topics), servers }
     }
 }
 
@@ -99,7 +126,7 @@ impl LogLevels {
     /// # Errors
     /// `log.unknown_topic` (number 10).
     pub fn level(&self, topic: &str) -> Result<LogLevel> {
-        Ok(lock(&self.0).get(topic)?)
+        Ok(lock(&self.topics).get(topic)?)
     }
 
     /// Applies `level`, `topic=level` or `all=level`. Topics without a level of their own follow `general`.
@@ -109,11 +136,20 @@ impl LogLevels {
     pub fn set(&self, spec: &str) -> Result<()> {
         let (topic, level) = spec.split_once('=').unwrap_or((GENERAL_TOPIC, spec));
         let is_general = topic.trim().eq_ignore_ascii_case(GENERAL_TOPIC);
-        Ok(lock(&self.0).apply_setting(if is_general { level } else { spec })?)
+
+        let mut topics = lock(&self.topics);
+        topics.apply_setting(if is_general { level } else { spec })?;
+        self.servers.set_level(topics.level_of(server_log::TOPIC));
+        Ok(())
+    }
+
+    /// The log to which servers in this process write for this run.
+    pub fn server_log(&self) -> &Arc<ServerLog> {
+        &self.servers
     }
 }
 
 /// Returns the levels of all topics.
 pub fn topic_levels(levels: &LogLevels) -> TopicLevels {
-    lock(&levels.0).clone()
+    lock(&levels.topics).clone()
 }

@@ -4,7 +4,7 @@ use std::borrow::{Borrow, Cow};
 use std::cell::RefCell;
 use std::sync::Mutex;
 
-use super::cluster::Instance;
+use super::cluster::{Instance, Shard};
 use super::error::{format_error, is_error_map};
 use super::link::written_name;
 use super::tree::{LargeInteger, of_tree, top_level};
@@ -120,9 +120,11 @@ impl<'d> Printer<'d> {
         } else if let Some(number) = value.read_lock::<LargeInteger>() {
             out.push_str(&number.0.to_string());
         } else if let Some(cluster) = value.read_lock::<Cluster>() {
-            out.push_str(&format!("[{cluster:?}]"));
+            out.push_str(&format!("[{:?}]", *cluster));
         } else if let Some(instance) = value.read_lock::<Instance>() {
             out.push_str(&format!("[{}]", instance.name()));
+        } else if let Some(shard) = value.read_lock::<Shard>() {
+            out.push_str(&format!("[{}]", *shard));
         } else if let Some(handle) = DataHandle::of(value) {
             self.handle(handle, depth, out);
         } else {

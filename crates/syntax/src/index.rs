@@ -268,12 +268,13 @@ impl ScriptIndex {
         doc.map_or(first, |doc| doc.start)
     }
 
-    /// Path of the import with this alias.
+    /// Path of the import with this alias. `import "assert" as assert;` has none: it names a built-in namespace.
     pub fn import_path(&self, alias: &str) -> Option<&str> {
-        self.declarations.iter().rev().find_map(|one| match &one.kind {
+        let path = self.declarations.iter().rev().find_map(|one| match &one.kind {
             DeclarationKind::Import { path } if one.name == alias => Some(path.as_str()),
             _ => None,
-        })
+        });
+        path.filter(|path| [*path, alias] != ["assert"; 2])
     }
 
     /// Number of arguments of the call with a function's name; `None` if it is not called.

@@ -81,8 +81,8 @@ function messagesOf(result, uri) {
 function runFile(run, file, tests, token) {
   const wanted = new Map(tests.map((test) => [test.label, test]));
   const isWhole = tests.length === file.children.size;
-  const filters = isWhole ? [] : tests.flatMap((test) => ["--filter", test.label]);
-  const args = ["test", file.uri.fsPath, "--report", "jsonl", ...filters, ...setting("testArguments")];
+  const paths = isWhole ? [file.uri.fsPath] : tests.map((test) => `${file.uri.fsPath}::${test.label}`);
+  const args = ["test", ...paths, "--report", "jsonl", ...setting("testArguments")];
   tests.forEach((test) => run.enqueued(test));
   return new Promise((resolve) => {
     const program = spawn(setting("path"), args, { cwd: path.dirname(file.uri.fsPath) });

@@ -39,7 +39,9 @@ def rendered(failure: Mapping[str, Any]) -> str:
     lines.extend(f"  = {call}" for call in _calls(failure.get("trace") or []))
     for key, value in (failure.get("context") or {}).items():
         text = value if isinstance(value, str) else json.dumps(value, ensure_ascii=False, default=str)
-        if key != "func" and text not in failure["message"]:
+        # the message of an assertion has its values, abbreviated to what matters
+        is_compared = failure["kind"].startswith(("assert.", "check.")) and key in ("actual", "expected", "item", "pattern")
+        if key != "func" and not is_compared and text not in failure["message"]:
             lines.append(f"  = {key}: " + text.rstrip().replace("\n", "\n      "))
     if failure.get("hint"):
         lines.append(f"  = help: {failure['hint']}")

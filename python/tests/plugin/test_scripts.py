@@ -69,14 +69,14 @@ def test_a_failure_shows_location_source_values_calls_and_output(suite):
         ]
     )
     output = result.stdout.str()
-    assert 'the job: { "a" : 2 } is not { "a" : 1 }' in output
+    assert 'the job: { "a" : 2 } is not the expected { "a" : 1 }' in output
     assert "Traceback" not in output and "all is well" not in output
 
 
 def test_all_check_failures_of_a_test_are_shown(suite):
     suite.script(FAILING)
     result = suite.run("-k", "several")
-    result.stdout.fnmatch_lines(["*1 is not 2*", "*some_test.rhai:25:*", "*3 is not 4*", "*some_test.rhai:26:*"])
+    result.stdout.fnmatch_lines(["*1 is not the expected 2*", "*some_test.rhai:25:*", "*3 is not the expected 4*", "*some_test.rhai:26:*"])
 
 
 def test_files_are_collected_by_both_patterns(suite):

@@ -40,7 +40,7 @@ pub(super) fn normalize_args(
                 }
             },
         };
-        let name = option.split('=').next().unwrap_or_default().to_owned();
+        let name = canonical_name(option.split('=').next().unwrap_or_default());
         let value = match (option.split_once('='), names.get(&name)) {
             (Some((_, value)), _) => Some(OsString::from(value)),
             (None, None) => None,
@@ -60,12 +60,23 @@ pub(super) fn normalize_args(
         given.insert(name);
     }
 
-    let known: Vec<&str> = names.keys().map(String::as_str).collect();
+    let tls_names =
+        names.keys().filter_map(|name| Some(format!("tls.{}", name.strip_prefix("ssl.")?)));
+    let tls_names: Vec<String> = tls_names.collect();
+    let known: Vec<&str> = names.keys().chain(&tls_names).map(String::as_str).collect();
     let mut from_files = config.read(&known)?;
+    for (name, _) in &mut from_files {
+        *name = canonical_name(name);
+    }
     from_files.retain(|(name, _)| !given.contains(name));
     let from_files = from_files.iter().map(|(name, value)| with_value(name, OsStr::new(value)));
     let unset = OPTIONAL_VALUES.map(|name| with_value(name, OsStr::new("")));
     Ok(from_files.chain(result).filter(|arg| !unset.contains(arg)).collect())
+}
+
+/// ArangoDB 4 has renamed the options `ssl.*` to `tls.*`, and accepts both.
+fn canonical_name(name: &str) -> String {
+    name.strip_prefix("tls.").map_or_else(|| name.to_owned(), |rest| format!("ssl.{rest}"))
 }
 
 fn with_value(name: &str, value: &OsStr) -> OsString {
@@ -92,6 +103,7 @@ mod tests {
             ("server.endpoint", false),
             ("log.file", false),
             ("log.level", false),
+            ("ssl.keyfile", false),
         ];
         names.map(|(name, is_flag)| (name.to_owned(), is_flag)).into()
     }
@@ -114,6 +126,7 @@ mod tests {
             ),
             ("--server.endpoint a -c none", "--server.endpoint=a"),
             ("--log.file= --database.directory=", "--database.directory="),
+            ("--tls.keyfile k --tls.keyfile=", "--ssl.keyfile=k"),
             ("--nope x", "--nope --database.directory=x"),
             ("-x --help-all", "-x --help"),
         ] {

@@ -139,7 +139,7 @@ pub(super) struct ArangodOptions {
     /// Folder with JWT secrets: the first one signs, all are accepted
     #[arg(long = "server.jwt-secret-folder", value_name = "DIR")]
     pub(super) jwt_secret_folder: Option<PathBuf>,
-    /// PEM file with certificate, chain and private key, for an ssl:// endpoint
+    /// PEM file with certificate, chain and private key, for an ssl:// endpoint; also --tls.keyfile
     #[arg(long = "ssl.keyfile", value_name = "FILE")]
     pub(super) ssl_keyfile: Option<PathBuf>,
     /// Rejected: client certificates are not verified

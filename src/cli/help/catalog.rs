@@ -15,7 +15,7 @@ pub(super) const COMMAND_GROUPS: &[CommandGroup] = &[
     CommandGroup {
         heading: "Scripts",
         has_summaries: true,
-        commands: &["run", "eval", "test", "check", "fmt", "port", "doc", "lsp"],
+        commands: &["run", "eval", "test", "check", "fmt", "port", "doc", "init", "lsp"],
     },
     CommandGroup {
         heading: "Inspect",
@@ -100,6 +100,11 @@ const OWN_SERVERS: OptionGroup = OptionGroup {
     shown: &["embedded", "simulated", "processes", "seed"],
     topic: Some(&CONNECTION_TOPIC),
 };
+/// `test` has `--backend` for servers of its own, and too many options to show all shared ones.
+const TEST_SERVERS: OptionGroup = OptionGroup {
+    shown: &["seed", "endpoint", "topology", "deadline"],
+    topic: Some(&CONNECTION_TOPIC),
+};
 const RESTRICTIONS: OptionGroup = OptionGroup { shown: &[], topic: Some(&RESTRICTIONS_TOPIC) };
 const TOPOLOGY: OptionGroup = OptionGroup { shown: &["topology"], topic: None };
 const JWT_SECRET: OptionGroup = OptionGroup { shown: &["jwt-secret-file"], topic: None };
@@ -110,7 +115,8 @@ const FORMAT: OptionGroup = OptionGroup { shown: &["format"], topic: None };
 
 /// Commands, and the shared options that they use. A subcommand without an entry uses those of its parent.
 pub(super) const USED_OPTIONS: &[(&[&str], &[OptionGroup])] = &[
-    (&["run", "test"], &[AGENCY, USER, OWN_SERVERS, MODULES, DEADLINE, LOG, RESTRICTIONS]),
+    (&["run"], &[AGENCY, USER, OWN_SERVERS, MODULES, DEADLINE, LOG, RESTRICTIONS]),
+    (&["test"], &[TEST_SERVERS, RESTRICTIONS]),
     (&["eval"], &[AGENCY, USER, OWN_SERVERS, MODULES, DEADLINE, LOG, FORMAT, RESTRICTIONS]),
     (&["check", "port"], &[MODULES, FORMAT]),
     (&["lsp"], &[MODULES]),
@@ -125,7 +131,7 @@ pub(super) const USED_OPTIONS: &[(&[&str], &[OptionGroup])] = &[
     (&["set", "rm", "cas", "txn"], &[AGENCY, FORMAT]),
     (&["cluster"], &[TOPOLOGY]),
     (&["cluster up"], &[TOPOLOGY, JWT_SECRET, DEADLINE]),
-    (&["fmt", "doc", "replay", "arangod", "completions", "man", "definitions"], &[]),
+    (&["fmt", "init", "doc", "replay", "arangod", "completions", "man", "definitions"], &[]),
 ];
 
 /// Commands, and words that people try instead of their names. These get a hint; they run nothing.
@@ -135,6 +141,7 @@ pub(super) const RELATED_WORDS: &[(&str, &[&str])] = &[
     ("events", &["history", "log", "logs"]),
     ("check", &["lint"]),
     ("fmt", &["format"]),
+    ("init", &["new"]),
     ("get", &["read", "cat"]),
     ("set", &["write", "put"]),
     ("ls", &["list"]),

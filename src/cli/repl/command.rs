@@ -13,6 +13,7 @@ use agencysh_runtime::nearest;
 
 /// Name, argument and description for `:help`.
 const COMMANDS: &[(&str, &str, &str)] = &[
+    (":doc", "[NAME]", "the reference of a function or namespace, as `agencysh doc` shows it"),
     (":help", "", "this list"),
     (":load", "FILE", "runs a script as if it had been typed"),
     (":page", "[CODE]", "shows the last value, or that of CODE, in $PAGER"),
@@ -102,9 +103,9 @@ pub(super) fn file_argument(before: &str) -> Option<&str> {
     argument(before, &[":load", ":save"])
 }
 
-/// The unfinished name after `help`.
+/// The unfinished name after `help` and `:doc`.
 pub(super) fn help_argument(before: &str) -> Option<&str> {
-    argument(before, &["help", ":help"])
+    argument(before, &["help", ":doc", ":help"])
 }
 
 fn argument<'a>(before: &'a str, commands: &[&str]) -> Option<&'a str> {

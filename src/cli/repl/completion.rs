@@ -55,7 +55,9 @@ impl CompletionSources<'_> {
                 self.agency_paths(receiver, prefix)
             }
             CursorContext::StringArgument { .. } => Vec::new(),
-            CursorContext::Import => stdlib::module_names().into_iter().map(candidate).collect(),
+            CursorContext::Import => {
+                stdlib::public_module_names().into_iter().map(candidate).collect()
+            }
             CursorContext::Name => self.names(is_first),
         };
         candidates.retain(|candidate| candidate.replacement.starts_with(prefix));
@@ -79,13 +81,12 @@ impl CompletionSources<'_> {
 
     /// Methods and map keys of a value.
     fn members(&self, receiver: &Receiver<'_>) -> Vec<Pair> {
-        let value = value_of(self.session, receiver);
-        if *receiver == Receiver::CurrentAgency
-            || value.as_ref().is_some_and(Dynamic::is::<AgencyClient>)
-        {
-            return agency_methods().map(|doc| call(&doc.name)).collect();
+        let documented = documented_methods(self.session, receiver);
+        if !documented.is_empty() {
+            return documented.into_iter().map(|doc| call(&doc.name)).collect();
         }
-        let Some(value) = value else { return Vec::new() };
+
+        let Some(value) = value_of(self.session, receiver) else { return Vec::new() };
         let of = match self.session.type_name(&value) {
             "i64" => "integer",
             "f64" => "float",
@@ -102,11 +103,14 @@ impl CompletionSources<'_> {
     }
 
     fn agency_paths(&self, receiver: &Receiver<'_>, prefix: &str) -> Vec<Pair> {
-        let client = match receiver {
-            Receiver::CurrentAgency => self.probe.client(REQUEST_TIMEOUT),
-            other => value_of(self.session, other)
-                .and_then(|value| value.try_cast::<AgencyClient>())
-                .map(|client| client.probe(REQUEST_TIMEOUT)),
+        let client = match value_of(self.session, receiver) {
+            Some(value) => {
+                value.try_cast::<AgencyClient>().map(|client| client.probe(REQUEST_TIMEOUT))
+            }
+            None if predefined_name(receiver) == Some("agency") => {
+                self.probe.client(REQUEST_TIMEOUT)
+            }
+            None => None,
         };
         let Some(client) = client else { return Vec::new() };
         let parent = prefix.rfind('/').map_or("", |slash| &prefix[..=slash]);
@@ -129,6 +133,7 @@ impl CompletionSources<'_> {
         let commands = ["clear", "exit", "help"].into_iter().filter(|_| is_first);
         variables
             .map(|(name, _)| candidate(name))
+            .chain(Session::predefined_variables().map(candidate))
             .chain(own_functions.map(|one| call(&one.name)))
             .chain(modules.map(|name| candidate(format!("{name}::"))))
             .chain(KEYWORDS.iter().copied().map(candidate))
@@ -149,6 +154,34 @@ pub(super) fn value_of(session: &Session, receiver: &Receiver<'_>) -> Option<Dyn
             })
         }
         Receiver::CurrentAgency | Receiver::Unknown => None,
+    }
+}
+
+/// The predefined variable that an expression stands for, unless the session has declared another of that name.
+fn predefined_name(receiver: &Receiver<'_>) -> Option<&'static str> {
+    match receiver {
+        Receiver::CurrentAgency => Some("agency"),
+        Receiver::Variable { name, keys } if keys.is_empty() => {
+            Session::predefined_variables().find(|predefined| predefined == name)
+        }
+        _ => None,
+    }
+}
+
+/// The methods of a value such as an `Agency` or a `Shard`, which the reference has under the name of its type.
+fn documented_methods(session: &Session, receiver: &Receiver<'_>) -> Vec<&'static NativeDoc> {
+    let value = value_of(session, receiver);
+    let of = value.as_ref().map(|value| session.type_name(value));
+    let docs = doc::functions().iter();
+
+    match (of, predefined_name(receiver)) {
+        (None | Some("Object"), Some(name @ ("arango" | "db"))) => {
+            docs.filter(|doc| doc.namespace.strip_prefix("arangosh/") == Some(name)).collect()
+        }
+        (Some(of), _) | (None, Some(of)) => {
+            docs.filter(|doc| doc.is_method && doc.namespace.eq_ignore_ascii_case(of)).collect()
+        }
+        (None, None) => Vec::new(),
     }
 }
 
@@ -249,18 +282,14 @@ fn signature(
     if let Some(own) = own {
         return Some((own.parameters, String::new()));
     }
-    let is_method = match context {
-        CursorContext::Member { receiver: Receiver::CurrentAgency } => true,
-        // only agencies have methods with documentation
-        CursorContext::Member { receiver } => value_of(session, receiver)?.is::<AgencyClient>(),
-        _ => false,
+    let candidates = match context {
+        CursorContext::Member { receiver } => documented_methods(session, receiver),
+        _ => {
+            let functions = doc::functions().iter().filter(|doc| !doc.is_method);
+            functions.filter(|doc| Some(&*doc.namespace) == module).collect()
+        }
     };
-    let function = doc::functions().iter().find(|doc| {
-        doc.name == function && doc.is_method == is_method
-            && module.is_none_or(|module| doc.namespace == module)
-            // functions are called with their namespace, methods without
-            && module.is_some() != is_method
-    })?;
+    let function = candidates.into_iter().find(|doc| doc.name == function)?;
     let (_, rest) = function.signature.split_once('(')?;
     let (parameters, result) = rest.rsplit_once(')')?;
     let parameters = parameters.split(", ").filter(|one| !one.is_empty());

@@ -13,6 +13,7 @@ use rustyline::{Context, Helper};
 use super::command::ReplCommand;
 use super::completion::{self, CompletionSources, PathCache};
 use super::cursor::{self, CursorContext};
+use super::indentation::{Indentation, ends_with_empty_lines};
 use super::{command, tokens};
 use crate::cli::doc;
 use crate::host::{AgencyProbe, Session};
@@ -23,17 +24,23 @@ pub(super) struct LineHelper {
     probe: AgencyProbe,
     paths: PathCache,
     files: FilenameCompleter,
+    indentation: Indentation,
     /// The line is complete and shows no matching brackets.
     is_entered: Cell<bool>,
 }
 
 impl LineHelper {
-    pub(super) fn new(session: Rc<RefCell<Session>>, probe: AgencyProbe) -> Self {
+    pub(super) fn new(
+        session: Rc<RefCell<Session>>,
+        probe: AgencyProbe,
+        indentation: Indentation,
+    ) -> Self {
         Self {
             session,
             probe,
             paths: PathCache::default(),
             files: FilenameCompleter::new(),
+            indentation,
             is_entered: Cell::new(false),
         }
     }
@@ -48,8 +55,7 @@ impl Helper for LineHelper {}
 impl Validator for LineHelper {
     fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
         let text = context.input();
-        // an empty line ends an entry in any case
-        let is_complete = text.ends_with("\n\n")
+        let is_complete = ends_with_empty_lines(text)
             || match ReplCommand::parse(text) {
                 Some(command) => command.code().is_none_or(|code| self.is_complete(code)),
                 None => self.is_complete(text),
@@ -68,6 +74,10 @@ impl Completer for LineHelper {
         context: &Context<'_>,
     ) -> rustyline::Result<(usize, Vec<Pair>)> {
         let before = &line[..position];
+        if let Some(replacement) = self.indentation.take_replacement() {
+            let start = before.rfind('\n').map_or(0, |end| end + 1);
+            return Ok((start, vec![completion::candidate(replacement)]));
+        }
         if let Some(typed) = command::file_argument(before) {
             return self
                 .files

@@ -2,13 +2,14 @@
 //!
 //! * `runner`: runs entries; `command`: commands such as `:load`; `show`: prints values
 //! * `helper`: callbacks of the line editor; `completion`: candidates and hints
-//! * `tokens`: highlighting of the input line
+//! * `tokens`: highlighting of the input line; `indentation`: of its further lines
 //! * `prompt`, `history`
 
 mod command;
 mod completion;
 mod helper;
 mod history;
+mod indentation;
 mod prompt;
 mod runner;
 mod show;
@@ -25,12 +26,13 @@ use clap::Args;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
-use rustyline::{ColorMode, CompletionType, Config, Editor};
+use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::host::Session;
 use helper::LineHelper;
 use history::History;
+use indentation::Indentation;
 use prompt::Prompt;
 use runner::EntryRunner;
 
@@ -62,7 +64,11 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
         reporter.message("this terminal is not supported", Some("run a script: agencysh FILE"));
         return Ok(ExitCode::FAILED);
     };
-    editor.set_helper(Some(LineHelper::new(Rc::clone(&session), probe.clone())));
+    let indentation = Indentation::default();
+    for key in Indentation::keys() {
+        editor.bind_sequence(key, EventHandler::Conditional(Box::new(indentation.clone())));
+    }
+    editor.set_helper(Some(LineHelper::new(Rc::clone(&session), probe.clone(), indentation)));
     let secrets = options.connection.secrets();
     let mut history = History::open(&mut editor, in_home(".agencysh_history"), secrets);
     let new_prompt = |target| Prompt::new(args.prompt.clone(), target, probe.clone(), color);

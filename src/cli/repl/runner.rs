@@ -15,7 +15,7 @@ use crate::cli::connection::TargetSummary;
 use crate::cli::{
     ExitCode, GlobalOptions, Reporter, doc, interrupt, output, script_commands, session,
 };
-use crate::client::truncated;
+use crate::client::{AgencyClient, truncated};
 use crate::host::{AgencyProbe, RunResult, Session, Target, stdlib};
 use crate::natives::{self, DataHandle};
 
@@ -23,10 +23,10 @@ const HELP: &str = "\
 Enter Rhai code; its value is printed and stored as `_` and `_last`. Unfinished code continues on the next line.
   help NAME       reference of a function, namespace or arangosh name: help agency::cas, help fs, help SYS_DOWNLOAD
   help functions  all built-in functions
-  :help           commands such as :load, :time, :vars
+  :help           commands such as :doc, :load, :time, :vars
   exit            exits, like Ctrl-D; Ctrl-C interrupts running code, or clears the line
 Tab completes names, members of values, and paths of the agency.
-Example: agency::current().get(\"Plan/Version\")
+The variables `agency`, `cluster` and `db` exist already: agency.get(\"Plan/Version\"), cluster.leader()
 ";
 
 /// Maximum length of a value in `:vars`, in characters.
@@ -118,6 +118,7 @@ impl<'o> EntryRunner<'o> {
                 });
             }
             ("clear", _) => output::write("\x1b[H\x1b[2J"),
+            (":doc", name) => self.code = doc::print(Some(name), ":doc"),
             (":help", "") => output::write(&command::help_text()),
             ("help" | ":help", name) => self.code = help(name),
             (":save", file) => match save_entries(&self.entries, &expand_path(file)) {
@@ -126,7 +127,14 @@ impl<'o> EntryRunner<'o> {
             },
             (":target", "") => self.show_target(),
             (":target", url) => match self.connect(url) {
-                Ok(()) => self.show_target(),
+                Ok(()) => {
+                    self.show_target();
+                    // or else `agency.set(…)` would write to another agency than the prompt shows
+                    let agency = self.session.borrow().variable("agency");
+                    if agency.is_some_and(|agency| agency.is::<AgencyClient>()) {
+                        return self.run_code("let agency = agency::current();", |_, _| {});
+                    }
+                }
                 Err(problem) => self.fail(&problem, None),
             },
             (":vars", "") => output::write(&self.variables()),
@@ -290,7 +298,10 @@ impl<'o> EntryRunner<'o> {
 fn is_opaque(value: &Dynamic) -> bool {
     let is_data =
         value.is_string() || value.is::<DataHandle>() || natives::of_tree(value).is_some();
-    !is_data && value.to_string() == value.type_name()
+    // clusters, servers and shards print with their names
+    !is_data
+        && value.to_string() == value.type_name()
+        && natives::compact(value) == value.type_name()
 }
 
 fn help(name: &str) -> ExitCode {

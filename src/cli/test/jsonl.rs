@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::Write;
 
-use serde_json::{Value, json};
+use agencysh_testing::reports::jsonl;
 
 use super::report::{ReportOption, checked_path};
 use crate::cli::output;
@@ -31,9 +31,8 @@ impl JsonLines {
         Ok(Self { file: Some(file) })
     }
 
-    fn write(&self, line: &Value) {
-        let text = format!("{line}\n");
-        let Some(mut file) = self.file.as_ref() else { return output::write(&text) };
+    fn write(&self, text: &str) {
+        let Some(mut file) = self.file.as_ref() else { return output::write(text) };
         if let Err(error) = file.write_all(text.as_bytes()) {
             output::eprintln(&format!("warning: cannot write a line of the report: {error}"));
         }
@@ -41,18 +40,12 @@ impl JsonLines {
 
     /// Writes the last line, with the totals.
     pub(super) fn end(&self, run: &TestRun) {
-        let mut line = json!({"event": "run_ended"});
-        for (key, value) in run.to_json().as_object().into_iter().flatten() {
-            if key != "files" {
-                line[key] = value.clone();
-            }
-        }
-        self.write(&line);
+        self.write(&jsonl::last_line(run));
     }
 }
 
 impl Observer for JsonLines {
     fn on_event(&self, event: Event<'_>) {
-        self.write(&event.to_json());
+        self.write(&jsonl::line(event));
     }
 }

@@ -1,18 +1,18 @@
 //! `test`: runs test scripts and reports the results.
 //!
-//! * `options`: the command line
-//! * `text`: readable output; `report`, `junit`, `tap`, `jsonl`, `github`: machine-readable reports
-//! * `legacy`: report files of arangosh's test framework
-//! * `last_failed`: the tests for `--failed`
+//! * `options`, `paths`: the command line
+//! * `text`, `progress`, `repeat`, `list`: readable output; `report`, `jsonl`: where the machine-readable reports go
+//! * `last_failed`: the tests for `--failed`; `keep`: the clusters for `--keep`
 
-mod github;
 mod jsonl;
-mod junit;
+mod keep;
 mod last_failed;
-mod legacy;
+mod list;
 mod options;
+mod paths;
+mod progress;
+mod repeat;
 mod report;
-mod tap;
 mod text;
 
 use std::path::{Path, PathBuf};
@@ -22,11 +22,12 @@ use super::watch::FileWatch;
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::host::HostBuilder;
 use crate::host::testing::{
-    Event, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner, TestTarget,
-    find_files,
+    Event, FileResult, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner,
+    TestTarget,
 };
-use crate::natives::with_causes;
 use jsonl::JsonLines;
+use paths::TestPaths;
+use repeat::RepeatCommand;
 use report::ReportFormat;
 use text::TextReport;
 
@@ -46,22 +47,26 @@ impl Observer for LiveReports {
 }
 
 pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
-    let paths = if args.paths.is_empty() { vec![PathBuf::from(".")] } else { args.paths.clone() };
-    let mut files = find_files(&paths).map_err(|error| format!("PATH: {}", with_causes(&error)))?;
-    let selection = args.selection()?;
+    let paths = TestPaths::parse(&args.paths)?;
+    let mut files = paths.files()?;
+    let failed = args.last_failed()?;
     let servers = args.servers(options)?;
     if !args.watch {
-        return run_files(options, args, options.builder()?, servers, &files, &selection);
+        let selection = args.selection(&paths, &files, failed.as_ref());
+        return run_files(options, args, &paths, options.builder()?, servers, &files, &selection);
     }
+
     let watch = FileWatch::new(&files);
     loop {
         let imports = watch.clone();
         let builder =
             options.builder()?.on_import(move |importer, file| imports.add_import(importer, file));
         files.iter().for_each(|file| watch.add_project_files(file));
-        run_files(options, args, builder, servers.clone(), &files, &selection)?;
+        let selection = args.selection(&paths, &files, failed.as_ref());
+        run_files(options, args, &paths, builder, servers.clone(), &files, &selection)?;
+
         // the folder may have been removed
-        match watch.wait(|| find_files(&paths).unwrap_or_default()) {
+        match watch.wait(|| paths.files().unwrap_or_default()) {
             Some(changed) => files = changed,
             None => return Ok(ExitCode::INTERRUPTED),
         }
@@ -72,20 +77,42 @@ pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
 fn run_files(
     options: &GlobalOptions,
     args: &TestArgs,
+    paths: &TestPaths,
     builder: HostBuilder,
     servers: TestTarget,
     files: &[PathBuf],
     selection: &Selection,
 ) -> CommandResult {
     let restrictions = &builder.restrictions();
-    let mut runner = TestRunner::new(builder.clone(), servers, args.settings(options));
+    let settings = args.settings(options);
+    let ends_at = settings.ends_at;
+    let mut runner = TestRunner::new(builder.clone(), servers, settings);
     for file in files {
         runner.configure_file(file.clone(), file_settings(options, &builder, file)?);
     }
 
+    let cancel = runner.cancel_handle();
+    let handler = cancel.clone();
+    interrupt::on_first_ctrl_c(move || handler.cancel());
+    if interrupt::is_pressed() {
+        cancel.cancel();
+    }
+
+    if args.list {
+        let listed = runner.list(files, selection);
+        if interrupt::is_pressed() {
+            return Ok(ExitCode::INTERRUPTED);
+        }
+        let has_missing_tests = report_missing_tests(options, args, paths, files, &listed);
+        return Ok(match list::print(options, &listed) {
+            ExitCode::OK if has_missing_tests => ExitCode::NO_TESTS,
+            code => code,
+        });
+    }
+
     if let Some(folder) = &args.legacy_reports {
         let argv: Vec<String> = std::env::args().skip(1).collect();
-        legacy::write_initial(folder, &argv.join(" "), restrictions)
+        report::write_initial_legacy(folder, &argv.join(" "), restrictions)
             .map_err(|error| format!("--legacy-reports: '{}': {error}", folder.display()))?;
     }
     let jsonl = args.report.iter().filter(|report| report.format == ReportFormat::Jsonl);
@@ -94,24 +121,23 @@ fn run_files(
     let jsonl = jsonl.map_err(|problem| format!("--report: {problem}"))?;
     // a report on stdout must not be mixed with readable text
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
-    let text = TextReport::new(options, args, to_stderr);
+    let repeat =
+        RepeatCommand::new(args, args.failed || paths.names_tests(), options.connection.seed);
+    let text = TextReport::new(options, args, repeat, to_stderr);
     let reports = LiveReports { text, jsonl };
-    let cancel = runner.cancel_handle();
-    let handler = cancel.clone();
-    interrupt::on_first_ctrl_c(move || handler.cancel());
-    if interrupt::is_pressed() {
-        cancel.cancel();
-    }
-    let run = runner.run(files, selection, &reports);
+
+    let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
+
     reports.jsonl.iter().for_each(|report| report.end(&run));
     let mut problems: Vec<String> =
         args.report.iter().filter_map(|report| report.write(&run, restrictions).err()).collect();
     let legacy = args
         .legacy_reports
         .iter()
-        .filter_map(|folder| legacy::write(folder, &run, restrictions).err());
+        .filter_map(|folder| report::write_legacy(folder, &run, restrictions).err());
     problems.extend(legacy.map(|error| error.to_string()));
     let updated = last_failed::update(&args.output_directory, &run, restrictions);
+
     reports.text.summary(&run);
     for problem in &problems {
         output::eprintln(&format!("error: cannot write a report: {problem}"));
@@ -120,10 +146,32 @@ fn run_files(
         let message = "cannot save the list of failed tests for --failed";
         output::eprintln(&format!("warning: {message}: {error}"));
     }
+    let has_missing_tests =
+        run.stopped.is_none() && report_missing_tests(options, args, paths, files, &run.files);
+
+    keep::wait(&run, ends_at);
     Ok(match exit_code(&run) {
+        ExitCode::OK if has_missing_tests => ExitCode::NO_TESTS,
         ExitCode::OK if !problems.is_empty() => ExitCode::FAILED,
         code => code,
     })
+}
+
+/// Reports each `FILE::TEST` that does not exist, and returns whether there is any.
+fn report_missing_tests(
+    options: &GlobalOptions,
+    args: &TestArgs,
+    paths: &TestPaths,
+    files: &[PathBuf],
+    results: &[FileResult],
+) -> bool {
+    if args.has_selecting_options() {
+        return false;
+    }
+
+    let messages = paths.missing_tests(files, results);
+    messages.iter().for_each(|message| options.reporter().message(message, None));
+    !messages.is_empty()
 }
 
 /// The settings of a file's project, below those of the command line.
@@ -151,8 +199,9 @@ fn exit_code(run: &TestRun) -> ExitCode {
     match run.stopped {
         Some(StopReason::Interrupted) => ExitCode::INTERRUPTED,
         Some(StopReason::Deadline) => ExitCode::DEADLINE,
+        Some(StopReason::FailFast) => ExitCode::FAILED,
         None if !run.succeeded() => ExitCode::FAILED,
-        None if run.tests() == 0 => ExitCode::NO_TESTS,
+        None if !run.has_run_tests() => ExitCode::NO_TESTS,
         None => ExitCode::OK,
     }
 }

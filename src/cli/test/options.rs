@@ -1,5 +1,6 @@
 //! Options of `test`.
 
+use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -7,6 +8,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 
 use super::last_failed;
+use super::paths::TestPaths;
 use super::report::ReportOption;
 use crate::cli::CommandResult;
 use crate::cli::options::{GlobalOptions, parse_seconds};
@@ -19,20 +21,20 @@ use crate::host::testing::{
 const SELECTION: &str = "Selection";
 const REPORTS: &str = "Reports";
 
-/// Options whose value may be the same as one of the paths with tests.
-const VALUE_IS_PATH: [&str; 4] =
-    ["--module-path", "--output-directory", "--legacy-reports", "--temp-dir"];
-
 #[derive(Debug, Args)]
 pub(in crate::cli) struct TestArgs {
-    /// Test scripts, and folders with files `*_test.rhai` or suites of jsunity in them [default: the working directory]
+    /// Files, folders, and single tests as FILE::TEST [default: the working directory]
     pub(super) paths: Vec<PathBuf>,
-    /// Run the servers of each file in simulated time, in this process or as processes [default: as configured in the file, or simulated]
-    #[arg(long, value_enum, value_name = "BACKEND")]
+    /// Where the servers run: simulated, embedded or processes [default: as in the file, or simulated]
+    #[arg(long, value_enum, value_name = "BACKEND", hide_possible_values = true)]
     backend: Option<BackendChoice>,
-    /// Only tests that match this pattern, FILE::TEST or TEST, with * as wildcard; repeatable
-    #[arg(long, value_name = "GLOB", help_heading = SELECTION)]
+    /// Only tests with this word in their name, or that match a pattern with *
+    #[arg(long, value_name = "WORD", help_heading = SELECTION)]
     filter: Vec<String>,
+    /// Print the names of the selected tests, and run none
+    #[arg(long, help_heading = SELECTION)]
+    #[arg(conflicts_with_all = ["watch", "keep", "report", "legacy_reports"])]
+    pub(super) list: bool,
     /// Only tests that failed in their last run
     #[arg(long, help_heading = SELECTION)]
     pub(super) failed: bool,
@@ -40,19 +42,26 @@ pub(in crate::cli) struct TestArgs {
     #[arg(long, value_name = "N/M", value_parser = TestShard::parse, conflicts_with = "buckets")]
     #[arg(help_heading = SELECTION)]
     shard: Option<TestShard>,
-    /// Only every R-th file, beginning with index S, like `testBuckets` in arangosh
+    /// Only every R-th file from index S on, like `testBuckets` in arangosh
     #[arg(long, value_name = "R/S", value_parser = TestShard::parse_buckets, alias = "testBuckets")]
     #[arg(help_heading = SELECTION)]
     buckets: Option<TestShard>,
-    /// Skip files with this tag in their names, as in failover-slow_test.rhai; repeatable
+    /// Skip files with this tag in their names, as in failover-slow_test.rhai
     #[arg(long, value_name = "TAG", help_heading = SELECTION)]
     skip: Vec<String>,
-    /// Only files with this tag in their names; needed for `nightly`; repeatable
+    /// Only files with this tag in their names; needed for `nightly`
     #[arg(long, value_name = "TAG", help_heading = SELECTION)]
     only: Vec<String>,
-    /// Run files again after each change of them or of modules that they import, and new files, until Ctrl-C
+    /// Run files again when they or their modules change, until Ctrl-C
     #[arg(long, conflicts_with_all = ["shard", "buckets"])]
     pub(super) watch: bool,
+    /// Stop at the first failure
+    #[arg(long)]
+    fail_fast: bool,
+    /// Leave the cluster of a failed file running until Ctrl-C, and say how to connect; uses
+    /// embedded servers instead of simulated ones
+    #[arg(long, conflicts_with_all = ["watch", "seeds"])]
+    keep: bool,
     /// Number of files to run in parallel [default: number of cores]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZeroUsize>,
@@ -60,14 +69,14 @@ pub(in crate::cli) struct TestArgs {
     #[arg(long, value_name = "SECONDS", allow_negative_numbers = true)]
     #[arg(value_parser = parse_seconds)]
     test_timeout: Option<Duration>,
-    /// Number of retries of a failed test; if one passes, the test is reported as flaky
+    /// Retries of a failed test; it is flaky if one passes
     #[arg(long, value_name = "N", default_value_t = 0)]
     retries: u32,
     /// Run each file N times
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     repeat: u32,
-    /// Run each file on a simulated cluster with N seeds from --seed on, and report the first with which it fails
+    /// Simulate each file with N seeds, until one fails
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     seeds: u32,
@@ -77,7 +86,7 @@ pub(in crate::cli) struct TestArgs {
     /// Also fail files that leave something behind in their own cluster
     #[arg(long)]
     strict: bool,
-    /// Skip this check of what tests leave behind: see docs/testing.md; repeatable
+    /// Skip this check of what tests leave behind: see docs/testing.md
     #[arg(long, value_name = "NAME", value_parser = parse_check)]
     skip_check: Vec<String>,
     /// Do not dump the agency when a test fails
@@ -89,7 +98,7 @@ pub(in crate::cli) struct TestArgs {
     /// Show the output of passed tests, too
     #[arg(long, help_heading = REPORTS)]
     pub(super) show_output: bool,
-    /// Machine-readable report: junit, tap, jsonl or github, to stdout or FILE; repeatable
+    /// Report as junit, tap, jsonl or github, to stdout or FILE
     #[arg(long, value_name = "FORMAT[=FILE]", help_heading = REPORTS)]
     pub(super) report: Vec<ReportOption>,
     /// Write the report files of arangosh's test framework into this folder
@@ -109,6 +118,14 @@ pub(super) enum BackendChoice {
 
 fn parse_check(name: &str) -> Result<String, String> {
     validate_isolation_check(name).map(|()| name.to_owned())
+}
+
+/// The intersection of two sets of `FILE::TEST`, in which `FILE` stands for all its tests.
+fn common_tests(one: &BTreeSet<String>, other: &BTreeSet<String>) -> BTreeSet<String> {
+    let is_in = |name: &str, set: &BTreeSet<String>| {
+        set.contains(name) || name.match_indices("::").any(|(at, _)| set.contains(&name[..at]))
+    };
+    one.union(other).filter(|name| is_in(name, one) && is_in(name, other)).cloned().collect()
 }
 
 impl TestArgs {
@@ -148,43 +165,36 @@ impl TestArgs {
         Ok(TestTarget::Launched(overrides))
     }
 
-    /// The command line without that which selects files and seeds; a file and its seed complete it.
-    pub(super) fn command_to_repeat(&self) -> Vec<String> {
-        const WITH_VALUE: [&str; 6] =
-            ["--seed", "--seeds", "--repeat", "--shard", "--buckets", "--testBuckets"];
-
-        let mut words = vec!["agencysh".to_owned()];
-        let mut arguments =
-            std::env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned());
-        while let Some(argument) = arguments.next() {
-            let option = argument.split('=').next().unwrap_or_default();
-            let is_path = self.paths.iter().any(|path| path.as_os_str() == argument.as_str());
-            // a folder may have the name of the command, or be the value of an option, too
-            let is_value = words.last().is_some_and(|last| VALUE_IS_PATH.contains(&last.as_str()));
-            let is_path = is_path && !is_value && words.iter().any(|word| word == "test");
-
-            if WITH_VALUE.contains(&option) || option == "--filter" && self.failed {
-                if option == argument {
-                    arguments.next();
-                }
-            } else if !matches!(option, "--watch" | "--failed") && !is_path {
-                words.push(argument);
-            }
-        }
-        words
+    /// The tests and files for `--failed`; `None` without that option.
+    pub(super) fn last_failed(&self) -> CommandResult<Option<BTreeSet<String>>> {
+        let failed = self.failed.then(|| last_failed::read(&self.output_directory)).transpose();
+        failed.map_err(|problem| format!("--failed: {problem}"))
     }
 
-    /// The tests to run.
-    pub(super) fn selection(&self) -> CommandResult<Selection> {
+    /// Returns whether options may exclude a test that the arguments name.
+    pub(super) fn has_selecting_options(&self) -> bool {
+        self.failed || !self.filter.is_empty() || self.shard.or(self.buckets).is_some()
+    }
+
+    /// The tests to run in `files`; `failed` is [`Self::last_failed`].
+    pub(super) fn selection(
+        &self,
+        paths: &TestPaths,
+        files: &[PathBuf],
+        failed: Option<&BTreeSet<String>>,
+    ) -> Selection {
         let filters = self.filter.iter().map(|filter| Glob::parse(filter)).collect();
-        let only = self.failed.then(|| last_failed::read(&self.output_directory)).transpose();
-        let only = only.map_err(|problem| format!("--failed: {problem}"))?;
+        let only = match (paths.only(files), failed) {
+            (Some(named), Some(failed)) => Some(common_tests(&named, failed)),
+            (named, failed) => named.or(failed.cloned()),
+        };
+
         let tags = |tags: &[String]| -> Vec<String> {
             tags.iter().map(|tag| tag.trim_start_matches('-').to_owned()).collect()
         };
         let file_tags = FileTags { skipped: tags(&self.skip), only: tags(&self.only) };
-        let named = self.paths.iter().filter(|path| path.is_file()).cloned().collect();
-        Ok(Selection { filters, only, shard: self.shard.or(self.buckets), file_tags, named })
+        let named = paths.named_files();
+        Selection { filters, only, shard: self.shard.or(self.buckets), file_tags, named }
     }
 
     pub(super) fn settings(&self, options: &GlobalOptions) -> TestSettings {
@@ -200,7 +210,10 @@ impl TestArgs {
             marks: self.marks,
             strict: self.strict,
             skipped_checks: self.skip_check.clone(),
+            output_directory: self.output_directory.clone(),
             dumps: (!self.no_dump).then(|| self.output_directory.clone()),
+            fail_fast: self.fail_fast,
+            keep: self.keep,
         }
     }
 }

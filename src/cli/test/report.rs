@@ -4,11 +4,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+use agencysh_testing::reports::{github, junit, legacy, tap};
 use clap::ValueEnum;
 
-use super::{github, junit, tap};
 use crate::cli::{Reporter, output};
-use crate::host::testing::{Failure, TestRun};
+use crate::host::ScriptError;
+use crate::host::testing::TestRun;
 use crate::natives::NativeContext;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -50,8 +51,8 @@ impl ReportOption {
     /// Writes the report of a finished run, or returns a message for the user.
     pub(super) fn write(&self, run: &TestRun, restrictions: &NativeContext) -> Result<(), String> {
         let text = match self.format {
-            ReportFormat::Junit => junit::report(run)?,
-            ReportFormat::Tap => tap::report(run),
+            ReportFormat::Junit => junit::report(run, render)?,
+            ReportFormat::Tap => tap::report(run, render),
             ReportFormat::Github => github::report(run),
             ReportFormat::Jsonl => return Ok(()),
         };
@@ -64,9 +65,38 @@ impl ReportOption {
     }
 }
 
-/// Phase and error of a failure, without colours.
-pub(super) fn failure_text(failure: &Failure) -> String {
-    format!("in {}: {}", failure.phase, Reporter::new(false).render(&failure.error))
+/// Writes the files of arangosh's test framework that remain if the run does not finish.
+pub(super) fn write_initial_legacy(
+    folder: &Path,
+    options: &str,
+    restrictions: &NativeContext,
+) -> io::Result<()> {
+    let files = legacy::initial_files(options);
+    files.iter().try_for_each(|(name, text)| write_file(&folder.join(name), text, restrictions))
+}
+
+/// Writes the results as arangosh's test framework does.
+pub(super) fn write_legacy(
+    folder: &Path,
+    run: &TestRun,
+    restrictions: &NativeContext,
+) -> io::Result<()> {
+    for (name, text) in legacy::summary_files(run, render) {
+        write_file(&folder.join(name), &text, restrictions)?;
+    }
+
+    for (name, text) in run.files.iter().map(|file| legacy::xml_file(file, render)) {
+        // a missing file must not prevent the others
+        if let Err(error) = write_file(&folder.join(&name), &text, restrictions) {
+            output::eprintln(&format!("warning: cannot write the report '{name}': {error}"));
+        }
+    }
+    Ok(())
+}
+
+/// An error without colours.
+fn render(error: &ScriptError) -> String {
+    Reporter::new(false).render(error)
 }
 
 /// Returns the path to use for a file of the runner.

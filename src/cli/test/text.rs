@@ -1,15 +1,22 @@
 //! Readable test results: a line per test while they run, and a summary at the end.
 
 use std::fmt::Write;
+use std::io::{IsTerminal, stderr, stdout};
 use std::sync::Mutex;
-use std::time::Duration;
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::time::{Duration, Instant};
+
+use agencysh_client::lock;
 
 use super::TestArgs;
+use super::progress::Progress;
+use super::repeat::RepeatCommand;
 use crate::cli::output::plural;
 use crate::cli::{GlobalOptions, Reporter, output};
 use crate::host::testing::{
-    Event, Failure, FileResult, Observer, StopReason, TestResult, TestRun, Verdict,
+    ClusterEvent, Event, Failure, FileResult, Observer, StopReason, TestResult, TestRun, Verdict,
 };
+use crate::natives::{escape_control_characters, escape_within_lines};
 
 /// Minimum duration of a test in the list of slow tests.
 const MIN_SLOW_DURATION: Duration = Duration::from_secs(1);
@@ -20,38 +27,64 @@ const MAX_SLOW_TESTS: usize = 5;
 /// Maximum number of failures shown per test; the other reports have all.
 const MAX_FAILURES: usize = 8;
 
+/// Number of events shown at either end of a long list; the other reports have all.
+const SHOWN_EVENTS: usize = 12;
+
+/// Interval at which the line with the progress is drawn.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
+
 pub(super) struct TextReport {
     reporter: Reporter,
     is_colored: bool,
     show_output: bool,
-    /// Repeats a run, if a file and a seed are added.
-    command: Vec<String>,
-    /// Whether that command has to name the tests, because `--failed` will select others the next time.
-    names_tests: bool,
+    repeat: RepeatCommand,
     /// Set when another report uses stdout.
     to_stderr: bool,
-    /// Prevents that lines of files running in parallel are mixed.
-    write_lock: Mutex<()>,
+    /// Its lock also prevents that lines of files running in parallel are mixed.
+    progress: Mutex<Progress>,
 }
 
 impl TextReport {
-    pub(super) fn new(options: &GlobalOptions, args: &TestArgs, to_stderr: bool) -> Self {
+    pub(super) fn new(
+        options: &GlobalOptions,
+        args: &TestArgs,
+        repeat: RepeatCommand,
+        to_stderr: bool,
+    ) -> Self {
         let is_colored = if to_stderr { options.colors_stderr() } else { options.colors_stdout() };
-        let reporter = Reporter::new(is_colored);
-        let (show_output, command) = (args.show_output, args.command_to_repeat());
         Self {
-            reporter,
+            reporter: Reporter::new(is_colored),
             is_colored,
-            show_output,
-            command,
-            names_tests: args.failed,
+            show_output: args.show_output,
+            repeat,
             to_stderr,
-            write_lock: Mutex::default(),
+            progress: Mutex::default(),
         }
     }
 
+    /// Calls `run`. Meanwhile the last line of a terminal shows what is running.
+    pub(super) fn with_progress<T>(&self, run: impl FnOnce() -> T) -> T {
+        // the reader of a pipe, such as `tee`, may write to the same terminal at any time
+        if !stdout().is_terminal() || !stderr().is_terminal() || output::is_dumb_terminal() {
+            return run();
+        }
+
+        let result = std::thread::scope(|scope| {
+            let (_running, ended) = channel::<()>();
+            scope.spawn(move || {
+                while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                    let progress = lock(&self.progress);
+                    progress.line(Instant::now()).iter().for_each(|line| output::show_status(line));
+                }
+            });
+            run()
+        });
+        output::erase_status();
+        result
+    }
+
     fn write(&self, text: &str) {
-        let _guard = self.write_lock.lock();
+        let _guard = lock(&self.progress);
         match (self.to_stderr, text.strip_suffix('\n')) {
             (_, None) => {}
             (true, Some(text)) => output::eprintln(text),
@@ -80,6 +113,7 @@ impl TextReport {
             None => text += &format!(" ({:.2} s)\n", result.total_duration().as_secs_f64()),
         }
         text += &self.failures(&result.failures);
+        text += &events(&result.events);
         if self.show_output || result.verdict == Verdict::Failed {
             text += &printed(&result.output);
         }
@@ -90,10 +124,18 @@ impl TextReport {
     }
 
     fn failures(&self, failures: &[Failure]) -> String {
-        let shown = |failure: &Failure| {
-            format!("  in {}:\n{}", failure.phase, indented(&self.reporter.render(&failure.error)))
-        };
-        let mut text: String = failures.iter().take(MAX_FAILURES).map(shown).collect();
+        let mut text = String::new();
+        for failure in failures.iter().take(MAX_FAILURES) {
+            text += &format!(
+                "  in {}:\n{}",
+                failure.phase,
+                indented(&self.reporter.render(&failure.error))
+            );
+            for section in &failure.sections {
+                text += &indented(&escape_within_lines(&section.to_string()));
+            }
+        }
+
         if failures.len() > MAX_FAILURES {
             text += &format!("  and {} more\n", failures.len() - MAX_FAILURES);
         }
@@ -120,26 +162,7 @@ impl TextReport {
         text
     }
 
-    /// A command for each file that has failed in a simulation; empty if there is none.
-    fn commands_to_repeat(&self, run: &TestRun) -> String {
-        let command = |file: &FileResult| {
-            let mut own = vec![file.name(), "--seed".to_owned(), file.seed?.to_string()];
-            if self.names_tests {
-                own.extend(file.tests.iter().map(|test| format!("--filter={}", test.name)));
-            }
-            let words = self.command.iter().chain(&own).map(String::as_str);
-            Some(format!("    {}\n", shlex::try_join(words).ok()?))
-        };
-        let failed = run.files.iter().filter(|file| file.has_failed_once());
-        let commands: String = failed.filter_map(command).collect();
-        if commands.is_empty() {
-            commands
-        } else {
-            format!("\nto repeat with the same seed:\n{commands}")
-        }
-    }
-
-    /// Writes failed and slow tests and the totals.
+    /// Writes failed and slow tests, the commands that repeat the failed ones, and the totals.
     pub(super) fn summary(&self, run: &TestRun) {
         let mut text = String::new();
         let failed: Vec<String> = failed(run).collect();
@@ -147,8 +170,9 @@ impl TextReport {
             text += "\nfailures:\n";
             failed.iter().for_each(|name| text += &format!("    {name}\n"));
         }
-        text += &self.commands_to_repeat(run);
         text += &slow_tests(run);
+        text += &self.repeat.section(run);
+
         let verdicts = [Verdict::Passed, Verdict::Flaky, Verdict::Failed, Verdict::Skipped];
         let mut parts: Vec<String> = verdicts
             .into_iter()
@@ -162,11 +186,15 @@ impl TextReport {
         let stopped = match run.stopped {
             Some(StopReason::Interrupted) => ", interrupted",
             Some(StopReason::Deadline) => ", stopped by the deadline",
+            Some(StopReason::FailFast) => ", stopped at the first failure",
             None => "",
         };
-        let color = if run.succeeded() { 32 } else { 31 };
+        let color = if run.succeeded() && run.has_run_tests() { 32 } else { 31 };
         let line = match run.tests() + others {
             0 => "no tests found".to_owned(),
+            _ if run.succeeded() && !run.has_run_tests() => {
+                format!("no test has run: {} skipped", run.tests())
+            }
             _ => format!("{}: {}", plural(run.tests(), "test"), parts.join(", ")),
         };
         let line = format!("{line} in {:.2} s{stopped}", run.duration.as_secs_f64());
@@ -177,6 +205,8 @@ impl TextReport {
 
 impl Observer for TextReport {
     fn on_event(&self, event: Event<'_>) {
+        lock(&self.progress).record(event, Instant::now());
+
         match event {
             Event::RunBegan { files, tests } => self.write(&format!(
                 "running {} in {}\n",
@@ -221,6 +251,22 @@ fn slow_tests(run: &TestRun) -> String {
     let lines = all.iter().take(MAX_SLOW_TESTS);
     let lines = lines.map(|(took, name)| format!("    {:>7.2} s  {name}\n", took.as_secs_f64()));
     format!("\nslowest:\n{}", lines.collect::<String>())
+}
+
+/// The events of the cluster, with a heading; empty if there are none.
+fn events(events: &[ClusterEvent]) -> String {
+    if events.is_empty() {
+        return String::new();
+    }
+
+    let mut lines: Vec<String> =
+        events.iter().map(|event| escape_control_characters(&event.to_string())).collect();
+    if lines.len() > 2 * SHOWN_EVENTS + 1 {
+        let omitted = SHOWN_EVENTS..lines.len() - SHOWN_EVENTS;
+        let note = format!("… {} more events …", omitted.len());
+        lines.splice(omitted, [note]);
+    }
+    format!("  events in the cluster:\n{}", indented(&lines.join("\n")))
 }
 
 /// The output of a script, with a heading.

@@ -2,7 +2,7 @@
 
 #[cfg(feature = "emulator")]
 use super::launch_overrides::LaunchOverrides;
-use super::requirements::ClusterRequirements;
+use super::{ClusterRequirements, ServerRequest};
 use crate::host::{Host, Target};
 use crate::natives::{NativeContext, NativeResult};
 
@@ -36,17 +36,16 @@ impl TestTarget {
         Self::Existing(target.clone())
     }
 
-    /// Target for a file with these requirements, or the reason why it cannot run.
+    /// Target for a file, or the reason why it cannot run.
     #[cfg_attr(not(feature = "emulator"), expect(unused_variables, reason = "no launched servers"))]
     pub(super) fn target(
         &self,
-        requirements: &ClusterRequirements,
+        request: ServerRequest<'_>,
         run: &NativeContext,
-        seed: u64,
     ) -> NativeResult<Target> {
         match self {
             #[cfg(feature = "emulator")]
-            Self::Launched(overrides) => overrides.target(requirements, run, Some(seed)),
+            Self::Launched(overrides) => overrides.test_target(request, run),
             Self::Existing(target) => Ok(target.clone()),
         }
     }

@@ -8,12 +8,10 @@ use std::sync::Mutex;
 
 use agencysh_client::lock;
 
-use super::cancel::TestRunCancelHandle;
 use super::harness_options::HarnessOptions;
-use super::results::{Event, Failure, FileResult, Observer, TestResult, Verdict};
-use super::script::TestScript;
-use super::{ClusterRequirements, Selection, TestSettings, find_files};
+use super::{Selection, TestRunner, TestSettings, TestTarget, find_files};
 use crate::host::{Host, HostBuilder, HostError, Permissions};
+use agencysh_testing::{Event, Failure, FileResult, Observer, TestResult, Verdict};
 
 /// Exit code of Rust's test programs after failures.
 const EXIT_FAILED: u8 = 101;
@@ -142,14 +140,12 @@ impl Harness {
 
     /// All tests with their files. A file that cannot be read is listed with an empty name of the test.
     fn find(&self) -> Result<Vec<(PathBuf, String)>, HostError> {
+        let hosts =
+            TestRunner::new(self.builder.clone(), TestTarget::default(), self.settings.clone());
         let mut found = Vec::new();
         for file in find_files(std::slice::from_ref(&self.folder))? {
-            let cancel = TestRunCancelHandle::default();
-            let requirements = ClusterRequirements::default();
-            match TestScript::read(&file, &self.builder, requirements, &self.settings, &cancel) {
-                Ok(script) => {
-                    found.extend(script.tests.into_iter().map(|test| (file.clone(), test)));
-                }
+            match hosts.runner().test_names(&file) {
+                Ok(tests) => found.extend(tests.into_iter().map(|test| (file.clone(), test))),
                 Err(_) => found.push((file, String::new())),
             }
         }
@@ -184,6 +180,7 @@ impl HarnessReporter<'_> {
         };
         let mut text = format!("test {name} ... {verdict}\n");
         text.extend(result.failures.iter().map(failure_text));
+        text.extend(result.events.iter().map(|event| format!("    event: {event}\n")));
         if self.show_output || result.verdict == Verdict::Failed {
             text += &indented(&result.output);
         }
@@ -219,7 +216,8 @@ impl Observer for HarnessReporter<'_> {
 }
 
 fn failure_text(failure: &Failure) -> String {
-    format!("  in {}:\n{}", failure.phase, indented(&failure.error.report()))
+    let sections: String = failure.sections.iter().map(|one| indented(&one.to_string())).collect();
+    format!("  in {}:\n{}{sections}", failure.phase, indented(&failure.error.report()))
 }
 
 fn indented(text: &str) -> String {

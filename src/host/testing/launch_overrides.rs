@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_client::lock;
 
-use super::requirements::ClusterRequirements;
+use super::{ClusterRequirements, ServerRequest};
 use crate::cluster::{BackendKind, Cluster, LaunchOptions, OnCrash};
 use crate::host::clusters::restrict_launch;
 use crate::host::{Host, Target};
@@ -48,6 +48,22 @@ impl LaunchOverrides {
             }),
             _ => None,
         }
+    }
+
+    /// The servers for a test file.
+    pub(super) fn test_target(
+        &self,
+        request: ServerRequest<'_>,
+        run: &NativeContext,
+    ) -> NativeResult<Target> {
+        let mut target = self.target(request.requirements, run, Some(request.seed))?;
+        if let Target::Launched(options) = &mut target
+            && options.backend == BackendKind::Simulated
+            && request.needs_network
+        {
+            (options.backend, options.seed) = (BackendKind::Embedded, None);
+        }
+        Ok(target)
     }
 
     /// Without a `seed`, the default backend is `embedded`, as for scripts that are no tests.

@@ -31,10 +31,7 @@ fn verify(expectation, holds, claim, operands) {
         return handle_of(state);
     }
 
-    let text = `expected ${term::compact(state.subject)} ${if is_negated { "not to" } else { "to" }} ${claim}`;
-    for operand in operands {
-        text += " " + term::compact(operand);
-    }
+    let text = js::expectation_text(state.subject, `${if is_negated { "not to" } else { "to" }} ${claim}`, operands);
     if js::truthy(state.message) {
         text = `${js::text(state.message)}: ${text}`;
     }

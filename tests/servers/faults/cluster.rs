@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use agencysh::cluster::Role;
-use agencysh::cluster::processes::ServerSettings;
+use agencysh::cluster::processes::{Installation, ServerSettings};
 use agencysh::emulator::agent::agent_id;
 use agencysh::http::Endpoint;
 use serde_json::Value;
@@ -51,6 +51,7 @@ impl Cluster {
         let ids: Vec<String> = data.iter().map(|data| agent_id(data).unwrap()).collect();
         let start = |number: usize| {
             let agent = ServerSettings {
+                installation: Installation::default(),
                 role: Role::Agent,
                 endpoint: endpoints[number].clone(),
                 agents: endpoints.clone(),

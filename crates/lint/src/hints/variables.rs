@@ -145,8 +145,8 @@ mod tests {
         assert_fixed("script.unknown_module", "tiem::now();", "time::now();");
         assert_fixed(
             "script.unknown_module",
-            "// Tests.\n/// A test.\nfn f() { assert::is_true(true) }",
-            "// Tests.\nimport \"assert\" as assert;\n/// A test.\nfn f() { assert::is_true(true) }",
+            "// Tests.\n/// A test.\nfn f() { wait::wait_for(|| true) }",
+            "// Tests.\nimport \"wait\" as wait;\n/// A test.\nfn f() { wait::wait_for(|| true) }",
         );
     }
 
@@ -159,7 +159,8 @@ mod tests {
             ("let m = #{ get: || m.x };", "`this`"),
             ("[1].map(twice); fn twice(x) { x * 2 }", "Fn(\"twice\")"),
             ("[\"1\"].map(parse_int)", "|x| parse_int(x)"),
-            ("assert.equal(1, 1)", "import \"assert\""),
+            ("assert.equal(1, 1)", "write assert::"),
+            ("wait.wait_for(|| true)", "import \"wait\""),
             ("// let gone = 1;\ngone", "declare it first"),
         ]);
     }

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use super::{Action, Instance, status_json};
+use super::wait::wait_for;
+use super::{Action, Instance, Role, status_json};
 use crate::response::{lossy_string, response_map};
 use agencysh_runtime::prelude::*;
 
@@ -13,6 +14,18 @@ fn act(run: &Run, instance: &Instance, action: Action) -> Result<()> {
     run.require(Permission::Processes)?;
     run.deadline.check()?;
     Ok(instance.cluster().act(instance.name(), &action)?)
+}
+
+/// The id under which the supervision records the health of an instance.
+fn supervised_id(instance: &Instance) -> Result<String> {
+    let server = instance.server()?;
+    server.id.filter(|_| server.role != Role::Agent).ok_or_else(|| {
+        let message = format!(
+            "{} has no health status: only registered DB-servers and coordinators have one",
+            server.name
+        );
+        NativeError::arango("usage.role", 10, message)
+    })
 }
 
 /// Parses command-line arguments: an array of strings, or a map of option names and values.
@@ -141,6 +154,45 @@ pub mod natives {
     fn restart(run: &Run, instance: &mut Instance, arguments: Option<Dynamic>) -> Result<()> {
         let arguments = arguments.unwrap_or_else(|| rhai::Array::new().into());
         act(run, instance, Action::Restart(parse_arguments(&arguments)?))
+    }
+
+    /// Waits until the supervision says that a DB-server or coordinator is FAILED.
+    ///
+    /// `instance.wait_until_failed(options?: map) -> ()`
+    ///
+    /// Option: `timeout` (120 s).
+    /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`; `usage.role` (10) for an agent.
+    ///
+    /// ```rhai
+    /// let dbserver = cluster::current().find("dbserver1");
+    /// dbserver.suspend();
+    /// dbserver.wait_until_failed();
+    /// ```
+    #[options("timeout")]
+    fn wait_until_failed(run: &Run, instance: &mut Instance, options: CallOptions) -> Result<()> {
+        let (id, goal) = (supervised_id(instance)?, format!("{} to be FAILED", instance.name()));
+        wait_for(run, instance.cluster(), &goal, &options, |seen| {
+            if seen.tree.server(&id).is_failed() { Ok(()) } else { Err(seen.describe(&id)) }
+        })
+    }
+
+    /// Waits until a DB-server or coordinator runs, is GOOD, and sends heartbeats.
+    ///
+    /// `instance.wait_until_healthy(options?: map) -> ()`
+    ///
+    /// A server stays GOOD for some seconds after a fault. So only a heartbeat that it sends during the wait counts,
+    /// and the wait takes about a second at least. Option: `timeout` (120 s).
+    /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`; `usage.role` (10) for an agent.
+    ///
+    /// ```rhai
+    /// let dbserver = cluster::current().find("dbserver1");
+    /// dbserver.restart();
+    /// dbserver.wait_until_healthy();
+    /// ```
+    #[options("timeout")]
+    fn wait_until_healthy(run: &Run, instance: &mut Instance, options: CallOptions) -> Result<()> {
+        let (id, goal) = (supervised_id(instance)?, format!("{} to be healthy", instance.name()));
+        wait_for(run, instance.cluster(), &goal, &options, |seen| seen.check_server(&id))
     }
 
     /// Returns the properties of an instance as a map.

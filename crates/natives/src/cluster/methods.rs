@@ -4,7 +4,11 @@ use std::time::Duration;
 
 use serde_json::{Map as JsonMap, Value, json};
 
-use super::{Cluster, Fault, Instance, Role, State, crashes_json, exit_json, paths_json, snapshot};
+use super::shard::{read_tree, shard_handle, unknown_shard};
+use super::wait::wait_for;
+use super::{
+    Cluster, Fault, Instance, Role, Shard, State, crashes_json, exit_json, paths_json, snapshot,
+};
 use crate::agency::apply_run_permissions;
 use crate::dump;
 use agencysh_agency::json::has_too_many_values;
@@ -195,6 +199,90 @@ pub mod natives {
     /// ```
     fn find(cluster: &mut Cluster, identifier: &str) -> Result<Instance> {
         Ok(Instance::new(cluster, &cluster.find(identifier)?))
+    }
+
+    /// Returns the agent that leads the agency; waits for an election.
+    ///
+    /// `cluster.leader() -> Instance`
+    ///
+    /// Errors: those of `agency.leader`.
+    ///
+    /// ```rhai
+    /// let c = cluster::current();
+    /// let former = c.leader();
+    /// former.kill();
+    /// assert(c.leader() != former);
+    /// ```
+    fn leader(cluster: &mut Cluster) -> Result<Instance> {
+        let leader = cluster.agency()?.leader()?;
+        let server = cluster.find(&leader.id).or_else(|_| cluster.find(&leader.endpoint))?;
+        Ok(Instance::new(cluster, &server))
+    }
+
+    /// Lists the shards of a collection, in the order of their numbers.
+    ///
+    /// `cluster.shards(collection: string, database?: string) -> array`
+    ///
+    /// `database` defaults to `_system`. A `Shard` has the properties `name`, `collection` and `database`, and the
+    /// methods in `agencysh doc shard`, which read the agency at each call.
+    /// Errors: `cluster.unknown_shard` (1203) when there is no such collection; those of `agency.read`.
+    ///
+    /// ```rhai
+    /// import "db" as db;
+    /// db::create("orders", #{ numberOfShards: 2 });
+    /// let leaders = cluster::current().shards("orders").map(|shard| shard.leader().name);
+    /// assert_eq(leaders, ["dbserver1", "dbserver1"]);
+    /// ```
+    fn shards(cluster: &mut Cluster, collection: &str, database: Option<&str>) -> Result<Array> {
+        let (tree, database) = (read_tree(cluster)?, database.unwrap_or("_system"));
+        let mut collections = tree.collections_of(database).filter(|found| !found.is_building());
+        let Some(found) = collections.find(|found| found.name() == Some(collection)) else {
+            let message = format!("there is no collection '{collection}' in database '{database}'");
+            return Err(unknown_shard(message));
+        };
+
+        let shards = found.shard_names().into_iter().filter_map(|name| found.shard(name));
+        Ok(shards.map(|shard| Dynamic::from(shard_handle(cluster, &shard))).collect())
+    }
+
+    /// Finds a shard by its name, such as `s1234`.
+    ///
+    /// `cluster.shard(name: string) -> Shard`
+    ///
+    /// `collection.shard(key)` of the module `db` returns the shard of a document.
+    /// Errors: `cluster.unknown_shard` (1203); those of `agency.read`.
+    ///
+    /// ```rhai
+    /// import "db" as db;
+    /// let name = db::create("orders").shard_of("first");
+    /// assert_eq(cluster::current().shard(name).collection, "orders");
+    /// ```
+    fn shard(cluster: &mut Cluster, name: &str) -> Result<Shard> {
+        let tree = read_tree(cluster)?;
+        let found = tree.find_shard(name).ok_or_else(|| {
+            unknown_shard(format!(
+                "there is no shard '{name}'; shards(COLLECTION) lists those of a collection"
+            ))
+        })?;
+        Ok(shard_handle(cluster, &found))
+    }
+
+    /// Waits until a cluster has recovered: all servers are healthy, all shards in sync, and no job is open.
+    ///
+    /// `cluster.wait_until_healthy(options?: map) -> ()`
+    ///
+    /// All agents must run. The DB-servers and coordinators in the Plan must be healthy as for
+    /// `instance.wait_until_healthy`, so restart or resume them first. Option: `timeout` (120 s).
+    /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`.
+    ///
+    /// ```rhai
+    /// let c = cluster::current();
+    /// c.find("dbserver1").restart();
+    /// c.wait_until_healthy();
+    /// ```
+    #[options("timeout")]
+    fn wait_until_healthy(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<()> {
+        wait_for(run, cluster, "the cluster to be healthy", &options, |seen| seen.check_cluster())
     }
 
     /// Returns which features a cluster supports.

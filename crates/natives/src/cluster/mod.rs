@@ -1,14 +1,21 @@
 //! `cluster`: the cluster that a run was started with, and clusters that its scripts launch or adopt.
 //!
-//! * `properties`, `methods`, `instance`: members of the values that scripts hold
+//! * `properties`, `methods`, `instance`, `shard`: members of the values that scripts hold
 //! * `snapshot`: a cluster as a map
+//! * `wait`: the waits of these values
+//! * `tools`: ArangoDB's client tools
 
 #[doc(hidden)]
 pub mod instance;
 #[doc(hidden)]
 pub mod methods;
 mod properties;
+#[doc(hidden)]
+pub mod shard;
 mod snapshot;
+#[doc(hidden)]
+pub mod tools;
+mod wait;
 
 use properties::{crashes_json, exit_json, paths_json, status_json};
 
@@ -17,7 +24,7 @@ use serde_json::{Value, json};
 use agencysh_runtime::prelude::*;
 
 use agencysh_cluster::{Action, Cluster, Crash, Exit, Fault, Role, Server, State};
-pub use agencysh_runtime::cluster::{ClusterLauncher, ClusterSource, Clusters, Instance};
+pub use agencysh_runtime::cluster::{ClusterLauncher, ClusterSource, Clusters, Instance, Shard};
 #[doc(hidden)]
 pub use properties::register;
 

@@ -1,11 +1,11 @@
-//! Types and properties of clusters and instances in scripts, such as `cluster.number` and `instance.id`.
+//! Types and properties of clusters, instances and shards in scripts, such as `cluster.number` and `instance.id`.
 
 use std::path::PathBuf;
 
 use rhai::Module;
 use serde_json::{Map as JsonMap, Value};
 
-use super::{Cluster, Crash, Exit, Instance, Server, State};
+use super::{Cluster, Crash, Exit, Instance, Server, Shard, State};
 use agencysh_runtime::call;
 use agencysh_runtime::did_you_mean;
 use agencysh_runtime::prelude::*;
@@ -32,6 +32,15 @@ pub fn register(module: &mut Module) {
     });
     module.set_native_fn("==", |a: Instance, b: Instance| Ok(a == b));
     module.set_native_fn("!=", |a: Instance, b: Instance| Ok(a != b));
+
+    module.set_custom_type::<Shard>("Shard");
+    module.set_native_fn("index$get$", |ctx: Call, shard: &mut Shard, key: &str| {
+        call(&ctx, "shard", |_| shard_property(shard, key))
+    });
+    module.set_native_fn("to_string", |shard: Shard| Ok(shard.name));
+    module.set_native_fn("to_debug", |shard: Shard| Ok(format!("Shard({})", shard.name)));
+    module.set_native_fn("==", |a: Shard, b: Shard| Ok(a == b));
+    module.set_native_fn("!=", |a: Shard, b: Shard| Ok(a != b));
 }
 
 fn unknown_property(of: &str, key: &str, known: &[&str]) -> NativeError {
@@ -68,6 +77,16 @@ fn instance_property(instance: &Instance, key: &str) -> Result<Dynamic> {
             };
             from_json(value)
         }
+    })
+}
+
+fn shard_property(shard: &Shard, key: &str) -> Result<Dynamic> {
+    Ok(match key {
+        "collection" => shard.collection.clone().into(),
+        "database" => shard.database.clone().into(),
+        "name" => shard.name.clone().into(),
+        "leader" | "followers" => bail!("'{key}' of a shard is a method: write {key}()"),
+        _ => return Err(unknown_property("a shard", key, &["collection", "database", "name"])),
     })
 }
 

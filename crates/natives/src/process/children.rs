@@ -221,7 +221,7 @@ impl Drop for Children {
     }
 }
 
-/// Kills all running children and waits for their end; returns their command lines and pids.
+/// Kills all running children and client tools, and waits for their end; returns their command lines and pids.
 pub fn kill_children(run: &Run) -> Vec<String> {
     let children = run.extension::<Children>();
     let mut table = children.lock();
@@ -231,7 +231,7 @@ pub fn kill_children(run: &Run) -> Vec<String> {
         let _ = send_signal(Pid::from_raw(child.pid), Some(Signal::SIGKILL));
         format!("{} (process {})", child.argv.join(" "), child.pid)
     });
-    let killed = killed.collect();
+    let killed = killed.chain(crate::cluster::tools::kill_tools(run)).collect();
     while table.update_states() {
         std::thread::sleep(POLL_INTERVAL);
     }

@@ -63,7 +63,7 @@ fn spawn(
 }
 
 /// The arguments of a program: an array, or a single string.
-fn argument_strings(arguments: &Dynamic) -> Result<Vec<String>> {
+pub(crate) fn argument_strings(arguments: &Dynamic) -> Result<Vec<String>> {
     match arguments.read_lock::<Array>() {
         Some(arguments) => {
             arguments.iter().map(|one| scalar_to_string(one, "each argument")).collect()
@@ -85,11 +85,16 @@ pub(super) fn scalar_to_string(value: &Dynamic, subject: &str) -> Result<String>
     Err(wrong_type(subject, "a string, a number or a boolean", value))
 }
 
-/// The environment of the run with the changes of option `env`. Variables that the script may not read are removed,
-/// as a program could pass them on to it.
-fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, OsString>> {
+/// The environment of the run. Variables that the script may not read are removed, as a program could pass them on to it.
+pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment = run.extension::<Environment>().for_child_processes();
     environment.retain(|name, _| run.can_read_variable(&name.to_string_lossy()));
+    environment
+}
+
+/// The inherited environment with the changes of option `env`.
+fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, OsString>> {
+    let mut environment = inherited_environment(run);
     let Some(changes) = options.value("env")? else { return Ok(environment) };
     let mut set = |name: &str, value: Option<String>| {
         ensure!(

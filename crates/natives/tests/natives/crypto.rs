@@ -318,7 +318,7 @@ fn c5_a_token_has_the_given_claims() {
     assert_eq!(&token[..expected.len()], expected);
     engine.assert_true("jwt::encode(\"\", #{}, \"none\").ends_with(\".\")");
     assert_eq!(
-        engine.error("jwt::encode(\"k\", #{}, \"RS256\")")["kind"].to_string(),
+        engine.error("jwt::encode(\"k\", #{}, \"PS256\")")["kind"].to_string(),
         "jwt.unknown_algorithm"
     );
     assert_eq!(engine.error_num("jwt::encode(\"k\", #{ f: |x| x })"), 10);

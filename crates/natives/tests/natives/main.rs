@@ -11,6 +11,7 @@ mod fs_archives;
 mod fs_deadlines;
 mod fs_records;
 mod fs_trees;
+mod jwt_keys;
 mod log;
 mod misc;
 mod process;

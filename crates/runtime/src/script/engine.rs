@@ -7,11 +7,13 @@ use rhai::packages::{Package, StandardPackage};
 use rhai::{Engine, LexError, Module, Position, Shared, Token};
 
 use super::exit::{ExitRequest, register_exit};
+use super::operands::{self, Operands};
 use super::resolver::{Resolver, ResolverHandle};
 use super::runtime_checks::RuntimeChecks;
 use crate::NativeContext;
 use crate::link::Linker;
 use crate::lock;
+use crate::log::{LogLevels, log_server_lines};
 use crate::{Limits, MAX_CALL_DEPTH};
 
 /// Maximum nesting depth of expressions.
@@ -64,6 +66,7 @@ pub(super) fn for_parsing(
         .set_max_strings_interned(0)
         // it gains less than 1 %, and changes the meaning of some scripts (docs/upstream.md)
         .set_optimization_level(rhai::OptimizationLevel::None);
+    operands::declare(&mut engine);
     register_token_hook(&mut engine, context, repl_input, Arc::clone(linker));
     engine
 }
@@ -83,8 +86,9 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
         context.deadline.limit_memory(context.limits.memory);
     }
     let exit = ExitRequest::clone(&context.extension());
-    let checks = RuntimeChecks::new(context.deadline.clone(), exit, &context.limits);
-    register_run_hooks(&mut engine, Arc::new(checks), Arc::clone(&resolver.linker));
+    let checks =
+        RuntimeChecks::new(context.deadline.clone(), exit, context.extension(), &context.limits);
+    register_run_hooks(&mut engine, context, Arc::new(checks), Arc::clone(&resolver.linker));
 
     let output = Arc::clone(context);
     engine.on_debug(move |text, source, position| {
@@ -114,10 +118,23 @@ fn standard_package() -> Shared<Module> {
     Shared::clone(PACKAGE.get_or_init(|| StandardPackage::new().as_shared_module()))
 }
 
-/// Lets `checks` see each operation and each use of a variable, and `linker` the latter.
-fn register_run_hooks(engine: &mut Engine, checks: Arc<RuntimeChecks>, linker: Arc<Linker>) {
+/// Lets `checks` see each operation and each use of a variable, and `linker` the latter. Log lines of servers
+/// are logged between operations, because that is on the thread of the script.
+fn register_run_hooks(
+    engine: &mut Engine,
+    context: &Arc<NativeContext>,
+    checks: Arc<RuntimeChecks>,
+    linker: Arc<Linker>,
+) {
     let operations = Arc::clone(&checks);
-    engine.on_progress(move |_| operations.on_operation());
+    let run = Arc::clone(context);
+    let server_log = Arc::clone(run.extension::<LogLevels>().server_log());
+    engine.on_progress(move |_| {
+        if server_log.has_lines() {
+            log_server_lines(&run);
+        }
+        operations.on_operation()
+    });
 
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     engine.on_var(move |name, index, mut context| {
@@ -126,7 +143,8 @@ fn register_run_hooks(engine: &mut Engine, checks: Arc<RuntimeChecks>, linker: A
     });
 }
 
-/// Stops the compilation at the deadline, replaces `_` in REPL input, and lets `linker` see all other tokens.
+/// Stops the compilation at the deadline, replaces `_` in REPL input, and lets `linker` and [`Operands`] see all
+/// other tokens.
 fn register_token_hook(
     engine: &mut Engine,
     context: &Arc<NativeContext>,
@@ -134,6 +152,7 @@ fn register_token_hook(
     linker: Arc<Linker>,
 ) {
     let deadline = context.deadline.clone();
+    let operands = context.extension::<Operands>();
     let tokens = AtomicU32::new(0);
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     engine.on_parse_token(move |token, position, _| {
@@ -144,7 +163,7 @@ fn register_token_hook(
         } else if token == Token::Underscore && repl_input.is_last_value(position) {
             Token::Identifier(Box::new(LAST_VALUE_VARIABLE.into()))
         } else {
-            linker.token(token)
+            operands.token(linker.token(token), position)
         }
     });
 }

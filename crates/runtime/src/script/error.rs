@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde_json::{Map, Value, json};
 
+use super::stdlib::SOURCE_PREFIX;
 use crate::{ErrorName, NativeError};
 use agencysh_client::deadline::Stop;
 
@@ -13,7 +14,7 @@ const SCRIPT_DEADLINE: &str = "deadline.script";
 /// A position in a script.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Location {
-    /// The file, or a name such as `<eval>` or `<stdlib>/assert.rhai`.
+    /// The file, or a name such as `<eval>` or `<stdlib>/wait.rhai`.
     pub source: String,
     /// Line number, from 1.
     pub line: usize,
@@ -32,7 +33,7 @@ impl fmt::Display for Location {
 /// A stack frame: a call or an import.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame {
-    /// The called function, such as `check_leader`, or `import of assert`.
+    /// The called function, such as `check_leader`, or `import of wait`.
     pub function: String,
     /// Location of the call.
     pub location: Option<Location>,
@@ -87,6 +88,11 @@ impl ScriptError {
     /// Returns whether this is a warning of a check: the script can be run.
     pub fn is_warning(&self) -> bool {
         self.kind.starts_with("warning.")
+    }
+
+    /// Returns whether this is the failure of an assertion or a check.
+    pub fn is_assertion(&self) -> bool {
+        ["assert.", "check."].iter().any(|prefix| self.kind.starts_with(prefix))
     }
 
     /// Adds a hint.
@@ -208,7 +214,62 @@ pub fn split_causes(
     (message, Cause::chain(causes))
 }
 
+/// A call in a report, which stands for the calls inside of the standard library that it has made, too.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct FoldedFrame<'a> {
+    /// The call.
+    pub frame: &'a Frame,
+    /// Number of calls that are left out.
+    pub folded: usize,
+}
+
+impl fmt::Display for FoldedFrame<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "in {}", self.frame.function)?;
+        if let Some(location) = &self.frame.location {
+            write!(formatter, ", called at {location}")?;
+        }
+        match self.folded {
+            0 => Ok(()),
+            1 => formatter.write_str(" (and 1 call in the standard library)"),
+            count => write!(formatter, " (and {count} calls in the standard library)"),
+        }
+    }
+}
+
 impl ScriptError {
+    /// Returns the stack trace, innermost call first. Calls that the standard library has made are folded into the
+    /// user's call that led to them.
+    pub fn folded_trace(&self) -> Vec<FoldedFrame<'_>> {
+        let mut calls: Vec<FoldedFrame<'_>> = Vec::new();
+        let in_library = |frame: &Frame| {
+            frame.location.as_ref().is_some_and(|place| place.source.starts_with(SOURCE_PREFIX))
+        };
+        for frame in &self.trace {
+            match calls.last_mut() {
+                Some(outer) if in_library(frame) && !in_library(outer.frame) => outer.folded += 1,
+                _ => calls.push(FoldedFrame { frame, folded: 0 }),
+            }
+        }
+        calls.reverse();
+        calls
+    }
+
+    /// Returns `key: value` for the members of `context` that the message does not have.
+    pub fn context_lines(&self) -> Vec<String> {
+        // the message of an assertion has its values, abbreviated to what matters
+        let is_compared = |key: &str| ["actual", "expected", "item", "pattern"].contains(&key);
+
+        let line = |(key, value): (&String, &Value)| {
+            if key == "func" || self.is_assertion() && is_compared(key) {
+                return None;
+            }
+            let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+            (!self.message.contains(&value)).then(|| format!("{key}: {value}"))
+        };
+        self.context.iter().filter_map(line).collect()
+    }
+
     /// Formats the error on several lines: kind and message, source line with a caret below the column, causes, stack trace, context, hint.
     pub fn report(&self) -> String {
         let mut text = format!("{}: {}", self.kind, self.message);
@@ -222,20 +283,9 @@ impl ScriptError {
         for cause in self.causes() {
             text.push_str(&format!("\n  caused by: {cause}"));
         }
-        for frame in self.trace.iter().rev() {
-            text.push_str(&format!("\n  in {}", frame.function));
-            if let Some(location) = &frame.location {
-                text.push_str(&format!(", called at {location}"));
-            }
-        }
-        for (key, value) in &self.context {
-            let value = match value {
-                Value::String(value) => value.clone(),
-                value => value.to_string(),
-            };
-            if key != "func" && !self.message.contains(&value) {
-                text.push_str(&format!("\n  {key}: {value}"));
-            }
+        let calls = self.folded_trace().into_iter().map(|call| call.to_string());
+        for line in calls.chain(self.context_lines()) {
+            text.push_str(&format!("\n  {line}"));
         }
         if let Some(hint) = &self.hint {
             text.push_str(&format!("\n  hint: {hint}"));

@@ -56,14 +56,14 @@ impl Interpreter {
     fn parse(&self, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
         // errors show their line
         self.sources.add_text(name, text);
-        let mut ast = self.resolver.parser.parse(scope, text)?;
+        let mut ast = self.resolver.parse_to_run(scope, text)?;
         ast.set_source(name);
         self.sources.add_syntax(name, &ast);
         Ok(ast)
     }
 
     fn prepare(&self, ast: AST, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
-        let parse = |text: &str| self.resolver.parser.parse(scope, text);
+        let parse = |text: &str| self.resolver.parse_to_run(scope, text);
         let ast = self.resolver.linker.prepare(ast, name, text, parse)?;
         // its closures may have other names now
         self.sources.add_syntax(name, &ast);

@@ -4,28 +4,33 @@
 //! |---|---|
 //! | [`interpreter`] | the engine of a host; compiles scripts with the [`parser`] |
 //! | [`engine`], `runtime_checks`, `exit` | settings of that engine; deadlines, limits and `exit` during a run |
+//! | `timeout_trace` | the place at which the deadline has ended a test |
 //! | [`resolver`], [`stdlib`] | imports; the modules and commands that are written in Rhai |
 //! | [`translation`] | JavaScript files, which a translator of the host turns into scripts |
 //! | `script_text`, [`sources`], `error` | script files; their texts for errors; uncaught errors |
 //! | `literals` | the order in which the members of map literals are written |
+//! | [`operands`] | the values that the condition of an assertion has compared |
 
 pub mod engine;
 mod error;
 mod exit;
 pub mod interpreter;
 mod literals;
+pub mod operands;
 pub mod parser;
 pub mod resolver;
 mod runtime_checks;
 mod script_text;
 pub mod sources;
 pub mod stdlib;
+mod timeout_trace;
 pub mod translation;
 
-pub use error::{Cause, Frame, Location, ScriptError, split_causes};
+pub use error::{Cause, FoldedFrame, Frame, Location, ScriptError, split_causes};
 pub use exit::{ExitRequest, abort, exit};
 pub use literals::Shape;
 pub use script_text::{
     ScriptFileError, read as read_script, read_bytes as read_script_bytes,
     read_from as read_script_from, strip_bom_and_shebang,
 };
+pub use timeout_trace::{TimeoutTrace, WaitingCall};

@@ -4,7 +4,7 @@ mod require;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::{Component, Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
 use crate::link::Linker;
@@ -14,6 +14,7 @@ use rhai::{
 };
 
 use super::engine::{self, ReplInput};
+use super::operands::Operands;
 use super::parser::Parser;
 use super::sources::Sources;
 use super::translation::{Translator, is_javascript};
@@ -43,6 +44,10 @@ pub struct ModuleSearch {
     /// With it, JavaScript files are modules, too.
     pub translator: Option<Arc<dyn Translator>>,
 }
+
+/// The built-in namespace `assert`, which the import of [`stdlib::ASSERT`] gives.
+#[derive(Default)]
+pub struct AssertModule(pub OnceLock<Shared<Module>>);
 
 /// The modules of a host, loaded on their first import.
 ///
@@ -119,6 +124,18 @@ impl Resolver {
         }
     }
 
+    /// Parses a script that is going to run: its assertions note what they compare.
+    pub(super) fn parse_to_run(&self, scope: &Scope<'_>, text: &str) -> Result<AST, ParseError> {
+        let parse = || self.parser.parse(scope, text);
+        self.context.extension::<Operands>().prepare(parse()?, parse)
+    }
+
+    /// Returns the namespace of built-in functions that an import of `path` gives, if any.
+    fn built_in_module(&self, path: &str) -> Option<Shared<Module>> {
+        let is_assert = stdlib::is_assert(path);
+        is_assert.then(|| self.context.extension::<AssertModule>().0.get().cloned())?
+    }
+
     /// Starts a run. The script counts as being loaded, so that importing it is a cycle.
     pub fn begin_run(&self, script: Option<&Path>) {
         let mut loading = lock(&self.loading);
@@ -128,6 +145,10 @@ impl Resolver {
 
     /// Returns the module that `importer` imports as `path`, if it has been loaded.
     pub fn loaded_module(&self, importer: &str, path: &str) -> Option<Shared<Module>> {
+        if let Some(module) = self.built_in_module(path) {
+            return Some(module);
+        }
+
         let module = self.locate(Some(importer), path).ok()?;
         lock(&self.loaded).get(&module.id).map(|loaded| self.linker.view(&loaded.module))
     }
@@ -170,7 +191,7 @@ impl Resolver {
     }
 
     fn locate(&self, importer: Option<&str>, path: &str) -> Result<ModuleSource, NativeError> {
-        // both `stdlib/assert` and `assert` refer to the standard library
+        // both `stdlib/wait` and `wait` refer to the standard library
         let name = path.strip_prefix("stdlib/").unwrap_or(path);
         if is_library_name(name)
             && let Some(text) = stdlib::module_source(name)
@@ -218,7 +239,7 @@ impl Resolver {
         tried.dedup();
         let message = format!(
             "module '{path}' not found: it is not in the standard library ({}), and there is no file {}",
-            stdlib::module_names().join(", "),
+            stdlib::public_module_names().join(", "),
             tried.join(" or "),
         );
         Err(NativeError::without_number("import.not_found", ErrorName::Error, message)
@@ -324,7 +345,7 @@ impl Resolver {
         self.sources.add_text(name, &text);
 
         // a module does not see the variables of the importing script
-        let parse = |text: &str| self.parser.parse(&Scope::new(), text);
+        let parse = |text: &str| self.parse_to_run(&Scope::new(), text);
         let ast = if name.starts_with(stdlib::SOURCE_PREFIX) {
             parsed_once(name, || parse(&text))?
         } else {
@@ -406,6 +427,10 @@ impl ModuleResolver for ResolverHandle {
         path: &str,
         position: Position,
     ) -> Result<Shared<Module>, Box<EvalAltResult>> {
+        if let Some(module) = self.0.built_in_module(path) {
+            return Ok(module);
+        }
+
         let exports = self.0.exports(engine, importer, path, position)?;
         Ok(self.0.linker.view(&exports))
     }

@@ -3,8 +3,8 @@
 //! Rhai's callback for operations can only end the run. Errors that `try` can catch, for the script's own deadline, the
 //! depth of calls and memory, are raised when a variable is used next.
 
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use nix::time::{ClockId, clock_gettime};
@@ -13,7 +13,7 @@ use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
 use agencysh_client::deadline::{Deadline, Stop};
 use agencysh_client::lock;
 
-use super::ExitRequest;
+use super::{ExitRequest, TimeoutTrace};
 use crate::{ErrorName, NativeError};
 use crate::{Limits, MAX_CALL_DEPTH};
 
@@ -40,6 +40,7 @@ const WATCHED_OPERATIONS: u32 = 64;
 pub(crate) struct RuntimeChecks {
     deadline: Deadline,
     exit: ExitRequest,
+    timeout_trace: Arc<TimeoutTrace>,
     counts_operations: bool,
     call_depth: usize,
     memory_limit: u64,
@@ -58,10 +59,16 @@ pub(crate) struct RuntimeChecks {
 }
 
 impl RuntimeChecks {
-    pub(crate) fn new(deadline: Deadline, exit: ExitRequest, limits: &Limits) -> Self {
+    pub(crate) fn new(
+        deadline: Deadline,
+        exit: ExitRequest,
+        timeout_trace: Arc<TimeoutTrace>,
+        limits: &Limits,
+    ) -> Self {
         Self {
             deadline,
             exit,
+            timeout_trace,
             counts_operations: limits.operations.is_some(),
             call_depth: limits.call_depth.min(MAX_CALL_DEPTH),
             memory_limit: limits.memory,
@@ -91,7 +98,7 @@ impl RuntimeChecks {
         if total.is_multiple_of(OPERATIONS_PER_MILLISECOND)
             && let Err(stop) = self.pass_virtual_time()
         {
-            return Some(Dynamic::from(stop));
+            return self.terminate(stop);
         }
 
         let operations = self.operations.load(Ordering::Relaxed).wrapping_add(1);
@@ -99,9 +106,19 @@ impl RuntimeChecks {
         let is_watched = operations <= WATCHED_OPERATIONS
             || operations.is_multiple_of(OPERATIONS_BETWEEN_READINGS);
         if self.deadline.is_stopped() || is_watched && self.has_ticked() {
-            return self.check_run().err().map(Dynamic::from);
+            return self.check_run().err().and_then(|stop| self.terminate(stop));
         }
         None
+    }
+
+    /// The value that terminates the script, unless the next use of a variable is to tell where it is.
+    #[cold]
+    fn terminate(&self, stop: Stop) -> Option<Dynamic> {
+        if self.timeout_trace.allows_operation(&stop) {
+            self.is_due.store(true, Ordering::Relaxed);
+            return None;
+        }
+        Some(Dynamic::from(stop))
     }
 
     /// Computing takes virtual time, too: otherwise a loop that waits for the clock would never end. The delays
@@ -197,6 +214,11 @@ impl RuntimeChecks {
     #[cold]
     fn check_variables(&self, context: &EvalContext) -> Result<(), Box<EvalAltResult>> {
         self.is_due.store(false, Ordering::Relaxed);
+        if self.deadline.is_stopped()
+            && self.deadline.check_run().is_err_and(|stop| self.timeout_trace.traces(&stop))
+        {
+            return Err(TimeoutTrace::error(Position::NONE));
+        }
         if self.used_grace().is_some_and(|used| used >= GRACE_PERIOD) {
             self.grace_start.store(u64::MAX, Ordering::Relaxed);
             let stop = Stop::ScriptDeadline { reason: self.deadline.reason() };

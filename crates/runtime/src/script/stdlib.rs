@@ -7,8 +7,23 @@ static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../stdlib");
 /// Prefix of embedded modules in error locations.
 pub const SOURCE_PREFIX: &str = "<stdlib>/";
 
-/// Returns the source text of a module, such as `assert`.
+/// The one namespace of built-in functions that scripts may import like a module, although they need not.
+pub const ASSERT: &str = "assert";
+
+/// Returns whether an import of `path` gives the namespace [`ASSERT`].
+pub fn is_assert(path: &str) -> bool {
+    let name = path.strip_prefix("stdlib/").unwrap_or(path);
+    name.strip_suffix(".rhai").unwrap_or(name) == ASSERT
+}
+
+/// Returns the source text of a module, such as `wait`.
 pub fn module_source(name: &str) -> Option<&'static str> {
+    if is_assert(name) {
+        return Some(
+            "//! The assertions are built-in functions: `agencysh doc assert` lists them.\n",
+        );
+    }
+
     let file = if name.ends_with(".rhai") { name.to_owned() } else { format!("{name}.rhai") };
     FOLDER.get_file(file)?.contents_utf8()
 }
@@ -20,6 +35,30 @@ pub fn module_names() -> Vec<String> {
     names.retain(|name| !name.starts_with(COMMANDS));
     names.sort();
     names
+}
+
+/// Modules, and folders of modules, that only serve other modules or the commands. Scripts can import them, but the
+/// reference and completion leave them out.
+const INTERNAL_MODULES: &[&str] = &[
+    "agency_calls",
+    "agency_keys",
+    "arangosh/js_unity",
+    "arangosh/support",
+    "db/adapter",
+    "options",
+    "output",
+    "suites",
+    "transactions",
+];
+
+/// Returns whether a module only serves other modules or the commands.
+pub fn is_internal(module: &str) -> bool {
+    INTERNAL_MODULES.iter().any(|internal| std::path::Path::new(module).starts_with(internal))
+}
+
+/// Returns the names of the modules that are meant for scripts, sorted.
+pub fn public_module_names() -> Vec<String> {
+    module_names().into_iter().filter(|name| !is_internal(name)).collect()
 }
 
 /// Directory of the scripts behind `agencysh COMMAND`.
@@ -48,4 +87,16 @@ fn collect(folder: &Dir<'_>, names: &mut Vec<String>) {
     let scripts = folder.files().filter_map(|file| file.path().to_str()?.strip_suffix(".rhai"));
     names.extend(scripts.map(str::to_owned));
     folder.dirs().for_each(|folder| collect(folder, names));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_internal_modules_exist() {
+        for name in INTERNAL_MODULES {
+            assert!(module_source(name).is_some() || FOLDER.get_dir(name).is_some(), "{name}");
+        }
+    }
 }

@@ -1,0 +1,167 @@
+//! Methods of `Shard`. They read the agency at each call.
+
+use std::sync::{Arc, Mutex};
+
+use agencysh_model::{Shard as PlannedShard, Tree};
+use agencysh_runtime::prelude::*;
+
+use super::wait::{Observation, Verdict, leader_of, replicas_of, wait_for};
+use super::{Cluster, Instance, Shard};
+
+/// Reads the agency's tree of a cluster.
+pub(super) fn read_tree(cluster: &Cluster) -> Result<Tree> {
+    Ok(cluster.agency()?.snapshot_of_tree()?.tree)
+}
+
+/// The error for a shard or a collection that is not in the Plan.
+pub(super) fn unknown_shard(message: String) -> NativeError {
+    NativeError::arango("cluster.unknown_shard", 1203, message)
+}
+
+/// Refers to a shard, whose present leader the script knows from now on.
+pub(super) fn shard_handle(cluster: &Cluster, shard: &PlannedShard<'_>) -> Shard {
+    let collection = &shard.collection;
+    Shard {
+        cluster: cluster.clone(),
+        name: shard.name.to_owned(),
+        database: collection.database.to_owned(),
+        collection: collection.name().unwrap_or(collection.id).to_owned(),
+        collection_id: collection.id.to_owned(),
+        known_leader: Arc::new(Mutex::new(leader_of(shard).map(str::to_owned))),
+    }
+}
+
+fn find_planned<'a>(shard: &'a Shard, tree: &'a Tree) -> Result<PlannedShard<'a>> {
+    let collection = tree.collection(&shard.database, &shard.collection_id);
+    let planned = collection.and_then(|collection| collection.shard(&shard.name));
+    planned.ok_or_else(|| unknown_shard(format!("{shard} has been dropped")))
+}
+
+fn find_instance(shard: &Shard, id: &str) -> Result<Instance> {
+    Ok(Instance::new(&shard.cluster, &shard.cluster.find(id)?))
+}
+
+/// Waits until `check` has a result for a shard. A timeout also shows the state of the replicas.
+fn wait_for_shard<T>(
+    run: &Run,
+    shard: &Shard,
+    goal: &str,
+    options: &CallOptions,
+    check: impl Fn(&Observation<'_>, &PlannedShard<'_>) -> Verdict<T>,
+) -> Result<T> {
+    wait_for(run, &shard.cluster, goal, options, |seen| match find_planned(shard, &seen.tree) {
+        Ok(planned) => check(seen, &planned)
+            .map(Ok)
+            .map_err(|missing| format!("{missing}; {}", seen.describe_shard(&planned))),
+        // A dropped shard does not come back.
+        Err(dropped) => Ok(Err(dropped)),
+    })?
+}
+
+#[natives("shard")]
+pub mod natives {
+    /// Returns the server that leads a shard now, according to the Plan.
+    ///
+    /// `shard.leader() -> Instance`
+    ///
+    /// A server that has just failed is the leader until the failover, see `shard.wait_for_failover`.
+    /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; `cluster.no_leader` (4) during an
+    /// election of replication version 2; those of `agency.read`.
+    ///
+    /// ```rhai
+    /// import "db" as db;
+    /// let shard = db::create("orders").shard("first");
+    /// assert_eq(shard.leader().role, "dbserver");
+    /// ```
+    fn leader(shard: &mut Shard) -> Result<Instance> {
+        let tree = read_tree(&shard.cluster)?;
+        let Some(id) = leader_of(&find_planned(shard, &tree)?) else {
+            let message =
+                format!("{shard} has no leader now; wait_for_failover() returns the next one");
+            return Err(NativeError::arango("cluster.no_leader", 4, message));
+        };
+
+        *lock(&shard.known_leader) = Some(id.to_owned());
+        find_instance(shard, id)
+    }
+
+    /// Lists the servers that follow a shard now, according to the Plan; they need not be in sync.
+    ///
+    /// `shard.followers() -> array`
+    ///
+    /// Each is an `Instance`.
+    /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; those of `agency.read`.
+    ///
+    /// ```rhai
+    /// import "db" as db;
+    /// let shard = db::create("orders", #{ replicationFactor: 3 }).shard("first");
+    /// assert_eq(shard.followers().len(), 2);
+    /// ```
+    fn followers(shard: &mut Shard) -> Result<Array> {
+        let tree = read_tree(&shard.cluster)?;
+        let planned = find_planned(shard, &tree)?;
+        let followers =
+            replicas_of(&planned).into_iter().filter(|id| Some(*id) != leader_of(&planned));
+        followers.map(|id| find_instance(shard, id).map(Dynamic::from)).collect()
+    }
+
+    /// Waits until another server has taken over as the leader of a shard, and returns it.
+    ///
+    /// `shard.wait_for_failover(options?: map) -> Instance`
+    ///
+    /// The former leader is the one that `leader` or this function returned last, or else the leader at the time when
+    /// the script got the shard. So get the shard before the fault; it does not matter how long ago the fault was. The
+    /// new leader must be healthy, as for `instance.wait_until_healthy`. Option: `timeout` (120 s).
+    /// Errors: `wait.timeout` and `deadline.reached`, with `label`, `elapsed` and `reason` (what was seen last) in the
+    /// context; `cluster.unknown_shard` (1203).
+    ///
+    /// ```rhai
+    /// import "db" as db;
+    /// let shard = db::create("orders", #{ replicationFactor: 2 }).shard("first");
+    /// let follower = shard.followers()[0];
+    /// shard.leader().kill();
+    /// assert(shard.wait_for_failover() == follower);
+    /// ```
+    #[options("timeout")]
+    fn wait_for_failover(run: &Run, shard: &mut Shard, options: CallOptions) -> Result<Instance> {
+        let former = lock(&shard.known_leader).clone();
+        let id = wait_for_shard(
+            run,
+            shard,
+            &format!("a failover of {shard}"),
+            &options,
+            |seen, planned| {
+                if let Some(former) = former.as_deref().filter(|id| leader_of(planned) == Some(id))
+                {
+                    return Err(format!("{} is still the leader", seen.name(former)));
+                }
+                seen.check_leader(planned).map(str::to_owned)
+            },
+        )?;
+
+        *lock(&shard.known_leader) = Some(id.clone());
+        find_instance(shard, &id)
+    }
+
+    /// Waits until a shard has a leader and all its replicas, and these are healthy and in sync.
+    ///
+    /// `shard.wait_until_in_sync(options?: map) -> ()`
+    ///
+    /// Each server must be healthy as for `instance.wait_until_healthy`, so that after a fault this waits until the
+    /// server is back or has been replaced. No job may be changing the shard. Option: `timeout` (120 s).
+    /// Errors: as for `shard.wait_for_failover`.
+    ///
+    /// ```rhai
+    /// import "db" as db;
+    /// let shard = db::create("orders", #{ replicationFactor: 2 }).shard("first");
+    /// let lost = shard.followers()[0];
+    /// lost.kill();
+    /// shard.wait_until_in_sync();
+    /// assert(shard.followers()[0] != lost);
+    /// ```
+    #[options("timeout")]
+    fn wait_until_in_sync(run: &Run, shard: &mut Shard, options: CallOptions) -> Result<()> {
+        let goal = format!("{shard} to be in sync");
+        wait_for_shard(run, shard, &goal, &options, |seen, planned| seen.check_in_sync(planned))
+    }
+}

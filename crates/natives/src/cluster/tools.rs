@@ -1,0 +1,278 @@
+//! Methods of `Cluster` that run ArangoDB's client tools against it.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use super::{Cluster, Exit};
+use crate::process::start::{argument_strings, inherited_environment};
+use agencysh_cluster::{ToolCall, ToolError, ToolProcess};
+use agencysh_runtime::argument::as_integer;
+use agencysh_runtime::prelude::*;
+
+const CONNECTION_OPTIONS: &[&str] = &["server", "username", "password"];
+
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// Time between SIGTERM and SIGKILL.
+const STOP_TIMEOUT: Duration = Duration::from_secs(5);
+/// Lines at the end of a tool's output that an error message shows.
+const MESSAGE_LINES: usize = 10;
+
+/// A tool that a script has started.
+struct RunningTool {
+    name: String,
+    process: ToolProcess,
+}
+
+/// The tools in the background by pid, until the script has their result. They end when this is dropped.
+#[derive(Default)]
+struct BackgroundTools(Mutex<BTreeMap<INT, RunningTool>>);
+
+/// Kills the tools that a script has left in the background; returns names and pids of those that were running.
+pub(crate) fn kill_tools(run: &Run) -> Vec<String> {
+    let tools: Arc<BackgroundTools> = run.extension();
+    let left = std::mem::take(&mut *lock(&tools.0));
+    let describe = |(pid, mut tool): (INT, RunningTool)| {
+        let is_running = matches!(tool.process.exit(), Ok(None));
+        is_running.then(|| format!("{} (process {pid})", tool.name))
+    };
+    left.into_iter().filter_map(describe).collect()
+}
+
+fn io_error(error: io::Error) -> NativeError {
+    NativeError::arango("cluster.tool_start", 4, format!("cannot follow the tool: {error}"))
+}
+
+impl RunningTool {
+    fn start(
+        run: &Run,
+        cluster: &Cluster,
+        name: &str,
+        arguments: &Dynamic,
+        options: &CallOptions,
+    ) -> Result<Self> {
+        run.deadline.check()?;
+        let call = ToolCall {
+            tool: name.to_owned(),
+            arguments: argument_strings(arguments)?,
+            server: options.string("server")?,
+            username: options.string("username")?,
+            password: options.string("password")?,
+            environment: inherited_environment(run),
+        };
+
+        let process = cluster.start_tool(&call).map_err(|error| match error {
+            ToolError::Cluster(error) => error.into(),
+            ToolError::Unknown { .. } => NativeError::bad_parameter(error.to_string()),
+            ToolError::NotFound { .. } => {
+                NativeError::arango("cluster.tool_not_found", 14, error.to_string())
+            }
+            _ => NativeError::arango("cluster.tool_start", 4, error.to_string()),
+        })?;
+        Ok(Self { name: call.tool, process })
+    }
+
+    /// Removes the tool that `start_tool` has returned as `handle` from those in the background.
+    fn take(run: &Run, handle: &Map) -> Result<Self> {
+        let tools: Arc<BackgroundTools> = run.extension();
+        let tool =
+            handle.get("pid").and_then(as_integer).and_then(|pid| lock(&tools.0).remove(&pid));
+        tool.ok_or_else(|| {
+            let message =
+                "no such tool in the background: pass the result of start_tool, and only once";
+            NativeError::bad_parameter(message)
+        })
+    }
+
+    /// Returns `None` if the tool is still running after the timeout.
+    fn wait(&mut self, run: &Run, timeout: Option<Duration>) -> Result<Option<Exit>> {
+        let begin = Instant::now();
+        loop {
+            let exit = self.process.exit().map_err(io_error)?;
+            if exit.is_some() || timeout.is_some_and(|timeout| begin.elapsed() >= timeout) {
+                return Ok(exit);
+            }
+            run.deadline.sleep(POLL_INTERVAL)?;
+        }
+    }
+
+    /// Waits for the end of the tool, with the options `timeout` and `check`.
+    fn finish(mut self, run: &Run, timeout: Option<Duration>, check: bool) -> Result<Map> {
+        let Some(exit) = self.wait(run, timeout)? else {
+            self.process.kill();
+            let seconds = timeout.unwrap_or_default().as_secs_f64();
+            let problem = format!("did not end within {seconds} s and was killed");
+            return Err(self.failure("cluster.tool_timeout", &problem)?);
+        };
+
+        if check && exit.code != Some(0) {
+            let error = self.failure("cluster.tool_failed", &format!("failed with {exit}"))?;
+            return Err(error.with_context("exit", optional_number(exit.code)));
+        }
+        self.result(exit, false)
+    }
+
+    fn stop(mut self, run: &Run, check: bool) -> Result<Map> {
+        if self.process.exit().map_err(io_error)?.is_some() {
+            return self.finish(run, None, check);
+        }
+
+        self.process.terminate();
+        if self.wait(run, Some(STOP_TIMEOUT))?.is_none() {
+            self.process.kill();
+        }
+        let exit = self.process.exit().map_err(io_error)?;
+        self.result(exit.unwrap_or_default(), true)
+    }
+
+    fn result(&self, exit: Exit, was_stopped: bool) -> Result<Map> {
+        Ok(Map::from([
+            ("exit".into(), optional_number(exit.code)),
+            ("signal".into(), optional_number(exit.signal)),
+            ("stopped".into(), was_stopped.into()),
+            ("output".into(), self.process.output().map_err(io_error)?.into()),
+        ]))
+    }
+
+    /// An error with the end of the output in its message, and all of it in its context.
+    fn failure(&self, kind: &'static str, problem: &str) -> Result<NativeError> {
+        let output = self.process.output().map_err(io_error)?;
+        let lines: Vec<&str> = output.lines().collect();
+        let tail = lines[lines.len().saturating_sub(MESSAGE_LINES)..].join("\n");
+
+        let message = if tail.is_empty() {
+            format!("{} {problem}, without output", self.name)
+        } else {
+            format!("{} {problem}; the end of its output:\n{tail}", self.name)
+        };
+        Ok(NativeError::arango(kind, 4, message).with_context("output", output))
+    }
+}
+
+fn optional_number(number: Option<i32>) -> Dynamic {
+    number.map_or(Dynamic::UNIT, |number| INT::from(number).into())
+}
+
+#[natives("cluster")]
+pub mod natives {
+    /// Runs one of ArangoDB's client tools against a cluster, and waits until it exits.
+    ///
+    /// `cluster.run_tool(tool: string, args: array, options?: map) -> map`
+    ///
+    /// `tool` is `arangodump`, `arangorestore`, `arangoimport`, `arangoexport` or `arangobench`, which is looked up
+    /// beside the cluster's arangod and then in `PATH`; or the path of such a program. It gets the endpoint and the
+    /// credentials of the cluster, unless `args` has these options; secrets are not on its command line.
+    /// Options: `server`, any name of the server to connect to (the first running coordinator); `username` and
+    /// `password` (the JWT secret for `arangodump` and `arangorestore`, else `root` with an empty password); `timeout`
+    /// (seconds; no limit by default), after which the tool is killed; `check` (true), false to get a result also for a
+    /// tool that has failed.
+    /// Returns `exit` and `signal` (one of them is `()`), `stopped` (false), and `output`: stdout and stderr, at most
+    /// the last 16 MiB.
+    /// Errors: `cluster.tool_failed` and `cluster.tool_timeout` (4), with `context.output`; `cluster.tool_not_found`
+    /// (14); `cluster.tool_start` (4); `cluster.unsupported` (9) for a simulated cluster, or without a running
+    /// coordinator; `argument.invalid` (10) for another program; `permission.processes` (11).
+    ///
+    /// ```rhai
+    /// let c = cluster::current();
+    /// let dump = c.run_tool("arangodump", ["--output-directory", fixture_dir + "/dump"], #{ timeout: 60 });
+    /// print(dump.output);
+    /// c.run_tool("arangorestore", ["--input-directory", fixture_dir + "/dump"]);
+    /// ```
+    #[options(CONNECTION_OPTIONS, "timeout", "check")]
+    fn run_tool(
+        run: &Run,
+        cluster: &mut Cluster,
+        tool: &str,
+        args: Dynamic,
+        options: CallOptions,
+    ) -> Result<Map> {
+        run.require(Permission::Processes)?;
+        let (timeout, check) = (options.duration("timeout")?, options.bool("check", true)?);
+        RunningTool::start(run, cluster, tool, &args, &options)?.finish(run, timeout, check)
+    }
+
+    /// Starts a client tool in the background, as load for a cluster.
+    ///
+    /// `cluster.start_tool(tool: string, args: array, options?: map) -> map`
+    ///
+    /// `tool`, `args` and the options `server`, `username` and `password` are those of `cluster.run_tool`.
+    /// Returns `tool` and `pid`; pass this map to `cluster.wait_tool` or `cluster.stop_tool`, which check how the tool
+    /// has fared. A tool that is left is killed at the end of the test file or the run, even if this process is killed.
+    /// Errors: those of `cluster.run_tool`, except `cluster.tool_failed` and `cluster.tool_timeout`.
+    ///
+    /// ```rhai
+    /// let c = cluster::current();
+    /// let load = c.start_tool("arangobench", ["--test-case", "document", "--duration", 600]);
+    /// c.find("dbserver1").restart();
+    /// print(c.stop_tool(load).output);
+    /// ```
+    #[options(CONNECTION_OPTIONS)]
+    fn start_tool(
+        run: &Run,
+        cluster: &mut Cluster,
+        tool: &str,
+        args: Dynamic,
+        options: CallOptions,
+    ) -> Result<Map> {
+        run.require(Permission::Processes)?;
+        let running = RunningTool::start(run, cluster, tool, &args, &options)?;
+        let pid = INT::from(running.process.pid());
+        lock(&run.extension::<BackgroundTools>().0).insert(pid, running);
+        Ok(Map::from([("tool".into(), tool.to_owned().into()), ("pid".into(), pid.into())]))
+    }
+
+    /// Waits until a client tool in the background exits.
+    ///
+    /// `cluster.wait_tool(started: map, options?: map) -> map`
+    ///
+    /// `started` is the result of `cluster.start_tool`. The options `timeout` and `check`, and the result, are those of
+    /// `cluster.run_tool`.
+    /// Errors: `cluster.tool_failed` and `cluster.tool_timeout` (4); `argument.invalid` (10) for a tool whose result has
+    /// been returned before; `permission.processes` (11).
+    ///
+    /// ```rhai
+    /// let c = cluster::current();
+    /// let load = c.start_tool("arangobench", ["--requests", 1000]);
+    /// assert_eq(c.wait_tool(load, #{ timeout: 60 }).exit, 0);
+    /// ```
+    #[options("timeout", "check")]
+    fn wait_tool(
+        run: &Run,
+        _cluster: &mut Cluster,
+        started: Map,
+        options: CallOptions,
+    ) -> Result<Map> {
+        run.require(Permission::Processes)?;
+        let (timeout, check) = (options.duration("timeout")?, options.bool("check", true)?);
+        RunningTool::take(run, &started)?.finish(run, timeout, check)
+    }
+
+    /// Stops a client tool in the background: by SIGTERM, and after 5 seconds by SIGKILL.
+    ///
+    /// `cluster.stop_tool(started: map, options?: map) -> map`
+    ///
+    /// `started` is the result of `cluster.start_tool`. Options: `check` (true), false to get a result also for a tool
+    /// that has failed before this call.
+    /// Returns the map of `cluster.run_tool`; its `stopped` is true if the tool was still running.
+    /// Errors: `cluster.tool_failed` (4); `argument.invalid` (10) for a tool whose result has been returned before;
+    /// `permission.processes` (11).
+    ///
+    /// ```rhai
+    /// let c = cluster::current();
+    /// let load = c.start_tool("arangobench", ["--duration", 600]);
+    /// let result = c.stop_tool(load);
+    /// assert(result.stopped || result.exit == 0);
+    /// ```
+    #[options("check")]
+    fn stop_tool(
+        run: &Run,
+        _cluster: &mut Cluster,
+        started: Map,
+        options: CallOptions,
+    ) -> Result<Map> {
+        run.require(Permission::Processes)?;
+        let check = options.bool("check", true)?;
+        RunningTool::take(run, &started)?.stop(run, check)
+    }
+}

@@ -1,0 +1,249 @@
+//! Waits for a state of a cluster.
+//!
+//! For several seconds after a fault, the agency still describes the cluster as it was before. So a server counts as
+//! healthy only once it has sent a heartbeat *during* the wait.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use agencysh_client::{AgencyClient, ClientError};
+use agencysh_model::{Job, Role as MemberRole, Shard, Tree};
+use agencysh_runtime::prelude::*;
+use serde_json::json;
+
+use super::{Cluster, Role, Server, State};
+use crate::test::natives::note_wait;
+
+/// The same as for `wait::wait_for`.
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// The pause between two tries is a tenth of the time waited so far, within these bounds.
+const MIN_PAUSE: Duration = Duration::from_millis(100);
+const MAX_PAUSE: Duration = Duration::from_secs(1);
+
+/// Timeout of a read, so that an agency without a leader delays the end of a wait only briefly.
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// In the transient store of the leading agent.
+const HEARTBEATS: &str = "/arango/Sync/ServerStates";
+
+/// The result of a wait, or what is still missing.
+pub(super) type Verdict<T = ()> = Result<T, String>;
+
+/// The first and the latest heartbeat of each server that a wait has seen, as timestamps that sort by time.
+#[derive(Default)]
+struct Heartbeats(HashMap<String, (String, String)>);
+
+impl Heartbeats {
+    fn read(&mut self, agency: &AgencyClient) -> Result<(), ClientError> {
+        let results = agency.transient(&[json!([HEARTBEATS])])?;
+        let servers = results.first().and_then(|tree| tree.pointer(HEARTBEATS)?.as_object());
+
+        for (id, heartbeat) in servers.into_iter().flatten() {
+            let Some(time) = heartbeat["time"].as_str() else { continue };
+            let seen = self.0.entry(id.clone()).or_insert_with(|| (time.into(), time.into()));
+            time.clone_into(&mut seen.1);
+        }
+        Ok(())
+    }
+
+    fn has_new(&self, id: &str) -> bool {
+        self.0.get(id).is_some_and(|(first, latest)| latest > first)
+    }
+}
+
+/// What one try of a wait knows about the cluster.
+pub(super) struct Observation<'a> {
+    pub(super) tree: Tree,
+    servers: Vec<Server>,
+    heartbeats: &'a Heartbeats,
+}
+
+/// The leader of a shard; with replication version 2 that of its log, which has none during an election.
+pub(super) fn leader_of<'a>(shard: &Shard<'a>) -> Option<&'a str> {
+    shard.log().map_or_else(|| shard.leader(), |log| log.leader())
+}
+
+/// The servers that should have a replica of a shard, its leader included.
+pub(super) fn replicas_of<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
+    shard.log().map_or_else(|| shard.planned(), |log| log.participants())
+}
+
+fn is_in_sync(shard: &Shard<'_>, id: &str) -> bool {
+    shard.log().map_or_else(|| shard.in_sync().contains(&id), |log| log.is_in_sync(id))
+}
+
+impl Observation<'_> {
+    fn server(&self, id: &str) -> Option<&Server> {
+        self.servers.iter().find(|server| server.id.as_deref() == Some(id))
+    }
+
+    /// The name that scripts use for a server.
+    pub(super) fn name(&self, id: &str) -> String {
+        self.server(id)
+            .map_or_else(|| self.tree.server(id).name().into(), |server| server.name.clone())
+    }
+
+    /// Name, state and health, such as `dbserver1 (stopped, FAILED)`.
+    pub(super) fn describe(&self, id: &str) -> String {
+        let health =
+            self.tree.server(id).health().at("Status").string().unwrap_or("health unknown");
+        match self.server(id).map(|server| server.state) {
+            None | Some(State::Running) => format!("{} ({health})", self.name(id)),
+            Some(state) => format!("{} ({state}, {health})", self.name(id)),
+        }
+    }
+
+    /// The replicas of a shard with their health, and the job that changes it.
+    pub(super) fn describe_shard(&self, shard: &Shard<'_>) -> String {
+        let replica = |id: &str| {
+            let lag = if is_in_sync(shard, id) { "" } else { " not in sync" };
+            format!("{}{lag}", self.describe(id))
+        };
+        let replicas: Vec<String> = replicas_of(shard).into_iter().map(replica).collect();
+        let job = shard.running_job().map(|id| format!("; job {id} is running"));
+        format!("replicas: {}{}", replicas.join(", "), job.unwrap_or_default())
+    }
+
+    /// A DB-server or coordinator runs, is GOOD, and has sent a heartbeat during this wait.
+    pub(super) fn check_server(&self, id: &str) -> Verdict {
+        let is_down = self.server(id).is_some_and(|server| server.state != State::Running);
+        if is_down || !self.tree.server(id).is_serving() {
+            return Err(format!("{} is not serving", self.describe(id)));
+        }
+        if !self.heartbeats.has_new(id) {
+            return Err(format!("{} has sent no heartbeat during this wait", self.describe(id)));
+        }
+        Ok(())
+    }
+
+    /// The planned leader of a shard is healthy and has taken over. Returns its id.
+    pub(super) fn check_leader<'t>(&self, shard: &Shard<'t>) -> Verdict<&'t str> {
+        let leader = leader_of(shard).ok_or("it has no leader")?;
+        self.check_server(leader)?;
+
+        let has_taken_over = match shard.log() {
+            Some(log) => log.is_established() && !log.has_leader_restarted(),
+            None => shard.is_led_as_planned(),
+        };
+        if !has_taken_over {
+            return Err(format!("{} has not taken over as its leader", self.name(leader)));
+        }
+        Ok(leader)
+    }
+
+    /// A shard has a leader, and as many healthy replicas in sync as it should have.
+    pub(super) fn check_in_sync(&self, shard: &Shard<'_>) -> Verdict {
+        self.check_leader(shard)?;
+        let replicas = replicas_of(shard);
+        for id in &replicas {
+            self.check_server(id)?;
+            if !is_in_sync(shard, id) {
+                return Err(format!("{} is not in sync", self.name(id)));
+            }
+        }
+        if shard.running_job().is_some() {
+            return Err("a job is changing it".to_owned());
+        }
+
+        // The supervision adds and removes followers only some time after the replication factor has changed.
+        let dbservers = self.tree.planned_servers(MemberRole::DbServer);
+        let usable = dbservers.filter(|server| !server.is_cleaned()).count() as u64;
+        let factor = shard.prototype().collection.replication_factor().filter(|factor| *factor > 0);
+        let count = replicas.len() as u64;
+        match factor {
+            Some(factor) if count > factor || count < factor.min(usable) => {
+                Err(format!("it has {count} replicas, and the replication factor {factor}"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// All agents run, all other servers are healthy, all shards are in sync, and no job is open.
+    pub(super) fn check_cluster(&self) -> Verdict {
+        let mut agents = self.servers.iter().filter(|server| server.role == Role::Agent);
+        if let Some(agent) = agents.find(|agent| agent.state != State::Running) {
+            return Err(format!("{} is {}", agent.name, agent.state));
+        }
+        for server in MemberRole::ALL.into_iter().flat_map(|role| self.tree.planned_servers(role)) {
+            self.check_server(server.id)?;
+        }
+
+        for shard in self.tree.shards() {
+            self.check_in_sync(&shard).map_err(|missing| {
+                let (collection, replicas) =
+                    (shard.collection.full_name(), self.describe_shard(&shard));
+                format!("shard {} of {collection}: {missing}; {replicas}", shard.name)
+            })?;
+        }
+        match Job::all_open(&self.tree).next() {
+            Some(job) => Err(format!("a job of the type {} is open", job.kind())),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Observes the cluster until `check` has a result. `goal` completes "waiting for …"; `options` may have `timeout`.
+///
+/// # Errors
+/// `wait.timeout` and `deadline.reached`, as `wait::wait_for` has them; errors of the agency that waiting cannot end.
+pub(super) fn wait_for<T>(
+    run: &Run,
+    cluster: &Cluster,
+    goal: &str,
+    options: &CallOptions,
+    check: impl Fn(&Observation<'_>) -> Verdict<T>,
+) -> Result<T> {
+    let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
+    let agency = cluster.agency()?.with_timeout(READ_TIMEOUT);
+    let clock = run.deadline.environment();
+    let (start, mut heartbeats) = (clock.now(), Heartbeats::default());
+    let mut reason = "the agency has not responded".to_owned();
+
+    let (kind, cause) = loop {
+        // In this order, so that the tree is at least as new as the heartbeats.
+        match heartbeats.read(&agency).and_then(|()| agency.snapshot_of_tree()) {
+            Ok(snapshot) => {
+                let (tree, servers) = (snapshot.tree, cluster.servers()?);
+                match check(&Observation { tree, servers, heartbeats: &heartbeats }) {
+                    Ok(result) => return Ok(result),
+                    Err(missing) => reason = missing,
+                }
+            }
+            // The pause below reports it.
+            Err(ClientError::Stopped(_)) => {}
+            Err(error) if is_temporary(&error) => reason = with_causes(&error),
+            Err(error) => return Err(error.into()),
+        }
+
+        // For the report of a test that runs out of time during the pause.
+        let _waiting = note_wait(run, goal, reason.clone().into())?;
+        let elapsed = clock.now().saturating_duration_since(start);
+        let pause = (elapsed / 10).clamp(MIN_PAUSE, MAX_PAUSE).min(timeout.saturating_sub(elapsed));
+        match run.deadline.check().and_then(|()| run.deadline.sleep(pause)) {
+            Err(stop) if stop.ends_run() => return Err(stop.into()),
+            Err(stop) => break ("deadline.reached", stop.to_string()),
+            Ok(()) if elapsed >= timeout => break ("wait.timeout", "timeout".to_owned()),
+            Ok(()) => {}
+        }
+    };
+
+    let elapsed = clock.now().saturating_duration_since(start).as_secs_f64();
+    let message =
+        format!("{cause} after {elapsed:.1} s of waiting for {goal}; last seen: {reason}");
+    Err(NativeError::without_number(kind, ErrorName::Error, message)
+        .with_context("label", goal.to_owned())
+        .with_context("elapsed", elapsed)
+        .with_context("reason", reason))
+}
+
+fn is_temporary(error: &ClientError) -> bool {
+    let is_lost = matches!(
+        error,
+        ClientError::NoLeader { .. }
+            | ClientError::Unreachable { .. }
+            | ClientError::Timeout { .. }
+            | ClientError::ConnectionReset { .. }
+    );
+    is_lost || error.status().is_some_and(|status| status >= 500)
+}

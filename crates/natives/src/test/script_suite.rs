@@ -1,0 +1,180 @@
+//! A suite that a script runs itself, without the test runner.
+
+use std::ops::ControlFlow;
+
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::script::ExitRequest;
+use rhai::EvalAltResult;
+
+use super::sequence::{self, Step, Suite};
+use super::{SKIPPED_KIND, TestSuite};
+use crate::NativeContext;
+use crate::errors::natives::normalize;
+
+/// A function that has thrown a value.
+#[derive(Clone)]
+pub(super) struct Thrown {
+    phase: &'static str,
+    error: Dynamic,
+}
+
+/// The run of a suite; see `test::run_suite`.
+pub(super) struct ScriptSuite<'a, 'c> {
+    ctx: &'a Call<'c>,
+    run: &'a NativeContext,
+    suite: &'a TestSuite,
+    report: &'a FnPtr,
+    /// Failures of `set_up_all` and `tear_down_all`.
+    failures: Vec<Thrown>,
+    /// Seconds of `set_up_all` and `tear_down_all`.
+    durations: [FLOAT; 2],
+    has_failed: bool,
+    /// The error that ends the script; nothing is called after it.
+    fatal: Option<Box<EvalAltResult>>,
+}
+
+impl<'a, 'c> ScriptSuite<'a, 'c> {
+    /// Returns whether anything has failed, and the result for the script.
+    pub(super) fn run(
+        ctx: &'a Call<'c>,
+        run: &'a NativeContext,
+        suite: &'a TestSuite,
+        report: &'a FnPtr,
+    ) -> EngineResult<(bool, Map)> {
+        let (failures, durations) = (Vec::new(), [0.0; 2]);
+        let mut this =
+            Self { ctx, run, suite, report, failures, durations, has_failed: false, fatal: None };
+        sequence::run_suite(&mut this, suite.tests.len());
+        if let Some(error) = this.fatal {
+            return Err(error);
+        }
+
+        let result = map_of([
+            ("failures", to_array(&this.failures).into()),
+            ("set_up_all", this.durations[0].into()),
+            ("tear_down_all", this.durations[1].into()),
+        ]);
+        Ok((this.has_failed || !this.failures.is_empty(), result))
+    }
+
+    /// Returns what a function has thrown, and its duration in seconds.
+    fn call(
+        &mut self,
+        phase: &'static str,
+        function: &FnPtr,
+        arguments: Vec<Dynamic>,
+    ) -> (Option<Thrown>, FLOAT) {
+        if self.fatal.is_some() {
+            return (None, 0.0);
+        }
+        let environment = self.run.deadline.environment();
+        let begin = environment.now();
+        let result = function.call_within_context::<Dynamic>(self.ctx, arguments);
+        let seconds = environment.since(begin).as_secs_f64();
+        let Err(error) = result else { return (None, seconds) };
+
+        let has_ended =
+            self.run.deadline.is_stopped() || self.run.extension::<ExitRequest>().is_set();
+        if has_ended || !error.unwrap_inner().is_catchable() {
+            self.fatal = Some(error);
+            return (None, seconds);
+        }
+        let error = match error.unwrap_inner() {
+            EvalAltResult::ErrorRuntime(value, _) => value.clone(),
+            other => other.to_string().into(),
+        };
+        (Some(Thrown { phase, error }), seconds)
+    }
+
+    fn call_hook(&mut self, hook: &'static str, test: Option<&str>) -> (Option<Thrown>, FLOAT) {
+        let function = self.suite.hooks.get(hook).and_then(|hook| hook.clone().try_cast::<FnPtr>());
+        let Some(function) = function else { return (None, 0.0) };
+        self.call(hook, &function, test.map(|test| test.to_owned().into()).into_iter().collect())
+    }
+
+    /// `durations` are those of `set_up`, the test and `tear_down`.
+    fn report(&mut self, name: &str, mut failures: Vec<Thrown>, durations: [FLOAT; 3]) {
+        if self.fatal.is_some() {
+            return;
+        }
+        let skip_reason = failures.first().and_then(skip_reason);
+        if skip_reason.is_some() {
+            failures.remove(0);
+        }
+        let verdict = match (failures.is_empty(), &skip_reason) {
+            (false, _) => "failed",
+            (true, Some(_)) => "skipped",
+            (true, None) => "passed",
+        };
+        self.has_failed |= !failures.is_empty();
+
+        let result = map_of([
+            ("name", name.to_owned().into()),
+            ("verdict", verdict.into()),
+            ("failures", to_array(&failures).into()),
+            ("skip_reason", skip_reason.unwrap_or_default()),
+            ("set_up", durations[0].into()),
+            ("duration", durations[1].into()),
+            ("tear_down", durations[2].into()),
+        ]);
+        self.fatal = self.report.call_within_context::<Dynamic>(self.ctx, (result,)).err();
+    }
+}
+
+impl Suite for ScriptSuite<'_, '_> {
+    type Failure = Thrown;
+
+    fn set_up_all(&mut self) -> Option<Thrown> {
+        let (failure, seconds) = self.call_hook("set_up_all", None);
+        self.durations[0] = seconds;
+        failure
+    }
+
+    fn end_all(&mut self, failure: Thrown) {
+        let suite = self.suite;
+        for (name, _) in &suite.tests {
+            self.report(name, vec![failure.clone()], [0.0; 3]);
+        }
+        if skip_reason(&failure).is_none() {
+            self.failures.push(failure);
+        }
+    }
+
+    fn run_test(&mut self, index: usize) -> ControlFlow<()> {
+        let suite = self.suite;
+        let (name, function) = &suite.tests[index];
+        let (mut failures, mut durations) = (Vec::new(), [0.0; 3]);
+        sequence::run_test(|step| {
+            let (failure, seconds) = match step {
+                Step::SetUp => self.call_hook("set_up", Some(name)),
+                Step::Test => self.call("test", function, Vec::new()),
+                Step::TearDown => self.call_hook("tear_down", Some(name)),
+            };
+            durations[step as usize] = seconds;
+            let has_passed = failure.is_none();
+            failures.extend(failure);
+            has_passed
+        });
+
+        self.report(name, failures, durations);
+        if self.fatal.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    }
+
+    fn tear_down_all(&mut self) {
+        let (failure, seconds) = self.call_hook("tear_down_all", None);
+        self.durations[1] = seconds;
+        self.failures.extend(failure);
+    }
+}
+
+/// The reason, if the function has called `test::skip`; in `tear_down` that is too late, and a failure.
+fn skip_reason(thrown: &Thrown) -> Option<Dynamic> {
+    let mut error = normalize(thrown.error.clone());
+    let is_skip = error.get("kind").is_some_and(|kind| kind.to_string() == SKIPPED_KIND);
+    error.remove("message").filter(|_| is_skip && thrown.phase != "tear_down")
+}
+
+fn to_array(failures: &[Thrown]) -> Array {
+    let to_map = |one: &Thrown| map_of([("phase", one.phase.into()), ("error", one.error.clone())]);
+    failures.iter().map(|one| to_map(one).into()).collect()
+}

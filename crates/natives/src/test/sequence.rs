@@ -1,0 +1,56 @@
+//! The order of hooks and tests. The test runner follows it, and so do suites that a script runs itself.
+
+use std::ops::ControlFlow;
+
+/// A function that runs for one test.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Step {
+    /// `set_up`.
+    SetUp,
+    /// The test.
+    Test,
+    /// `tear_down`.
+    TearDown,
+}
+
+/// Runs a test unless its `set_up` fails, and `tear_down` in any case. `call` returns whether the step has passed.
+pub fn run_test(mut call: impl FnMut(Step) -> bool) {
+    if call(Step::SetUp) {
+        call(Step::Test);
+    }
+    call(Step::TearDown);
+}
+
+/// Tests with the same hooks, and whoever records their results.
+pub trait Suite {
+    /// Why a hook has failed.
+    type Failure;
+
+    /// Calls `set_up_all`, if there is one.
+    fn set_up_all(&mut self) -> Option<Self::Failure>;
+
+    /// Ends all tests without running them, because `set_up_all` has failed or skipped them.
+    fn end_all(&mut self, failure: Self::Failure);
+
+    /// Runs a test with [`run_test`]; breaks if no other can follow.
+    fn run_test(&mut self, index: usize) -> ControlFlow<()>;
+
+    /// Calls `tear_down_all`, if there is one.
+    fn tear_down_all(&mut self);
+}
+
+/// Runs `count` tests unless `set_up_all` fails, and `tear_down_all` in any case. Returns how many tests have ended.
+pub fn run_suite(suite: &mut impl Suite, count: usize) -> usize {
+    let ended = match suite.set_up_all() {
+        Some(failure) => {
+            suite.end_all(failure);
+            count
+        }
+        None => {
+            let last = (0..count).find(|index| suite.run_test(*index).is_break());
+            last.map_or(count, |index| index + 1)
+        }
+    };
+    suite.tear_down_all();
+    ended
+}

@@ -1,0 +1,292 @@
+//! Describes where two values differ, in lines that fit a terminal. All assertions report with it; each brings its own
+//! equality of values without parts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::prelude::*;
+use crate::tree::open_tree;
+use crate::{DataHandle, HandleContent, compact};
+
+/// Number of differences that are described; the others are counted.
+const MAX_DIFFERENCES: usize = 10;
+
+/// Parts at this depth are compared as a whole.
+const MAX_DEPTH: usize = 250;
+
+/// Characters of a value that shares its line with another one.
+const SHORT_VALUE_CHARS: usize = 40;
+
+/// Characters of a value that has a line for itself.
+pub const LONG_VALUE_CHARS: usize = 80;
+
+/// Characters of a long string that are shown before and after its first difference.
+const CONTEXT_CHARS: usize = 30;
+
+/// Decides whether an actual and an expected value are equal, unless both are arrays or both are maps.
+pub type Equality<'a> = &'a mut dyn FnMut(&Dynamic, &Dynamic) -> bool;
+
+/// Formats a value on one line. Of more than `max_chars` characters the middle is left out.
+pub fn abbreviated(value: &Dynamic, max_chars: usize) -> String {
+    without_middle(&compact(value), max_chars)
+}
+
+/// Formats a value that shares its line with another one.
+pub fn brief(value: &Dynamic) -> String {
+    abbreviated(value, SHORT_VALUE_CHARS)
+}
+
+/// Replaces the middle of a text of more than `max_chars` characters by `…`.
+pub fn without_middle(text: &str, max_chars: usize) -> String {
+    let length = text.chars().count();
+    if length <= max_chars {
+        return text.to_owned();
+    }
+
+    let tail = max_chars / 3;
+    let start = text.chars().take((max_chars - tail).saturating_sub(1));
+    start.chain(['…']).chain(text.chars().skip(length - tail)).collect()
+}
+
+/// The differences between an actual and an expected value.
+#[derive(Debug, Default)]
+pub struct Differences {
+    /// Descriptions of the first ones.
+    lines: Vec<String>,
+    count: usize,
+}
+
+impl Differences {
+    /// Compares maps, arrays, trees and the objects of translated scripts part by part.
+    pub fn between(actual: &Dynamic, expected: &Dynamic, is_equal: Equality<'_>) -> Self {
+        let mut comparison = Comparison {
+            is_equal,
+            path: Vec::new(),
+            enclosing: Vec::new(),
+            max_lines: MAX_DIFFERENCES,
+            found: Self::default(),
+        };
+        comparison.compare(actual, expected);
+        comparison.found
+    }
+
+    /// Returns whether the values are equal.
+    pub fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+
+    /// Returns `headline` with an indented line for each difference that it does not show itself.
+    pub fn below(&self, headline: &str) -> String {
+        let mut text = headline.to_owned();
+        for line in self.lines.iter().flat_map(|description| description.lines()) {
+            text.push_str("\n  ");
+            text.push_str(line);
+        }
+        if self.count > MAX_DIFFERENCES {
+            text.push_str(&format!("\n  … and {} more", self.count - MAX_DIFFERENCES));
+        }
+        text
+    }
+}
+
+/// The top level of a value.
+enum Parts {
+    Elements(Array),
+    Members(BTreeMap<ImmutableString, Dynamic>),
+    None,
+}
+
+impl Parts {
+    fn of(value: &Dynamic) -> Self {
+        if let Some(handle) = DataHandle::of(value) {
+            return match handle.data() {
+                HandleContent::Elements(elements) => Self::Elements(elements),
+                HandleContent::Members(members) => Self::Members(members.into_iter().collect()),
+                HandleContent::Null | HandleContent::Text(_) => Self::None,
+            };
+        }
+
+        match open_tree(value.flatten_clone()).try_cast_result::<Array>() {
+            Ok(elements) => Self::Elements(elements),
+            Err(other) => other.try_cast::<Map>().map_or(Self::None, |map| {
+                Self::Members(map.into_iter().map(|(key, value)| (key.into(), value)).collect())
+            }),
+        }
+    }
+}
+
+enum PathSegment {
+    Key(ImmutableString),
+    Index(usize),
+}
+
+/// A comparison in progress.
+struct Comparison<'a> {
+    is_equal: Equality<'a>,
+    path: Vec<PathSegment>,
+    /// The pairs of objects around the current parts: objects can contain themselves.
+    enclosing: Vec<(DataHandle, DataHandle)>,
+    /// 0 while differences are only counted.
+    max_lines: usize,
+    found: Differences,
+}
+
+impl Comparison<'_> {
+    fn compare(&mut self, actual: &Dynamic, expected: &Dynamic) {
+        let handles = DataHandle::of(actual).zip(DataHandle::of(expected));
+        if handles.as_ref().is_some_and(|pair| pair.0 == pair.1 || self.enclosing.contains(pair)) {
+            return;
+        }
+
+        let outer = self.enclosing.len();
+        self.enclosing.extend(handles);
+        let has_room = self.path.len() < MAX_DEPTH;
+        match (Parts::of(actual), Parts::of(expected)) {
+            (Parts::Elements(actual), Parts::Elements(expected)) if has_room => {
+                self.compare_elements(&actual, &expected);
+            }
+            (Parts::Members(actual), Parts::Members(expected)) if has_room => {
+                self.compare_members(&actual, &expected);
+            }
+            _ if (self.is_equal)(actual, expected) => {}
+            _ => {
+                let is_whole = self.path.is_empty();
+                self.add(|| describe(actual, expected, is_whole));
+            }
+        }
+        self.enclosing.truncate(outer);
+    }
+
+    fn compare_members(
+        &mut self,
+        actual: &BTreeMap<ImmutableString, Dynamic>,
+        expected: &BTreeMap<ImmutableString, Dynamic>,
+    ) {
+        for key in actual.keys().chain(expected.keys()).collect::<BTreeSet<_>>() {
+            self.compare_at(PathSegment::Key(key.clone()), actual.get(key), expected.get(key));
+        }
+    }
+
+    fn compare_elements(&mut self, actual: &[Dynamic], expected: &[Dynamic]) {
+        // without their common end, one inserted element is one difference instead of one for each later element
+        let mut common_end = 0;
+        if actual.len() != expected.len() {
+            self.add(|| format!("length {}, expected {}", actual.len(), expected.len()));
+            let from_end = actual.iter().rev().zip(expected.iter().rev());
+            common_end = from_end.take_while(|(one, other)| self.are_equal(one, other)).count();
+        }
+
+        let actual = &actual[..actual.len() - common_end];
+        let expected = &expected[..expected.len() - common_end];
+        for index in 0..actual.len().max(expected.len()) {
+            self.compare_at(PathSegment::Index(index), actual.get(index), expected.get(index));
+        }
+    }
+
+    fn compare_at(
+        &mut self,
+        segment: PathSegment,
+        actual: Option<&Dynamic>,
+        expected: Option<&Dynamic>,
+    ) {
+        let shown = |value| abbreviated(value, LONG_VALUE_CHARS);
+        self.path.push(segment);
+        match (actual, expected) {
+            (Some(actual), Some(expected)) => self.compare(actual, expected),
+            (Some(actual), None) => self.add(|| format!("not expected, but is {}", shown(actual))),
+            (None, Some(expected)) => self.add(|| format!("missing, expected {}", shown(expected))),
+            (None, None) => {}
+        }
+        self.path.pop();
+    }
+
+    /// Compares two parts without reporting anything.
+    fn are_equal(&mut self, actual: &Dynamic, expected: &Dynamic) -> bool {
+        let (count, max_lines) = (self.found.count, std::mem::take(&mut self.max_lines));
+        self.compare_at(PathSegment::Index(0), Some(actual), Some(expected));
+        self.max_lines = max_lines;
+        std::mem::replace(&mut self.found.count, count) == count
+    }
+
+    fn add(&mut self, description: impl FnOnce() -> String) {
+        self.found.count += 1;
+        if self.found.count > self.max_lines {
+            return;
+        }
+
+        let path = without_middle(&path_text(&self.path), LONG_VALUE_CHARS);
+        let separator = if path.is_empty() { "" } else { ": " };
+        self.found.lines.push(format!("{path}{separator}{}", description()));
+    }
+}
+
+/// Formats a path as a script writes it: `.servers["PRMR-1"].shards[2]`.
+fn path_text(path: &[PathSegment]) -> String {
+    let segment_text = |segment: &PathSegment| match segment {
+        PathSegment::Index(index) => format!("[{index}]"),
+        PathSegment::Key(key) if rhai::is_valid_identifier(key) => format!(".{key}"),
+        PathSegment::Key(key) => format!("[{}]", compact(&key.clone().into())),
+    };
+    path.iter().map(segment_text).collect()
+}
+
+/// Describes two values that differ as a whole. With `is_whole`, the headline shows them already.
+fn describe(actual: &Dynamic, expected: &Dynamic, is_whole: bool) -> String {
+    let text_of = |value: &Dynamic| value.read_lock::<ImmutableString>().map(|text| text.clone());
+    let is_long = |text: &str| text.contains('\n') || text.chars().count() + 2 > SHORT_VALUE_CHARS;
+    if let (Some(actual), Some(expected)) = (text_of(actual), text_of(expected))
+        && (is_long(&actual) || is_long(&expected))
+    {
+        return describe_strings(&actual, &expected);
+    }
+
+    let types = type_text(actual).zip(type_text(expected)).filter(|(one, other)| one != other);
+    match types {
+        Some((one, other)) if is_whole => format!("{one}, expected {other}"),
+        Some((one, other)) => {
+            format!("{} ({one}), expected {} ({other})", brief(actual), brief(expected))
+        }
+        None if is_whole => String::new(),
+        None => format!("{}, expected {}", brief(actual), brief(expected)),
+    }
+}
+
+/// The type of a value with its article; `None` where the value says it, as `()` does.
+fn type_text(value: &Dynamic) -> Option<&'static str> {
+    match Parts::of(value) {
+        Parts::Elements(_) => Some("an array"),
+        Parts::Members(_) => Some("a map"),
+        Parts::None if value.is_int() || value.is_float() => Some("a number"),
+        Parts::None if value.is_unit() || value.is::<DataHandle>() => None,
+        Parts::None => Some(crate::type_with_article(value)),
+    }
+}
+
+/// Shows the surroundings of the first difference, with a caret below it.
+fn describe_strings(actual: &str, expected: &str) -> String {
+    let common: String =
+        actual.chars().zip(expected.chars()).take_while(|(a, b)| a == b).map(|(a, _)| a).collect();
+    let index = common.chars().count();
+
+    let mut place = format!("index {index}");
+    if actual.contains('\n') || expected.contains('\n') {
+        let column = common.chars().rev().take_while(|letter| *letter != '\n').count() + 1;
+        place = format!("line {}, column {column}", common.matches('\n').count() + 1);
+    }
+
+    let skipped = index.saturating_sub(CONTEXT_CHARS);
+    let excerpt = |text: &str, end: usize| {
+        let shown: String = text.chars().take(end).skip(skipped).collect();
+        let before = if skipped > 0 { "…" } else { "" };
+        let after = if text.chars().nth(end).is_some() { "…" } else { "" };
+        format!("{before}{}{after}", compact(&shown.into()))
+    };
+    // the common part is measured with its escape sequences, and without its closing quote
+    let indent = " ".repeat(excerpt(&common, index).chars().count() - 1);
+
+    let lengths = [actual, expected].map(|text| text.chars().count());
+    let [actual, expected] = [actual, expected].map(|text| excerpt(text, index + CONTEXT_CHARS));
+    format!(
+        "first difference at {place}; length {}, expected {}\n  actual:   {actual}\n  expected: {expected}\n            {indent}^",
+        lengths[0], lengths[1]
+    )
+}

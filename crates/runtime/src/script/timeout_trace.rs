@@ -1,0 +1,78 @@
+//! Finds the place at which the deadline of a run has ended a script.
+//!
+//! Rhai collects no stack trace for the error that terminates a script, and overwrites its position in each caller
+//! (`docs/upstream.md`). So the deadline is raised as an ordinary error first: by the function that waited, and by each use
+//! of a variable, which also ends a `catch` block. After a few operations the script is terminated as usual.
+
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+
+use rhai::{EvalAltResult, Position};
+
+use super::Location;
+use super::sources::Sources;
+use crate::prelude::{Call, lock};
+use crate::{NativeContext, NativeError};
+use agencysh_client::deadline::Stop;
+
+/// Operations after the deadline: enough to reach a variable in each of many nested `catch` blocks.
+const MAX_LATE_OPERATIONS: u32 = 256;
+
+/// State of a run whose timeouts get a location and a stack trace. Off until [`Self::begin_run`] is called.
+#[derive(Debug, Default)]
+pub struct TimeoutTrace {
+    is_enabled: AtomicBool,
+    late_operations: AtomicU32,
+    call: Mutex<Option<WaitingCall>>,
+}
+
+/// The call of a built-in function that the deadline has ended.
+#[derive(Debug, Clone)]
+pub struct WaitingCall {
+    /// Name of the function, such as `time::sleep`.
+    pub function: String,
+    /// Location of the call.
+    pub location: Option<Location>,
+}
+
+impl TimeoutTrace {
+    /// Traces the timeout of the next run.
+    pub fn begin_run(&self) {
+        self.is_enabled.store(true, Ordering::Relaxed);
+        self.late_operations.store(0, Ordering::Relaxed);
+        *lock(&self.call) = None;
+    }
+
+    /// The function in which the script was when the deadline passed; `None` if it computed.
+    pub fn waiting_call(&self) -> Option<WaitingCall> {
+        lock(&self.call).clone()
+    }
+
+    /// Returns whether `stop` is raised as an ordinary error.
+    pub(crate) fn traces(&self, stop: &Stop) -> bool {
+        *stop == Stop::Deadline && self.is_enabled.load(Ordering::Relaxed)
+    }
+
+    /// Counts an operation after `stop`, and returns whether it may run.
+    pub(crate) fn allows_operation(&self, stop: &Stop) -> bool {
+        self.traces(stop)
+            && self.late_operations.load(Ordering::Relaxed) < MAX_LATE_OPERATIONS
+            && self.late_operations.fetch_add(1, Ordering::Relaxed) < MAX_LATE_OPERATIONS
+    }
+
+    /// Remembers a call, unless an earlier one was ended.
+    pub(crate) fn record(&self, run: &NativeContext, call: &Call, function: &str) {
+        let sources = run.extension::<Sources>();
+        let location = call
+            .call_source()
+            .and_then(|name| sources.location(name, call.call_position()))
+            .map(|location| sources.original_location(location));
+        lock(&self.call).get_or_insert(WaitingCall { function: function.to_owned(), location });
+    }
+
+    /// The deadline as an ordinary error.
+    pub(crate) fn error(position: Position) -> Box<EvalAltResult> {
+        let error = NativeError::from(Stop::Deadline).to_map();
+        Box::new(EvalAltResult::ErrorRuntime(error.into(), position))
+    }
+}

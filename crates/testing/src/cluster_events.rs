@@ -1,0 +1,85 @@
+//! What has happened in the cluster during a test, from the agency's log.
+
+use std::time::{Duration, SystemTime};
+
+use agencysh_client::source::Source;
+use agencysh_doctor::EventRecorder;
+use agencysh_natives::with_causes;
+
+use crate::ClusterEvent;
+use crate::test_host::TestHost;
+
+/// Timeout for the position in the log, which each test has to wait for.
+const POSITION_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Timeout for the whole log.
+const LOG_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The begin of a test.
+pub(crate) struct LogPosition {
+    /// The last committed entry. Times would do only if the clocks of the agents agreed with ours.
+    index: Option<u64>,
+    time: SystemTime,
+}
+
+impl LogPosition {
+    pub(crate) fn now(host: &TestHost) -> Self {
+        let config =
+            host.probe_agency(POSITION_TIMEOUT).and_then(|agency| agency.config(None).ok());
+        let index = config.and_then(|config| config["commitIndex"].as_u64());
+        Self { index, time: host.context().deadline.environment().system_now() }
+    }
+
+    /// The events since this position, and a note if some may be missing.
+    pub(crate) fn events_since(&self, host: &TestHost) -> (Vec<ClusterEvent>, Option<String>) {
+        let agency = host.probe_agency(LOG_TIMEOUT).filter(|_| !host.is_cancelled());
+        let Some(agency) = agency else { return (Vec::new(), None) };
+
+        let mut recorder = EventRecorder::default();
+        // the recorder begins at the last earlier revision, so that it joins no event with one of an earlier test
+        let mut earlier = None;
+        let mut has_begin = false;
+        let read = Source::Live(agency).history(&mut |revision| {
+            let is_earlier = match self.index {
+                Some(index) => revision.index <= index,
+                None => revision.time.is_none_or(|time| time < self.time),
+            };
+            if is_earlier {
+                (earlier, has_begin) = (Some(revision.clone()), true);
+                return;
+            }
+            if let Some(earlier) = earlier.take() {
+                recorder.observe(&earlier);
+            }
+            recorder.observe(revision);
+        });
+
+        let problem = match read {
+            Err(error) => Some(with_causes(&error)),
+            Ok(Some(gap)) => Some(gap.reason),
+            Ok(None) => (!has_begin).then(|| "the agency has compacted its log".to_owned()),
+        };
+        let events = recorder.events().into_iter().map(|event| {
+            let after = event.time.map(|time| time.duration_since(self.time).unwrap_or_default());
+            ClusterEvent { after, event }
+        });
+        let note =
+            problem.map(|problem| format!("events of the cluster may be missing: {problem}"));
+        (events.collect(), note)
+    }
+}
+
+/// A note with both names of the servers in these events: the agency numbers servers as they register, and the runner
+/// as it starts them.
+pub(crate) fn server_names(host: &TestHost, events: &[ClusterEvent]) -> Option<String> {
+    let cluster = host.cluster().filter(|_| !events.is_empty())?;
+    let cluster = cluster.with_deadline(cluster.deadline().independent_after(LOG_TIMEOUT));
+    let is_named = |id: &String| events.iter().any(|it| it.event.servers.contains(id));
+
+    let servers = cluster.servers().ok()?;
+    let named = servers.iter().filter(|server| server.id.as_ref().is_some_and(is_named));
+    let names: Vec<String> = named
+        .filter_map(|server| Some(format!("{} is {}", cluster.short_name(server)?, server.name)))
+        .collect();
+    (!names.is_empty()).then(|| names.join(", "))
+}

@@ -1,0 +1,68 @@
+//! Puts the crashes, hangs and sanitizer reports of servers into failures.
+
+use std::time::Duration;
+
+use agencysh_cluster::{BackendKind, Cluster, Incident, IncidentKind};
+use agencysh_runtime::script::ScriptError;
+
+use crate::{Failure, Phase, Section};
+
+/// Error kind of a crashed server.
+pub(crate) const CRASHED_KIND: &str = "cluster.crashed";
+
+/// Time for the servers to stop at the end of a file; the search for leaks is slow.
+const STOP_TIMEOUT: Duration = Duration::from_secs(60);
+/// The same after a timeout or a crash, when a server may never stop.
+const SHORT_STOP_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The failure for a crash or for an error of a sanitizer.
+pub(crate) fn failure(incident: Incident) -> Failure {
+    let kind =
+        if incident.kind == IncidentKind::Crash { CRASHED_KIND } else { "cluster.sanitizer" };
+    let sections = incident.details.into_iter();
+    let sections = sections.map(|(title, text)| Section { title: title.to_owned(), text });
+
+    let failure = Failure::new(Phase::Cluster, ScriptError::new(kind, incident.message));
+    Failure { sections: sections.collect(), ..failure }
+}
+
+/// The section of a timeout about one server. Of an idle one it has only the file with the stacks.
+pub(crate) fn hang_section(incident: Incident) -> Section {
+    let mut text = String::new();
+    for (title, detail) in incident.details {
+        if title != "stacks" {
+            text += &format!("{title}: {detail}\n");
+        } else if incident.kind == IncidentKind::Idle {
+            text += "all threads are idle\n";
+        } else {
+            text += &format!("{detail}\n");
+        }
+    }
+    Section { title: incident.message, text }
+}
+
+/// Stops the server processes of a cluster, so that their sanitizers look for leaks. Returns notes about those that had
+/// to be killed, which do not.
+pub(crate) fn stop_servers(cluster: &Cluster, is_healthy: bool) -> Vec<String> {
+    let backend = cluster.backend();
+    if backend.kind() != BackendKind::Processes || !backend.is_started() {
+        return Vec::new();
+    }
+
+    let timeout = if is_healthy { STOP_TIMEOUT } else { SHORT_STOP_TIMEOUT };
+    if let Err(error) = cluster.shutdown_within(timeout) {
+        return vec![format!("cannot stop the servers: {error}")];
+    }
+
+    let killed =
+        cluster.servers().unwrap_or_default().into_iter().filter(|server| server.was_killed);
+    let seconds = timeout.as_secs();
+    killed
+        .map(|server| {
+            format!(
+                "{} did not stop within {seconds} s and was killed, without a check for leaks",
+                server.name
+            )
+        })
+        .collect()
+}

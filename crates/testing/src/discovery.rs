@@ -1,0 +1,189 @@
+//! Finds test files.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use agencysh_runtime::script::read_script_bytes;
+use agencysh_syntax::index::ScriptIndex;
+
+/// Begin of the names of test functions.
+pub const TEST_PREFIX: &str = "test_";
+
+const TEST_SUFFIX: &str = "_test.rhai";
+
+/// The module for ported suites.
+const JSUNITY_MODULE: &str = "arangosh/jsunity";
+
+/// The module for ported specs.
+const MOCHA_MODULE: &str = "arangosh/mocha";
+
+/// Folders of built and installed files.
+const SKIPPED_FOLDERS: [&str; 2] = ["target", "node_modules"];
+
+/// A file or folder of tests does not exist or cannot be read.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot read '{}'", .path.display())]
+pub struct DiscoveryError {
+    /// The path.
+    pub path: PathBuf,
+    /// Cause.
+    pub source: io::Error,
+}
+
+/// Finds test scripts: files as they are named, and all `*_test.rhai` and suites of jsunity below folders,
+/// sorted. Each file occurs once. Of a suite in JavaScript and its translation beside it, only the latter is taken.
+/// Folders whose names begin with a dot, `target` and `node_modules` are skipped.
+///
+/// # Errors
+/// A path does not exist, or a folder cannot be read.
+pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
+    let mut files = Vec::new();
+    for path in paths {
+        match std::fs::metadata(path) {
+            Ok(data) if data.is_dir() => {
+                let mut below = Vec::new();
+                collect(path, &mut below)?;
+                below.sort();
+                files.extend(below);
+            }
+            Ok(_) => files.push(path.clone()),
+            Err(source) => return Err(DiscoveryError { path: path.clone(), source }),
+        }
+    }
+    let mut seen = std::collections::HashSet::new();
+    files.retain(|file| seen.insert(file.canonicalize().unwrap_or_else(|_| file.clone())));
+    Ok(files)
+}
+
+fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError> {
+    let unreadable = |source| DiscoveryError { path: folder.to_owned(), source };
+    for entry in std::fs::read_dir(folder).map_err(unreadable)? {
+        let entry = entry.map_err(unreadable)?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        let path = if folder == Path::new(".") { PathBuf::from(&name) } else { entry.path() };
+        // links to folders are not followed, because they may form a cycle
+        if entry.file_type().map_err(unreadable)?.is_dir() {
+            if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
+                collect(&path, files)?;
+            }
+        } else if path.is_file() && (name.ends_with(TEST_SUFFIX) || is_suite_to_run(&path)) {
+            files.push(path);
+        }
+    }
+    Ok(())
+}
+
+fn is_suite_to_run(path: &Path) -> bool {
+    // not every host has the translator
+    let is_left_out = has_extension(path, "js")
+        && (cfg!(not(feature = "javascript")) || path.with_extension("rhai").is_file());
+    !is_left_out && is_ported_suite(path)
+}
+
+/// Returns whether a file is a suite of jsunity or mocha, or the translation of one. Their names follow no rule.
+pub fn is_ported_suite(path: &Path) -> bool {
+    let is_script = has_extension(path, "rhai");
+    if !is_script && !has_extension(path, "js") {
+        return false;
+    }
+
+    // a part that suites load, `NAME.inc`, may run tests too, but not by itself
+    let is_loaded_part = is_script && has_extension(&path.with_extension(""), "inc");
+    match text_of(&path.with_extension("js")) {
+        Some(source) if is_javascript_suite(&source) || is_mocha_spec(path, &source) => true,
+        _ => is_script && !is_loaded_part && text_of(path).is_some_and(is_rhai_suite),
+    }
+}
+
+fn has_extension(path: &Path, extension: &str) -> bool {
+    path.extension().is_some_and(|found| found == extension)
+}
+
+/// The text of a regular file: a device or a pipe may never end.
+fn text_of(path: &Path) -> Option<String> {
+    let bytes = path.is_file().then(|| read_script_bytes(path).ok())??;
+    Some(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Helper modules require jsunity too, for its assertions or to run the suites of others; but they have exports.
+///
+/// This looks at the text only, so that a suite with a syntax error is found and fails.
+fn is_javascript_suite(source: &str) -> bool {
+    let code = || source.lines().map(str::trim_start).filter(|line| !line.starts_with(['/', '*']));
+    let has = |text: &str| code().any(|line| line.contains(text));
+
+    let requires_jsunity = has("\"jsunity\"") || has("'jsunity'");
+    let has_exports =
+        code().any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
+    let is_done_at_top_level = source.lines().any(|line| line.starts_with("return jsunity.done("));
+    requires_jsunity
+        && (is_done_at_top_level || !has_exports && (has(".run(") || has("jsunity.done(")))
+}
+
+/// A spec has `-spec` in its name, and takes `describe` from its runner.
+fn is_mocha_spec(path: &Path, source: &str) -> bool {
+    path.file_stem().is_some_and(|name| name.to_string_lossy().contains("-spec"))
+        && source.lines().any(|line| line.trim_start().starts_with("describe("))
+}
+
+/// A suite imports jsunity or mocha, and has tests or runs some while it is loaded.
+fn is_rhai_suite(text: String) -> bool {
+    let frameworks = [JSUNITY_MODULE, MOCHA_MODULE];
+    if !frameworks.iter().any(|path| text.contains(path)) {
+        return false;
+    }
+    let index = ScriptIndex::new(text);
+
+    let has_tests = index.functions().any(|function| function.name.starts_with(TEST_PREFIX));
+    let runs_tests = |at: usize| {
+        let offset = index.token_range(at).start;
+        index.token(at + 1) == "::"
+            && ["run", "run_tests", "done"].contains(&index.token(at + 2))
+            && index.import_path(index.token(at)).is_some_and(|path| frameworks.contains(&path))
+            && !index.functions().any(|function| function.full_range.contains(&offset))
+    };
+    index.imports().any(|(path, _)| frameworks.contains(&path))
+        && (has_tests || (0..index.code.len()).any(runs_tests))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_below_a_folder_are_sorted_and_given_files_are_used_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let at = |name: &str| folder.path().join(name);
+        for name in [
+            "b/z_test.rhai",
+            "b/a_test.rhai",
+            "b/other.rhai",
+            ".git/x_test.rhai",
+            "target/y_test.rhai",
+        ] {
+            std::fs::create_dir_all(at(name).parent().unwrap()).unwrap();
+            std::fs::write(at(name), "").unwrap();
+        }
+        let found =
+            find_files(&[at("b/other.rhai"), folder.path().to_owned(), at("b/z_test.rhai")])
+                .unwrap();
+        assert_eq!(found, [at("b/other.rhai"), at("b/a_test.rhai"), at("b/z_test.rhai")]);
+        let missing = find_files(&[at("c")]).unwrap_err();
+        assert_eq!((missing.path, missing.source.kind()), (at("c"), io::ErrorKind::NotFound));
+    }
+
+    #[test]
+    fn specs_of_mocha_and_their_translations_are_suites() {
+        let folder = tempfile::tempdir().unwrap();
+        for (name, text, is_suite) in [
+            ("shards-spec.js", "describe('shards', () => {});", true),
+            ("shards.js", "describe('shards', () => {});", false),
+            ("data-spec.js", "exports.sizes = [1];", false),
+            ("logs-spec.rhai", "import \"arangosh/mocha\" as mocha;\nmocha::run();", true),
+        ] {
+            let file = folder.path().join(name);
+            std::fs::write(&file, text).unwrap();
+            assert_eq!(is_ported_suite(&file), is_suite, "{name}");
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Tags in file names that decide when a file runs, such as `nightly` in `failover-nightly_test.rhai`.
+
+use std::path::Path;
+
+/// Tag of files for a server without a cluster, which agencysh does not have.
+const SINGLE_SERVER: &str = "noncluster";
+
+/// Tag of files that run only on request.
+const NIGHTLY: &str = "nightly";
+
+/// Selection of files by their tags.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct FileTags {
+    /// Files with one of these tags are skipped.
+    pub skipped: Vec<String>,
+    /// If not empty, only files with one of these tags run.
+    pub only: Vec<String>,
+}
+
+impl FileTags {
+    /// Reason to skip a file. A file that is `named` explicitly runs whatever its tags, except for `noncluster`.
+    pub(crate) fn skip_reason(&self, file: &Path, named: bool) -> Option<String> {
+        let own = tags_of(file);
+        let has = |tag: &str| own.iter().any(|own| own == tag);
+        if has(SINGLE_SERVER) {
+            return Some(format!("-{SINGLE_SERVER}: it is for a server without a cluster"));
+        }
+        if named {
+            return None;
+        }
+        if let Some(tag) = self.skipped.iter().find(|tag| has(tag)) {
+            return Some(format!("-{tag} is skipped"));
+        }
+        if !self.only.is_empty() {
+            let listed = self.only.iter().any(|tag| has(tag));
+            return (!listed).then(|| format!("only -{} is run", self.only.join(" and -")));
+        }
+        has(NIGHTLY).then(|| format!("-{NIGHTLY} is skipped by default"))
+    }
+}
+
+/// Parts of the file name after the first `-`.
+fn tags_of(file: &Path) -> Vec<String> {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    let name = name.strip_suffix(".rhai").or(name.strip_suffix(".js")).unwrap_or(&name);
+    let name = name.strip_suffix("_test").unwrap_or(name);
+    name.split('-').skip(1).map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn runs(tags: &FileTags, file: &str, named: bool) -> bool {
+        tags.skip_reason(Path::new(file), named).is_none()
+    }
+
+    #[test]
+    fn m89_markers_leave_files_out_and_files_that_are_named_are_run() {
+        let tags = |skipped: &[&str], only: &[&str]| {
+            let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
+            FileTags { skipped: words(skipped), only: words(only) }
+        };
+        let usual = FileTags::default();
+        assert!(runs(&usual, "a-nightly/b-cluster_test.rhai", false));
+        assert!(!runs(&usual, "a-cluster-nightly_test.rhai", false));
+        assert!(!runs(&usual, "a-nightly.js", false));
+        assert!(runs(&usual, "nightly_test.rhai", false), "what comes first is the name");
+        let skipping = tags(&["grey"], &[]);
+        assert!(
+            !runs(&skipping, "a-grey_test.rhai", false) && runs(&skipping, "a_test.rhai", false)
+        );
+        assert!(runs(&skipping, "a-greyish_test.rhai", false));
+        let only = tags(&["grey"], &["nightly"]);
+        assert!(runs(&only, "a-nightly_test.rhai", false) && !runs(&only, "a_test.rhai", false));
+        assert!(!runs(&only, "a-nightly-grey_test.rhai", false));
+        for tags in [usual, skipping, only] {
+            assert!(runs(&tags, "a-nightly-grey_test.rhai", true));
+            assert!(!runs(&tags, "a-noncluster_test.rhai", true));
+            assert!(runs(&tags, "a-cluster_test.rhai", true));
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! Ends the faults that a failed test has left, so that they do not fail the next one.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use agencysh_client::AgencyClient;
+use agencysh_cluster::{Cluster, ClusterError, Role, Server, State};
+use agencysh_natives::with_causes;
+
+use crate::cluster_checks::{POLL_INTERVAL, PROBE_TIMEOUT, failure_points};
+use crate::test_host::TestHost;
+
+/// Time for servers to start, and to become GOOD.
+const HEALING_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The faults that exist at one moment. Those of `set_up_all` are part of the fixture, and stay.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Faults {
+    /// Servers that do not run.
+    pub(crate) down: BTreeSet<String>,
+    /// Failure points by server.
+    pub(crate) failure_points: BTreeMap<String, Vec<String>>,
+}
+
+/// Heals the network, ends all faults that did not exist `before`, and waits until the servers are GOOD.
+/// Returns what was done to servers.
+///
+/// # Errors
+/// The reason why the cluster is not as it was.
+pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, String> {
+    let Some(cluster) = host.cluster() else { return Ok(Vec::new()) };
+    let cluster = cluster.with_deadline(cluster.deadline().independent_after(HEALING_TIMEOUT));
+
+    let (servers, actions) = end_faults(&cluster, before).map_err(|error| with_causes(&error))?;
+    let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else { return Ok(actions) };
+    while let Some(problem) = health_problem(&agency, &servers) {
+        if host.is_cancelled() || cluster.deadline().sleep(POLL_INTERVAL).is_err() {
+            return Err(problem);
+        }
+    }
+    Ok(actions)
+}
+
+/// Returns the servers that are to run, and what was done to them.
+fn end_faults(
+    cluster: &Cluster,
+    before: &Faults,
+) -> Result<(Vec<Server>, Vec<String>), ClusterError> {
+    if cluster.backend().capabilities().faults {
+        cluster.heal()?;
+    }
+
+    // a crash is reported by itself, and its traces stay
+    let mut servers = cluster.servers()?;
+    servers.retain(|server| !before.down.contains(&server.name) && server.state != State::Crashed);
+    // the others need the agents to start, and any suspended server may hold up a start
+    servers.sort_by_key(|server| (server.state != State::Suspended, server.role != Role::Agent));
+
+    let mut actions = Vec::new();
+    for Server { name, state, .. } in &servers {
+        match state {
+            State::Suspended => {
+                cluster.resume(name)?;
+                actions.push(format!("resumed {name}"));
+            }
+            State::Stopped => {
+                cluster.restart(name)?;
+                actions.push(format!("restarted {name}"));
+            }
+            State::Running | State::Crashed => {}
+        }
+    }
+
+    for Server { name, .. } in &servers {
+        let known = before.failure_points.get(name).map_or(&[][..], Vec::as_slice);
+        let points = failure_points(cluster, name).unwrap_or_default();
+        for point in points.iter().filter(|point| !known.contains(point)) {
+            let path = format!("/_admin/debug/failat/{}", escape_segment(point));
+            let status = cluster.request(name, "DELETE", &path, None, PROBE_TIMEOUT)?.status;
+            if status != 200 {
+                let message = format!("{name} keeps the failure point {point}: status {status}");
+                return Err(ClusterError::InvalidArgument(message));
+            }
+            actions.push(format!("cleared the failure point {point} on {name}"));
+        }
+    }
+    Ok((servers, actions))
+}
+
+fn escape_segment(text: &str) -> String {
+    percent_encoding::utf8_percent_encode(text, percent_encoding::NON_ALPHANUMERIC).to_string()
+}
+
+/// Why the cluster is not healthy yet.
+fn health_problem(agency: &AgencyClient, servers: &[Server]) -> Option<String> {
+    let health = match agency.get("Supervision/Health") {
+        Ok(health) => health.unwrap_or_default(),
+        Err(error) => return Some(with_causes(&error)),
+    };
+    servers.iter().find_map(|server| {
+        let status = health[server.id.as_deref()?]["Status"].as_str()?;
+        (status != "GOOD").then(|| format!("{} is {status}", server.name))
+    })
+}

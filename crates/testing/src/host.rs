@@ -1,0 +1,114 @@
+//! What the runner needs of the program that runs scripts.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use agencysh_client::AgencyClient;
+use agencysh_natives::NativeContext;
+use agencysh_runtime::script::ScriptError;
+use rhai::{AST, Dynamic, EvalAltResult, FnPtr};
+use serde_json::{Map, Value};
+
+use crate::ClusterRequirements;
+
+/// Result of a host.
+pub type HostResult<T> = Result<T, Box<ScriptError>>;
+
+/// Creates the hosts of a test run.
+pub trait HostFactory: Sync {
+    /// A host for a file. Without `servers` it has no agency.
+    ///
+    /// # Errors
+    /// The settings are invalid; the kind `test.skipped` if the file cannot have the servers that it requires.
+    fn create(
+        &self,
+        file: &Path,
+        servers: Option<ServerRequest<'_>>,
+    ) -> HostResult<Box<dyn ScriptHost>>;
+
+    /// Options of `cluster::launch` for a file without `fn cluster()`, if any were configured.
+    fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>>;
+
+    /// Returns whether all files use the same running servers.
+    fn shares_servers(&self) -> bool;
+
+    /// Returns whether [`ScriptHost::offer_cluster`] has an effect.
+    fn reuses_clusters(&self) -> bool;
+
+    /// Returns whether the run has been cancelled, which also interrupts its hosts.
+    fn is_cancelled(&self) -> bool;
+}
+
+/// The servers for a test file.
+#[derive(Debug, Clone, Copy)]
+pub struct ServerRequest<'a> {
+    /// What the file requires.
+    pub requirements: &'a ClusterRequirements,
+    /// For a simulated cluster.
+    pub seed: u64,
+    /// True if other programs must be able to reach the servers, so that they cannot be simulated.
+    pub needs_network: bool,
+}
+
+/// Code for [`ScriptHost::run`].
+#[derive(Debug)]
+pub enum Code<'a> {
+    /// The statements of a file outside of functions, and its text from [`ScriptHost::compile`].
+    File(&'a Path, &'a str),
+    /// A function of the last file, with arguments.
+    Function(&'a str, Vec<Dynamic>),
+    /// A closure that the last file has created, with arguments.
+    Closure(FnPtr, Vec<Dynamic>),
+}
+
+/// How code has ended without an error.
+#[derive(Debug)]
+pub enum Completion {
+    /// With this value.
+    Returned(Dynamic),
+    /// By `exit` with this code.
+    Exited(i64),
+}
+
+/// Runs the code of one test file. Its servers stop when it is dropped, unless there is another handle of them.
+pub trait ScriptHost {
+    /// The state of its runs.
+    fn context(&self) -> &Arc<NativeContext>;
+
+    /// Returns the Rhai of a file and its compiled form. Nothing runs, but its functions can be called afterwards.
+    ///
+    /// # Errors
+    /// The file cannot be read, translated or compiled.
+    fn compile(&self, file: &Path) -> HostResult<(String, AST)>;
+
+    /// Runs code for at most `timeout`.
+    ///
+    /// # Errors
+    /// The code fails.
+    fn run(&self, code: Code<'_>, timeout: Duration) -> HostResult<Completion>;
+
+    /// Starts the servers or connects to them, in a new run with this timeout; `None` without an agency.
+    ///
+    /// # Errors
+    /// The servers do not start.
+    fn agency(&self, timeout: Duration) -> HostResult<Option<AgencyClient>>;
+
+    /// A client for reads with this timeout, which the deadline of a run does not end.
+    fn probe_agency(&self, timeout: Duration) -> Option<AgencyClient>;
+
+    /// Adds location, stack trace and hint to an error of the script with this name.
+    fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError;
+
+    /// Replaces options of the command line in a hint by what users of this host know.
+    fn adapt_hint(&self, error: Box<ScriptError>) -> Box<ScriptError>;
+
+    /// Returns output and log messages since the last call.
+    fn take_output(&self) -> String;
+
+    /// As [`HostFactory::is_cancelled`].
+    fn is_cancelled(&self) -> bool;
+
+    /// Lets other files use its cluster, which is as the file has found it.
+    fn offer_cluster(&self);
+}

@@ -1,0 +1,200 @@
+//! Objects that a test file leaves behind in cluster and system.
+
+use std::collections::BTreeMap;
+
+use rhai::Dynamic;
+use serde_json::Value;
+
+use crate::healing::Faults;
+use crate::{Failure, Phase};
+use agencysh_client::{AgencyClient, ClientError};
+use agencysh_runtime::script::ScriptError;
+
+/// Names of the checks, which compare the state before and after a file.
+pub const ISOLATION_CHECKS: [&str; 7] =
+    ["agency", "collections", "databases", "failurepoints", "marks", "processes", "servers"];
+
+/// Maximum number of objects in a note.
+const MAX_LISTED_OBJECTS: usize = 5;
+
+/// Error kind of the failures.
+pub(crate) const LEFT_BEHIND_KIND: &str = "test.left_behind";
+
+/// Converts the result of `fn unchecked()`: the names of checks to skip.
+pub(crate) fn parse_skipped_checks(value: &Dynamic) -> Result<Vec<String>, String> {
+    let problem = || "unchecked() must return an array of names".to_owned();
+    let items = value.clone().into_array().map_err(|_| problem())?;
+    let names: Option<Vec<String>> =
+        items.into_iter().map(|item| item.into_string().ok()).collect();
+    let names = names.ok_or_else(problem)?;
+    names.iter().try_for_each(|name| validate_isolation_check(name))?;
+    Ok(names)
+}
+
+/// Fails unless a check has this name.
+///
+/// # Errors
+/// The name is unknown.
+pub fn validate_isolation_check(name: &str) -> Result<(), String> {
+    match ISOLATION_CHECKS.contains(&name) {
+        true => Ok(()),
+        false => {
+            Err(format!("unknown check '{name}', expected one of {}", ISOLATION_CHECKS.join(", ")))
+        }
+    }
+}
+
+/// Objects that exist at one moment, each with its check.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct StateSnapshot {
+    objects: BTreeMap<String, &'static str>,
+    pub(crate) faults: Faults,
+}
+
+impl StateSnapshot {
+    /// Reads the objects in the agency.
+    ///
+    /// # Errors
+    /// The agency does not respond.
+    pub(crate) fn of_agency(client: &AgencyClient) -> Result<Self, ClientError> {
+        let tree = client.read(&[
+            "Target/ReplicatedLogs",
+            "Target/ToDo",
+            "Target/Pending",
+            "Plan/Databases",
+            "Plan/Collections",
+            "Supervision/Health",
+            "Testing",
+        ])?;
+        let mut snapshot = Self::default();
+        let at = |path: &str| tree.pointer(&format!("/arango/{path}")).unwrap_or(&Value::Null);
+        for (database, logs) in members(at("Target/ReplicatedLogs")) {
+            snapshot.add_all("agency", logs, |log| format!("the replicated log {database}/{log}"));
+        }
+        snapshot.add_all("agency", at("Target/ToDo"), |job| format!("the job {job} in ToDo"));
+        snapshot.add_all("agency", at("Target/Pending"), |job| format!("the job {job} in Pending"));
+        snapshot.add_all("databases", at("Plan/Databases"), |name| format!("the database {name}"));
+        for (database, collections) in members(at("Plan/Collections")) {
+            for (id, collection) in members(collections) {
+                let name = collection["name"].as_str().unwrap_or(id);
+                if !name.starts_with('_') {
+                    snapshot.add("collections", format!("the collection {database}/{name}"));
+                }
+            }
+        }
+        for (id, health) in members(at("Supervision/Health")) {
+            let status = health["Status"].as_str().unwrap_or_default();
+            if !status.is_empty() && status != "GOOD" {
+                let name = health["ShortName"].as_str().unwrap_or(id);
+                snapshot.add("servers", format!("the server {name}, which is {status}"));
+            }
+        }
+        snapshot.add_all("marks", at("Testing"), |name| format!("the key Testing/{name}"));
+        Ok(snapshot)
+    }
+
+    pub(crate) fn add(&mut self, check: &'static str, object: String) {
+        self.objects.insert(object, check);
+    }
+
+    fn add_all(&mut self, check: &'static str, map: &Value, object: impl Fn(&str) -> String) {
+        members(map).for_each(|(key, _)| self.add(check, object(key)));
+    }
+
+    /// Removes the objects of some checks.
+    pub(crate) fn without_checks(mut self, checks: &[&[String]]) -> Self {
+        self.objects
+            .retain(|_, check| !checks.iter().any(|names| names.iter().any(|name| name == check)));
+        self
+    }
+
+    /// Objects that do not exist in `before`.
+    pub(crate) fn added_since(&self, before: &Self) -> Self {
+        let new = self.objects.iter().filter(|(object, _)| !before.objects.contains_key(*object));
+        let objects = new.map(|(object, check)| (object.clone(), *check)).collect();
+        Self { objects, ..Self::default() }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.objects.is_empty()
+    }
+
+    pub(crate) fn objects(&self) -> impl Iterator<Item = &String> {
+        self.objects.keys()
+    }
+
+    /// Removes and returns the objects of a check.
+    pub(crate) fn take_check(&mut self, name: &str) -> Self {
+        let all = std::mem::take(&mut self.objects);
+        let (taken, rest) = all.into_iter().partition(|(_, check)| *check == name);
+        self.objects = rest;
+        Self { objects: taken, ..Self::default() }
+    }
+
+    /// A note that lists the objects, if there are any.
+    pub(crate) fn note(&self) -> Option<String> {
+        if self.is_empty() {
+            return None;
+        }
+        let named: Vec<&str> =
+            self.objects().take(MAX_LISTED_OBJECTS).map(String::as_str).collect();
+        let more = self.objects.len() - named.len();
+        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        Some(format!("left behind: {}{more}", named.join(", ")))
+    }
+
+    /// One failure per check. `first_seen` contains the test after which each object appeared.
+    pub(crate) fn failures(&self, first_seen: &BTreeMap<String, String>) -> Vec<Failure> {
+        let mut by_check: BTreeMap<&str, Vec<&String>> = BTreeMap::new();
+        for (object, check) in &self.objects {
+            by_check.entry(*check).or_default().push(object);
+        }
+        let failure = |(check, objects): (&str, Vec<&String>)| {
+            let listed: Vec<String> = objects
+                .iter()
+                .map(|object| match first_seen.get(*object) {
+                    Some(test) => format!("{object} (since {test})"),
+                    None => (*object).clone(),
+                })
+                .collect();
+            let message = format!("left behind: {}", listed.join(", "));
+            let hint = format!("undo it in tear_down, or let fn unchecked() return [\"{check}\"]");
+            let error = ScriptError::new(LEFT_BEHIND_KIND, message)
+                .with_context("check", check)
+                .with_hint(hint);
+            Failure::new(Phase::Isolation, error)
+        };
+        by_check.into_iter().map(failure).collect()
+    }
+}
+
+fn members(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    value.as_object().into_iter().flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn snapshot(objects: &[(&'static str, &str)]) -> StateSnapshot {
+        let mut snapshot = StateSnapshot::default();
+        objects.iter().for_each(|(check, object)| snapshot.add(check, (*object).to_owned()));
+        snapshot
+    }
+
+    #[test]
+    fn m88_only_new_entries_of_enabled_checks_are_reported() {
+        let before = snapshot(&[("agency", "a")]);
+        let after = snapshot(&[("agency", "a"), ("agency", "b"), ("servers", "c")]);
+        let new = after.added_since(&before);
+        assert_eq!(new, snapshot(&[("agency", "b"), ("servers", "c")]));
+        let skipped = ["servers".to_owned()];
+        let left = new.without_checks(&[&skipped, &[]]);
+        let first_seen = [("b".to_owned(), "test_x".to_owned())].into_iter().collect();
+        let failures = left.failures(&first_seen);
+        let messages: Vec<&str> =
+            failures.iter().map(|failure| failure.error.message.as_str()).collect();
+        assert_eq!(messages, ["left behind: b (since test_x)"]);
+        assert!(before.added_since(&after).is_empty());
+    }
+}

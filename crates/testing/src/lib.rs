@@ -1,0 +1,51 @@
+//! Finds and runs test scripts, and returns the results as data.
+//!
+//! A test script is a file `*_test.rhai` with functions `test_…`. Each file runs in its own host, with its own cluster
+//! unless there is a shared one. Nothing is printed; an [`Observer`] receives the progress.
+//!
+//! * `host`: the [`HostFactory`] and its [`ScriptHost`]s, which the program provides
+//! * `discovery`, `selection`, `file_tags`: selection of files and tests
+//! * `script`, `requirements`: the functions of a file, and the cluster that it requires
+//! * `runner`, `file_run`, `test_execution`, `test_host`: all files, one file, one test, and one call
+//! * `false_passes`: tests that have checked nothing
+//! * `cluster_checks`, `isolation`, `healing`: what a file or a failed test leaves behind
+//! * `cluster_events`, `failure_dump`, `crash_analysis`, `test_markers`: what the cluster tells about a failure
+//! * `settings`, `results`, `results_json`, `reports`: input and output of a run
+
+mod cluster_checks;
+mod cluster_events;
+mod crash_analysis;
+mod discovery;
+mod failure_dump;
+mod false_passes;
+mod file_run;
+mod file_tags;
+mod healing;
+mod host;
+mod isolation;
+#[cfg(feature = "reports")]
+pub mod reports;
+mod requirements;
+mod results;
+mod results_json;
+mod runner;
+mod script;
+mod selection;
+mod settings;
+mod test_execution;
+mod test_host;
+mod test_markers;
+
+pub use discovery::{DiscoveryError, TEST_PREFIX, find_files, is_ported_suite};
+pub use file_tags::FileTags;
+pub use host::{Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};
+pub use isolation::{ISOLATION_CHECKS, validate_isolation_check};
+pub use requirements::ClusterRequirements;
+pub use results::{
+    ClusterEvent, Event, Failure, FileResult, KeptCluster, Observer, Phase, Section, StopReason,
+    TestResult, TestRun, Verdict,
+};
+pub use runner::Runner;
+pub use script::tests_of;
+pub use selection::{Glob, Selection, TestShard};
+pub use settings::TestSettings;

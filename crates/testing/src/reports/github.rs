@@ -1,0 +1,43 @@
+//! GitHub workflow commands, which annotate the lines that failed.
+
+use crate::{Failure, TestRun, Verdict};
+
+/// An error for each failure, and a warning for each failed attempt of a flaky test.
+pub fn report(run: &TestRun) -> String {
+    let mut text = String::new();
+    for file in &run.files {
+        for test in &file.tests {
+            let title = format!("{}::{}", file.display_name(), test.name);
+            let command = if test.verdict == Verdict::Flaky { "warning" } else { "error" };
+            let name = file.name();
+            text.extend(test.failures.iter().map(|failure| line(command, &title, &name, failure)));
+        }
+        let failures = file.failures_outside_tests();
+        text.extend(
+            failures.map(|failure| line("error", &file.display_name(), &file.name(), failure)),
+        );
+    }
+    text
+}
+
+fn line(command: &str, title: &str, file: &str, failure: &Failure) -> String {
+    let location = failure.error.location.as_ref();
+    let file = location.map_or(file, |location| location.source.as_str());
+    let line = location.map_or(1, |location| location.line);
+    let title = format!("{title} ({})", failure.phase);
+    let message = format!("{}: {}", failure.error.kind, failure.error.message);
+    format!(
+        "::{command} file={},line={line},title={}::{}\n",
+        escape_property(file),
+        escape_property(&title),
+        escape(&message)
+    )
+}
+
+fn escape(text: &str) -> String {
+    text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A")
+}
+
+fn escape_property(text: &str) -> String {
+    escape(text).replace(':', "%3A").replace(',', "%2C")
+}

@@ -1,0 +1,21 @@
+//! JSON lines: an object for each event, which can be written while the tests run.
+
+use serde_json::json;
+
+use crate::{Event, TestRun};
+
+/// The line of an event, as in [`Event::to_json`].
+pub fn line(event: Event<'_>) -> String {
+    format!("{}\n", event.to_json())
+}
+
+/// The last line: the event `run_ended` with the totals of [`TestRun::to_json`].
+pub fn last_line(run: &TestRun) -> String {
+    let mut line = json!({"event": "run_ended"});
+    for (key, value) in run.to_json().as_object().into_iter().flatten() {
+        if key != "files" {
+            line[key] = value.clone();
+        }
+    }
+    format!("{line}\n")
+}

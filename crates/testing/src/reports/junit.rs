@@ -1,0 +1,81 @@
+//! JUnit XML for CI systems.
+
+use agencysh_natives::with_causes;
+use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestRerun, TestSuite};
+
+use super::{RenderError, failure_text, test_text};
+use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
+
+/// The whole document.
+///
+/// # Errors
+/// The message of the XML writer.
+pub fn report(run: &TestRun, render: RenderError) -> Result<String, String> {
+    let mut report = Report::new("agencysh");
+    report.set_time(run.duration);
+    report.add_test_suites(run.files.iter().map(|file| suite(file, render)));
+    report.to_string().map_err(|error| with_causes(&error))
+}
+
+fn suite(file: &FileResult, render: RenderError) -> TestSuite {
+    let name = file.display_name();
+    let mut suite = TestSuite::new(name.as_str());
+    suite.set_time(file.duration);
+    suite.add_test_cases(file.tests.iter().map(|test| case(&name, test, render)));
+    for failure in file.failures_outside_tests() {
+        let status = failed_status(std::slice::from_ref(failure), failure_text(failure, render));
+        let mut case = TestCase::new(failure.phase.name(), status);
+        case.set_classname(name.as_str());
+        suite.add_test_case(case);
+    }
+    if !file.output.is_empty() {
+        suite.set_system_out(file.output.as_str());
+    }
+    suite
+}
+
+fn case(file: &str, test: &TestResult, render: RenderError) -> TestCase {
+    let mut status = match test.verdict {
+        Verdict::Passed | Verdict::Flaky => TestCaseStatus::success(),
+        Verdict::Failed => failed_status(&test.failures, test_text(test, render)),
+        Verdict::Skipped => TestCaseStatus::skipped(),
+    };
+    if test.verdict == Verdict::Skipped {
+        status.set_message(test.skip_reason.as_deref().unwrap_or_default());
+    }
+    if test.verdict == Verdict::Flaky {
+        status.add_reruns(test.failures.iter().map(|failure| {
+            let mut rerun = TestRerun::new(kind(failure));
+            rerun.set_message(failure.error.message.as_str());
+            rerun.set_type(failure.error.kind.as_str());
+            rerun.set_description(failure_text(failure, render));
+            rerun
+        }));
+    }
+    let mut case = TestCase::new(test.name.as_str(), status);
+    case.set_classname(file);
+    case.set_time(test.total_duration());
+    if !test.output.is_empty() {
+        case.set_system_out(test.output.as_str());
+    }
+    case
+}
+
+fn failed_status(failures: &[Failure], description: String) -> TestCaseStatus {
+    let first = failures.first();
+    let mut status = TestCaseStatus::non_success(first.map_or(NonSuccessKind::Error, kind));
+    if let Some(first) = first {
+        status.set_message(first.error.message.as_str());
+        status.set_type(first.error.kind.as_str());
+    }
+    status.set_description(description);
+    status
+}
+
+/// JUnit separates failed assertions from errors around the test.
+fn kind(failure: &Failure) -> NonSuccessKind {
+    match failure.phase {
+        Phase::Test | Phase::Check => NonSuccessKind::Failure,
+        _ => NonSuccessKind::Error,
+    }
+}

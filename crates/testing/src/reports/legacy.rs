@@ -1,0 +1,245 @@
+//! Report files of arangosh's test framework.
+
+use std::fmt::Write;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::{RenderError, failure_text, failures_text};
+use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
+
+/// Name of the test suite with all files.
+const SUITE: &str = "agencysh";
+
+/// Names and texts of files that report a crash. They are written first, and remain if the run does not finish.
+pub fn initial_files(options: &str) -> [(&'static str, String); 3] {
+    [
+        ("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json", "false\n".to_owned()),
+        ("UNITTEST_RESULT_CRASHED.json", "true\n".to_owned()),
+        ("testfailures.txt", format!("incomplete test run with: {options}\n")),
+    ]
+}
+
+/// Names and texts of the files about the whole run.
+pub fn summary_files(run: &TestRun, render: RenderError) -> [(&'static str, String); 4] {
+    let tree = result_tree(run, render);
+    [
+        ("UNITTEST_RESULT.json", format!("{tree:#}\n")),
+        ("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json", format!("{}\n", run.succeeded())),
+        ("UNITTEST_RESULT_CRASHED.json", format!("{}\n", tree["crashed"])),
+        ("testfailures.txt", failures(run, render)),
+    ]
+}
+
+/// Name and text of the XML report of one test file.
+pub fn xml_file(file: &FileResult, render: RenderError) -> (String, String) {
+    (format!("UNITTEST_RESULT_{}.xml", xml_name(file)), xml_document(file, render))
+}
+
+/// Content of `UNITTEST_RESULT.json`: suite, files, tests.
+fn result_tree(run: &TestRun, render: RenderError) -> Value {
+    let start: Duration = run.files.iter().map(|file| file.start).sum();
+    let mut suite = json!({
+        "status": run.succeeded(),
+        "failed": run.failures(),
+        "shutdown": true,
+        "startupTime": start.as_secs_f64(),
+        "testDuration": run.duration.as_secs_f64(),
+        "shutdownTime": 0.0,
+    });
+    for file in &run.files {
+        suite[file.display_name()] = file_tree(file, render);
+    }
+    let crashes = crashes(run);
+    let mut tree = json!({
+        "status": run.succeeded(), "crashed": !crashes.is_empty(), (SUITE): suite,
+    });
+    if !crashes.is_empty() {
+        let report = failures_text(crashes, render);
+        let all = json!({"status": false, "message": report});
+        tree["crashreport"] = report.into();
+        tree["crash"] = json!({"status": false, "failed": 1, "crash_report": {"all": all}});
+    }
+    tree
+}
+
+/// Failures caused by crashed servers.
+fn crashes(run: &TestRun) -> Vec<&Failure> {
+    let failures = run
+        .files
+        .iter()
+        .flat_map(|file| file.tests.iter().flat_map(|test| &test.failures).chain(&file.failures));
+    failures.filter(|failure| failure.error.kind == crate::crash_analysis::CRASHED_KIND).collect()
+}
+
+fn file_tree(file: &FileResult, render: RenderError) -> Value {
+    let suite = file.file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+    let total =
+        |part: fn(&TestResult) -> Duration| millis(file.tests.iter().map(part).sum::<Duration>());
+    let failed = file.count(Verdict::Failed) + file.failures_outside_tests().count();
+    let mut tree = json!({
+        "status": file.succeeded(),
+        "failed": failed,
+        "total": file.tests.len(),
+        "duration": millis(file.duration),
+        "suiteName": suite,
+        "totalSetUp": total(|test| test.set_up),
+        "totalTearDown": total(|test| test.tear_down),
+        "setUpAllDuration": {(suite.as_str()): millis(file.set_up_all)},
+        "teardownAllDuration": {(suite.as_str()): millis(file.tear_down_all)},
+    });
+    if failed > file.count(Verdict::Failed) {
+        tree["message"] = failures_text(file.failures_outside_tests(), render).into();
+    }
+    if let Some(reason) = &file.skip_reason {
+        tree["skipped"] = true.into();
+        tree["message"] = reason.as_str().into();
+    }
+    for test in &file.tests {
+        tree[&test.name] = test_tree(test, render);
+    }
+    let isolation = file.failures_outside_tests().find(|failure| failure.phase == Phase::Isolation);
+    let Some(failure) = isolation else { return tree };
+    // the framework replaces all results of the file by such a failure
+    let check = failure.error.context.get("check").and_then(Value::as_str).unwrap_or("all");
+    let message = format!("{}\noriginal result:\n{tree:#}", failure_text(failure, render));
+    json!({
+        "status": false,
+        "failed": failed,
+        (format!("SUT-checker \"{check}\"")): {"status": false, "message": message},
+    })
+}
+
+fn test_tree(test: &TestResult, render: RenderError) -> Value {
+    let mut tree = json!({"status": test.verdict != Verdict::Failed});
+    if let Some(reason) = &test.skip_reason {
+        tree["skipped"] = true.into();
+        tree["message"] = reason.as_str().into();
+    }
+    tree["duration"] = millis(test.duration);
+    tree["setUpDuration"] = millis(test.set_up);
+    tree["tearDownDuration"] = millis(test.tear_down);
+    if test.verdict == Verdict::Failed {
+        tree["message"] = failures_text(&test.failures, render).into();
+    }
+    let is_timeout =
+        |failure: &Failure| matches!(&*failure.error.kind, "test.timeout" | "test.deadline");
+    if test.failures.iter().any(is_timeout) {
+        tree["timeout"] = true.into();
+    }
+    tree
+}
+
+/// The failed files and tests with their messages.
+fn failures(run: &TestRun, render: RenderError) -> String {
+    let mut text = String::new();
+    for file in run.files.iter().filter(|file| !file.succeeded()) {
+        text += &format!("* {SUITE}: {}\n", file.display_name());
+        for test in file.tests.iter().filter(|test| test.verdict == Verdict::Failed) {
+            text += &format!(
+                "  - \"{}\" failed: {}\n",
+                test.name,
+                failures_text(&test.failures, render)
+            );
+        }
+        for failure in file.failures_outside_tests() {
+            text += &format!("  - {} failed: {}\n", failure.phase, failure_text(failure, render));
+        }
+    }
+    text
+}
+
+fn millis(duration: Duration) -> Value {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX).into()
+}
+
+/// The part of the file name after `UNITTEST_RESULT_`.
+fn xml_name(file: &FileResult) -> String {
+    let path = file.display_name();
+    let path = path.trim_start_matches(['.', '/', '\\']).replace(['/', '\\', ' '], "_");
+    format!("{}{path}", prefix(file))
+}
+
+/// Prefix of names: cluster or not, Community Edition, and the suite.
+fn prefix(file: &FileResult) -> String {
+    let cluster = if file.has_members { "CL_" } else { "" };
+    format!("{cluster}CE_{SUITE}__")
+}
+
+fn xml_document(file: &FileResult, render: RenderError) -> String {
+    let own: Vec<String> =
+        file.failures_outside_tests().map(|one| failure_text(one, render)).collect();
+    let failures = file.count(Verdict::Failed);
+    let tests = file.tests.len() + usize::from(!own.is_empty());
+    let mut text = format!(
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite errors=\"{}\" failures=\"{failures}\" tests=\"{}\" name=\"{}\" time=\"{}\">\n",
+        usize::from(!own.is_empty()),
+        tests.max(1),
+        attribute(&xml_name(file)),
+        file.duration.as_secs_f64(),
+    );
+    let prefix = prefix(file);
+    if !own.is_empty() {
+        let title = format!("{prefix}whole testsuite {} failed", file.display_name());
+        text += &failed_case(&title, file.duration.as_secs_f64(), &own.join("\n"));
+    } else if file.tests.is_empty() {
+        let title = format!("{prefix}all_tests_in_{}", file.display_name());
+        let _ = writeln!(text, "<testcase name=\"{}\"/>", attribute(&title));
+    }
+    file.tests.iter().for_each(|test| text += &case(&prefix, test, render));
+    text + "</testsuite>\n"
+}
+
+fn case(prefix: &str, test: &TestResult, render: RenderError) -> String {
+    let title = format!("{prefix}{}", test.name);
+    let time = test.duration.as_secs_f64();
+    match test.verdict {
+        Verdict::Failed => failed_case(&title, time, &failures_text(&test.failures, render)),
+        Verdict::Skipped => {
+            format!("<testcase name=\"{}\"><skipped/></testcase>\n", attribute(&title))
+        }
+        Verdict::Passed | Verdict::Flaky => {
+            format!("<testcase name=\"{}\" time=\"{time}\"/>\n", attribute(&title))
+        }
+    }
+}
+
+fn failed_case(title: &str, time: f64, failure: &str) -> String {
+    format!(
+        "<testcase name=\"{}\" time=\"{time}\"><failure><![CDATA[{}]]></failure></testcase>\n",
+        attribute(title),
+        cdata(failure)
+    )
+}
+
+/// Escapes a string for an attribute.
+fn attribute(text: &str) -> String {
+    let text = valid_chars(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    text.replace('"', "&quot;").replace('\n', "&#10;").replace('\t', "&#9;")
+}
+
+/// Escapes a string for a CDATA section by splitting the end marker between two sections.
+fn cdata(text: &str) -> String {
+    valid_chars(text).replace("]]>", "]]]]><![CDATA[>")
+}
+
+/// Replaces characters that are invalid in XML.
+fn valid_chars(text: &str) -> String {
+    let valid = |letter: char| match letter {
+        '\t' | '\n' => letter,
+        '\0'..='\x1f' | '\u{fffe}' | '\u{ffff}' => '\u{fffd}',
+        _ => letter,
+    };
+    text.chars().map(valid).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn f7_characters_that_xml_forbids_are_escaped() {
+        assert_eq!(cdata("a]]>b\u{1}"), "a]]]]><![CDATA[>b\u{fffd}");
+        assert_eq!(attribute("<a \"b\" & c>\n"), "&lt;a &quot;b&quot; &amp; c&gt;&#10;");
+    }
+}

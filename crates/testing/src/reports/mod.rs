@@ -1,0 +1,50 @@
+//! Reports for other programs, as text. The caller decides where they go.
+
+pub mod github;
+pub mod jsonl;
+pub mod junit;
+pub mod legacy;
+pub mod tap;
+
+use std::fmt::Write;
+
+use agencysh_runtime::script::ScriptError;
+
+use crate::{Failure, TestResult};
+
+/// Turns an error into text without colours, such as [`ScriptError::report`].
+pub type RenderError = fn(&ScriptError) -> String;
+
+/// The error of a failure with its sections.
+fn error_text(failure: &Failure, render: RenderError) -> String {
+    let mut text = render(&failure.error);
+    for section in &failure.sections {
+        text = format!("{}\n{section}", text.trim_end());
+    }
+    text
+}
+
+/// Phase, error and sections of a failure.
+fn failure_text(failure: &Failure, render: RenderError) -> String {
+    format!("in {}: {}", failure.phase, error_text(failure, render))
+}
+
+fn failures_text<'a>(
+    failures: impl IntoIterator<Item = &'a Failure>,
+    render: RenderError,
+) -> String {
+    let texts: Vec<String> = failures.into_iter().map(|one| failure_text(one, render)).collect();
+    texts.join("\n")
+}
+
+/// The failures of a test, and what happened in the cluster meanwhile.
+fn test_text(test: &TestResult, render: RenderError) -> String {
+    let mut text = failures_text(&test.failures, render);
+    if !test.events.is_empty() {
+        text = format!("{}\nevents of the cluster during the test:\n", text.trim_end());
+        for event in &test.events {
+            let _ = writeln!(text, "  {event}");
+        }
+    }
+    text
+}

@@ -1,0 +1,91 @@
+//! The cluster that a test file requires.
+
+use rhai::{Dynamic, Map};
+use serde_json::{Map as JsonMap, Value};
+
+#[cfg(feature = "emulator")]
+use agencysh_cluster::LaunchOptions;
+#[cfg(feature = "emulator")]
+use agencysh_natives::with_causes;
+use agencysh_natives::{NativeError, NativeResult, to_json};
+
+/// The servers for code that was written for arangosh, which expects a coordinator.
+const ARANGOSH_CLUSTER: [(&str, usize); 3] = [("agents", 3), ("dbservers", 3), ("coordinators", 1)];
+
+/// Result of `fn cluster()` in a test file: options of `cluster::launch`.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct ClusterRequirements {
+    options: JsonMap<String, Value>,
+}
+
+impl ClusterRequirements {
+    /// The requirements of a file without `fn cluster()`. `configured` are its default options, if it has any.
+    pub fn by_default(configured: Option<JsonMap<String, Value>>, is_ported: bool) -> Self {
+        let for_arangosh = || {
+            ARANGOSH_CLUSTER
+                .iter()
+                .map(|(role, count)| ((*role).to_owned(), (*count).into()))
+                .collect()
+        };
+        let options = configured.or_else(|| is_ported.then(for_arangosh)).unwrap_or_default();
+        let mut requirements = Self { options };
+
+        // as ArangoDB's own framework starts it
+        if is_ported && requirements.dbservers() + requirements.coordinators() == 0 {
+            requirements.options.entry("empty_agency").or_insert(true.into());
+        }
+        requirements
+    }
+
+    /// Converts the result of `fn cluster()`.
+    ///
+    /// # Errors
+    /// It is not a map, or has invalid options.
+    pub(crate) fn read(value: &Dynamic) -> NativeResult<Self> {
+        if !value.is::<Map>() {
+            let message = format!("cluster() must return a map, not {}", value.type_name());
+            return Err(NativeError::wrong_type(message));
+        }
+        let options = to_json(value)?.as_object().cloned().unwrap_or_default();
+        let requirements = Self { options };
+        #[cfg(feature = "emulator")]
+        requirements.options()?;
+        Ok(requirements)
+    }
+
+    /// The options, with their defaults.
+    ///
+    /// # Errors
+    /// An option is unknown or has an invalid value.
+    #[cfg(feature = "emulator")]
+    pub fn options(&self) -> NativeResult<LaunchOptions> {
+        LaunchOptions::from_map(&self.options)
+            .map_err(|error| NativeError::arango(error.kind(), 10, with_causes(&error)))
+    }
+
+    /// Returns whether the file specifies where the servers run.
+    #[cfg(feature = "emulator")]
+    pub fn has_backend(&self) -> bool {
+        self.options.get("backend").is_some_and(|value| !value.is_null())
+    }
+
+    /// Number of agents.
+    pub fn agents(&self) -> usize {
+        self.count("agents", 3)
+    }
+
+    /// Number of DB-servers.
+    pub fn dbservers(&self) -> usize {
+        self.count("dbservers", 0)
+    }
+
+    /// Number of coordinators.
+    pub fn coordinators(&self) -> usize {
+        self.count("coordinators", 0)
+    }
+
+    fn count(&self, key: &str, default: usize) -> usize {
+        let count = self.options.get(key).and_then(Value::as_u64);
+        count.and_then(|count| usize::try_from(count).ok()).unwrap_or(default)
+    }
+}

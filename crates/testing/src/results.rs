@@ -1,0 +1,392 @@
+//! Results of tests.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+use agencysh_cluster::Cluster;
+use agencysh_runtime::script::ScriptError;
+
+/// Verdict of a test.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Verdict {
+    /// Passed.
+    Passed,
+    /// Passed after retries.
+    Flaky,
+    /// Failed.
+    Failed,
+    /// Not run, or skipped by the test itself.
+    Skipped,
+}
+
+impl Verdict {
+    /// Name in reports.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Passed => "passed",
+            Self::Flaky => "flaky",
+            Self::Failed => "failed",
+            Self::Skipped => "skipped",
+        }
+    }
+}
+
+/// Part of a file or test in which something failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Phase {
+    /// Reading and compiling the file, and its statements outside of functions.
+    Load,
+    /// Starting the servers that the file needs.
+    Cluster,
+    /// `set_up_all`.
+    SetUpAll,
+    /// `set_up`.
+    SetUp,
+    /// The test itself.
+    Test,
+    /// A soft check of the test.
+    Check,
+    /// `tear_down`.
+    TearDown,
+    /// `tear_down_all`.
+    TearDownAll,
+    /// Objects that the file left behind.
+    Isolation,
+}
+
+impl Phase {
+    /// Name in reports.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Load => "load",
+            Self::Cluster => "cluster",
+            Self::SetUpAll => "set_up_all",
+            Self::SetUp => "set_up",
+            Self::Test => "test",
+            Self::Check => "check",
+            Self::TearDown => "tear_down",
+            Self::TearDownAll => "tear_down_all",
+            Self::Isolation => "isolation",
+        }
+    }
+}
+
+impl fmt::Display for Phase {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(self.name())
+    }
+}
+
+/// A failure.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Failure {
+    /// Part of the file or test.
+    pub phase: Phase,
+    /// Error with its location in the script.
+    pub error: ScriptError,
+    /// Further text, such as the stacks of a server.
+    pub sections: Vec<Section>,
+}
+
+impl Failure {
+    /// A failure without sections.
+    pub fn new(phase: Phase, error: ScriptError) -> Self {
+        Self { phase, error, sections: Vec::new() }
+    }
+}
+
+/// Text that belongs to a failure. It is displayed as its title and the indented lines.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Section {
+    /// One line without a colon, such as `stacks of dbserver1`.
+    pub title: String,
+    /// Lines without colours.
+    pub text: String,
+}
+
+impl fmt::Display for Section {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(formatter, "{}:", self.title)?;
+        self.text.lines().try_for_each(|line| writeln!(formatter, "  {line}"))
+    }
+}
+
+/// What has happened in the cluster during a test. It is displayed as one line.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ClusterEvent {
+    /// Time since the begin of the test, on the clock of the cluster; `None` if the log has no times.
+    pub after: Option<Duration>,
+    /// The event as `agencysh events` shows it.
+    pub event: agencysh_doctor::Event,
+}
+
+impl fmt::Display for ClusterEvent {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let after = self.after.map(|after| format!("+{:.1} s", after.as_secs_f64()));
+        write!(formatter, "{:>9}  {}", after.unwrap_or_default(), self.event.text)
+    }
+}
+
+/// The cluster of a failed file. Its servers run until the last clone of this is dropped.
+#[derive(Debug, Clone)]
+pub struct KeptCluster {
+    /// The cluster, without a deadline.
+    pub cluster: Cluster,
+    /// Endpoints of the agents, for `--endpoint`.
+    pub agents: Vec<String>,
+    /// Endpoints of the coordinators.
+    pub coordinators: Vec<String>,
+}
+
+/// Result of a test.
+#[derive(Debug, Clone)]
+pub struct TestResult {
+    /// Name of its function.
+    pub name: String,
+    /// The result.
+    pub verdict: Verdict,
+    /// Failures in order; for a flaky test those of the last failed attempt.
+    pub failures: Vec<Failure>,
+    /// Reason if it was skipped.
+    pub skip_reason: Option<String>,
+    /// Number of attempts.
+    pub attempts: u32,
+    /// Start time.
+    pub began: SystemTime,
+    /// Duration of the test function in the last attempt.
+    pub duration: Duration,
+    /// Duration of `set_up`.
+    pub set_up: Duration,
+    /// Duration of `tear_down`.
+    pub tear_down: Duration,
+    /// Output and log messages.
+    pub output: String,
+    /// Additional information, such as the path of a dump.
+    pub notes: Vec<String>,
+    /// Events of the cluster from `set_up` until the failure, the oldest first; empty if the test has never failed.
+    pub events: Vec<ClusterEvent>,
+}
+
+impl TestResult {
+    /// A result without failures, which begins now.
+    pub fn new(name: &str, verdict: Verdict) -> Self {
+        Self {
+            name: name.to_owned(),
+            verdict,
+            failures: Vec::new(),
+            skip_reason: None,
+            attempts: 0,
+            began: SystemTime::now(),
+            duration: Duration::ZERO,
+            set_up: Duration::ZERO,
+            tear_down: Duration::ZERO,
+            output: String::new(),
+            notes: Vec::new(),
+            events: Vec::new(),
+        }
+    }
+
+    pub(crate) fn skipped(name: &str, reason: &str) -> Self {
+        Self { skip_reason: Some(reason.to_owned()), ..Self::new(name, Verdict::Skipped) }
+    }
+
+    pub(crate) fn failed(name: &str, failure: &Failure) -> Self {
+        Self { failures: vec![failure.clone()], ..Self::new(name, Verdict::Failed) }
+    }
+
+    /// Returns whether a time limit ended the test or a hook, so that parts of it may still be running.
+    pub(crate) fn timed_out(&self) -> bool {
+        self.failures.iter().any(|failure| failure.error.stop.is_some())
+    }
+
+    /// Duration including `set_up` and `tear_down`.
+    pub fn total_duration(&self) -> Duration {
+        self.set_up + self.duration + self.tear_down
+    }
+}
+
+/// Result of a file in one round.
+#[derive(Debug, Clone, Default)]
+pub struct FileResult {
+    /// Path as it was named or found.
+    pub file: PathBuf,
+    /// Number of the round, from 1.
+    pub round: u32,
+    /// Seed of its cluster, if that was simulated.
+    pub seed: Option<u64>,
+    /// True if it requires DB-servers or coordinators.
+    pub has_members: bool,
+    /// Results of its tests in order.
+    pub tests: Vec<TestResult>,
+    /// Failures outside of tests in order. A failure of `set_up_all` is also listed at each test.
+    pub failures: Vec<Failure>,
+    /// Reason if the whole file was skipped.
+    pub skip_reason: Option<String>,
+    /// Output and log messages outside of tests.
+    pub output: String,
+    /// Additional information.
+    pub notes: Vec<String>,
+    /// Its cluster, if it has failed with [`TestSettings::keep`](crate::TestSettings::keep).
+    pub kept: Option<KeptCluster>,
+    /// Duration of the start of its servers and of its statements outside of functions.
+    pub start: Duration,
+    /// Duration of `set_up_all`.
+    pub set_up_all: Duration,
+    /// Duration of `tear_down_all`.
+    pub tear_down_all: Duration,
+    /// Total duration.
+    pub duration: Duration,
+}
+
+impl FileResult {
+    /// Path in reports and filters.
+    pub fn name(&self) -> String {
+        self.file.to_string_lossy().into_owned()
+    }
+
+    /// The path, with the number of the round if there are several.
+    pub fn display_name(&self) -> String {
+        match self.round {
+            0 | 1 => self.name(),
+            round => format!("{} (round {round})", self.name()),
+        }
+    }
+
+    /// Returns whether a test or anything else in the file has failed, even if a retry has passed.
+    pub fn has_failed_once(&self) -> bool {
+        !self.succeeded() || self.count(Verdict::Flaky) > 0
+    }
+
+    /// Failures that are not listed at any test.
+    pub fn failures_outside_tests(&self) -> impl Iterator<Item = &Failure> {
+        let is_unlisted =
+            |failure: &&Failure| !self.tests.iter().any(|test| test.failures.contains(failure));
+        self.failures.iter().filter(is_unlisted)
+    }
+
+    /// Number of tests with this verdict.
+    pub fn count(&self, verdict: Verdict) -> usize {
+        self.tests.iter().filter(|test| test.verdict == verdict).count()
+    }
+
+    /// Returns whether nothing failed.
+    pub fn succeeded(&self) -> bool {
+        self.failures.is_empty() && self.count(Verdict::Failed) == 0
+    }
+}
+
+/// Reason for the early end of a test run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StopReason {
+    /// It was interrupted.
+    Interrupted,
+    /// The deadline of all tests has passed.
+    Deadline,
+    /// A failure has ended it, because of [`TestSettings::fail_fast`](crate::TestSettings::fail_fast).
+    FailFast,
+}
+
+impl StopReason {
+    /// Skip reason of the remaining tests.
+    pub(crate) fn reason(self) -> &'static str {
+        match self {
+            Self::Interrupted => "interrupted",
+            Self::Deadline => "the deadline of all tests has passed",
+            Self::FailFast => "an earlier test has failed",
+        }
+    }
+}
+
+/// Result of a test run.
+#[derive(Debug, Clone)]
+pub struct TestRun {
+    /// Results of the files in order, round by round.
+    pub files: Vec<FileResult>,
+    /// Total duration.
+    pub duration: Duration,
+    /// Reason if it ended early.
+    pub stopped: Option<StopReason>,
+}
+
+impl TestRun {
+    /// Number of tests with this verdict.
+    pub fn count(&self, verdict: Verdict) -> usize {
+        self.files.iter().map(|file| file.count(verdict)).sum()
+    }
+
+    /// Number of failed tests and of failures outside of tests.
+    pub fn failures(&self) -> usize {
+        let own: usize = self.files.iter().map(|file| file.failures_outside_tests().count()).sum();
+        self.count(Verdict::Failed) + own
+    }
+
+    /// Returns whether nothing failed and the run was complete.
+    pub fn succeeded(&self) -> bool {
+        self.stopped.is_none() && self.files.iter().all(FileResult::succeeded)
+    }
+
+    /// Returns whether a test has run to its end. A run without one proves nothing, even if it has no failures.
+    pub fn has_run_tests(&self) -> bool {
+        self.tests() > self.count(Verdict::Skipped)
+    }
+
+    /// Number of tests.
+    pub fn tests(&self) -> usize {
+        self.files.iter().map(|file| file.tests.len()).sum()
+    }
+}
+
+/// Progress of a test run.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub enum Event<'a> {
+    /// All files have been read.
+    RunBegan {
+        /// Number of files per round.
+        files: usize,
+        /// Number of tests per round.
+        tests: usize,
+    },
+    /// A file begins.
+    FileBegan {
+        /// The file.
+        file: &'a str,
+    },
+    /// A test begins.
+    TestBegan {
+        /// Its file.
+        file: &'a str,
+        /// Its name.
+        test: &'a str,
+    },
+    /// A test has ended.
+    TestEnded {
+        /// Its file.
+        file: &'a str,
+        /// The result.
+        result: &'a TestResult,
+    },
+    /// A file has ended.
+    FileEnded {
+        /// The result.
+        result: &'a FileResult,
+    },
+}
+
+/// Receives the progress of a test run; called concurrently from several threads.
+pub trait Observer: Sync {
+    /// Called for each event.
+    fn on_event(&self, event: Event<'_>);
+
+    /// Returns whether the next test runs; otherwise it is skipped. The time limit of the test begins after this call.
+    fn should_run(&self, _file: &str, _test: &str) -> bool {
+        true
+    }
+}
+
+/// Ignores all events.
+impl Observer for () {
+    fn on_event(&self, _: Event<'_>) {}
+}

@@ -1,0 +1,118 @@
+//! Results of tests as JSON.
+
+use serde_json::{Value, json};
+
+use super::results::{
+    ClusterEvent, Event, Failure, FileResult, StopReason, TestResult, TestRun, Verdict,
+};
+
+impl TestRun {
+    /// An object with the numbers `passed`, `flaky`, `failed`, `skipped` and `failures`; `success`; `duration` in
+    /// seconds; `stopped`, which is `interrupted`, `deadline` or `fail_fast` if the run ended early; `files`, an array of
+    /// [`FileResult::to_json`].
+    pub fn to_json(&self) -> Value {
+        json!({
+            "passed": self.count(Verdict::Passed),
+            "flaky": self.count(Verdict::Flaky),
+            "failed": self.count(Verdict::Failed),
+            "skipped": self.count(Verdict::Skipped),
+            "failures": self.failures(),
+            "success": self.succeeded(),
+            "duration": self.duration.as_secs_f64(),
+            "stopped": self.stopped.map(|stopped| match stopped {
+                StopReason::Interrupted => "interrupted",
+                StopReason::Deadline => "deadline",
+                StopReason::FailFast => "fail_fast",
+            }),
+            "files": self.files.iter().map(FileResult::to_json).collect::<Vec<_>>(),
+        })
+    }
+}
+
+impl FileResult {
+    /// An object with `file`, `round`, `seed` (null unless simulated), `success`, `duration` in seconds, `failures`
+    /// outside of tests, `skip_reason`, `output`, `notes`, and `tests`, an array of [`TestResult::to_json`].
+    pub fn to_json(&self) -> Value {
+        json!({
+            "file": self.name(),
+            "round": self.round,
+            "seed": self.seed,
+            "tests": self.tests.iter().map(TestResult::to_json).collect::<Vec<_>>(),
+            "success": self.succeeded(),
+            "duration": self.duration.as_secs_f64(),
+            "failures": self.failures_outside_tests().map(Failure::to_json).collect::<Vec<_>>(),
+            "skip_reason": self.skip_reason,
+            "output": self.output,
+            "notes": self.notes,
+        })
+    }
+}
+
+impl TestResult {
+    /// An object with the name as `test`; `verdict`; `attempts`; `duration`, `set_up` and `tear_down` in seconds;
+    /// `failures`, an array of [`ScriptError::to_json`](agencysh_runtime::script::ScriptError::to_json) with an additional `phase`
+    /// and `sections` (each with `title` and `text`); `skip_reason`, `output`, `notes`; `events` as of `agencysh events`,
+    /// each with `after`, the seconds since the begin of the test.
+    pub fn to_json(&self) -> Value {
+        json!({
+            "test": self.name,
+            "verdict": self.verdict.name(),
+            "attempts": self.attempts,
+            "duration": self.duration.as_secs_f64(),
+            "set_up": self.set_up.as_secs_f64(),
+            "tear_down": self.tear_down.as_secs_f64(),
+            "failures": self.failures.iter().map(Failure::to_json).collect::<Vec<_>>(),
+            "skip_reason": self.skip_reason,
+            "output": self.output,
+            "notes": self.notes,
+            "events": self.events.iter().map(ClusterEvent::to_json).collect::<Vec<_>>(),
+        })
+    }
+}
+
+impl ClusterEvent {
+    fn to_json(&self) -> Value {
+        let mut event = json!(self.event);
+        event["after"] = json!(self.after.map(|after| after.as_secs_f64()));
+        event
+    }
+}
+
+impl Failure {
+    fn to_json(&self) -> Value {
+        let mut error = self.error.to_json();
+        error["phase"] = self.phase.name().into();
+        let sections =
+            self.sections.iter().map(|one| json!({"title": one.title, "text": one.text}));
+        error["sections"] = sections.collect();
+        error
+    }
+}
+
+impl Event<'_> {
+    /// An object with `event` (`run_began`, `file_began`, `test_began`, `test_ended` or `file_ended`) and the members of the
+    /// event; those of a result are in the same object, with the number of tests as `tests` of a file.
+    pub fn to_json(&self) -> Value {
+        let (mut event, result) = match self {
+            Self::RunBegan { files, tests } => {
+                return json!({"event": "run_began", "files": files, "tests": tests});
+            }
+            Self::FileBegan { file } => return json!({"event": "file_began", "file": file}),
+            Self::TestBegan { file, test } => {
+                return json!({"event": "test_began", "file": file, "test": test});
+            }
+            Self::TestEnded { file, result } => {
+                (json!({"event": "test_ended", "file": file}), result.to_json())
+            }
+            Self::FileEnded { result } => {
+                let mut json = result.to_json();
+                json["tests"] = result.tests.len().into();
+                (json!({"event": "file_ended"}), json)
+            }
+        };
+        if let (Some(event), Value::Object(result)) = (event.as_object_mut(), result) {
+            event.extend(result);
+        }
+        event
+    }
+}

@@ -1,0 +1,251 @@
+//! Runs test files, several at a time.
+
+use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Mutex, OnceLock};
+use std::time::Instant;
+
+use agencysh_client::lock;
+use agencysh_runtime::script::ScriptError;
+
+use crate::file_run::{FileRun, panicked_file, skipped_file};
+use crate::host::{HostFactory, HostResult};
+use crate::isolation::LEFT_BEHIND_KIND;
+use crate::script::TestScript;
+use crate::test_host::panic_error;
+use crate::{Event, Failure, FileResult, Observer, Selection, StopReason, TestRun, TestSettings};
+
+/// One run of test files.
+pub struct Runner<'a> {
+    pub(crate) hosts: &'a dyn HostFactory,
+    pub(crate) settings: &'a TestSettings,
+    /// The first seed.
+    seed: u64,
+    has_failed: AtomicBool,
+    /// Reason if the shared cluster can no longer be used.
+    broken_cluster: Mutex<Option<String>>,
+}
+
+/// Asks an observer which tests to run, and tells it nothing.
+struct Unreported<'a>(&'a dyn Observer);
+
+impl Observer for Unreported<'_> {
+    fn on_event(&self, _: Event<'_>) {}
+
+    fn should_run(&self, file: &str, test: &str) -> bool {
+        self.0.should_run(file, test)
+    }
+}
+
+/// A selected file.
+pub(crate) struct TestFile {
+    pub(crate) path: PathBuf,
+    pub(crate) script: Result<TestScript, Box<ScriptError>>,
+    /// Selected tests.
+    pub(crate) tests: Vec<String>,
+    selection: Selection,
+    /// Set if the tags in its name exclude it.
+    skip_reason: Option<String>,
+}
+
+impl TestFile {
+    /// Returns whether a test that the file adds is selected.
+    pub(crate) fn selects(&self, test: &str) -> bool {
+        self.selection.selects(&self.path.to_string_lossy(), test)
+    }
+
+    /// Returns whether only certain tests are selected.
+    pub(crate) fn is_filtered(&self) -> bool {
+        let selects_file = |only: &BTreeSet<String>| only.contains(&*self.path.to_string_lossy());
+        !self.selection.filters.is_empty() || !self.selection.only.as_ref().is_none_or(selects_file)
+    }
+}
+
+impl<'a> Runner<'a> {
+    /// Simulated clusters have `seed` in the first round, and the next seeds in later ones.
+    pub fn new(hosts: &'a dyn HostFactory, settings: &'a TestSettings, seed: u64) -> Self {
+        let (has_failed, broken_cluster) = (AtomicBool::new(false), Mutex::default());
+        Self { hosts, settings, seed, has_failed, broken_cluster }
+    }
+
+    /// The names of the test functions of a file. Only its functions `cluster` and `unchecked` run.
+    ///
+    /// # Errors
+    /// The file cannot be read or compiled, a test has parameters, or these functions fail.
+    pub fn test_names(&self, file: &Path) -> HostResult<Vec<String>> {
+        Ok(TestScript::read(file, self.hosts, self.settings)?.tests)
+    }
+
+    /// The selected tests of these files, all as skipped. A file that may add suites is loaded, with its cluster; no
+    /// test and no hook runs. A file that cannot be loaded has a failure, one that a run would skip has the reason.
+    pub fn list(self, files: &[PathBuf], selection: &Selection) -> Vec<FileResult> {
+        let list = |file: &TestFile| match self.skip_reason().or_else(|| file.skip_reason.clone()) {
+            Some(reason) => skipped_file(file, 1, &reason),
+            None => FileRun::new(&self, file, 1, self.seed, &()).list(),
+        };
+        self.select(files, selection).iter().map(list).collect()
+    }
+
+    /// Runs the selected tests of these files: files concurrently, the tests of a file one after the other.
+    pub fn run(self, files: &[PathBuf], selection: &Selection, observer: &dyn Observer) -> TestRun {
+        let begin = Instant::now();
+        let files = self.select(files, selection);
+        let tests = files.iter().map(|file| file.tests.len()).sum();
+        observer.on_event(Event::RunBegan { files: files.len(), tests });
+        let rounds = 1..=self.settings.rounds;
+        let jobs: Vec<(u32, &TestFile)> =
+            rounds.flat_map(|round| files.iter().map(move |file| (round, file))).collect();
+        let results: Vec<OnceLock<FileResult>> = jobs.iter().map(|_| OnceLock::new()).collect();
+        let next = AtomicUsize::new(0);
+        let work = || {
+            loop {
+                let index = next.fetch_add(1, Ordering::Relaxed);
+                let Some((round, file)) = jobs.get(index) else { return };
+                results[index].get_or_init(|| self.run_file(file, *round, observer));
+            }
+        };
+        std::thread::scope(|scope| {
+            // files with a shared cluster would disturb each other
+            let threads = if self.hosts.shares_servers() { 1 } else { self.settings.jobs };
+            for _ in 1..threads.min(jobs.len()) {
+                scope.spawn(work);
+            }
+            work();
+        });
+        let files: Vec<FileResult> = results.into_iter().filter_map(OnceLock::into_inner).collect();
+
+        // a failure of the last test has not ended anything early
+        let is_left_out =
+            |reason: &Option<String>| reason.as_deref() == Some(StopReason::FailFast.reason());
+        let has_left_out = files.iter().any(|file| {
+            is_left_out(&file.skip_reason)
+                || file.tests.iter().any(|test| is_left_out(&test.skip_reason))
+        });
+        let stopped = self.interruption().or(has_left_out.then_some(StopReason::FailFast));
+        TestRun { files, duration: begin.elapsed(), stopped }
+    }
+
+    /// Reason if running tests have been ended.
+    pub(crate) fn interruption(&self) -> Option<StopReason> {
+        if self.hosts.is_cancelled() {
+            return Some(StopReason::Interrupted);
+        }
+        self.settings.has_ended().then_some(StopReason::Deadline)
+    }
+
+    /// Reason if no further test begins.
+    pub(crate) fn skip_reason(&self) -> Option<String> {
+        let fails_fast = self.settings.fail_fast && self.has_failed.load(Ordering::Relaxed);
+        let stopped = self.interruption().or(fails_fast.then_some(StopReason::FailFast));
+        stopped
+            .map(|stopped| stopped.reason().to_owned())
+            .or_else(|| lock(&self.broken_cluster).clone())
+    }
+
+    pub(crate) fn note_failure(&self) {
+        self.has_failed.store(true, Ordering::Relaxed);
+    }
+
+    /// Skips all later tests, because the shared cluster is not in the state that they expect.
+    pub(crate) fn give_up_cluster(&self, reason: String) {
+        lock(&self.broken_cluster).get_or_insert(reason);
+    }
+
+    /// Skips all later files if one of these failures affects the shared cluster.
+    pub(crate) fn mark_broken_cluster(&self, file: &str, failures: &[Failure]) {
+        let is_lasting = |failure: &&Failure| {
+            [LEFT_BEHIND_KIND, crate::crash_analysis::CRASHED_KIND]
+                .contains(&failure.error.kind.as_str())
+        };
+        if let Some(failure) = failures.iter().find(is_lasting) {
+            let reason = format!("{file} left the cluster unusable: {}", failure.error.message);
+            self.give_up_cluster(reason);
+        }
+    }
+
+    fn run_file(&self, file: &TestFile, round: u32, observer: &dyn Observer) -> FileResult {
+        let name = file.path.to_string_lossy();
+        observer.on_event(Event::FileBegan { file: &name });
+        let result = match self.skip_reason().or_else(|| file.skip_reason.clone()) {
+            Some(reason) => skipped_file(file, round, &reason),
+            None => {
+                // a panic in the runner must not affect other files
+                let run = AssertUnwindSafe(|| self.run_with_seeds(file, round, observer));
+                catch_unwind(run)
+                    .unwrap_or_else(|panic| panicked_file(file, round, panic_error(&*panic)))
+            }
+        };
+        if !result.succeeded() {
+            self.note_failure();
+        }
+        observer.on_event(Event::FileEnded { result: &result });
+        result
+    }
+
+    /// Runs a file with one seed after the other, until it fails. Only that run, or the last one, is reported.
+    fn run_with_seeds(&self, file: &TestFile, round: u32, observer: &dyn Observer) -> FileResult {
+        let count = u64::from(self.settings.seeds.max(1));
+        let first = self.seed.wrapping_add(u64::from(round - 1) * count);
+        if count == 1 {
+            return FileRun::new(self, file, round, first, observer).run();
+        }
+
+        let mut tried = 0;
+        let mut result = loop {
+            let seed = first.wrapping_add(tried);
+            let result = FileRun::new(self, file, round, seed, &Unreported(observer)).run();
+            tried += 1;
+
+            // a file with another backend, or with a seed of its own, has only one schedule
+            if tried == count
+                || result.seed != Some(seed)
+                || result.has_failed_once()
+                || self.skip_reason().is_some()
+            {
+                break result;
+            }
+        };
+
+        if result.seed == Some(first.wrapping_add(tried - 1)) {
+            let passed = tried - u64::from(result.has_failed_once());
+            result.notes.push(format!("passed with {passed} of {tried} seeds from {first} on"));
+        }
+        for test in &result.tests {
+            let file = &*file.path.to_string_lossy();
+            observer.on_event(Event::TestBegan { file, test: &test.name });
+            observer.on_event(Event::TestEnded { file, result: test });
+        }
+        result
+    }
+
+    /// Files with selected tests, and files that cannot be read.
+    fn select(&self, files: &[PathBuf], selection: &Selection) -> Vec<TestFile> {
+        let mut sorted: Vec<&PathBuf> = files.iter().collect();
+        sorted.sort();
+        let is_in_shard = |path: &&PathBuf| match selection.shard {
+            Some(shard) => sorted.binary_search(path).is_ok_and(|index| shard.contains(index)),
+            None => true,
+        };
+        let read = |path: &PathBuf| {
+            let name = path.to_string_lossy();
+            if !selection.may_select_from(&name) {
+                return None;
+            }
+            let script = TestScript::read(path, self.hosts, self.settings);
+            let tests = script.as_ref().map(|script| script.tests.clone()).unwrap_or_default();
+            let tests: Vec<String> =
+                tests.into_iter().filter(|test| selection.selects(&name, test)).collect();
+            let adds_suites = script.as_ref().is_ok_and(|script| script.adds_suites);
+            (script.is_err() || adds_suites || !tests.is_empty()).then(|| TestFile {
+                path: path.clone(),
+                script,
+                tests,
+                selection: selection.clone(),
+                skip_reason: selection.skip_reason(path),
+            })
+        };
+        files.iter().filter(is_in_shard).filter_map(read).collect()
+    }
+}

@@ -1,0 +1,179 @@
+//! Test files and their functions.
+
+use std::path::Path;
+
+use agencysh_natives::test::TEST_HOOKS;
+use agencysh_runtime::script::sources::Sources;
+use agencysh_runtime::script::{Location, ScriptError, stdlib};
+use agencysh_syntax::index::ScriptIndex;
+use rhai::{AST, FnAccess};
+
+use crate::host::{Code, HostFactory, HostResult, ScriptHost};
+use crate::test_host::TestHost;
+use crate::{ClusterRequirements, TEST_PREFIX, TestSettings, is_ported_suite, isolation};
+
+/// Returns the options of the required cluster.
+const CLUSTER_FUNCTION: &str = "cluster";
+
+/// Returns the names of checks to skip.
+const UNCHECKED_FUNCTION: &str = "unchecked";
+
+/// Calls that add suites while a file is loaded.
+const ADDING_CALLS: [[&str; 3]; 2] = [["test", "::", "add_suite"], ["jsunity", "::", "run"]];
+
+/// A function of a test file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct TestFunction {
+    pub(crate) name: String,
+    pub(crate) parameters: usize,
+    pub(crate) location: Location,
+}
+
+/// The tests of a file in their order, each with its first line, counted from 1. Nothing of the file runs.
+///
+/// # Errors
+/// The file cannot be read or compiled, or a test has parameters.
+pub fn tests_of(host: &dyn ScriptHost, path: &Path) -> HostResult<Vec<(String, usize)>> {
+    let (_, functions) = compile(host, path)?;
+    let tests = functions.into_iter().filter(|function| function.name.starts_with(TEST_PREFIX));
+    Ok(tests.map(|test| (test.name, test.location.line)).collect())
+}
+
+/// Returns the text of a file and its functions, which the host can call afterwards.
+fn compile(host: &dyn ScriptHost, path: &Path) -> HostResult<(String, Vec<TestFunction>)> {
+    let (text, ast) = host.compile(path)?;
+    let sources = host.context().extension::<Sources>();
+    let lines: Vec<&str> = text.lines().collect();
+    let locate = |line: usize| {
+        sources.original_location(Location {
+            source: path.to_string_lossy().into_owned(),
+            line,
+            column: None,
+            text: lines.get(line - 1).map(|&line| line.to_owned()),
+        })
+    };
+
+    let functions = functions_of(&ast, locate);
+    functions.iter().try_for_each(TestFunction::check)?;
+    Ok((text, functions))
+}
+
+impl TestFunction {
+    /// Fails if a test or hook has too many parameters.
+    fn check(&self) -> HostResult<()> {
+        let (max_parameters, expected) = match self.name.as_str() {
+            "set_up" | "tear_down" => (1, "the name of the test, or nothing"),
+            name if name.starts_with(TEST_PREFIX) || TEST_HOOKS.contains(&name) => {
+                (0, "no argument")
+            }
+            _ => return Ok(()),
+        };
+        if self.parameters > max_parameters {
+            let message = format!("{} takes {expected}", self.name);
+            return Err(error_at(self.location.clone(), &message));
+        }
+        Ok(())
+    }
+}
+
+/// A compiled test file.
+#[derive(Debug, Clone)]
+pub(crate) struct TestScript {
+    pub(crate) text: String,
+    /// Names of its tests, in their order.
+    pub(crate) tests: Vec<String>,
+    pub(crate) requirements: ClusterRequirements,
+    /// Names of skipped checks.
+    pub(crate) skipped_checks: Vec<String>,
+    /// True if its statements may add suites, or it has no tests otherwise.
+    pub(crate) adds_suites: bool,
+    /// True for a suite of jsunity or mocha, or its translation.
+    pub(crate) is_ported: bool,
+    functions: Vec<TestFunction>,
+}
+
+impl TestScript {
+    /// Reads and compiles a file, and calls its functions `cluster` and `unchecked`. Nothing else of it runs.
+    ///
+    /// # Errors
+    /// The file cannot be read or compiled, a test has parameters, or these functions fail.
+    pub(crate) fn read(
+        path: &Path,
+        hosts: &dyn HostFactory,
+        settings: &TestSettings,
+    ) -> HostResult<Self> {
+        let host = TestHost(hosts.create(path, None)?);
+        let (text, functions) = compile(&*host, path)?;
+        let call = |name: &str| {
+            host.call(name, Code::Function(name, Vec::new()), settings.time_limit_from_now())
+        };
+
+        let is_ported = is_ported_suite(path);
+        // running servers were chosen for this run: a default is no reason to skip the file
+        let mut requirements = if hosts.shares_servers() {
+            ClusterRequirements::default()
+        } else {
+            ClusterRequirements::by_default(hosts.default_cluster(path), is_ported)
+        };
+        let mut skipped_checks = Vec::new();
+        let mut tests = Vec::new();
+        for function in &functions {
+            match (function.name.as_str(), function.parameters) {
+                (name, _) if name.starts_with(TEST_PREFIX) => tests.push(name.to_owned()),
+                (CLUSTER_FUNCTION, 0) => {
+                    let value = call(CLUSTER_FUNCTION)?;
+                    requirements = ClusterRequirements::read(&value)
+                        .map_err(|error| error_at(function.location.clone(), error.message()))?;
+                }
+                (UNCHECKED_FUNCTION, 0) => {
+                    let value = call(UNCHECKED_FUNCTION)?;
+                    skipped_checks = isolation::parse_skipped_checks(&value)
+                        .map_err(|problem| error_at(function.location.clone(), &problem))?;
+                }
+                _ => {}
+            }
+        }
+        let index = ScriptIndex::new(text.clone());
+        let adds_suites = tests.is_empty()
+            || ADDING_CALLS.iter().any(|call| index.has_tokens(call))
+            || imports_own_module(&index);
+        Ok(Self { text, tests, requirements, skipped_checks, adds_suites, is_ported, functions })
+    }
+
+    pub(crate) fn function(&self, name: &str) -> Option<&TestFunction> {
+        self.functions.iter().find(|function| function.name == name)
+    }
+}
+
+/// Returns whether a script loads a module that is not in the standard library: that may add suites, too.
+fn imports_own_module(index: &ScriptIndex) -> bool {
+    let mut paths = index.imports().chain(index.requires()).map(|(path, _)| path);
+    paths.any(|path| stdlib::module_source(path.strip_prefix("stdlib/").unwrap_or(path)).is_none())
+}
+
+/// Public functions in their order, without closures.
+fn functions_of(ast: &AST, locate: impl Fn(usize) -> Location) -> Vec<TestFunction> {
+    let all = ast.shared_lib().iter_script_fn_info();
+    let public =
+        all.filter(|(_, access, name, ..)| *access == FnAccess::Public && !name.contains('$'));
+    let mut functions: Vec<_> = public
+        .map(|(_, _, name, parameters, definition)| {
+            (definition.body.start_position(), name.to_owned(), parameters)
+        })
+        .collect();
+    functions.sort_by_key(|(start, ..)| (start.line(), start.position()));
+
+    let functions = functions.into_iter().map(|(start, name, parameters)| TestFunction {
+        name,
+        parameters,
+        location: locate(start.line().unwrap_or(1)),
+    });
+    functions.collect()
+}
+
+/// Error of an invalid function.
+fn error_at(location: Location, message: &str) -> Box<ScriptError> {
+    let mut error = ScriptError::new("test.bad_function", message);
+    error.location = Some(location);
+    Box::new(error)
+}

@@ -1,0 +1,235 @@
+//! Selection of tests.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use super::discovery::TEST_PREFIX;
+use super::file_tags::FileTags;
+
+/// A pattern for complete names: `*` matches any string, `?` one character.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Glob(Vec<char>);
+
+impl Glob {
+    /// Creates a pattern.
+    pub fn parse(text: &str) -> Self {
+        Self(text.chars().collect())
+    }
+
+    /// Returns whether the pattern matches the complete `text`.
+    pub fn matches(&self, text: &str) -> bool {
+        self.positions_after(text).contains(&self.0.len())
+    }
+
+    /// The pattern as a plain word; `None` if it has a wildcard, or the form `FILE::TEST`.
+    fn word(&self) -> Option<String> {
+        let text: String = self.0.iter().collect();
+        (!text.contains(['*', '?']) && !text.contains("::")).then_some(text)
+    }
+
+    /// Returns whether the pattern can match `prefix` followed by some function name.
+    fn matches_name_after(&self, prefix: &str) -> bool {
+        let in_name = |letter: &char| letter.is_alphanumeric() || "_*?".contains(*letter);
+        self.positions_after(prefix).iter().any(|&at| self.0[at..].iter().all(in_name))
+    }
+
+    /// Positions in the pattern where a match can continue after `text`.
+    fn positions_after(&self, text: &str) -> BTreeSet<usize> {
+        let mut positions: BTreeSet<usize> = self.skip_stars(0).collect();
+        for letter in text.chars() {
+            let next = positions.iter().filter_map(|&at| match self.0.get(at)? {
+                '*' => Some(at),
+                one => (*one == '?' || *one == letter).then_some(at + 1),
+            });
+            positions = next.flat_map(|at| self.skip_stars(at)).collect();
+        }
+        positions
+    }
+
+    /// Returns `at` and the positions after the `*` that begin there, which can match nothing.
+    fn skip_stars(&self, at: usize) -> impl Iterator<Item = usize> {
+        let stars = self.0[at..].iter().take_while(|letter| **letter == '*').count();
+        at..=at + stars
+    }
+}
+
+/// Every `count`-th of the sorted files, from `index` on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TestShard {
+    /// Index of the part, from 0.
+    pub index: usize,
+    /// Number of parts.
+    pub count: usize,
+}
+
+impl TestShard {
+    /// Parses `n/m`: the n-th of m parts, counted from 1.
+    ///
+    /// # Errors
+    /// Error message.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let (number, of) = pair(text)?;
+        match (1..=of).contains(&number) {
+            true => Ok(Self { index: number - 1, count: of }),
+            false => Err(format!("there is no shard {number} of {of}: they are counted from 1")),
+        }
+    }
+
+    /// Parses `r/s` like `testBuckets` in arangosh: every r-th file from index s on.
+    ///
+    /// # Errors
+    /// Error message.
+    pub fn parse_buckets(text: &str) -> Result<Self, String> {
+        let (of, number) = pair(text)?;
+        match number < of {
+            true => Ok(Self { index: number, count: of }),
+            false => Err(format!("there is no bucket {number} of {of}: they are counted from 0")),
+        }
+    }
+
+    /// Returns whether the shard contains the file with this index.
+    pub fn contains(self, file: usize) -> bool {
+        file % self.count == self.index
+    }
+}
+
+fn pair(text: &str) -> Result<(usize, usize), String> {
+    let numbers = text
+        .split_once('/')
+        .and_then(|(one, other)| Some((one.trim().parse().ok()?, other.trim().parse().ok()?)));
+    numbers.ok_or_else(|| format!("'{text}' is not of the form NUMBER/NUMBER"))
+}
+
+/// Selected tests; all by default.
+#[derive(Debug, Clone, Default)]
+pub struct Selection {
+    /// Patterns for `file::test` or the test name alone; tests must match one of them, if there are any. A plain
+    /// word matches any part of the name of the test, or of the name of its file without the folders.
+    pub filters: Vec<Glob>,
+    /// Only these tests, as `file::test`, or `file` for all tests of a file.
+    pub only: Option<BTreeSet<String>>,
+    /// Only the files of this shard.
+    pub shard: Option<TestShard>,
+    /// Selection by tags in file names.
+    pub file_tags: FileTags,
+    /// Files that were named explicitly and not found in a folder.
+    pub named: BTreeSet<PathBuf>,
+}
+
+impl Selection {
+    /// Returns whether a test is selected. Filters also match the path without leading folders: `b_test.rhai::*` matches in
+    /// `a/b_test.rhai`.
+    pub fn selects(&self, file: &str, test: &str) -> bool {
+        let name = format!("{file}::{test}");
+        let only =
+            self.only.as_ref().is_none_or(|only| only.contains(&name) || only.contains(file));
+        let tails = || name.match_indices('/').map(|(at, _)| &name[at + 1..]);
+        let file_name = file.rsplit('/').next().unwrap_or(file);
+        let matches = |glob: &Glob| match glob.word() {
+            Some(word) => test.contains(&word) || file_name.contains(&word),
+            None => {
+                glob.matches(test) || glob.matches(&name) || tails().any(|tail| glob.matches(tail))
+            }
+        };
+        only && (self.filters.is_empty() || self.filters.iter().any(matches))
+    }
+
+    /// Reason to skip a file because of its tags.
+    pub(crate) fn skip_reason(&self, file: &Path) -> Option<String> {
+        self.file_tags.skip_reason(file, self.named.contains(file))
+    }
+
+    /// Returns whether a file may contain selected tests; others are not even read.
+    pub(crate) fn may_select_from(&self, file: &str) -> bool {
+        let begins = format!("{file}::");
+        let is_listed = |only: &BTreeSet<String>| {
+            only.iter().any(|name| name == file || name.starts_with(&begins))
+        };
+        // names of added tests may go on without an underscore
+        let prefix = TEST_PREFIX.trim_end_matches('_');
+        let any_test = format!("{begins}{prefix}");
+        let tails = any_test.match_indices('/').map(|(at, _)| &any_test[at + 1..]);
+        let names: Vec<&str> = tails.chain([prefix, any_test.as_str()]).collect();
+        let matches = |glob: &Glob| {
+            glob.word().is_some() || names.iter().any(|name| glob.matches_name_after(name))
+        };
+        self.only.as_ref().is_none_or(is_listed)
+            && (self.filters.is_empty() || self.filters.iter().any(matches))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pattern_fits_whole_names() {
+        for (pattern, text) in
+            [("", ""), ("*", ""), ("a*c", "abcbc"), ("a?c", "abc"), ("*é?", "xéy"), ("**a", "a")]
+        {
+            assert!(Glob::parse(pattern).matches(text), "{pattern} {text}");
+        }
+        for (pattern, text) in [("", "a"), ("a", "ab"), ("?", ""), ("a*c", "abcd"), ("*b", "a")] {
+            assert!(!Glob::parse(pattern).matches(text), "{pattern} {text}");
+        }
+    }
+
+    #[test]
+    fn filters_see_the_test_the_file_and_both() {
+        let selects = |filter: &str| {
+            let filters = vec![Glob::parse(filter)];
+            Selection { filters, ..Selection::default() }.selects("tests/a_test.rhai", "test_m1_x")
+        };
+        for filter in ["test_m1_*", "tests/a_test.rhai::*", "a_test.rhai::test_m1_x", "*a_test*"] {
+            assert!(selects(filter), "{filter}");
+        }
+        for word in ["m1", "test_m1", "a_test.rhai"] {
+            assert!(selects(word), "{word}");
+        }
+        for filter in ["m2", "tests", "m1*", "a_test.rhai::test_m1", "est.rhai::test_m1_x"] {
+            assert!(!selects(filter), "{filter}");
+        }
+    }
+
+    #[test]
+    fn files_whose_names_cannot_match_are_left_out() {
+        let may_pick = |filter: &str, file: &str| {
+            let filters = vec![Glob::parse(filter)];
+            Selection { filters, ..Selection::default() }.may_select_from(file)
+        };
+        for filter in ["a_test.rhai::*", "t/a_test.rhai::test_x", "*a_test*", "?_test.rhai::test_?"]
+        {
+            assert!(may_pick(filter, "t/a_test.rhai"), "{filter}");
+        }
+        for filter in ["test_x", "*", "*_x", "test*", "word"] {
+            assert!(may_pick(filter, "t/b_test.rhai"), "{filter}");
+        }
+        for filter in ["a_test.rhai::*", "t/a_test.rhai::test_x", "a_test*::*", "other*", "u/*"] {
+            assert!(!may_pick(filter, "t/b_test.rhai"), "{filter}");
+        }
+        let only = Some(BTreeSet::from(["a".to_owned(), "b::test_x".to_owned()]));
+        let failed = Selection { only, ..Selection::default() };
+        assert!(failed.selects("a", "test_y") && failed.selects("b", "test_x"));
+        assert!(!failed.selects("b", "test_y") && !failed.may_select_from("c"));
+    }
+
+    #[test]
+    fn m89_buckets_and_shards_partition_the_sorted_files() {
+        let files = 0..10;
+        for shards in [
+            ["3/0", "3/1", "3/2"].map(TestShard::parse_buckets),
+            ["1/3", "2/3", "3/3"].map(TestShard::parse),
+        ] {
+            let shards: Vec<TestShard> = shards.into_iter().map(Result::unwrap).collect();
+            for file in files.clone() {
+                let holding = shards.iter().filter(|shard| shard.contains(file)).count();
+                assert_eq!(holding, 1, "{file}");
+            }
+            assert!(shards[0].contains(0) && shards[1].contains(1) && shards[0].contains(3));
+        }
+        for wrong in ["3/3", "0/0", "3", "a/b", "-1/2"] {
+            assert!(TestShard::parse_buckets(wrong).is_err(), "{wrong}");
+        }
+        assert!(TestShard::parse("0/3").is_err() && TestShard::parse("4/3").is_err());
+    }
+}

@@ -1,0 +1,234 @@
+//! Calls the functions of a test file: tests with their retries, and hooks.
+
+use std::time::{Duration, Instant};
+
+use agencysh_natives::test::SKIPPED_KIND;
+use agencysh_natives::test::sequence::{self, Step};
+use rhai::{Dynamic, FnPtr};
+
+use crate::cluster_events::{self, LogPosition};
+use crate::file_run::FileHost;
+use crate::host::Code;
+use crate::{
+    Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers,
+};
+
+impl FileHost<'_> {
+    /// Runs a test until it passes or there are no retries left.
+    pub(crate) fn run_test(&mut self, name: &str) -> TestResult {
+        let mut result = TestResult::new(name, Verdict::Passed);
+        loop {
+            let begin = LogPosition::now(&self.host);
+            let passed = self.attempt(name, &begin, &mut result);
+            result.attempts += 1;
+            result.output += &self.host.take_output();
+            result.verdict = match (passed, result.attempts) {
+                (true, _) if result.skip_reason.is_some() => Verdict::Skipped,
+                (true, 1) => Verdict::Passed,
+                (true, _) => Verdict::Flaky,
+                (false, _) => Verdict::Failed,
+            };
+
+            let incidents = self.new_incidents();
+            if !incidents.is_empty() {
+                if passed {
+                    self.record_events(&begin, &mut result);
+                }
+                result.failures.extend(incidents);
+                result.verdict = Verdict::Failed;
+                return result;
+            }
+
+            let is_last = passed || result.timed_out() || result.attempts > self.settings.retries;
+            if is_last || !self.heal(&mut result) {
+                return result;
+            }
+        }
+    }
+
+    /// Ends the faults that the last attempt has added, and notes it. Returns whether the cluster is healthy again.
+    pub(crate) fn heal(&self, result: &mut TestResult) -> bool {
+        // without the earlier state, the faults of the test cannot be told from those of others
+        if self.last.is_none() && self.host.cluster().is_some() {
+            result
+                .notes
+                .push("the cluster is not healed: its state before the test is unknown".to_owned());
+            return false;
+        }
+
+        let before = self.last.as_ref().map(|last| last.faults.clone()).unwrap_or_default();
+        let healed = healing::heal(&self.host, &before);
+        result.notes.extend(match &healed {
+            Ok(actions) if actions.is_empty() => None,
+            Ok(actions) => Some(format!("after the failure, the runner {}", actions.join(", "))),
+            Err(problem) => Some(format!("the cluster has not recovered from the test: {problem}")),
+        });
+        healed.is_ok()
+    }
+
+    /// Runs a test once, between its hooks. Returns whether all passed.
+    fn attempt(&self, name: &str, begin: &LogPosition, result: &mut TestResult) -> bool {
+        let (host, settings) = (&self.host, self.settings);
+        if settings.marks {
+            result.notes.extend(test_markers::write_begin_marker(host, name).err());
+        }
+        host.test_registry().begin(name);
+        result.duration = Duration::ZERO;
+
+        let (mut failures, mut skipped) = (Vec::new(), None);
+        sequence::run_test(|step| {
+            let failure;
+            match step {
+                Step::SetUp => (failure, result.set_up) = self.call_hook(Phase::SetUp, Some(name)),
+                Step::Test => (failure, result.duration) = self.call(name, Vec::new(), Phase::Test),
+                Step::TearDown => return self.tear_down(begin, &mut failures, result),
+            }
+            let has_passed = failure.is_none();
+            skipped = failure.as_ref().and_then(skip_reason);
+            failures.extend(failure.filter(|_| skipped.is_none()));
+            has_passed
+        });
+
+        let checks = host.end_test().into_iter().map(|error| Failure::new(Phase::Check, error));
+        let failures: Vec<Failure> = checks.chain(failures).collect();
+        if settings.marks {
+            result.notes.extend(test_markers::write_end_marker(host, name).err());
+        }
+
+        let passed = failures.is_empty();
+        if passed {
+            // a flaky test keeps the failures of its earlier attempt
+            result.skip_reason = skipped;
+        } else {
+            result.failures = failures;
+        }
+        passed
+    }
+
+    /// Records the cluster after a failure, before `tear_down` changes it. Returns whether the hook has passed.
+    fn tear_down(
+        &self,
+        begin: &LogPosition,
+        failures: &mut Vec<Failure>,
+        result: &mut TestResult,
+    ) -> bool {
+        let has_failed = !failures.is_empty() || self.host.test_registry().has_failures();
+        if has_failed {
+            self.record_cluster(begin, result);
+        }
+
+        let is_last = result.attempts >= self.settings.retries
+            || failures.iter().any(|failure| failure.error.stop.is_some());
+        if has_failed && is_last && self.settings.keep {
+            let note = "tear_down did not run: the cluster is kept";
+            result.notes.extend(self.has_hook("tear_down").then(|| note.to_owned()));
+            return true;
+        }
+
+        result.notes.extend(self.omitted_hook("tear_down"));
+        let (failure, duration) = self.call_hook(Phase::TearDown, Some(&result.name));
+        result.tear_down = duration;
+        let Some(failure) = failure else { return true };
+        if !has_failed {
+            self.record_cluster(begin, result);
+        }
+        failures.push(failure);
+        false
+    }
+
+    fn record_cluster(&self, begin: &LogPosition, result: &mut TestResult) {
+        self.record_events(begin, result);
+        if let Some(folder) = &self.settings.dumps {
+            let limit = self.settings.timeout;
+            result.notes.extend(failure_dump::dump(
+                &self.host,
+                folder,
+                self.path,
+                &result.name,
+                limit,
+            ));
+        }
+    }
+
+    fn record_events(&self, begin: &LogPosition, result: &mut TestResult) {
+        let (events, note) = begin.events_since(&self.host);
+        result.notes.extend(note);
+        result.notes.extend(cluster_events::server_names(&self.host, &events));
+        result.events = events;
+    }
+
+    /// Calls the hook of a phase if the file has it, with the name of the test if it takes one.
+    pub(crate) fn call_hook(
+        &self,
+        phase: Phase,
+        test: Option<&str>,
+    ) -> (Option<Failure>, Duration) {
+        let name = phase.name();
+        if !self.has_hook(name) || self.omitted_hook(name).is_some() {
+            return (None, Duration::ZERO);
+        }
+        let takes_name = match self.current_suite() {
+            Some(_) => true,
+            None => self.script.function(name).is_some_and(|hook| hook.parameters == 1),
+        };
+        let arguments = match test {
+            Some(test) if takes_name => vec![Dynamic::from(test.to_owned())],
+            _ => Vec::new(),
+        };
+        self.call(name, arguments, phase)
+    }
+
+    fn has_hook(&self, name: &str) -> bool {
+        match self.current_suite() {
+            Some(suite) => suite.hooks.contains_key(name),
+            None => self.script.function(name).is_some(),
+        }
+    }
+
+    /// A note if `tear_down` or `tear_down_all` cannot run, because all tests have been ended.
+    pub(crate) fn omitted_hook(&self, hook: &str) -> Option<String> {
+        let has_ended = self.host.is_cancelled() || self.settings.has_ended();
+        let is_omitted = has_ended && hook.starts_with("tear_down");
+        (is_omitted && self.has_hook(hook))
+            .then(|| format!("{hook} did not run: all tests have been ended"))
+    }
+
+    fn call(
+        &self,
+        function: &str,
+        arguments: Vec<Dynamic>,
+        phase: Phase,
+    ) -> (Option<Failure>, Duration) {
+        let begin = Instant::now();
+        let limit = self.settings.time_limit_from_now();
+        let closure = self.current_suite().and_then(|suite| {
+            let test = suite.tests.iter().find(|(name, _)| name == function);
+            let hook = || suite.hooks.get(function)?.clone().try_cast::<FnPtr>();
+            test.map(|(_, test)| test.clone()).or_else(hook)
+        });
+        let declared = self.script.function(function).filter(|_| closure.is_none());
+        let code = match closure {
+            Some(closure) => Code::Closure(closure, arguments),
+            None => Code::Function(function, arguments),
+        };
+
+        let error = match self.host.call(function, code, limit) {
+            // jsunity and mocha ignore the value of a test
+            Ok(_) if phase != Phase::Test || self.script.is_ported => None,
+            Ok(value) => false_passes::error_of(&self.host, function, &value),
+            Err(error) => Some(*error),
+        };
+        let duration = begin.elapsed();
+
+        let failure = error.map(|mut error| {
+            error.location = error.location.or_else(|| Some(declared?.location.clone()));
+            self.host.failure(phase, error, self.settings)
+        });
+        (failure, duration)
+    }
+}
+
+/// Reason if a script has skipped a test or file.
+pub(crate) fn skip_reason(failure: &Failure) -> Option<String> {
+    (failure.error.kind == SKIPPED_KIND).then(|| failure.error.message.clone())
+}

@@ -1,0 +1,104 @@
+//! Indents the lines of an unfinished entry by its open brackets.
+
+use std::sync::{Arc, Mutex};
+
+use agencysh_runtime::lock;
+use rustyline::{
+    Cmd, ConditionalEventHandler, Event, EventContext, KeyCode, KeyEvent, Modifiers, RepeatCount,
+};
+
+use super::command::ReplCommand;
+use super::tokens::{TokenKind, tokenize};
+
+const INDENT: &str = "    ";
+
+/// Handles Enter and the closing brackets.
+#[derive(Clone, Default)]
+pub(super) struct Indentation {
+    /// The new text of the current line. No command of the editor replaces text and moves the cursor behind it, except
+    /// completion; so the completer gets the text from here.
+    replacement: Arc<Mutex<Option<String>>>,
+}
+
+impl Indentation {
+    /// The keys to bind this handler to.
+    pub(super) fn keys() -> impl Iterator<Item = KeyEvent> {
+        let codes = [KeyCode::Enter].into_iter().chain(['}', ']', ')'].map(KeyCode::Char));
+        codes.map(|code| KeyEvent(code, Modifiers::NONE))
+    }
+
+    /// The text that replaces the current line, if this handler has asked for the completion.
+    pub(super) fn take_replacement(&self) -> Option<String> {
+        lock(&self.replacement).take()
+    }
+}
+
+impl ConditionalEventHandler for Indentation {
+    fn handle(
+        &self,
+        event: &Event,
+        _: RepeatCount,
+        _: bool,
+        context: &EventContext,
+    ) -> Option<Cmd> {
+        let text = context.line();
+        if context.pos() < text.len() {
+            return None;
+        }
+
+        if let KeyCode::Char(bracket) = event.get(0)?.0 {
+            text.rsplit_once('\n').filter(|(_, line)| line.trim().is_empty())?;
+            *lock(&self.replacement) =
+                Some(format!("{}{bracket}", INDENT.repeat(depth(text)? - 1)));
+            return Some(Cmd::Complete);
+        }
+        if ends_with_empty_lines(text) {
+            return None;
+        }
+        Some(Cmd::Insert(1, format!("\n{}", INDENT.repeat(depth(text)?))))
+    }
+}
+
+/// Returns whether the last two lines are empty, which ends an entry in any case.
+pub(super) fn ends_with_empty_lines(text: &str) -> bool {
+    text[text.trim_end().len()..].matches('\n').count() >= 2
+}
+
+/// The number of lines that have opened a bracket that is still open; `None` if there is none, and inside a string.
+fn depth(text: &str) -> Option<usize> {
+    let code = ReplCommand::parse(text).map_or(Some(text), |command| command.code())?;
+
+    let mut lines = Vec::new();
+    for token in tokenize(code) {
+        match token.kind {
+            _ if !token.is_closed => return None,
+            TokenKind::Open => lines.push(code[..token.start].matches('\n').count()),
+            TokenKind::Close => _ = lines.pop()?,
+            _ => {}
+        }
+    }
+    lines.dedup();
+    Some(lines.len()).filter(|depth| *depth > 0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_with_open_brackets_adds_one_level() {
+        for (text, expected) in [
+            ("f(1)", None),
+            ("fn f() {", Some(1)),
+            ("f(#{ a: [", Some(1)),
+            ("fn f() {\n    if x { // }", Some(2)),
+            ("fn f() {\n    if x {\n    }", Some(1)),
+            ("f(`text", None),
+            ("x) + (", None),
+            (":time f(", Some(1)),
+            (":set a {", None),
+        ] {
+            assert_eq!(depth(text), expected, "{text}");
+        }
+    }
+}

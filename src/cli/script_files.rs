@@ -1,0 +1,47 @@
+//! Finds the scripts in folders.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// Folders of built and installed files.
+const FOREIGN_FOLDERS: [&str; 2] = ["target", "node_modules"];
+
+/// A file, or the Rhai scripts in a folder and below, sorted. Like `test`, skips hidden folders, `target` and
+/// `node_modules`.
+pub(super) fn scripts_below(path: &Path) -> io::Result<Vec<PathBuf>> {
+    collect(path, "rhai", &|name| !name.starts_with('.') && !FOREIGN_FOLDERS.contains(&name))
+}
+
+/// A file, or the files with this extension in a folder and below, sorted.
+pub(super) fn files_below(path: &Path, extension: &str) -> io::Result<Vec<PathBuf>> {
+    collect(path, extension, &|_| true)
+}
+
+/// `is_searched` gets the name of each folder below `path`.
+fn collect(
+    path: &Path,
+    extension: &str,
+    is_searched: &dyn Fn(&str) -> bool,
+) -> io::Result<Vec<PathBuf>> {
+    if !path.is_dir() {
+        std::fs::metadata(path)?;
+        return Ok(vec![path.to_owned()]);
+    }
+
+    let entries = std::fs::read_dir(path)?.map(|entry| Ok(entry?.path()));
+    let mut entries: Vec<PathBuf> = entries.collect::<io::Result<_>>()?;
+    entries.sort();
+
+    let mut files = Vec::new();
+    for entry in entries {
+        // links to folders may form a cycle, and a device or a pipe may never end
+        if entry.is_dir() && !entry.is_symlink() {
+            if is_searched(&entry.file_name().unwrap_or_default().to_string_lossy()) {
+                files.extend(collect(&entry, extension, is_searched)?);
+            }
+        } else if entry.is_file() && entry.extension().is_some_and(|found| found == extension) {
+            files.push(entry);
+        }
+    }
+    Ok(files)
+}

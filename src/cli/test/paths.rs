@@ -1,0 +1,134 @@
+//! The arguments of `test`: files, folders, and single tests as `FILE::TEST`.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use agencysh_runtime::nearest;
+
+use crate::cli::CommandResult;
+use crate::host::testing::{FileResult, find_files, list_tests};
+use crate::natives::with_causes;
+
+/// What the command line names.
+pub(super) struct TestPaths {
+    /// Files and folders, in the order of the command line; each with the name of a test if only that is to run.
+    entries: Vec<(PathBuf, Option<String>)>,
+}
+
+impl TestPaths {
+    /// Without arguments, this is the working directory.
+    ///
+    /// # Errors
+    /// An argument is a word that is no path.
+    pub(super) fn parse(arguments: &[PathBuf]) -> CommandResult<Self> {
+        if arguments.is_empty() {
+            return Ok(Self { entries: vec![(PathBuf::from("."), None)] });
+        }
+        Ok(Self {
+            entries: arguments.iter().map(|argument| entry(argument)).collect::<Result<_, _>>()?,
+        })
+    }
+
+    /// The test files.
+    pub(super) fn files(&self) -> CommandResult<Vec<PathBuf>> {
+        let paths: Vec<PathBuf> = self.entries.iter().map(|(path, _)| path.clone()).collect();
+        find_files(&paths).map_err(|error| format!("PATH: {}", with_causes(&error)))
+    }
+
+    /// The files that were not found in a folder.
+    pub(super) fn named_files(&self) -> BTreeSet<PathBuf> {
+        self.entries.iter().map(|(path, _)| path).filter(|path| path.is_file()).cloned().collect()
+    }
+
+    /// Returns whether an argument is `FILE::TEST`.
+    pub(super) fn names_tests(&self) -> bool {
+        self.entries.iter().any(|(_, test)| test.is_some())
+    }
+
+    /// The selected tests of `files` as `FILE::TEST`, or `FILE` for all of a file; `None` if no argument is a test.
+    pub(super) fn only(&self, files: &[PathBuf]) -> Option<BTreeSet<String>> {
+        if !self.names_tests() {
+            return None;
+        }
+
+        let whole = self.entries.iter().filter(|(_, test)| test.is_none());
+        let whole: Vec<PathBuf> = whole.map(|(path, _)| path.clone()).collect();
+        let whole: BTreeSet<PathBuf> =
+            find_files(&whole).unwrap_or_default().iter().map(|file| real(file)).collect();
+
+        let mut only = BTreeSet::new();
+        for file in files {
+            if whole.contains(&real(file)) {
+                only.insert(file.display().to_string());
+            }
+            only.extend(self.tests_in(file).map(|test| format!("{}::{test}", file.display())));
+        }
+        Some(only)
+    }
+
+    /// A message for each `FILE::TEST` that the results lack: a misspelt name must not pass with the others.
+    pub(super) fn missing_tests(&self, files: &[PathBuf], results: &[FileResult]) -> Vec<String> {
+        let mut messages = Vec::new();
+        for file in files {
+            let result = results.iter().find(|result| result.file == *file);
+            // the tests of a file that could not be loaded are not known
+            if result
+                .is_some_and(|result| !result.failures.is_empty() || result.skip_reason.is_some())
+            {
+                continue;
+            }
+
+            let has_result = |name: &str| {
+                result.is_some_and(|result| result.tests.iter().any(|test| test.name == name))
+            };
+            for name in self.tests_in(file).filter(|name| !has_result(name)) {
+                let functions = list_tests(file).unwrap_or_default();
+                let remedy = match nearest(name, functions.iter().map(|(name, _)| name)) {
+                    Some(near) => format!("did you mean '{near}'?"),
+                    None => "--list shows the names".to_owned(),
+                };
+                messages
+                    .push(format!("there is no test '{name}' in '{}'; {remedy}", file.display()));
+            }
+        }
+        messages
+    }
+
+    /// The tests that are named in a file, however its path is spelled.
+    fn tests_in(&self, file: &Path) -> impl Iterator<Item = &str> {
+        let file = real(file);
+        self.entries
+            .iter()
+            .filter_map(move |(path, test)| test.as_deref().filter(|_| real(path) == file))
+    }
+}
+
+/// Splits an argument into its path and the name of a test.
+fn entry(argument: &Path) -> CommandResult<(PathBuf, Option<String>)> {
+    let text = argument.to_string_lossy();
+    if argument.exists() {
+        return Ok((argument.to_owned(), None));
+    }
+
+    // both a path and the name of an added test may contain the separator
+    let mut splits =
+        text.match_indices("::").map(|(at, _)| (Path::new(&text[..at]), &text[at + 2..]));
+    if let Some((file, test)) = splits.find(|(file, _)| file.is_file()) {
+        return Ok((file.to_owned(), Some(test.to_owned())));
+    }
+    if let Some((file, _)) = text.split_once("::") {
+        return Err(format!("PATH: there is no file '{file}'"));
+    }
+
+    if !text.contains(['/', '.']) {
+        let option = shlex::try_join(["--filter", &text]).unwrap_or_default();
+        return Err(format!(
+            "PATH: there is no file or folder '{text}'; `{option}` selects tests by name"
+        ));
+    }
+    Ok((argument.to_owned(), None))
+}
+
+fn real(path: &Path) -> PathBuf {
+    path.canonicalize().unwrap_or_else(|_| path.to_owned())
+}

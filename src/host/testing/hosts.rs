@@ -1,0 +1,200 @@
+//! Gives the test runner its hosts.
+
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use agencysh_client::lock;
+use agencysh_runtime::script::translation::is_javascript;
+use agencysh_testing::{
+    ClusterRequirements, Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest,
+};
+use rhai::{AST, EvalAltResult, Position};
+use serde_json::{Map, Value};
+
+use super::cluster_source::TestTarget;
+use super::runner::TestRunner;
+use crate::client::AgencyClient;
+use crate::host::{AgencyProbe, Host, HostBuilder, HostError, ScriptError, Target};
+use crate::natives::agency::AgencyTarget;
+use crate::natives::test::SKIPPED_KIND;
+use crate::natives::{NativeContext, NativeError};
+
+/// The tests of a file in their order, each with its first line, counted from 1. Nothing of the file runs.
+///
+/// # Errors
+/// The file cannot be read or compiled, or a test has parameters.
+pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
+    agencysh_testing::tests_of(&RecordingHost::build(Host::builder())?, path)
+}
+
+impl HostFactory for TestRunner {
+    fn create(
+        &self,
+        file: &Path,
+        servers: Option<ServerRequest<'_>>,
+    ) -> HostResult<Box<dyn ScriptHost>> {
+        let builder = self.file_settings.get(file).map_or(&self.builder, |own| &own.builder);
+        let target = match servers {
+            Some(request) => self.target.target(request, &builder.restrictions()),
+            None => Ok(Target::None),
+        };
+        let builder =
+            builder.clone().target(target.map_err(rejected_cluster)?).cancel(&self.cancel);
+
+        let origin = servers.map(|request| (self.target.clone(), request.requirements.clone()));
+        Ok(Box::new(RecordingHost { origin, ..RecordingHost::build(builder)? }))
+    }
+
+    fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>> {
+        self.file_settings.get(file)?.cluster.clone()
+    }
+
+    fn shares_servers(&self) -> bool {
+        self.target.is_shared()
+    }
+
+    fn reuses_clusters(&self) -> bool {
+        self.target.keeps_clusters()
+    }
+
+    fn is_cancelled(&self) -> bool {
+        self.cancel.is_set()
+    }
+}
+
+/// A host whose output and log messages are recorded.
+struct RecordingHost {
+    host: Host,
+    output: Arc<Mutex<String>>,
+    /// Where its cluster comes from, and for which requirements.
+    origin: Option<(TestTarget, ClusterRequirements)>,
+}
+
+impl RecordingHost {
+    fn build(builder: HostBuilder) -> HostResult<Self> {
+        let output = Arc::new(Mutex::new(String::new()));
+        let (printed, logged) = (Arc::clone(&output), Arc::clone(&output));
+        let builder = builder
+            .output(move |text| lock(&printed).push_str(text))
+            .log_sink(move |record| lock(&logged).push_str(&format!("{}\n", record.line())));
+        Ok(Self { host: builder.build().map_err(to_script_error)?, output, origin: None })
+    }
+}
+
+impl ScriptHost for RecordingHost {
+    fn context(&self) -> &Arc<NativeContext> {
+        &self.host.context
+    }
+
+    fn compile(&self, file: &Path) -> HostResult<(String, AST)> {
+        let text = self.host.script_text(file).map_err(to_script_error)?;
+        let ast = self.host.load(file, &text).map_err(to_script_error)?;
+        Ok((text, ast))
+    }
+
+    fn run(&self, code: Code<'_>, timeout: Duration) -> HostResult<Completion> {
+        let (host, timeout) = (&self.host, Some(timeout));
+        let result = match code {
+            Code::File(path, text) => {
+                // the host needs the modules and the lines that belong to a translation
+                let text =
+                    if is_javascript(path) { host.script_text(path) } else { Ok(text.to_owned()) };
+                let name = path.to_string_lossy();
+                text.and_then(|text| {
+                    host.run_with_timeout(&name, &text, Some(path), Vec::new(), timeout)
+                })
+            }
+            Code::Function(name, arguments) => host.call_with_timeout(name, arguments, timeout),
+            Code::Closure(closure, arguments) => {
+                host.call_closure_with_timeout(closure, arguments, timeout)
+            }
+        };
+        let outcome = result.map_err(to_script_error)?;
+        Ok(outcome.exit_code.map_or(Completion::Returned(outcome.value), Completion::Exited))
+    }
+
+    fn agency(&self, timeout: Duration) -> HostResult<Option<AgencyClient>> {
+        self.host.start_run(None, Some(timeout));
+        let context = &self.host.context;
+        context.extension::<AgencyTarget>().client(&context.deadline).map_err(|error| {
+            let error = error.into_engine_error(Position::NONE);
+            self.adapt_hint(self.host.linter().explain_run(&error, "").into())
+        })
+    }
+
+    fn probe_agency(&self, timeout: Duration) -> Option<AgencyClient> {
+        AgencyProbe::new(self.host.context.extension(), true).client(timeout)
+    }
+
+    fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError {
+        self.host.linter().explain(error, script)
+    }
+
+    fn adapt_hint(&self, error: Box<ScriptError>) -> Box<ScriptError> {
+        to_script_error(self.host.script_error(*error))
+    }
+
+    fn take_output(&self) -> String {
+        std::mem::take(&mut *lock(&self.output))
+    }
+
+    fn is_cancelled(&self) -> bool {
+        self.host.cancel.is_set()
+    }
+
+    fn offer_cluster(&self) {
+        if let Some((target, requirements)) = &self.origin {
+            target.keep_cluster(requirements, &self.host);
+        }
+    }
+}
+
+/// The error for options of `fn cluster()` that are not possible, or not permitted.
+fn rejected_cluster(error: NativeError) -> ScriptError {
+    let mut rejected = ScriptError::new(error.kind(), error.message());
+    if rejected.kind != SKIPPED_KIND {
+        rejected.error_num = error.error_num();
+        rejected.hint = Some("fn cluster() has the restrictions of cluster::launch".to_owned());
+    }
+    rejected
+}
+
+fn to_script_error(error: HostError) -> Box<ScriptError> {
+    match error {
+        HostError::Script(error) => error,
+        other => Box::new(other.as_script_error().into_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn listed(text: &str) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("a_test.rhai");
+        std::fs::write(&file, text).unwrap();
+        list_tests(&file)
+    }
+
+    #[test]
+    fn tests_are_listed_with_their_lines_and_nothing_runs() {
+        let text = "throw 1;\n// fn test_x() {}\nfn test_b() { throw 2; }\n\nprivate fn test_c() {}\n\
+                    fn cluster() { throw 3; }\nfn set_up(name) {}\nfn test_a() {}\n";
+        assert_eq!(listed(text).unwrap(), [("test_b".to_owned(), 3), ("test_a".to_owned(), 8)]);
+        assert_eq!(listed("fn other() {}").unwrap(), []);
+    }
+
+    #[test]
+    fn an_invalid_list_of_tests_is_rejected_with_its_location() {
+        for (text, kind, line) in [
+            ("fn test_a() {}\nfn test_b(x) {}", "test.bad_function", 2),
+            ("\nfn tear_down_all(x) {}", "test.bad_function", 2),
+            ("\n\nfn test_a() { let }", "script.syntax", 3),
+        ] {
+            let error = listed(text).unwrap_err();
+            assert_eq!((error.kind.as_str(), error.location.unwrap().line), (kind, line), "{text}");
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! `agencysh test`: what a failure tells, what it leaves to the next test, and tests that only seem to pass.
+
+use serde_json::Value;
+
+use super::support::{AGENT, Folder, agencysh_in, test};
+
+const CLUSTER: &str = "fn cluster() { #{ agents: 1, dbservers: 3, coordinators: 1 } }\n";
+
+/// The results of the tests of a script, as JSON.
+fn results(script: &str, options: &[&str]) -> Vec<Value> {
+    let folder = Folder::new();
+    folder.file("a_test.rhai", script);
+    let output = test(&folder, &[&["--no-dump", "--report", "jsonl"], options].concat());
+
+    let events = output.stdout.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    events.filter(|event| event["event"] == "test_ended").collect()
+}
+
+/// The kind of the first failure of each test; empty if it has none.
+fn kinds(results: &[Value]) -> Vec<&str> {
+    results.iter().map(|test| test["failures"][0]["kind"].as_str().unwrap_or_default()).collect()
+}
+
+#[test]
+fn a_timeout_tells_where_the_test_waited_and_for_what() {
+    let script = r#"import "wait" as wait;
+        fn helper() { time::sleep(100); }
+        fn test_sleep() { helper(); }
+        fn test_wait() { wait::wait_for(|| "none yet", #{ label: "a leader" }); }
+        fn test_loop() { time::sleep(2.99); let n = 0;
+            loop { n += 1; } }
+        fn test_catch() { loop { try {
+            time::sleep(100);
+        } catch { } } }
+    "#;
+    let results = results(&format!("{script}{AGENT}"), &["--test-timeout", "3"]);
+    assert_eq!(kinds(&results), ["test.timeout"; 4]);
+
+    let failures: Vec<&Value> = results.iter().map(|test| &test["failures"][0]).collect();
+    let expected = [
+        (2, "waiting in time::sleep"),
+        (4, "waiting for: a leader; last reason: none yet"),
+        (6, "longer than 3 s"),
+        (8, "waiting in time::sleep"),
+    ];
+    for (failure, (line, end)) in failures.iter().zip(expected) {
+        assert_eq!(failure["line"], line, "{failure}");
+        assert!(failure["message"].as_str().unwrap().ends_with(end), "{failure}");
+    }
+    assert_eq!(failures[0]["trace"][0]["function"], "helper");
+}
+
+#[test]
+fn tests_that_check_nothing_fail() {
+    let script = r#"import "health" as health;
+        import "wait" as wait;
+        fn test_false() { 1 == 2 }
+        fn test_closure() { || 1 == 2 }
+        fn test_dropped() { health::all_healthy_pred(agency::current()); print("done"); }
+        fn test_waited() { wait::wait_for(health::all_healthy_pred(agency::current())); }
+    "#;
+    let unused = "test.unused_predicate";
+    let results = results(&format!("{script}{CLUSTER}"), &[]);
+    assert_eq!(kinds(&results), ["test.returned_false", unused, unused, ""]);
+}
+
+#[test]
+fn a_failure_has_its_own_events_and_leaves_no_faults() {
+    let script = r#"import "health" as health;
+        import "wait" as wait;
+        fn test_faults() {
+            let c = cluster::current();
+            c.find("dbserver1").suspend();
+            c.find("dbserver2").kill();
+            c.partition([["dbserver3"]]);
+            wait::wait_for(health::failed_pred(agency::current(), c.find("dbserver1").id));
+            throw "no";
+        }
+        fn test_healthy() { assert(health::all_healthy_pred(agency::current()).check.call() == true); }
+        fn test_quiet() { throw "no"; }
+    "#;
+    let results = results(&format!("{script}{CLUSTER}"), &[]);
+    assert_eq!(kinds(&results), ["script.thrown", "", "script.thrown"], "{results:?}");
+
+    let has_failed_server = |test: &Value| {
+        test["events"].as_array().unwrap().iter().any(|event| event["kind"] == "server-failed")
+    };
+    assert!(has_failed_server(&results[0]) && !has_failed_server(&results[2]), "{results:?}");
+    let note = "after the failure, the runner resumed dbserver1, restarted dbserver2";
+    assert!(results[0]["notes"][0].as_str().unwrap().contains(" is dbserver1"), "{results:?}");
+    assert_eq!(results[0]["notes"][1], note);
+}
+
+#[test]
+fn run_has_the_same_order_of_hooks_and_fails_with_a_test() {
+    let folder = Folder::new();
+    let script = r#"import "arangosh/jsunity" as jsunity;
+        fn set_up_all() { throw "no"; }
+        fn test_a() { print("never"); }
+        fn tear_down_all() { print("last"); }
+        jsunity::run_tests();
+    "#;
+    folder.file("suite.rhai", script);
+
+    let output = agencysh_in(&folder, &["run", "--simulated=1", "suite.rhai"]);
+    assert_eq!((output.code, output.stdout.as_str()), (Some(1), "FAILED testA\nlast\n"));
+}

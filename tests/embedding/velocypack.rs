@@ -1,0 +1,140 @@
+//! The `agency` functions with VelocyPack on the wire.
+
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant, SystemTime};
+
+use agencysh::deadline::Deadline;
+use agencysh::environment::{Environment, Simulation};
+use agencysh::http::HttpError;
+use agencysh::{Host, Permissions, Target, vpack};
+use serde_json::{Value, json};
+use ureq::http::{HeaderMap, Request, Response};
+
+use crate::eval_json;
+
+const VELOCYPACK: &str = "application/x-velocypack";
+
+/// Every kind of request, with values that the two formats encode differently.
+const OPERATIONS: &str = r#"
+    let data = #{ whole: 2.0, half: 0.5, min: -9223372036854775807, text: "ä\n😀", none: (), list: [[], #{}] };
+    let deep = 1;
+    for level in 0..190 { deep = [deep]; }
+    let long_path = "Deep";
+    for level in 0..30 { long_path += "/a"; }
+
+    let first = a.set("Test/data", data);
+    a.set(long_path, deep);
+    let results = #{ deep: `${a.get("Deep")}`.len, data: a.get("Test/data"), whole: type_of(a.get("Test/data/whole")) };
+    results.tree = a.tree("Test").data.half;
+    results.poll = a.poll(first, 1).log[0].operations;
+    results.failed = a.write([[#{ "Test/x": 1 }, #{ "Test/x": 2 }]]).code;
+    let written = a.write([[#{ "Test/x": 1 }, #{}, "my-id"]]).results[0];
+    results.inquired = a.inquire(["my-id", "other"]) == [written, 0];
+    results.transact = a.transact([["Test/x"]]).code;
+    results.transient = a.transient([[#{ "Test/t": 1 }], ["Test/t"]])[1];
+    results.state = type_of(a.state().log);
+    results.healthy = a.health().healthy;
+    results.rejected = a.request(#{ method: "POST", path: "/_api/agency/write", body: 5 }).body;
+    results
+"#;
+
+/// One side of an exchange.
+struct Message {
+    content_type: String,
+    body: Vec<u8>,
+}
+
+impl Message {
+    fn new(headers: &HeaderMap, body: &[u8]) -> Self {
+        let content_type = headers.get("content-type").map_or("", |value| value.to_str().unwrap());
+        Self { content_type: content_type.to_owned(), body: body.to_vec() }
+    }
+}
+
+/// Records the messages between a client and a simulation, by path.
+struct Wiretap {
+    simulation: Arc<dyn Simulation>,
+    messages: Mutex<Vec<(String, Message)>>,
+}
+
+impl Simulation for Wiretap {
+    fn seed(&self) -> u64 {
+        self.simulation.seed()
+    }
+
+    fn now(&self) -> Instant {
+        self.simulation.now()
+    }
+
+    fn system_now(&self) -> SystemTime {
+        self.simulation.system_now()
+    }
+
+    fn random(&self) -> u64 {
+        self.simulation.random()
+    }
+
+    fn sleep(&self, duration: Duration, deadline: &Deadline) {
+        self.simulation.sleep(duration, deadline);
+    }
+
+    fn send(
+        &self,
+        request: Request<Vec<u8>>,
+        timeout: Duration,
+        deadline: &Deadline,
+    ) -> Result<Response<Vec<u8>>, HttpError> {
+        let path = request.uri().path().to_owned();
+        let sent = Message::new(request.headers(), request.body());
+        let response = self.simulation.send(request, timeout, deadline)?;
+
+        let received = Message::new(response.headers(), response.body());
+        self.messages.lock().unwrap().extend([(path.clone(), sent), (path, received)]);
+        Ok(response)
+    }
+}
+
+/// The results of [`OPERATIONS`] with a client, and the messages that have a body.
+fn run(client: &str) -> (Value, Vec<(String, Message)>) {
+    let builder = || Host::builder().permissions(Permissions::all());
+    let owner = builder().target(Target::simulated(3, 0, 0)).seed(43).build().unwrap();
+    let cluster = owner.cluster().unwrap();
+    cluster.servers().unwrap();
+
+    let simulation = Arc::clone(cluster.deadline().environment().simulation().unwrap());
+    let tap = Arc::new(Wiretap { simulation, messages: Mutex::default() });
+    let deadline = Deadline::in_environment(Environment::simulated(tap.clone()));
+    let host = builder().target(Target::Shared(cluster.with_deadline(deadline))).build().unwrap();
+    let results = eval_json(&host, &format!("let a = {client}; {OPERATIONS}"));
+
+    let mut messages = std::mem::take(&mut *tap.messages.lock().unwrap());
+    messages.retain(|(_, message)| !message.body.is_empty());
+    (results, messages)
+}
+
+#[test]
+fn all_operations_speak_velocypack_and_give_the_same_results() {
+    let (expected, messages) = run("agency::current()");
+    assert!(
+        messages.iter().all(|(_, message)| message.content_type.starts_with("application/json"))
+    );
+    assert_eq!((&expected["inquired"], &expected["failed"]), (&json!(true), &json!(412)));
+
+    for client in [
+        "agency::current().with_velocypack(true)",
+        "agency::connect(#{ endpoints: agency::current().endpoints(), velocypack: true })",
+    ] {
+        let (results, messages) = run(client);
+        assert_eq!(results, expected, "{client}");
+
+        for (path, Message { content_type, body }) in &messages {
+            assert_eq!(content_type, VELOCYPACK, "{path}");
+            assert!(vpack::decode_with_max_depth(500, body).is_ok(), "{path}");
+        }
+        for name in ["read", "write", "transact", "transient", "inquire", "poll", "config", "state"]
+        {
+            let expected_path = format!("/_api/agency/{name}");
+            assert!(messages.iter().any(|(path, _)| *path == expected_path), "{name}");
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! Shards and the waits of a cluster, with both replication versions.
+
+import "db" as db;
+
+fn cluster() {
+    #{ agents: 1, dbservers: 4, coordinators: 1 }
+}
+
+fn tear_down() {
+    let c = cluster::current();
+    c.heal();
+    for server in c.instances() {
+        switch server.state {
+            "stopped" => server.restart(),
+            "suspended" => server.resume(),
+        }
+    }
+    c.wait_until_healthy();
+
+    db::use_database("_system");
+    db::drop_database("shop");
+}
+
+fn orders(version, replicas) {
+    db::create_database("shop", #{ replicationVersion: version });
+    db::use_database("shop");
+    db::create("orders", #{ numberOfShards: 2, replicationFactor: replicas })
+}
+
+fn survive_two_failovers(orders) {
+    orders.insert(#{ _key: "first", coins: 3 });
+    let shard = orders.shard("first");
+    for round in 0..2 {
+        let former = shard.leader();
+        let followers = shard.followers();
+        former.kill();
+        let leader = shard.wait_for_failover();
+        assert::is_true(leader in followers && leader == shard.leader());
+        assert::equal(orders.get("first").coins, 3);
+
+        former.restart();
+        shard.wait_until_in_sync();
+        assert::equal(shard.followers().len(), 2);
+    }
+}
+
+fn test_failovers_with_replication_version_1() {
+    survive_two_failovers(orders("1", 3));
+}
+
+fn test_failovers_with_replication_version_2() {
+    survive_two_failovers(orders("2", 3));
+}
+
+fn test_a_failover_that_is_over_already_counts_once() {
+    let shard = orders("1", 2).shard("first");
+    let former = shard.leader();
+    former.suspend();
+    former.wait_until_failed();
+    time::sleep(10);
+
+    assert::is_true(shard.wait_for_failover(#{ timeout: 5 }) != former);
+    assert::throws(|| shard.wait_for_failover(#{ timeout: 5 }), "wait.timeout");
+}
+
+fn test_the_state_before_a_fault_ends_no_wait() {
+    let c = cluster::current();
+    let shard = orders("1", 2).shard("first");
+    let follower = shard.followers()[0];
+
+    // the server still runs, and for the next 5 s the agency says that it is GOOD and in sync
+    c.partition([[follower]]);
+    for wait in [|limit| shard.wait_until_in_sync(limit), |limit| follower.wait_until_healthy(limit)] {
+        let error = assert::throws(|| wait.call(#{ timeout: 2.2 }), "wait.timeout");
+        assert::is_true(error.context.reason.contains(follower.name), error.message);
+    }
+    assert::throws(|| c.wait_until_healthy(#{ timeout: 2 }), "wait.timeout");
+
+    shard.wait_until_in_sync();
+    assert::is_true(shard.followers()[0] != follower);
+}
+
+fn test_a_new_replication_factor_is_awaited() {
+    let orders = orders("1", 1);
+    let shard = orders.shard("first");
+    for factor in [3, 2] {
+        orders.properties(#{ replicationFactor: factor });
+        shard.wait_until_in_sync();
+        assert::equal(shard.followers().len(), factor - 1);
+    }
+}
+
+fn test_a_timeout_says_what_was_awaited_and_what_was_seen() {
+    let shard = orders("1", 1).shard("first");
+    let leader = shard.leader();
+    leader.kill();
+
+    let error = assert::throws(|| shard.wait_for_failover(#{ timeout: 30 }), "wait.timeout");
+    assert::equal(error.context.label, `a failover of shard ${shard.name} of shop/orders`);
+    let seen = `${leader} is still the leader; replicas: ${leader} (stopped, FAILED)`;
+    assert::is_true(error.context.reason.starts_with(seen), error.message);
+    assert::throws(|| time::with_deadline(1, || shard.wait_for_failover()), "deadline.reached");
+}
+
+fn test_shards_are_found_until_they_are_dropped() {
+    let c = cluster::current();
+    let orders = orders("1", 1);
+    let shards = c.shards("orders", "shop");
+    assert::equal(shards.len(), 2);
+    assert::is_true(orders.shard("first") in shards && c.shard(shards[1].name) == shards[1]);
+    assert::throws(|| c.shards("orders"), "cluster.unknown_shard");
+    assert::throws(|| c.leader().wait_until_failed(), "usage.role");
+
+    orders.drop();
+    assert::throws(|| shards[0].leader(), "cluster.unknown_shard");
+    assert::throws(|| shards[0].wait_until_in_sync(), "cluster.unknown_shard");
+}

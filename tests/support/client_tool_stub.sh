@@ -1,0 +1,35 @@
+# Takes the connection options of a client tool as the manual describes them, and runs the script in `--script` with that
+# connection. The test puts the variable `agencysh` before this text.
+
+fatal() {
+    echo "FATAL $1" >&2
+    exit 3
+}
+
+line="$*"
+endpoint= secret= username= script=
+unset password
+while [ $# -gt 0 ]; do
+    case ${0##*/}:$1 in
+        *:--configuration) ;;
+        *:--server.endpoint) endpoint=$2 ;;
+        *:--server.username) username=$2 ;;
+        *:--server.password) password=$2 ;;
+        arangodump:--server.jwt-secret-keyfile | arangorestore:--server.jwt-secret-keyfile) secret=$2 ;;
+        *:--script) script=$2 ;;
+        *) fatal "unknown option '$1'" ;;
+    esac
+    shift 2
+done
+echo "$0 $line"
+
+if [ -n "$secret" ]; then
+    [ -z "$username${password+given}" ] || fatal "cannot specify both a user and a JWT secret"
+    exec "$agencysh" --endpoint "$endpoint" --jwt-secret-file "$secret" eval "$script"
+fi
+
+[ -n "${password+given}" ] || fatal "a real tool would prompt for the password"
+case $password in
+    @*@) password=$(printenv "$(echo "$password" | tr -d @)") ;;
+esac
+exec "$agencysh" --server.endpoint "$endpoint" --server.username "$username" --server.password "$password" eval "$script"
