@@ -119,8 +119,12 @@ fn test_the_arguments_are_one_list() {
 fn test_the_deadline_ends_waits() {
     let start = shell::hrtime();
     assert::is_false(internal::SetGlobalExecutionDeadlineTo(0.05));
-    internal::wait(60, false);
-    same(error_of(|| internal::sleep(1)).errorNum, 36);
+    // a wait ends at the deadline; one that begins after it throws, and on a busy machine that may be the first
+    let wait_twice = || {
+        internal::wait(60, false);
+        internal::sleep(1);
+    };
+    same(error_of(wait_twice).errorNum, 36);
     assert::is_true(internal::SetGlobalExecutionDeadlineTo(0));
     assert::is_true(shell::hrtime(start)[0] < 30);
 }
