@@ -39,7 +39,7 @@ def test_results_are_data(shell: agencysh.Shell, folder: Path) -> None:
     assert tests["test_good"]["output"] == "from good\n"
     (failure,) = tests["test_bad"]["failures"]
     assert (failure["kind"], failure["phase"]) == ("assert.equal", "test")
-    assert failure["context"] == {"actual": 1, "expected": 2}
+    assert failure["context"] == {"actual": 1, "expected": 2, "func": "assert::equal"}
     assert run.to_dict()["failed"] == 1
     assert repr(run) == "<TestRun: 3 passed, 0 flaky, 1 failed, 0 skipped>"
 
