@@ -50,7 +50,8 @@ fn assert_output(output: &ProgramOutput, code: i32, stdout: &str, stderr: &str) 
     );
 }
 
-/// A healthy cluster of three agents with the key `Note`; its leader's id, and the URLs of the agents, the leader's first.
+/// A healthy cluster of three agents with the key `Note`; its leader's id, and the URLs of the agents, the leader's
+/// first.
 fn healthy_cluster() -> (Cluster, String, Vec<String>) {
     let cluster = embedded(3, 2, 1);
     let client = cluster.agency().unwrap();

@@ -32,7 +32,7 @@ pub struct QueryResult {
     pub rows: Vec<Value>,
     /// The first few warnings.
     pub warnings: Vec<QueryError>,
-    /// What the query has done.
+    /// Statistics of the query.
     pub statistics: Statistics,
 }
 

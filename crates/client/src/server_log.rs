@@ -1,6 +1,7 @@
 //! Log lines of servers in this process, on their way to the log of a host.
 //!
-//! Servers run on other threads, but a host calls its log sink only on the thread of its script. So the lines wait here.
+//! Servers run on other threads, but a host calls its log sink only on the thread of its script. So the lines wait
+//! here.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;

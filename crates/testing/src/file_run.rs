@@ -200,8 +200,8 @@ impl<'a> FileRun<'a> {
         remaining.to_vec()
     }
 
-    /// Stops the server processes of a file, and reports their leaks and crashes. `is_needed`: the cluster of the target
-    /// is needed for other files.
+    /// Stops the server processes of a file, and reports their leaks and crashes. `is_needed`: the cluster of the
+    /// target is needed for other files.
     fn stop_servers(&mut self, host: &mut FileHost<'_>, is_needed: bool) {
         if self.is_kept || self.runner.interruption().is_some() {
             return;

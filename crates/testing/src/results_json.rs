@@ -8,8 +8,8 @@ use super::results::{
 
 impl TestRun {
     /// An object with the numbers `passed`, `flaky`, `failed`, `skipped` and `failures`; `success`; `duration` in
-    /// seconds; `stopped`, which is `interrupted`, `deadline` or `fail_fast` if the run ended early; `files`, an array of
-    /// [`FileResult::to_json`].
+    /// seconds; `stopped`, which is `interrupted`, `deadline` or `fail_fast` if the run ended early; `files`, an array
+    /// of [`FileResult::to_json`].
     pub fn to_json(&self) -> Value {
         json!({
             "passed": self.count(Verdict::Passed),
@@ -50,9 +50,9 @@ impl FileResult {
 
 impl TestResult {
     /// An object with the name as `test`; `verdict`; `attempts`; `duration`, `set_up` and `tear_down` in seconds;
-    /// `failures`, an array of [`ScriptError::to_json`](agencysh_runtime::script::ScriptError::to_json) with an additional `phase`
-    /// and `sections` (each with `title` and `text`); `skip_reason`, `output`, `notes`; `events` as of `agencysh events`,
-    /// each with `after`, the seconds since the begin of the test.
+    /// `failures`, an array of [`ScriptError::to_json`](agencysh_runtime::script::ScriptError::to_json) with an
+    /// additional `phase` and `sections` (each with `title` and `text`); `skip_reason`, `output`, `notes`; `events` as
+    /// of `agencysh events`, each with `after`, the seconds since the begin of the test.
     pub fn to_json(&self) -> Value {
         json!({
             "test": self.name,

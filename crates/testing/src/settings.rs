@@ -33,9 +33,9 @@ pub struct TestSettings {
     pub output_directory: PathBuf,
     /// True if the first failure ends the run: tests that are running finish, and the others are skipped.
     pub fail_fast: bool,
-    /// True if a file ends at its first failure, without `tear_down` and `tear_down_all`, and its cluster keeps running:
-    /// see [`FileResult::kept`](crate::FileResult::kept). Files run on `embedded` servers instead of `simulated` ones,
-    /// which no other program could reach.
+    /// True if a file ends at its first failure, without `tear_down` and `tear_down_all`, and its cluster keeps
+    /// running: see [`FileResult::kept`](crate::FileResult::kept). Files run on `embedded` servers instead of
+    /// `simulated` ones, which no other program could reach.
     pub keep: bool,
 }
 

@@ -1,4 +1,4 @@
-//! What keeps a shard or a replicated log from serving as intended.
+//! Outages and degraded states of shards and replicated logs.
 //!
 //! These are the states for which [`diagnose`](crate::diagnose) has findings, from the same rules of the model. Unlike
 //! it, they also hold while a job changes the shard: clients notice an outage whatever its reason.

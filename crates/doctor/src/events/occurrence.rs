@@ -1,4 +1,4 @@
-//! What has happened to one server, job, shard or log. Events are groups of these.
+//! A state change of one server, job, shard or log. Events are groups of these.
 
 use agencysh_model::{Collection, Log, Shard};
 

@@ -52,7 +52,7 @@ impl Heartbeats {
     }
 }
 
-/// What one try of a wait knows about the cluster.
+/// The state of the cluster at one poll of a wait.
 pub(super) struct Observation<'a> {
     pub(super) tree: Tree,
     servers: Vec<Server>,

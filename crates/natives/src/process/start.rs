@@ -85,7 +85,8 @@ pub(super) fn scalar_to_string(value: &Dynamic, subject: &str) -> Result<String>
     Err(wrong_type(subject, "a string, a number or a boolean", value))
 }
 
-/// The environment of the run. Variables that the script may not read are removed, as a program could pass them on to it.
+/// The environment of the run. Variables that the script may not read are removed, as a program could pass them on to
+/// it.
 pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment = run.extension::<Environment>().for_child_processes();
     environment.retain(|name, _| run.can_read_variable(&name.to_string_lossy()));

@@ -63,7 +63,7 @@ pub struct Operands {
     replaced: Mutex<HashSet<Position>>,
     /// The position of each replaced operator with that of its assertion.
     places: Mutex<HashSet<(Position, Position)>>,
-    /// What has been evaluated since the last assertion.
+    /// The comparisons since the last assertion.
     notes: Mutex<Vec<Note>>,
 }
 

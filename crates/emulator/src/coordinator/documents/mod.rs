@@ -24,7 +24,7 @@ use agencysh_aql::WriteKind;
 pub(super) use api::routes;
 pub(super) use sharding::Sharding;
 
-/// What a request does with the documents of a collection.
+/// The access to a collection that a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Access {
     Read,

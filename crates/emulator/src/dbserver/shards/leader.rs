@@ -173,8 +173,8 @@ impl Shard {
         if is_repeated { Ok(()) } else { Err(Refusal::WriteConcern) }
     }
 
-    /// Replicates a change, drops the servers that lack it from Current, and applies it. In this order, this leader shows a
-    /// write to readers only when all its successors have it.
+    /// Replicates a change, drops the servers that lack it from Current, and applies it. In this order, this leader
+    /// shows a write to readers only when all its successors have it.
     async fn write(
         self: &Arc<Self>,
         leadership: &mut Leadership,

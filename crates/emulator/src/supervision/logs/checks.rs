@@ -227,7 +227,8 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
         return readmitted;
     }
 
-    // One that was about to leave, and is wanted again, was counted above. Without it no configuration might be committed.
+    // One that was about to leave, and is wanted again, was counted above. Without it no configuration might be
+    // committed.
     let is_returning = |(id, flags): &&(&ServerId, ParticipantFlags)| {
         !flags.allowed_in_quorum && target.get(*id).is_some_and(|wanted| wanted.allowed_in_quorum)
     };
