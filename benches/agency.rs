@@ -62,7 +62,10 @@ fn start_on_disk(directory: &Path) -> Cluster {
     };
     Cluster::launch_with(
         options,
-        EmulatorSettings { configure_agent, ..EmulatorSettings::default() },
+        EmulatorSettings {
+            configure_agent,
+            ..EmulatorSettings::default()
+        },
     )
     .unwrap()
 }
@@ -70,12 +73,20 @@ fn start_on_disk(directory: &Path) -> Cluster {
 /// Address of the leader.
 fn leader(agency: &Cluster) -> String {
     let leader = agency.agency().unwrap().leader().unwrap();
-    agency.find(&leader.id).unwrap().url.trim_start_matches("http://").to_owned()
+    agency
+        .find(&leader.id)
+        .unwrap()
+        .url
+        .trim_start_matches("http://")
+        .to_owned()
 }
 
 fn writes(storage: &str, agency: &Cluster, clients: usize) {
     requests(&format!("writes {storage}"), &leader(agency), clients, |client, n| {
-        ("write", format!(r#"[[{{"/bench/{client}":{n}}},{{}},"bench-{client}-{n}"]]"#))
+        (
+            "write",
+            format!(r#"[[{{"/bench/{client}":{n}}},{{}},"bench-{client}-{n}"]]"#),
+        )
     });
 }
 
@@ -120,7 +131,11 @@ fn size(directory: &Path) -> u64 {
         .map(|entry| {
             let entry = entry.unwrap();
             let metadata = entry.metadata().unwrap();
-            if metadata.is_dir() { size(&entry.path()) } else { metadata.len() }
+            if metadata.is_dir() {
+                size(&entry.path())
+            } else {
+                metadata.len()
+            }
         })
         .sum()
 }
@@ -161,11 +176,7 @@ fn requests(
 }
 
 /// Sends requests one after the other for `PERIOD`; returns their latencies.
-fn run(
-    address: &str,
-    begin: Instant,
-    request: impl Fn(usize) -> (&'static str, String),
-) -> Vec<Duration> {
+fn run(address: &str, begin: Instant, request: impl Fn(usize) -> (&'static str, String)) -> Vec<Duration> {
     let stream = TcpStream::connect(address).unwrap();
     stream.set_nodelay(true).unwrap();
     let mut stream = BufReader::new(stream);

@@ -32,7 +32,11 @@ type Pair = (&'static str, &'static str, &'static str);
 const CALLS: &[Pair] = &[
     ("time::now()", "x = time::now();", "x = plain::now();"),
     ("random::float()", "x = random::float();", "x = plain::random();"),
-    ("net::ip_version(text)", "x = net::ip_version(\"::1\");", "x = plain::ip_version(\"::1\");"),
+    (
+        "net::ip_version(text)",
+        "x = net::ip_version(\"::1\");",
+        "x = plain::ip_version(\"::1\");",
+    ),
 ];
 
 const INTERPOLATION: Pair = ("interpolation", "x = `/a/${i}/x`;", "x = `/a/${i}/x`;");
@@ -61,7 +65,10 @@ fn script(body: &str) -> String {
 /// An engine with those settings of a host that cost time, without its functions.
 fn bare(has_interned_strings: bool) -> Engine {
     let mut engine = Engine::new();
-    engine.set_max_call_levels(256).set_max_expr_depths(256, 256).set_strict_variables(true);
+    engine
+        .set_max_call_levels(256)
+        .set_max_expr_depths(256, 256)
+        .set_strict_variables(true);
     if !has_interned_strings {
         engine.set_max_strings_interned(0);
     }
@@ -72,13 +79,15 @@ fn bare(has_interned_strings: bool) -> Engine {
         let operation = operations.load(Ordering::Relaxed).wrapping_add(1);
         operations.store(operation, Ordering::Relaxed);
         let is_checked = expired.load(Ordering::Relaxed) || operation.is_multiple_of(1024);
-        let is_late =
-            is_checked && start.lock().is_ok_and(|start| start.elapsed().as_secs() > 3600);
+        let is_late = is_checked && start.lock().is_ok_and(|start| start.elapsed().as_secs() > 3600);
         (cancelled.load(Ordering::Relaxed) || is_late).then_some(rhai::Dynamic::UNIT)
     });
     let mut module = Module::new();
     module.set_native_fn("now", || -> Result<FLOAT, _> {
-        Ok(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64())
+        Ok(SystemTime::now()
+            .duration_since(UNIX_EPOCH)
+            .unwrap_or_default()
+            .as_secs_f64())
     });
     module.set_native_fn("random", || -> Result<FLOAT, _> {
         Ok((rand::rng().next_u64() >> 11) as FLOAT / (1_u64 << 53) as FLOAT)

@@ -81,14 +81,12 @@ fn wait(client: &AgencyClient, path: &str, is_reached: impl Fn(&Value) -> bool) 
 }
 
 /// Waits until `count` of the selected logs have an established leader.
-fn wait_for_leaders(
-    client: &AgencyClient,
-    count: usize,
-    is_selected: impl Fn(&str, &Value) -> bool,
-) {
+fn wait_for_leaders(client: &AgencyClient, count: usize, is_selected: impl Fn(&str, &Value) -> bool) {
     let began = Instant::now();
     loop {
-        let tree = client.read(&["Plan/ReplicatedLogs/d", "Current/ReplicatedLogs/d"]).unwrap();
+        let tree = client
+            .read(&["Plan/ReplicatedLogs/d", "Current/ReplicatedLogs/d"])
+            .unwrap();
         let part = |part: &str| &tree["arango"][part]["ReplicatedLogs"]["d"];
         let plan = part("Plan").as_object();
         let established = plan.into_iter().flatten().filter(|(id, log)| {

@@ -29,13 +29,24 @@ fn main() {
     // initializes everything that exists once per process
     first_eval();
     print_row("host built", &samples(rounds, || drop(build())), 1e3, "ms");
-    print_row("host built, first eval, dropped", &samples(rounds, first_eval), 1e3, "ms");
+    print_row(
+        "host built, first eval, dropped",
+        &samples(rounds, first_eval),
+        1e3,
+        "ms",
+    );
     let host = build();
     drop(host.run_str("embed", SCRIPT, &[] as &[&str]).unwrap());
     print_calls(rounds, "call of fn f(x) { x + 1 }", &host, "f", &json!([1]));
     let members = (0..10).map(|number| (format!("member{number}"), json!(number)));
     let map = Value::Object(members.collect());
-    print_calls(rounds, "call with a map of ten members in and out", &host, "same", &json!([map]));
+    print_calls(
+        rounds,
+        "call with a map of ten members in and out",
+        &host,
+        "same",
+        &json!([map]),
+    );
     drop(host.run_str("embed", IMPORTING, &[] as &[&str]).unwrap());
     print_calls(rounds, "call in a script with an import", &host, "f", &json!([1]));
     let evals = samples(rounds * CALLS / 10, || drop(host.eval("1 + 1").unwrap()));

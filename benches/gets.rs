@@ -32,7 +32,9 @@ impl Agent {
             .spawn()
             .unwrap();
         let mut line = String::new();
-        BufReader::new(process.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
+        BufReader::new(process.stdout.as_mut().unwrap())
+            .read_line(&mut line)
+            .unwrap();
         let address = line.trim().trim_start_matches("tcp://").to_owned();
         Self { process, address }
     }
@@ -60,9 +62,7 @@ fn main() {
         let script = format!("{SCRIPTS}/gets.rhai");
         by_command(AGENCYSH, &["run", "--endpoint", &endpoint, &script, &count.to_string()])
     };
-    let python = |file: &str| {
-        by_command("python3", &[&format!("{SCRIPTS}/{file}"), address, &count.to_string()])
-    };
+    let python = |file: &str| by_command("python3", &[&format!("{SCRIPTS}/{file}"), address, &count.to_string()]);
     let clients: Vec<Client<'_>> = vec![
         ("ureq", Box::new(|| Some(by_ureq(address, count)))),
         ("script, agency.get", Box::new(script)),
@@ -105,6 +105,10 @@ fn by_ureq(address: &str, count: usize) -> f64 {
 }
 
 fn by_command(program: &str, arguments: &[&str]) -> Option<f64> {
-    let output = Command::new(program).args(arguments).stderr(Stdio::null()).output().ok()?;
+    let output = Command::new(program)
+        .args(arguments)
+        .stderr(Stdio::null())
+        .output()
+        .ok()?;
     String::from_utf8(output.stdout).ok()?.trim().parse().ok()
 }

@@ -92,8 +92,11 @@ fn main() {
 }
 
 fn by_ureq(agent: &ureq::Agent, url: &str) {
-    let mut response =
-        agent.post(url).header("content-type", "application/json").send(BODY).unwrap();
+    let mut response = agent
+        .post(url)
+        .header("content-type", "application/json")
+        .send(BODY)
+        .unwrap();
     assert_eq!(response.body_mut().read_to_vec().unwrap().len(), RESPONSE.len());
 }
 
@@ -117,13 +120,18 @@ fn start_server() -> String {
     listener.set_nonblocking(true).unwrap();
     let address = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .unwrap();
         runtime.block_on(async {
             let app = Router::new().route(
                 PATH,
                 post(|_: String| async { ([("content-type", "application/json")], RESPONSE) }),
             );
-            axum::serve(tokio::net::TcpListener::from_std(listener).unwrap(), app).await.unwrap();
+            axum::serve(tokio::net::TcpListener::from_std(listener).unwrap(), app)
+                .await
+                .unwrap();
         });
     });
     address

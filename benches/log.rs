@@ -108,11 +108,19 @@ impl Candidate for Redb {
 }
 
 fn create(path: &Path) -> File {
-    OpenOptions::new().read(true).write(true).create_new(true).open(path).unwrap()
+    OpenOptions::new()
+        .read(true)
+        .write(true)
+        .create_new(true)
+        .open(path)
+        .unwrap()
 }
 
 fn main() {
-    let parent = std::env::args().skip(1).find(|a| !a.starts_with('-')).map(PathBuf::from);
+    let parent = std::env::args()
+        .skip(1)
+        .find(|a| !a.starts_with('-'))
+        .map(PathBuf::from);
     let directory = tempfile::tempdir_in(parent.unwrap_or_else(std::env::temp_dir)).unwrap();
     let path = |name: &str| directory.path().join(name);
     let mut candidates: Vec<Box<dyn Candidate>> = vec![

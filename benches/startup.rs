@@ -22,8 +22,11 @@ mod common;
 type Program<'a> = (String, Vec<&'a str>);
 
 fn programs(arguments: &[String]) -> Vec<Program<'_>> {
-    let mut builds: Vec<&str> =
-        arguments.iter().map(String::as_str).filter(|it| it.contains('/')).collect();
+    let mut builds: Vec<&str> = arguments
+        .iter()
+        .map(String::as_str)
+        .filter(|it| it.contains('/'))
+        .collect();
     if builds.is_empty() {
         builds.push(env!("CARGO_BIN_EXE_agencysh"));
     }
@@ -83,8 +86,12 @@ fn measure_one(command: &[String]) {
 
 fn measure(command: &[&str]) -> Option<Figure> {
     let this = std::env::current_exe().expect("a running program has a path");
-    let output =
-        Command::new(this).arg("--one").args(command).stderr(Stdio::null()).output().ok()?;
+    let output = Command::new(this)
+        .arg("--one")
+        .args(command)
+        .stderr(Stdio::null())
+        .output()
+        .ok()?;
     let text = String::from_utf8(output.stdout).ok()?;
     let (milliseconds, kilobytes) = text.trim().split_once(' ')?;
     Some(Figure {
@@ -104,7 +111,10 @@ fn report(programs: &[Program<'_>], figures: &[Option<Vec<Figure>>]) {
             Some((time, times[0], times[times.len() - 1], size))
         })
         .collect();
-    let node = medians[programs.iter().position(|(name, _)| name.starts_with("node")).unwrap_or(0)];
+    let node = medians[programs
+        .iter()
+        .position(|(name, _)| name.starts_with("node"))
+        .unwrap_or(0)];
     println!(
         "{:34}{:>8}{:>18}{:>8}{:>11}{:>13}",
         "program", "ms", "[min-max]", "MB", "time/node", "memory/node"
@@ -115,8 +125,9 @@ fn report(programs: &[Program<'_>], figures: &[Option<Vec<Figure>>]) {
             continue;
         };
         let range = format!("[{min:.1}-{max:.1}]");
-        let ratios = node
-            .map_or(String::new(), |(t, _, _, s)| format!("{:>11.3}{:>13.3}", time / t, size / s));
+        let ratios = node.map_or(String::new(), |(t, _, _, s)| {
+            format!("{:>11.3}{:>13.3}", time / t, size / s)
+        });
         println!("{name:34}{time:8.1}{range:>18}{size:8.1}{ratios}");
     }
 }

@@ -33,9 +33,7 @@ fn main() {
         throughput(&store, &paths(widths));
         println!();
     }
-    println!(
-        "copies, by size of the tree: one copy, first write to it, next write to the same path"
-    );
+    println!("copies, by size of the tree: one copy, first write to it, next write to the same path");
     for values in [10, 100, 1000] {
         copies(&[values, 100, 10]);
     }
@@ -58,8 +56,9 @@ fn key(i: usize) -> String {
 fn paths(widths: &[usize]) -> Vec<String> {
     let mut state = 1_usize;
     let mut next = |width: usize| {
-        state =
-            state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        state = state
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
         (state >> 33) % width
     };
     let mut path = || widths.iter().map(|width| format!("/{}", key(next(*width)))).collect();
@@ -67,18 +66,31 @@ fn paths(widths: &[usize]) -> Vec<String> {
 }
 
 fn object(members: impl IntoIterator<Item = (String, Value)>) -> Value {
-    Value::Object(members.into_iter().map(|(key, value)| (Arc::from(key), value)).collect())
+    Value::Object(
+        members
+            .into_iter()
+            .map(|(key, value)| (Arc::from(key), value))
+            .collect(),
+    )
 }
 
 fn set(i: usize) -> Value {
-    object([("op".to_owned(), "set".into()), ("new".to_owned(), Value::Int(i as i64))])
+    object([
+        ("op".to_owned(), "set".into()),
+        ("new".to_owned(), Value::Int(i as i64)),
+    ])
 }
 
 fn throughput(store: &Store, paths: &[String]) {
-    let operations: Vec<Value> =
-        paths.iter().enumerate().map(|(i, path)| object([(path.clone(), set(i))])).collect();
-    let bare: Vec<Value> =
-        operations.iter().map(|operations| vec![operations.clone()].into()).collect();
+    let operations: Vec<Value> = paths
+        .iter()
+        .enumerate()
+        .map(|(i, path)| object([(path.clone(), set(i))]))
+        .collect();
+    let bare: Vec<Value> = operations
+        .iter()
+        .map(|operations| vec![operations.clone()].into())
+        .collect();
     let exists = || object([("oldEmpty".to_owned(), Value::Bool(false))]);
     let complete: Vec<Value> = operations
         .iter()
@@ -96,8 +108,7 @@ fn throughput(store: &Store, paths: &[String]) {
         })
         .collect();
     let texts: Vec<String> = complete.iter().map(json::to_string).collect();
-    let conditions: Vec<Value> =
-        paths.iter().map(|path| object([(path.clone(), exists())])).collect();
+    let conditions: Vec<Value> = paths.iter().map(|path| object([(path.clone(), exists())])).collect();
 
     rate("apply, set", paths.len(), |_| {
         let mut store = unshared(store);
@@ -110,7 +121,11 @@ fn throughput(store: &Store, paths: &[String]) {
     let transactions = |name: &str, transactions: &[Value]| {
         rate(name, transactions.len(), |_| {
             let mut store = unshared(store);
-            seconds(|| transactions.iter().for_each(|transaction| accept(&mut store, transaction)))
+            seconds(|| {
+                transactions
+                    .iter()
+                    .for_each(|transaction| accept(&mut store, transaction))
+            })
         });
     };
     transactions("transaction, set", &bare);

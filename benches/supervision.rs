@@ -37,7 +37,10 @@ fn main() {
     }
     println!();
     println!("10 000 logs, some of which changed since the last round");
-    println!("{:>8}{:>14}{:>14}{:>14}", "changed", "nothing to do", "converged", "per log in µs");
+    println!(
+        "{:>8}{:>14}{:>14}{:>14}",
+        "changed", "nothing to do", "converged", "per log in µs"
+    );
     for changed in [1, 10, 100, 1000, 10_000] {
         let mut rounds = settled(10_000);
         let checked = median(|i| {
@@ -64,7 +67,11 @@ fn main() {
     let mut rounds = settled(10_000);
     let rebooted = median(|i| {
         // it is a participant of every tenth log and the leader of none
-        set(rounds.tree(), "/arango/Current/ServersKnown/PRMR-5/rebootId", json!(i + 2));
+        set(
+            rounds.tree(),
+            "/arango/Current/ServersKnown/PRMR-5/rebootId",
+            json!(i + 2),
+        );
         timed(|| assert_eq!(rounds.round(), 0))
     });
     println!("10 000 logs, a server has a new reboot id, {rebooted:.4} ms");
@@ -97,7 +104,11 @@ fn tree(logs: usize) -> Store {
     for server in 0..SERVERS {
         let id = format!("PRMR-{server}");
         set(&mut store, &format!("/arango/Plan/DBServers/{id}"), json!("none"));
-        set(&mut store, &format!("/arango/Current/ServersKnown/{id}/rebootId"), json!(1));
+        set(
+            &mut store,
+            &format!("/arango/Current/ServersKnown/{id}/rebootId"),
+            json!(1),
+        );
         let health = format!("/arango/Supervision/Health/{id}/Status");
         set(&mut store, &health, json!("GOOD"));
     }

@@ -29,7 +29,10 @@ fn main() {
     };
     report("encode, VelocyPack", median(|| vpack::encode(&tree)));
     report("encode, the agency's JSON", median(|| json::to_string(&tree)));
-    report("encode, serde_json from our Value", median(|| serde_json::to_vec(&tree).unwrap()));
+    report(
+        "encode, serde_json from our Value",
+        median(|| serde_json::to_vec(&tree).unwrap()),
+    );
     report(
         "encode, serde_json from its Value",
         median(|| serde_json::to_vec(&serde_tree).unwrap()),
@@ -59,8 +62,7 @@ fn tree() -> Value {
         });
         ((1_000_000 + i).to_string(), body)
     };
-    let collections: serde_json::Map<String, serde_json::Value> =
-        (0..1750).map(collection).collect();
+    let collections: serde_json::Map<String, serde_json::Value> = (0..1750).map(collection).collect();
     json!({ "arango": { "Plan": { "Collections": { "_system": collections } } } }).into()
 }
 

@@ -84,22 +84,17 @@ fn host(cluster: &Cluster) -> Host {
 }
 
 /// Milliseconds between the commit of an established leader and the return of the wait for it, in ascending order.
-fn lags(
-    client: &AgencyClient,
-    waiting: &Host,
-    editing: &Host,
-    function: &str,
-    id: &Value,
-) -> Vec<f64> {
+fn lags(client: &AgencyClient, waiting: &Host, editing: &Host, function: &str, id: &Value) -> Vec<f64> {
     common::sorted(ELECTIONS, |_| {
         let plan = format!("Plan/ReplicatedLogs/d/{id}/currentTerm/term");
         let term = client.get(&plan).unwrap().unwrap().as_u64().unwrap() + 1;
         let current = format!("Current/ReplicatedLogs/d/{id}/leader");
-        let established = |leader: Option<&Value>| {
-            Ok::<_, agencysh::client::ClientError>(leader.is_some_and(|leader| {
-                leader["term"].as_u64() >= Some(term) && leader["leadershipEstablished"] == true
-            }))
-        };
+        let established =
+            |leader: Option<&Value>| {
+                Ok::<_, agencysh::client::ClientError>(leader.is_some_and(|leader| {
+                    leader["term"].as_u64() >= Some(term) && leader["leadershipEstablished"] == true
+                }))
+            };
         std::thread::scope(|scope| {
             let returned = scope.spawn(|| {
                 waiting.call(function, json!([id, term])).unwrap();
@@ -125,7 +120,10 @@ fn mean(values: &[f64]) -> f64 {
 
 fn report(name: &str, lags: &[f64]) {
     let (median, max) = (lags[lags.len() / 2], lags[lags.len() - 1]);
-    println!("{name}: median {median:.1} ms, mean {:.1} ms, max {max:.1} ms", mean(lags));
+    println!(
+        "{name}: median {median:.1} ms, mean {:.1} ms, max {max:.1} ms",
+        mean(lags)
+    );
 }
 
 /// CPU time of a waiting process as a fraction of its wall time.
@@ -154,8 +152,7 @@ fn cpu_usage(cluster: &Cluster, client: &AgencyClient) -> f64 {
 
 /// CPU time of all child processes that have exited.
 fn children_time() -> Duration {
-    let usage =
-        nix::sys::resource::getrusage(nix::sys::resource::UsageWho::RUSAGE_CHILDREN).unwrap();
+    let usage = nix::sys::resource::getrusage(nix::sys::resource::UsageWho::RUSAGE_CHILDREN).unwrap();
     [usage.user_time(), usage.system_time()]
         .iter()
         .map(|time| Duration::from_micros(time.tv_sec() as u64 * 1_000_000 + time.tv_usec() as u64))

@@ -44,28 +44,34 @@ fn use_client(agency: &AgencyClient) -> Result<i64, AnyError> {
     agency.update("Jobs/Next", |next| {
         Ok::<_, ClientError>(Some(json!(next.and_then(|next| next.as_i64()).unwrap_or(0) * 2)))
     })?;
-    Ok(agency.get("Jobs/Next")?.and_then(|next| next.as_i64()).unwrap_or_default())
+    Ok(agency
+        .get("Jobs/Next")?
+        .and_then(|next| next.as_i64())
+        .unwrap_or_default())
 }
 
 /// The tree of an agent as a data structure, without server or threads.
 fn use_store() -> Result<AgencyValue, AnyError> {
     let mut store = Store::default();
-    let operations =
-        json::parse(br#"{"/a/b": {"op": "set", "new": 1}, "/a/c": {"op": "push", "new": "x"}}"#)?;
-    let Some(operations) = operations.as_object() else { return Err("no operations".into()) };
+    let operations = json::parse(br#"{"/a/b": {"op": "set", "new": 1}, "/a/c": {"op": "push", "new": "x"}}"#)?;
+    let Some(operations) = operations.as_object() else {
+        return Err("no operations".into());
+    };
     store.apply(operations)?;
     // copies are cheap, and later writes do not change them
     let before = store.clone();
     let increment = json::parse(br#"{"/a/b": {"op": "increment"}}"#)?;
-    increment.as_object().map(|operations| store.apply(operations)).transpose()?;
+    increment
+        .as_object()
+        .map(|operations| store.apply(operations))
+        .transpose()?;
     assert_ne!(before, store);
     Ok(store.get("/a/b").cloned().ok_or("key not found")?)
 }
 
 fn main() -> Result<(), AnyError> {
     let cluster = Cluster::embedded(1)?;
-    let endpoints: Vec<String> =
-        cluster.servers()?.into_iter().map(|agent| agent.endpoint).collect();
+    let endpoints: Vec<String> = cluster.servers()?.into_iter().map(|agent| agent.endpoint).collect();
     let agency = connect(&endpoints)?;
     let next = use_client(&agency)?;
     println!("the next job is {next}; the store has {:?}", use_store()?);

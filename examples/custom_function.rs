@@ -36,8 +36,10 @@ fn module(stock: &Stock) -> Module {
 fn take(run: &NativeContext, shelf: &Stock, article: &str, number: i64) -> NativeResult<i64> {
     run.deadline.sleep(Duration::from_millis(1))?;
     let mut shelf = shelf.lock().unwrap_or_else(PoisonError::into_inner);
-    let remaining =
-        shelf.get_mut(article).filter(|pieces| **pieces >= number).ok_or_else(|| {
+    let remaining = shelf
+        .get_mut(article)
+        .filter(|pieces| **pieces >= number)
+        .ok_or_else(|| {
             let text = format!("less than {number} of '{article}' in stock");
             NativeError::arango("stock.short", 10, text).with_context("article", article.to_owned())
         })?;
@@ -56,7 +58,10 @@ fn host(stock: &Stock) -> Result<Host, HostError> {
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let stock = Stock::default();
-    stock.lock().unwrap_or_else(PoisonError::into_inner).insert("disk".to_owned(), 3);
+    stock
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .insert("disk".to_owned(), 3);
     let host = host(&stock)?;
     println!("remaining: {}", host.eval("stock::take(\"disk\", 2)")?.to_json()?);
     if let Err(error) = host.eval("stock::take(\"disk\", 2)") {

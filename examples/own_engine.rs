@@ -26,7 +26,9 @@ fn harness_engine() -> Engine {
 
 fn main() -> Result<(), Box<dyn Error>> {
     let mut arguments = std::env::args().skip(1);
-    let script = arguments.next().map_or(Ok(SCRIPT.to_owned()), std::fs::read_to_string)?;
+    let script = arguments
+        .next()
+        .map_or(Ok(SCRIPT.to_owned()), std::fs::read_to_string)?;
 
     // the host has the agency and the permissions of the functions; its servers end with it
     let host = Host::builder()

@@ -15,7 +15,9 @@ use agencysh::{Host, Permissions, Target};
 
 fn main() -> ExitCode {
     let mut arguments = std::env::args().skip(1);
-    let script = arguments.next().unwrap_or_else(|| "examples/scripts/shards.rhai".to_owned());
+    let script = arguments
+        .next()
+        .unwrap_or_else(|| "examples/scripts/shards.rhai".to_owned());
     let arguments: Vec<String> = arguments.collect();
     match run(Path::new(&script), &arguments, |text| print!("{text}")) {
         Ok(code) => ExitCode::from(code),
@@ -27,11 +29,7 @@ fn main() -> ExitCode {
 }
 
 /// Runs the script; returns the code that it passed to `exit`, or 0.
-fn run(
-    script: &Path,
-    arguments: &[String],
-    output: impl Fn(&str) + Send + Sync + 'static,
-) -> Result<u8, HostError> {
+fn run(script: &Path, arguments: &[String], output: impl Fn(&str) + Send + Sync + 'static) -> Result<u8, HostError> {
     let host = Host::builder()
         .target(Target::embedded(1))
         .permissions(Permissions::none())
@@ -76,6 +74,10 @@ mod tests {
     fn a_report_has_the_location_of_the_error() {
         let error = shards(&["shop", "many"]).0.unwrap_err();
         assert_eq!(error.line(), Some(9));
-        assert!(error.report().contains("examples/scripts/shards.rhai:9"), "{}", error.report());
+        assert!(
+            error.report().contains("examples/scripts/shards.rhai:9"),
+            "{}",
+            error.report()
+        );
     }
 }

@@ -6,7 +6,10 @@ use std::time::Instant;
 
 /// The first argument that is a number, or `default`.
 pub(crate) fn number_argument(default: usize) -> usize {
-    std::env::args().skip(1).find_map(|argument| argument.parse().ok()).unwrap_or(default)
+    std::env::args()
+        .skip(1)
+        .find_map(|argument| argument.parse().ok())
+        .unwrap_or(default)
 }
 
 /// Seconds that `work` takes, without the drop of its result.

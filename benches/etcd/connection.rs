@@ -14,7 +14,10 @@ impl Connection {
     pub(crate) fn open(host: &str) -> std::io::Result<Self> {
         let stream = TcpStream::connect(host)?;
         stream.set_nodelay(true)?;
-        Ok(Self { stream: BufReader::new(stream), host: host.to_owned() })
+        Ok(Self {
+            stream: BufReader::new(stream),
+            host: host.to_owned(),
+        })
     }
 
     pub(crate) fn open_with_timeout(host: &str, timeout: Duration) -> std::io::Result<Self> {
@@ -22,7 +25,10 @@ impl Connection {
         let stream = TcpStream::connect_timeout(&address, timeout)?;
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(timeout))?;
-        Ok(Self { stream: BufReader::new(stream), host: host.to_owned() })
+        Ok(Self {
+            stream: BufReader::new(stream),
+            host: host.to_owned(),
+        })
     }
 
     pub(crate) fn post(&mut self, path: &str, body: &str) -> std::io::Result<String> {

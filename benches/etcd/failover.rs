@@ -39,9 +39,17 @@ pub(crate) fn failover(servers: &mut dyn Servers) -> Duration {
                 })
             })
             .collect();
-        attempts.into_iter().filter_map(|attempt| attempt.join().unwrap()).min().unwrap()
+        attempts
+            .into_iter()
+            .filter_map(|attempt| attempt.join().unwrap())
+            .min()
+            .unwrap()
     });
     servers.restart(leader);
-    wait(|| (0..members.len()).all(|member| servers.knows_leader(member)).then_some(()));
+    wait(|| {
+        (0..members.len())
+            .all(|member| servers.knows_leader(member))
+            .then_some(())
+    });
     gap
 }

@@ -18,21 +18,16 @@ pub(crate) type Request = (&'static str, fn(usize) -> String);
 pub(crate) const AGENCY_WRITE: Request = ("/_api/agency/write", |key| {
     format!(r#"[[{{"/bench/k{key}":{{"op":"set","new":"{VALUE}"}}}}]]"#)
 });
-pub(crate) const AGENCY_READ: Request =
-    ("/_api/agency/read", |key| format!(r#"[["/bench/k{key}"]]"#));
+pub(crate) const AGENCY_READ: Request = ("/_api/agency/read", |key| format!(r#"[["/bench/k{key}"]]"#));
 pub(crate) const ETCD_WRITE: Request = ("/v3/kv/put", |key| {
     let (key, value) = (STANDARD.encode(format!("/bench/k{key}")), STANDARD.encode(VALUE));
     format!(r#"{{"key":"{key}","value":"{value}"}}"#)
 });
-pub(crate) const ETCD_READ: Request =
-    ("/v3/kv/range", |key| format!(r#"{{"key":"{}"}}"#, STANDARD.encode(format!("/bench/k{key}"))));
+pub(crate) const ETCD_READ: Request = ("/v3/kv/range", |key| {
+    format!(r#"{{"key":"{}"}}"#, STANDARD.encode(format!("/bench/k{key}")))
+});
 
-pub(crate) fn requests_per_second(
-    leader: &str,
-    (path, body): Request,
-    clients: usize,
-    duration: Duration,
-) -> f64 {
+pub(crate) fn requests_per_second(leader: &str, (path, body): Request, clients: usize, duration: Duration) -> f64 {
     let next = AtomicUsize::new(0);
     let completed = AtomicUsize::new(0);
     let begin = Instant::now();

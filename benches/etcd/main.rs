@@ -25,8 +25,9 @@ use polls::poll_latencies;
 use servers::{Agency, Etcd, Servers};
 
 fn main() {
-    let mut numbers =
-        std::env::args().skip(1).filter_map(|argument| argument.parse::<usize>().ok());
+    let mut numbers = std::env::args()
+        .skip(1)
+        .filter_map(|argument| argument.parse::<usize>().ok());
     let duration = Duration::from_secs(numbers.next().unwrap_or(3) as u64);
     let rounds = numbers.next().unwrap_or(5);
     let failovers = numbers.next().unwrap_or(10);
@@ -48,7 +49,10 @@ fn main() {
     println!("elections of the agency under this load: {}", agency.term() - term);
     let megabytes = |servers: &dyn Servers| {
         let peaks = servers.peak_memory().into_iter();
-        peaks.map(|bytes| format!("{} MB", bytes / 1_000_000)).collect::<Vec<_>>().join(", ")
+        peaks
+            .map(|bytes| format!("{} MB", bytes / 1_000_000))
+            .collect::<Vec<_>>()
+            .join(", ")
     };
     println!("peak memory: agents {}; etcd {}", megabytes(&agency), megabytes(&etcd));
 
@@ -64,13 +68,8 @@ fn main() {
 }
 
 /// Medians of two measurements that take turns.
-fn medians(
-    rounds: usize,
-    mut first: impl FnMut() -> f64,
-    mut second: impl FnMut() -> f64,
-) -> (f64, f64) {
-    let (mut left, mut right): (Vec<f64>, Vec<f64>) =
-        (0..rounds).map(|_| (first(), second())).unzip();
+fn medians(rounds: usize, mut first: impl FnMut() -> f64, mut second: impl FnMut() -> f64) -> (f64, f64) {
+    let (mut left, mut right): (Vec<f64>, Vec<f64>) = (0..rounds).map(|_| (first(), second())).unzip();
     (median(&mut left), median(&mut right))
 }
 
@@ -82,7 +81,10 @@ fn throughput(agency: &Agency, etcd: &Etcd, duration: Duration, rounds: usize) {
         ("reads, linearizable in etcd", 1, AGENCY_READ, ETCD_READ),
     ];
     let (agency, etcd) = (agency.leader_address(), etcd.leader_address());
-    println!("{:<30}{:>8}{:>12}{:>12}{:>8}", "per second", "clients", "agency", "etcd", "ratio");
+    println!(
+        "{:<30}{:>8}{:>12}{:>12}{:>8}",
+        "per second", "clients", "agency", "etcd", "ratio"
+    );
     for (name, clients, to_agency, to_etcd) in rows {
         let (ours, theirs) = medians(
             rounds,

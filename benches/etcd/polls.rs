@@ -15,8 +15,7 @@ pub(crate) fn poll_latencies(leader: &str, polls: usize, rounds: usize) -> Vec<f
     let ready = Barrier::new(polls + 1);
     (0..rounds)
         .map(|_| {
-            let response: Json =
-                serde_json::from_str(&writer.post(path, &body(0)).unwrap()).unwrap();
+            let response: Json = serde_json::from_str(&writer.post(path, &body(0)).unwrap()).unwrap();
             let next = response["results"][0].as_u64().unwrap() + 1;
             std::thread::scope(|scope| {
                 let waiting: Vec<_> = (0..polls)

@@ -58,7 +58,10 @@ pub(crate) fn wait<T>(mut condition: impl FnMut() -> Option<T>) -> T {
         if let Some(value) = condition() {
             return value;
         }
-        assert!(begin.elapsed() < Duration::from_secs(60), "the servers are not ready after 60 s");
+        assert!(
+            begin.elapsed() < Duration::from_secs(60),
+            "the servers are not ready after 60 s"
+        );
         std::thread::sleep(Duration::from_millis(20));
     }
 }
@@ -67,7 +70,10 @@ pub(crate) fn wait<T>(mut condition: impl FnMut() -> Option<T>) -> T {
 fn request(address: &str, send: impl FnOnce(&mut Connection) -> std::io::Result<String>) -> Json {
     let connection = Connection::open_with_timeout(address, Duration::from_secs(1));
     let response = connection.and_then(|mut connection| send(&mut connection));
-    response.ok().and_then(|body| serde_json::from_str(&body).ok()).unwrap_or_default()
+    response
+        .ok()
+        .and_then(|body| serde_json::from_str(&body).ok())
+        .unwrap_or_default()
 }
 
 fn terminate(child: &mut Child, signal: Signal) {
@@ -96,8 +102,14 @@ impl Agency {
             .spawn()
             .unwrap();
         // printed when the cluster is ready
-        BufReader::new(up.stdout.as_mut().unwrap()).read_line(&mut String::new()).unwrap();
-        Self { up, topology, _data: data }
+        BufReader::new(up.stdout.as_mut().unwrap())
+            .read_line(&mut String::new())
+            .unwrap();
+        Self {
+            up,
+            topology,
+            _data: data,
+        }
     }
 
     fn agents(&self) -> Vec<Json> {
@@ -107,7 +119,9 @@ impl Agency {
     }
 
     fn config(&self, member: usize) -> Json {
-        request(&self.members()[member], |connection| connection.get("/_api/agency/config"))
+        request(&self.members()[member], |connection| {
+            connection.get("/_api/agency/config")
+        })
     }
 
     /// The leader's term.
@@ -129,7 +143,9 @@ impl Servers for Agency {
     }
 
     fn knows_leader(&self, member: usize) -> bool {
-        self.config(member)["leaderId"].as_str().is_some_and(|id| !id.is_empty())
+        self.config(member)["leaderId"]
+            .as_str()
+            .is_some_and(|id| !id.is_empty())
     }
 
     fn kill(&mut self, member: usize) {
@@ -141,7 +157,10 @@ impl Servers for Agency {
         let agents = self.agents();
         let name = agents[member]["name"].as_str().unwrap();
         let mut command = Command::new(AGENCYSH);
-        command.arg("--topology").arg(&self.topology).args(["cluster", "restart", name]);
+        command
+            .arg("--topology")
+            .arg(&self.topology)
+            .args(["cluster", "restart", name]);
         assert!(command.output().unwrap().status.success(), "cluster restart {name}");
     }
 
@@ -171,13 +190,20 @@ pub(crate) struct Etcd {
 impl Etcd {
     /// Returns `None` if etcd is not installed.
     pub(crate) fn start() -> Option<Self> {
-        Command::new("etcd").arg("--version").stdout(Stdio::null()).status().ok()?;
-        let listeners: Vec<TcpListener> =
-            (0..6).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
+        Command::new("etcd")
+            .arg("--version")
+            .stdout(Stdio::null())
+            .status()
+            .ok()?;
+        let listeners: Vec<TcpListener> = (0..6).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
         let ports = listeners.iter().map(|l| l.local_addr().unwrap().port()).collect();
         drop(listeners);
         let data = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        let mut etcd = Self { processes: Vec::new(), ports, data };
+        let mut etcd = Self {
+            processes: Vec::new(),
+            ports,
+            data,
+        };
         etcd.processes = (0..3).map(|member| etcd.spawn(member)).collect();
         etcd.leader();
         Some(etcd)
@@ -185,8 +211,7 @@ impl Etcd {
 
     fn spawn(&self, member: usize) -> Child {
         let url = |port: u16| format!("http://127.0.0.1:{port}");
-        let members: Vec<String> =
-            (0..3).map(|i| format!("m{i}={}", url(self.ports[i + 3]))).collect();
+        let members: Vec<String> = (0..3).map(|i| format!("m{i}={}", url(self.ports[i + 3]))).collect();
         let (client, peer) = (url(self.ports[member]), url(self.ports[member + 3]));
         Command::new("etcd")
             .args(["--name", &format!("m{member}")])
@@ -219,7 +244,9 @@ impl Servers for Etcd {
     }
 
     fn knows_leader(&self, member: usize) -> bool {
-        self.status(member)["leader"].as_str().is_some_and(|leader| leader != "0")
+        self.status(member)["leader"]
+            .as_str()
+            .is_some_and(|leader| leader != "0")
     }
 
     fn kill(&mut self, member: usize) {

@@ -12,19 +12,14 @@ use super::error::{Error, failure, invalid};
 ///
 /// # Safety
 /// `error` is NULL or can be written to.
-pub(crate) unsafe fn guarded<T>(
-    error: *mut *mut Error,
-    default: T,
-    body: impl FnOnce() -> Result<T, HostError>,
-) -> T {
+pub(crate) unsafe fn guarded<T>(error: *mut *mut Error, default: T, body: impl FnOnce() -> Result<T, HostError>) -> T {
     let (result, failed) = match catch_unwind(AssertUnwindSafe(body)) {
         Ok(Ok(result)) => (result, None),
         Ok(Err(failed)) => (default, Some(failed)),
         Err(payload) => (default, Some(panic_error(payload.as_ref()))),
     };
     if !error.is_null() {
-        let handle =
-            failed.map_or(std::ptr::null_mut(), |failed| Error::new(&failed).into_handle());
+        let handle = failed.map_or(std::ptr::null_mut(), |failed| Error::new(&failed).into_handle());
         // SAFETY: it is not NULL, and the caller guarantees that it can be written to
         unsafe { error.write(handle) };
     }

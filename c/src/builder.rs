@@ -37,7 +37,13 @@ impl HostConfig {
             None => HostSettings::default(),
         };
         let settings = settings.builder()?;
-        Ok(Self { settings, output: None, notes: None, log: None, natives: Vec::new() })
+        Ok(Self {
+            settings,
+            output: None,
+            notes: None,
+            log: None,
+            natives: Vec::new(),
+        })
     }
 
     pub(crate) fn build(&self) -> Result<Host, HostError> {
@@ -89,10 +95,7 @@ unsafe fn configure(
 /// each), `ports`, `processes`, `read_only`; `limits`: `operations`, `string_size`, `array_size`, `map_size`,
 /// `call_depth`, `output`.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn agencysh_builder_new(
-    settings_json: *const c_char,
-    error: *mut *mut Error,
-) -> *mut Builder {
+pub unsafe extern "C" fn agencysh_builder_new(settings_json: *const c_char, error: *mut *mut Error) -> *mut Builder {
     let body = || {
         // SAFETY: the caller passes NULL or a string that is valid during the call
         let config = unsafe { HostConfig::new(settings_json) }?;
@@ -112,7 +115,10 @@ pub unsafe extern "C" fn agencysh_builder_output(
 ) -> bool {
     let body = |config: &mut HostConfig| {
         let function = function.ok_or_else(no_function)?;
-        config.output = Some(TextSink { function, user: UserPointer(user) });
+        config.output = Some(TextSink {
+            function,
+            user: UserPointer(user),
+        });
         Ok(())
     };
     // SAFETY: the caller passes NULL, or a builder that is not freed yet and a valid pointer for the error
@@ -129,7 +135,10 @@ pub unsafe extern "C" fn agencysh_builder_notes(
 ) -> bool {
     let body = |config: &mut HostConfig| {
         let function = function.ok_or_else(no_function)?;
-        config.notes = Some(TextSink { function, user: UserPointer(user) });
+        config.notes = Some(TextSink {
+            function,
+            user: UserPointer(user),
+        });
         Ok(())
     };
     // SAFETY: the caller passes NULL, or a builder that is not freed yet and a valid pointer for the error
@@ -146,7 +155,10 @@ pub unsafe extern "C" fn agencysh_builder_log(
 ) -> bool {
     let body = |config: &mut HostConfig| {
         let function = function.ok_or_else(no_function)?;
-        config.log = Some(RecordSink { function, user: UserPointer(user) });
+        config.log = Some(RecordSink {
+            function,
+            user: UserPointer(user),
+        });
         Ok(())
     };
     // SAFETY: the caller passes NULL, or a builder that is not freed yet and a valid pointer for the error
@@ -188,10 +200,7 @@ pub unsafe extern "C" fn agencysh_builder_native(
 ///
 /// Servers are started and connections made on first use.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn agencysh_builder_build(
-    builder: *const Builder,
-    error: *mut *mut Error,
-) -> *mut Host {
+pub unsafe extern "C" fn agencysh_builder_build(builder: *const Builder, error: *mut *mut Error) -> *mut Host {
     let body = || {
         // SAFETY: the caller passes NULL or a builder that is not freed yet
         let builder = unsafe { deref(builder, "builder") }?;

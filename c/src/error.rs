@@ -54,7 +54,10 @@ impl Error {
 }
 
 fn number(value: &Value) -> u32 {
-    value.as_u64().and_then(|number| u32::try_from(number).ok()).unwrap_or_default()
+    value
+        .as_u64()
+        .and_then(|number| u32::try_from(number).ok())
+        .unwrap_or_default()
 }
 
 /// Returns the stable error kind, such as "agency.no_leader" or "script.unknown_variable".
@@ -79,7 +82,9 @@ pub unsafe extern "C" fn agencysh_error_message(error: *const Error) -> *const c
 pub unsafe extern "C" fn agencysh_error_file(error: *const Error) -> *const c_char {
     // SAFETY: the caller passes NULL or an error that is not freed yet
     let error = unsafe { error.as_ref() };
-    error.and_then(|error| error.file.as_ref()).map_or(null(), |file| file.as_ptr())
+    error
+        .and_then(|error| error.file.as_ref())
+        .map_or(null(), |file| file.as_ptr())
 }
 
 /// Returns the line in that script, counted from 1; 0 if there is none.

@@ -73,10 +73,7 @@ unsafe fn store_outcome(outcome: &ScriptOutcome, exit_code: *mut i64) -> Result<
 
 /// Creates a host with these settings, see agencysh_builder_new(), and without callbacks.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn agencysh_host_new(
-    settings_json: *const c_char,
-    error: *mut *mut Error,
-) -> *mut Host {
+pub unsafe extern "C" fn agencysh_host_new(settings_json: *const c_char, error: *mut *mut Error) -> *mut Host {
     let body = || {
         // SAFETY: the caller passes NULL or a string that is valid during the call
         let config = unsafe { HostConfig::new(settings_json) }?;
@@ -88,11 +85,7 @@ pub unsafe extern "C" fn agencysh_host_new(
 
 /// Runs code and returns its value as JSON.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn agencysh_eval(
-    host: *const Host,
-    code: *const c_char,
-    error: *mut *mut Error,
-) -> *mut c_char {
+pub unsafe extern "C" fn agencysh_eval(host: *const Host, code: *const c_char, error: *mut *mut Error) -> *mut c_char {
     let body = |host: &agencysh_rs::Host| {
         // SAFETY: the caller passes NULL or a string that is valid during the call
         let code = unsafe { required(code, "code") }?;

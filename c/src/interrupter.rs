@@ -11,10 +11,7 @@ pub struct Interrupter(InterruptHandle);
 
 /// Creates an interrupter for threads that may outlive the host; it has no effect after the host is freed.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn agencysh_interrupter_new(
-    host: *const Host,
-    error: *mut *mut Error,
-) -> *mut Interrupter {
+pub unsafe extern "C" fn agencysh_interrupter_new(host: *const Host, error: *mut *mut Error) -> *mut Interrupter {
     let body = || {
         // SAFETY: the caller passes NULL or a host that is not freed during the call
         let host = unsafe { deref(host, "host") }?;

@@ -7,9 +7,7 @@ use std::sync::{Mutex, PoisonError};
 
 use agencysh_rs::HostError;
 use agencysh_rs::deadline::Deadline;
-use agencysh_rs::natives::{
-    ErrorName, NativeContext, NativeError, NativeResult, from_json, to_json,
-};
+use agencysh_rs::natives::{ErrorName, NativeContext, NativeError, NativeResult, from_json, to_json};
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc};
 use serde_json::Value;
 
@@ -56,15 +54,22 @@ impl Native {
             return Err(invalid(format!("arity is {arity}, the maximum is {MAX_ARGUMENTS}")));
         }
         for (argument, identifier) in [("namespace", namespace), ("name", name)] {
-            let is_valid =
-                identifier.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
+            let is_valid = identifier
+                .chars()
+                .all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
             let call = format!("{identifier}::{identifier}()");
             if !is_valid || Engine::new_raw().compile(call).is_err() {
                 return Err(invalid(format!("{argument} '{identifier}' is not an identifier")));
             }
         }
         let (namespace, name) = (namespace.to_owned(), name.to_owned());
-        Ok(Self { namespace, name, arity, function, user })
+        Ok(Self {
+            namespace,
+            name,
+            arity,
+            function,
+            user,
+        })
     }
 
     /// Returns whether both have the same name and number of arguments.
@@ -86,8 +91,9 @@ impl Native {
         let registration = FuncRegistration::new(self.name.as_str());
         let types = vec![std::any::TypeId::of::<Dynamic>(); self.arity];
         let call = move |context: Option<NativeCallContext>, arguments: &mut [&mut Dynamic]| {
-            let position =
-                context.as_ref().map_or(Position::NONE, |context| context.call_position());
+            let position = context
+                .as_ref()
+                .map_or(Position::NONE, |context| context.call_position());
             self.call(context.as_ref(), arguments, host).map_err(|error| {
                 let name = format!("{}::{}", self.namespace, self.name);
                 error.with_context("func", name).into_engine_error(position)
@@ -116,9 +122,8 @@ impl Native {
             None => Deadline::default(),
         };
         let arguments = arguments.iter().enumerate().map(|(index, argument)| {
-            to_json(argument).map_err(|error| {
-                NativeError::wrong_type(format!("argument {}: {}", index + 1, error.message()))
-            })
+            to_json(argument)
+                .map_err(|error| NativeError::wrong_type(format!("argument {}: {}", index + 1, error.message())))
         });
         let arguments = Value::Array(arguments.collect::<NativeResult<_>>()?);
         let call = NativeCall {
@@ -132,7 +137,10 @@ impl Native {
             // only the value behind the lock is changed through the pointer
             unsafe { (self.function)((&raw const call).cast_mut(), self.user.pointer()) }
         });
-        call.result.into_inner().unwrap_or_else(PoisonError::into_inner).map(from_json)
+        call.result
+            .into_inner()
+            .unwrap_or_else(PoisonError::into_inner)
+            .map(from_json)
     }
 }
 
@@ -162,12 +170,11 @@ pub unsafe extern "C" fn agencysh_native_should_stop(call: *const NativeCall) ->
 ///
 /// Returns false if it is not JSON; the script then gets the error "argument.invalid".
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn agencysh_native_return(
-    call: *mut NativeCall,
-    value_json: *const c_char,
-) -> bool {
+pub unsafe extern "C" fn agencysh_native_return(call: *mut NativeCall, value_json: *const c_char) -> bool {
     // SAFETY: the caller passes NULL or a call that has not ended
-    let Some(call) = (unsafe { call.as_ref() }) else { return false };
+    let Some(call) = (unsafe { call.as_ref() }) else {
+        return false;
+    };
     catch_panic(false, || {
         // SAFETY: the caller passes NULL or a string that is valid during the call
         match unsafe { json(value_json, "the result") } {
@@ -186,11 +193,7 @@ pub unsafe extern "C" fn agencysh_native_return(
 /// Sets the result to an error, which the script can catch: a map with this `kind`, a dotted name such as
 /// "bank.no_account", and this `message`. NULL stands for "native.failed" and an empty message. The strings are copied.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn agencysh_native_fail(
-    call: *mut NativeCall,
-    kind: *const c_char,
-    message: *const c_char,
-) {
+pub unsafe extern "C" fn agencysh_native_fail(call: *mut NativeCall, kind: *const c_char, message: *const c_char) {
     // SAFETY: the caller passes NULL or a call that has not ended
     let Some(call) = (unsafe { call.as_ref() }) else { return };
     catch_panic((), || {

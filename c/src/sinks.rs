@@ -10,8 +10,7 @@ use crate::callback::UserPointer;
 use crate::text::to_c;
 
 /// Receives a string: `length` bytes of UTF-8 followed by a NUL byte, valid during the call. It may contain NUL bytes.
-pub type TextFunction =
-    Option<unsafe extern "C" fn(text: *const c_char, length: usize, user: *mut c_void)>;
+pub type TextFunction = Option<unsafe extern "C" fn(text: *const c_char, length: usize, user: *mut c_void)>;
 
 /// Receives a log record of a script, valid during the call.
 pub type LogFunction = Option<unsafe extern "C" fn(record: *const Record, user: *mut c_void)>;

@@ -5,9 +5,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use agencysh_rs::HostError;
-use agencysh_rs::host::testing::{
-    FileTags, Glob, Selection, TestSettings, TestShard, validate_isolation_check,
-};
+use agencysh_rs::host::testing::{FileTags, Glob, Selection, TestSettings, TestShard, validate_isolation_check};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -40,8 +38,8 @@ impl TestsOptions {
         if !options.is_object() {
             return Err(invalid("options are a JSON object".to_owned()));
         }
-        let options: Self = serde_json::from_value(options)
-            .map_err(|error| invalid(format!("invalid options: {error}")))?;
+        let options: Self =
+            serde_json::from_value(options).map_err(|error| invalid(format!("invalid options: {error}")))?;
         match options.paths.is_empty() {
             true => Err(invalid("options: paths must contain a file or folder".to_owned())),
             false => Ok(options),
@@ -99,7 +97,5 @@ fn at_least_one<T: Default + PartialEq>(option: &str, number: T) -> Result<T, Ho
 
 fn seconds(option: &str, value: f64) -> Result<Duration, HostError> {
     let limit = Duration::try_from_secs_f64(value).ok().filter(|limit| !limit.is_zero());
-    limit.ok_or_else(|| {
-        invalid(format!("options: {option}: {value} is not a number of seconds above 0"))
-    })
+    limit.ok_or_else(|| invalid(format!("options: {option}: {value} is not a number of seconds above 0")))
 }

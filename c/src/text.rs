@@ -9,8 +9,7 @@ use super::error::invalid;
 
 /// Converts a string to C; NUL bytes in it become U+FFFD.
 pub(crate) fn to_c(text: &str) -> CString {
-    CString::new(text)
-        .unwrap_or_else(|_| CString::new(text.replace('\0', "\u{fffd}")).unwrap_or_default())
+    CString::new(text).unwrap_or_else(|_| CString::new(text.replace('\0', "\u{fffd}")).unwrap_or_default())
 }
 
 /// Returns a value as JSON; the caller frees it with [`agencysh_string_free`].
@@ -23,28 +22,22 @@ pub(crate) fn into_json(value: &Value) -> *mut c_char {
 ///
 /// # Safety
 /// `pointer` is NULL, or a NUL-terminated string that does not change during `'a`.
-pub(crate) unsafe fn optional<'a>(
-    pointer: *const c_char,
-    name: &str,
-) -> Result<Option<&'a str>, HostError> {
+pub(crate) unsafe fn optional<'a>(pointer: *const c_char, name: &str) -> Result<Option<&'a str>, HostError> {
     if pointer.is_null() {
         return Ok(None);
     }
     // SAFETY: it is not NULL; the caller guarantees the rest
     let text = unsafe { CStr::from_ptr(pointer) };
-    text.to_str().map(Some).map_err(|error| {
-        invalid(format!("{name} is not UTF-8 from byte {} on", error.valid_up_to()))
-    })
+    text.to_str()
+        .map(Some)
+        .map_err(|error| invalid(format!("{name} is not UTF-8 from byte {} on", error.valid_up_to())))
 }
 
 /// Like [`optional`], but NULL is an error.
 ///
 /// # Safety
 /// See [`optional`].
-pub(crate) unsafe fn required<'a>(
-    pointer: *const c_char,
-    name: &str,
-) -> Result<&'a str, HostError> {
+pub(crate) unsafe fn required<'a>(pointer: *const c_char, name: &str) -> Result<&'a str, HostError> {
     // SAFETY: guaranteed by the caller
     unsafe { optional(pointer, name) }?.ok_or_else(|| invalid(format!("{name} is NULL")))
 }
@@ -56,10 +49,8 @@ pub(crate) unsafe fn required<'a>(
 pub(crate) unsafe fn json(pointer: *const c_char, name: &str) -> Result<Option<Value>, HostError> {
     // SAFETY: guaranteed by the caller
     let text = unsafe { optional(pointer, name) }?;
-    text.map(|text| {
-        serde_json::from_str(text).map_err(|error| invalid(format!("{name} is not JSON: {error}")))
-    })
-    .transpose()
+    text.map(|text| serde_json::from_str(text).map_err(|error| invalid(format!("{name} is not JSON: {error}"))))
+        .transpose()
 }
 
 /// Parses a JSON array of strings at `pointer`; empty for NULL.

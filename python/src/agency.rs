@@ -38,7 +38,11 @@ pub(crate) struct Agency {
 
 impl Agency {
     pub(crate) fn new(clients: Arc<ClientPool>) -> Self {
-        Self { clients, prefix: String::new(), deadline: None }
+        Self {
+            clients,
+            prefix: String::new(),
+            deadline: None,
+        }
     }
 
     pub(crate) fn with_deadline(self, deadline: Option<Instant>) -> Self {
@@ -75,9 +79,7 @@ impl Agency {
         }
         let result = result?;
         result.map_err(|error| match error.into() {
-            Failure::Client(ClientError::Stopped(_)) if self.clients.is_closed() => {
-                errors::closed(py, "agency")
-            }
+            Failure::Client(ClientError::Stopped(_)) if self.clients.is_closed() => errors::closed(py, "agency"),
             failure => failure.into_exception(py),
         })
     }
@@ -91,12 +93,7 @@ impl Agency {
     ///
     ///     agency.get("Plan/Version", 0)
     #[pyo3(signature = (path, default=None))]
-    fn get<'py>(
-        &self,
-        py: Python<'py>,
-        path: &str,
-        default: Option<Bound<'py, PyAny>>,
-    ) -> PyResult<Bound<'py, PyAny>> {
+    fn get<'py>(&self, py: Python<'py>, path: &str, default: Option<Bound<'py, PyAny>>) -> PyResult<Bound<'py, PyAny>> {
         let path = self.path(path);
         match self.run(py, |client| client.get(&path))? {
             Some(value) => from_json(py, &value),
@@ -136,13 +133,7 @@ impl Agency {
     ///
     ///     if agency.cas("Target/Leader", None, "A"):
     ///         ...
-    fn cas(
-        &self,
-        py: Python<'_>,
-        path: &str,
-        old: &Bound<'_, PyAny>,
-        new: &Bound<'_, PyAny>,
-    ) -> PyResult<bool> {
+    fn cas(&self, py: Python<'_>, path: &str, old: &Bound<'_, PyAny>, new: &Bound<'_, PyAny>) -> PyResult<bool> {
         let is_absent = old.is_none() || old.is_instance_of::<Absent>();
         let old = if is_absent { None } else { Some(argument("old", old)?) };
         let (path, new) = (self.path(path), argument("new", new)?);
@@ -156,17 +147,16 @@ impl Agency {
     ///
     ///     agency.update("Target/Counter", lambda n: (n or 0) + 1)
     #[pyo3(signature = (path, r#fn))]
-    fn update<'py>(
-        &self,
-        py: Python<'py>,
-        path: &str,
-        r#fn: Py<PyAny>,
-    ) -> PyResult<Bound<'py, PyAny>> {
+    fn update<'py>(&self, py: Python<'py>, path: &str, r#fn: Py<PyAny>) -> PyResult<Bound<'py, PyAny>> {
         let path = self.path(path);
         let change = |old: Option<&Value>| {
             attach_unless_exiting(|py| -> Result<_, Failure> {
                 let new = r#fn.bind(py).call1((optional(py, old)?,))?;
-                Ok(if new.is_none() { None } else { Some(argument("the new value", &new)?) })
+                Ok(if new.is_none() {
+                    None
+                } else {
+                    Some(argument("the new value", &new)?)
+                })
             })?
         };
         let value = self.run(py, |client| client.update(&path, change))?;
@@ -220,17 +210,17 @@ impl Agency {
     /// and ``agency.operation_failed`` have them, too. `ConnectionFailed` of the kind ``agency.unknown_outcome`` if the result is unknown::
     ///
     ///     agency.transact([[{"Plan/Version": {"op": "increment"}}, {"Target/Leader": {"old": "A"}}], ["Plan/Version"]])
-    fn transact<'py>(
-        &self,
-        py: Python<'py>,
-        transactions: &Bound<'py, PyAny>,
-    ) -> PyResult<Vec<Bound<'py, PyAny>>> {
+    fn transact<'py>(&self, py: Python<'py>, transactions: &Bound<'py, PyAny>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         let items = argument("transactions", transactions)?;
-        let items = transactions::items(&items, |path| self.path(path))
-            .map_err(|error| errors::of_client(py, error))?;
+        let items =
+            transactions::items(&items, |path| self.path(path)).map_err(|error| errors::of_client(py, error))?;
         let outcome = self.run(py, |client| transactions::run(client, &items))?;
         let results = outcome.results.iter().zip(&items).map(|(result, item)| {
-            let prefix = if transactions::is_read(item) { self.prefix.as_str() } else { "" };
+            let prefix = if transactions::is_read(item) {
+                self.prefix.as_str()
+            } else {
+                ""
+            };
             let subtree = segments(prefix).try_fold(result, |tree, step| tree.get(step));
             from_json(py, subtree.unwrap_or(&Value::Object(Map::new())))
         });
@@ -250,8 +240,7 @@ impl Agency {
     #[pyo3(signature = (path, timeout=None))]
     fn watch(&self, py: Python<'_>, path: &str, timeout: Option<f64>) -> PyResult<Changes> {
         let timeout = parse_timeout(timeout)?;
-        let timeout = timeout
-            .min(remaining(self.clients.environment(), self.deadline).unwrap_or(MAX_TIMEOUT));
+        let timeout = timeout.min(remaining(self.clients.environment(), self.deadline).unwrap_or(MAX_TIMEOUT));
         errors::check_owner(py, self.clients.owner())?;
         let lease = self.clients.lease().ok_or_else(|| errors::closed(py, "agency"))?;
         let environment = lease.client.deadline().environment().clone();
@@ -294,8 +283,7 @@ impl Agency {
         let expected = match predicate.bind(py) {
             value if is_function => value.getattr("__name__").map(|name| format!("{name}(value)")),
             value if value.is_instance_of::<Absent>() => Ok("no value".to_owned()),
-            value => Ok(values::json(value)
-                .map_or_else(|_| value.to_string(), |value| json_excerpt(&value))),
+            value => Ok(values::json(value).map_or_else(|_| value.to_string(), |value| json_excerpt(&value))),
         };
         let add_expected = |mut error| {
             if let Failure::Client(ClientError::WaitTimeout { expected: text, .. }) = &mut error
@@ -305,8 +293,7 @@ impl Agency {
             }
             error
         };
-        let wait =
-            |client: &AgencyClient| client.wait_until(&path, timeout, holds).map_err(add_expected);
+        let wait = |client: &AgencyClient| client.wait_until(&path, timeout, holds).map_err(add_expected);
         let value = self.run(py, wait).inspect_err(|error| {
             // the deadline of `within` has come before the timeout
             let is_stopped = error
@@ -358,7 +345,10 @@ impl Agency {
         });
         let agents: Value = agents.collect();
         let (healthy, leader_id) = (health.healthy, health.leader_id);
-        from_json(py, &json!({"healthy": healthy, "leader_id": leader_id, "agents": agents}))
+        from_json(
+            py,
+            &json!({"healthy": healthy, "leader_id": leader_id, "agents": agents}),
+        )
     }
 
     /// Returns the configuration of the agent with this id, or else of the probable leader: the response of ``/_api/agency/config``::
@@ -385,7 +375,11 @@ impl Agency {
     ///     own.set("x", 1)              # at /arango/Tests/mine/x
     fn prefix(&self, path: &str) -> Self {
         let (clients, prefix) = (Arc::clone(&self.clients), self.path(path));
-        Self { clients, prefix, deadline: self.deadline }
+        Self {
+            clients,
+            prefix,
+            deadline: self.deadline,
+        }
     }
 
     /// Returns the same agency with a deadline ``seconds`` from now: operations that have not finished by then, and all later ones, raise
@@ -395,7 +389,11 @@ impl Agency {
     fn within(&self, seconds: f64) -> PyResult<Self> {
         let deadline = deadline_within(self.clients.environment(), self.deadline, seconds)?;
         let (clients, prefix) = (Arc::clone(&self.clients), self.prefix.clone());
-        Ok(Self { clients, prefix, deadline })
+        Ok(Self {
+            clients,
+            prefix,
+            deadline,
+        })
     }
 
     fn __repr__(&self) -> String {
@@ -420,9 +418,7 @@ fn optional<'py>(py: Python<'py>, value: Option<&Value>) -> PyResult<Bound<'py, 
 fn parse_timeout(timeout: Option<f64>) -> PyResult<Duration> {
     let Some(timeout) = timeout else { return Ok(MAX_TIMEOUT) };
     let time = Duration::try_from_secs_f64(timeout).map(|time| time.min(MAX_TIMEOUT));
-    time.map_err(|_| {
-        PyValueError::new_err(format!("timeout: {timeout} is not a number of seconds"))
-    })
+    time.map_err(|_| PyValueError::new_err(format!("timeout: {timeout} is not a number of seconds")))
 }
 
 /// The earlier of a deadline and the time `seconds` from now, on the clock of the servers.

@@ -48,7 +48,12 @@ impl Callbacks {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         let shell = NEXT.fetch_add(1, Ordering::Relaxed);
         let (exceptions, functions) = (Mutex::default(), Mutex::default());
-        Self { shell, interrupts: OnceLock::new(), exceptions, functions }
+        Self {
+            shell,
+            interrupts: OnceLock::new(),
+            exceptions,
+            functions,
+        }
     }
 
     /// Shares a function with the host.
@@ -62,7 +67,9 @@ impl Callbacks {
     /// Shows the functions to the garbage collector.
     pub(crate) fn traverse(&self, visit: &PyVisit<'_>) -> Result<(), PyTraverseError> {
         // locked only while the shell is created
-        let Ok(functions) = self.functions.try_lock() else { return Ok(()) };
+        let Ok(functions) = self.functions.try_lock() else {
+            return Ok(());
+        };
         functions.iter().try_for_each(|function| visit.call(&**function))
     }
 
@@ -77,10 +84,7 @@ impl Callbacks {
     }
 
     /// Runs a Python function; `None` if the interpreter has shut down.
-    fn call<T>(
-        &self,
-        function: impl FnOnce(Python<'_>) -> PyResult<T> + Send,
-    ) -> Option<PyResult<T>> {
+    fn call<T>(&self, function: impl FnOnce(Python<'_>) -> PyResult<T> + Send) -> Option<PyResult<T>> {
         ACTIVE.with_borrow_mut(|active| active.push(self.shell));
         let guard = ActiveGuard;
         let result = on_caller_stack(|| attach_unless_exiting(function).ok());
@@ -117,10 +121,8 @@ impl Callbacks {
             Ok(value) => return Ok(value),
             Err(error) => error,
         };
-        let describe =
-            |py: Python<'_>| (errors::describe(py, &error), errors::ends_run(py, &error));
-        let (described, ends_run) =
-            on_caller_stack(|| attach_unless_exiting(describe).ok()).ok_or_else(ended)?;
+        let describe = |py: Python<'_>| (errors::describe(py, &error), errors::ends_run(py, &error));
+        let (described, ends_run) = on_caller_stack(|| attach_unless_exiting(describe).ok()).ok_or_else(ended)?;
         if ends_run {
             // scripts can catch an interrupt, but not this
             run.stop_run(Stop::Interrupted);
@@ -138,10 +140,7 @@ impl Callbacks {
     }
 
     /// Takes the exception behind an error that the script did not catch.
-    pub(crate) fn take_exception(
-        &self,
-        context: &serde_json::Map<String, serde_json::Value>,
-    ) -> Option<PyErr> {
+    pub(crate) fn take_exception(&self, context: &serde_json::Map<String, serde_json::Value>) -> Option<PyErr> {
         let number = context.get(EXCEPTION_KEY)?.as_i64()?;
         let mut exceptions = self.exceptions();
         let index = exceptions.of_functions.iter().position(|(known, _)| *known == number)?;

@@ -113,9 +113,17 @@ impl Changes {
         let thread = std::thread::Builder::new().name("agencysh-watch".to_owned());
         let thread = thread.spawn(move || watch(&client, &watched, timeout, &sender))?;
         let (updates, thread) = (Mutex::new(Some(updates)), Mutex::new(Some(thread)));
-        let watcher =
-            Arc::new(Watcher { owner: OwnerProcess::default(), deadline, updates, thread });
-        Ok(Self { path, clients, watcher: Mutex::new(Some(watcher)) })
+        let watcher = Arc::new(Watcher {
+            owner: OwnerProcess::default(),
+            deadline,
+            updates,
+            thread,
+        });
+        Ok(Self {
+            path,
+            clients,
+            watcher: Mutex::new(Some(watcher)),
+        })
     }
 
     fn watcher(&self) -> Option<Arc<Watcher>> {
@@ -134,7 +142,11 @@ fn watch(client: &AgencyClient, path: &str, timeout: Duration, sender: &SyncSend
 
     let result = client.watch(path, timeout, |value| {
         let continues = sender.send(Update::Value(value.cloned())).is_ok() && may_continue();
-        Ok(if continues { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+        Ok(if continues {
+            ControlFlow::Continue(())
+        } else {
+            ControlFlow::Break(())
+        })
     });
     if let Err(error) = result {
         // fails after `close`
@@ -207,12 +219,7 @@ impl Changes {
     }
 
     #[pyo3(signature = (kind, error, trace, /))]
-    fn __exit__(
-        &self,
-        kind: Option<Py<PyAny>>,
-        error: Option<Py<PyAny>>,
-        trace: Option<Py<PyAny>>,
-    ) {
+    fn __exit__(&self, kind: Option<Py<PyAny>>, error: Option<Py<PyAny>>, trace: Option<Py<PyAny>>) {
         drop((kind, error, trace));
         self.close();
     }

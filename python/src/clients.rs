@@ -40,7 +40,13 @@ impl ClientPool {
     /// `servers` are those of the agency, unless others have started them.
     pub(crate) fn new(base: AgencyClient, servers: Option<Cluster>) -> Self {
         let (owner, servers) = (OwnerProcess::default(), Mutex::new(servers));
-        Self { owner, base, servers, state: Mutex::default(), closed: AtomicBool::new(false) }
+        Self {
+            owner,
+            base,
+            servers,
+            state: Mutex::default(),
+            closed: AtomicBool::new(false),
+        }
     }
 
     /// Clock and network of the clients.
@@ -68,7 +74,11 @@ impl ClientPool {
         let number = state.next;
         state.next += 1;
         state.active.push((number, client.deadline().clone()));
-        Some(Lease { clients: self, client, number })
+        Some(Lease {
+            clients: self,
+            client,
+            number,
+        })
     }
 
     /// Interrupts all running operations.

@@ -119,8 +119,7 @@ impl Cluster {
         arangod: Option<PathBuf>,
         launch: Option<Bound<'_, PyDict>>,
     ) -> PyResult<Self> {
-        let options =
-            launch_options(py, agents, dbservers, coordinators, backend, arangod, launch)?;
+        let options = launch_options(py, agents, dbservers, coordinators, backend, arangod, launch)?;
         // the host prepares the cluster; the first operation starts the servers, so that Ctrl-C can interrupt it
         let mut host = Host::builder().target(Target::Launched(Box::new(options)));
         if let Some(program) = program::server_program(py)? {
@@ -141,7 +140,10 @@ impl Cluster {
     #[staticmethod]
     fn adopt(py: Python<'_>, topology: PathBuf) -> PyResult<Self> {
         let adopted = py.detach(|| Servers::adopt(topology));
-        Ok(Self::of(adopted.map_err(|error| errors::of_host(py, &error.into()))?, Owner::Other))
+        Ok(Self::of(
+            adopted.map_err(|error| errors::of_host(py, &error.into()))?,
+            Owner::Other,
+        ))
     }
 
     /// ``"simulated"``, ``"embedded"``, ``"processes"`` or ``"attached"``.
@@ -266,7 +268,12 @@ impl Cluster {
     ///
     ///     cluster.cut("agent1", "agent2")
     fn cut(&self, py: Python<'_>, sender: String, receiver: String) -> PyResult<()> {
-        self.run(py, move |servers| servers.inject(Fault::Cut { from: sender, to: receiver }))
+        self.run(py, move |servers| {
+            servers.inject(Fault::Cut {
+                from: sender,
+                to: receiver,
+            })
+        })
     }
 
     /// Delays every request and response of a server by ``seconds``, until `heal`. Errors: see `partition`::
@@ -284,7 +291,10 @@ impl Cluster {
     #[pyo3(signature = (name, probability=1.0))]
     fn lose_responses(&self, py: Python<'_>, name: String, probability: f64) -> PyResult<()> {
         self.run(py, move |servers| {
-            servers.inject(Fault::LoseResponses { server: name, probability })
+            servers.inject(Fault::LoseResponses {
+                server: name,
+                probability,
+            })
         })
     }
 
@@ -342,10 +352,7 @@ impl Cluster {
     ///     with cluster.shell(deadline=60) as shell:
     ///         shell.eval("agency::current().leader()")
     #[pyo3(signature = (**settings))]
-    fn shell<'py>(
-        slf: Bound<'py, Self>,
-        settings: Option<Bound<'py, PyDict>>,
-    ) -> PyResult<Bound<'py, PyAny>> {
+    fn shell<'py>(slf: Bound<'py, Self>, settings: Option<Bound<'py, PyDict>>) -> PyResult<Bound<'py, PyAny>> {
         let py = slf.py();
         let settings = settings.unwrap_or_else(|| PyDict::new(py));
         settings.set_item("cluster", slf)?;
@@ -404,7 +411,11 @@ impl Cluster {
     /// # Errors
     /// The exception of a signal handler.
     pub(crate) fn close_with_shell(&self, py: Python<'_>) -> PyResult<()> {
-        if self.owner == Owner::Shell { self.drop_handle(py) } else { Ok(()) }
+        if self.owner == Owner::Shell {
+            self.drop_handle(py)
+        } else {
+            Ok(())
+        }
     }
 
     /// Drops the handle; the last one stops the servers.

@@ -91,7 +91,11 @@ pub(crate) fn of_run(py: Python<'_>, error: &HostError, callbacks: &Callbacks) -
 /// The error that a script gets when a Python function raises.
 pub(crate) fn describe(py: Python<'_>, error: &PyErr) -> NativeError {
     let value = error.value(py);
-    let name = error.get_type(py).name().map(|name| name.to_string()).unwrap_or_default();
+    let name = error
+        .get_type(py)
+        .name()
+        .map(|name| name.to_string())
+        .unwrap_or_default();
     let text = |name| value.getattr(name).ok().and_then(|text| text.extract::<String>().ok());
     let is_own = base(py).is_ok_and(|base| error.is_instance(py, base));
     let (kind, message) = match is_own {
@@ -107,7 +111,9 @@ pub(crate) fn describe(py: Python<'_>, error: &PyErr) -> NativeError {
 pub(crate) fn ends_run(py: Python<'_>, error: &PyErr) -> bool {
     static ENDS_RUN: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     let ends_run = ENDS_RUN.import(py, MODULE, "ends_run");
-    ends_run.and_then(|check| check.call1((error.value(py),))?.is_truthy()).unwrap_or(true)
+    ends_run
+        .and_then(|check| check.call1((error.value(py),))?.is_truthy())
+        .unwrap_or(true)
 }
 
 fn base<'py>(py: Python<'py>) -> PyResult<&'py Bound<'py, PyAny>> {
@@ -140,7 +146,10 @@ pub(crate) fn check_owner(py: Python<'_>, owner: OwnerProcess) -> PyResult<()> {
 /// Exception for the use of a closed object.
 pub(crate) fn closed(py: Python<'_>, object: &str) -> PyErr {
     let message = format!("the {object} has been closed");
-    of_native(py, NativeError::without_number("host.closed", ErrorName::Error, message))
+    of_native(
+        py,
+        NativeError::without_number("host.closed", ErrorName::Error, message),
+    )
 }
 
 /// Exception for a shell that would wait for itself.

@@ -19,10 +19,7 @@ const MAX_ARGUMENTS: usize = 8;
 ///
 /// # Errors
 /// `functions` is not a dict of dicts of functions.
-pub(crate) fn modules(
-    functions: &Bound<'_, PyAny>,
-    callbacks: &Arc<Callbacks>,
-) -> PyResult<Vec<(String, Module)>> {
+pub(crate) fn modules(functions: &Bound<'_, PyAny>, callbacks: &Arc<Callbacks>) -> PyResult<Vec<(String, Module)>> {
     let mut modules = Vec::new();
     for (name, namespace) in members(functions, "functions")? {
         let mut module = Module::new();
@@ -32,21 +29,25 @@ pub(crate) fn modules(
                 let problem = format!("{path}[{function_name:?}] cannot be called");
                 return Err(PyTypeError::new_err(problem));
             }
-            register(&mut module, &function_name, callbacks.share(function.unbind()), callbacks);
+            register(
+                &mut module,
+                &function_name,
+                callbacks.share(function.unbind()),
+                callbacks,
+            );
         }
         modules.push((name, module));
     }
     Ok(modules)
 }
 
-fn members<'py>(
-    mapping: &Bound<'py, PyAny>,
-    name: &str,
-) -> PyResult<Vec<(String, Bound<'py, PyAny>)>> {
+fn members<'py>(mapping: &Bound<'py, PyAny>, name: &str) -> PyResult<Vec<(String, Bound<'py, PyAny>)>> {
     let dict = PyDict::new(mapping.py());
     let invalid = |_| PyTypeError::new_err(format!("{name} must be a dict with keys of type str"));
     dict.call_method1("update", (mapping,)).map_err(invalid)?;
-    dict.into_iter().map(|(key, value)| Ok((key.extract().map_err(invalid)?, value))).collect()
+    dict.into_iter()
+        .map(|(key, value)| Ok((key.extract().map_err(invalid)?, value)))
+        .collect()
 }
 
 fn register(module: &mut Module, name: &str, function: Arc<Py<PyAny>>, callbacks: &Arc<Callbacks>) {
@@ -67,7 +68,12 @@ fn register(module: &mut Module, name: &str, function: Arc<Py<PyAny>>, callbacks
         let types = vec![TypeId::of::<Dynamic>(); count];
         // volatile, so that the engine does not evaluate it at compile time
         let (has_context, is_pure, is_volatile) = (true, true, true);
-        let call = RhaiFunc::Method { func: Shared::new(call), has_context, is_pure, is_volatile };
+        let call = RhaiFunc::Method {
+            func: Shared::new(call),
+            has_context,
+            is_pure,
+            is_volatile,
+        };
         FuncRegistration::new(name).set_into_module_raw(module, types, call);
     }
 }

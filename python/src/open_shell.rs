@@ -37,7 +37,13 @@ impl OpenShell {
         let interrupts = host.interrupt_handle();
         callbacks.interrupt_with(interrupts.clone());
         let (host, run_lock) = (RwLock::new(Some(host)), RunLock::new(deadline));
-        Self { host, run_lock, interrupts, callbacks, clients: OnceLock::new() }
+        Self {
+            host,
+            run_lock,
+            interrupts,
+            callbacks,
+            clients: OnceLock::new(),
+        }
     }
 
     /// Interrupts running scripts and agency operations.

@@ -25,7 +25,11 @@ pub(crate) struct RunLock {
 
 impl RunLock {
     pub(crate) fn new(deadline: Option<Duration>) -> Self {
-        Self { owner: Mutex::default(), released: Condvar::new(), deadline }
+        Self {
+            owner: Mutex::default(),
+            released: Condvar::new(),
+            deadline,
+        }
     }
 
     /// Waits for the lock; dropping the guard releases it.
@@ -60,7 +64,9 @@ impl RunLock {
             }
         })?;
         let interrupted = || errors::of_native(py, Stop::Interrupted.into());
-        acquired.unwrap_or(Err(None)).map_err(|error| error.unwrap_or_else(interrupted))
+        acquired
+            .unwrap_or(Err(None))
+            .map_err(|error| error.unwrap_or_else(interrupted))
     }
 
     fn is_overdue(&self, since: Instant) -> bool {

@@ -27,11 +27,7 @@ impl ShellSettings<'_, '_> {
     ///
     /// # Errors
     /// A setting is invalid.
-    pub(crate) fn builder(
-        self,
-        py: Python<'_>,
-        callbacks: &Arc<Callbacks>,
-    ) -> PyResult<HostBuilder> {
+    pub(crate) fn builder(self, py: Python<'_>, callbacks: &Arc<Callbacks>) -> PyResult<HostBuilder> {
         let _guard = ExitGuard::new()?;
         let given = self.host.into_iter().filter_map(|(name, value)| Some((name, value?)));
         let settings = given

@@ -55,7 +55,11 @@ impl Shell {
 
     /// Fails inside of a run of this shell, and in a forked child.
     pub(crate) fn check_idle(&self, py: Python<'_>) -> PyResult<()> {
-        if self.open(py)?.is_busy() { Err(errors::busy()) } else { Ok(()) }
+        if self.open(py)?.is_busy() {
+            Err(errors::busy())
+        } else {
+            Ok(())
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<Arc<OpenShell>>> {
@@ -167,9 +171,16 @@ impl Shell {
             return Err(pyo3::exceptions::PyTypeError::new_err(message));
         }
         let functions = functions.or(natives);
-        let settings = ShellSettings { host, cluster: cluster.as_ref(), functions, output };
+        let settings = ShellSettings {
+            host,
+            cluster: cluster.as_ref(),
+            functions,
+            output,
+        };
         let builder = settings.builder(py, &callbacks)?;
-        let host = py.detach(|| builder.build()).map_err(|error| errors::of_host(py, &error))?;
+        let host = py
+            .detach(|| builder.build())
+            .map_err(|error| errors::of_host(py, &error))?;
         *self.lock() = Some(Arc::new(OpenShell::new(host, callbacks, run_timeout)));
         if let Some(cluster) = cluster {
             self.cluster.get_or_init(|| cluster.unbind());
@@ -193,12 +204,7 @@ impl Shell {
     ///
     ///     report = shell.run("maintenance/report.rhai", "--all")
     #[pyo3(signature = (path, *arguments))]
-    fn run<'py>(
-        &self,
-        py: Python<'py>,
-        path: PathBuf,
-        arguments: Vec<String>,
-    ) -> PyResult<Bound<'py, PyAny>> {
+    fn run<'py>(&self, py: Python<'py>, path: PathBuf, arguments: Vec<String>) -> PyResult<Bound<'py, PyAny>> {
         self.open(py)?.run(py, |host| host.run_file(path, &arguments))
     }
 
@@ -230,8 +236,7 @@ impl Shell {
         arguments: &Bound<'py, PyTuple>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let converted = arguments.iter().enumerate().map(|(index, argument)| {
-            let name =
-                |error: ConversionError| error.into_error(&format!("argument {}", index + 1));
+            let name = |error: ConversionError| error.into_error(&format!("argument {}", index + 1));
             dynamic(&argument).map_err(name)
         });
         let converted = converted.collect::<PyResult<Vec<_>>>()?;
@@ -306,10 +311,21 @@ impl Shell {
         on_event: Option<Py<PyAny>>,
     ) -> PyResult<TestRun> {
         let open = self.open(py)?;
-        let arguments = TestArguments { filter, only, timeout, jobs, retries, strict, dumps };
+        let arguments = TestArguments {
+            filter,
+            only,
+            timeout,
+            jobs,
+            retries,
+            strict,
+            dumps,
+        };
         let (settings, mut selection) = arguments.settings()?;
         selection.named = paths.iter().filter(|path| path.is_file()).cloned().collect();
-        let observer = EventCallback { function: on_event, callbacks: Arc::clone(&open.callbacks) };
+        let observer = EventCallback {
+            function: on_event,
+            callbacks: Arc::clone(&open.callbacks),
+        };
         let run = open.with_host(py, |host| host.tests(&paths, settings, &selection, &observer))?;
         if let Some(exception) = open.callbacks.take_uncaught() {
             return Err(exception);
@@ -433,9 +449,11 @@ impl Shell {
 /// Client for a Python function that a script calls. While a script runs, [`Host::agency`] cannot start the servers, but their cluster can.
 fn agency_during_run(host: &Host) -> Result<AgencyClient, HostError> {
     match host.agency() {
-        Err(HostError::Busy) => {
-            host.cluster().map_err(|_| HostError::Busy)?.agency().map_err(HostError::from)
-        }
+        Err(HostError::Busy) => host
+            .cluster()
+            .map_err(|_| HostError::Busy)?
+            .agency()
+            .map_err(HostError::from),
         result => result,
     }
 }

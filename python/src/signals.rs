@@ -39,7 +39,10 @@ thread_local! {
 
 /// Lets Python handle signals on its main thread. Loops that block the thread call this often.
 pub(crate) fn check_signals() {
-    if !IS_MAIN.get() || LAST_CHECK.get().is_some_and(|last| last.elapsed() < SIGNAL_CHECK_INTERVAL)
+    if !IS_MAIN.get()
+        || LAST_CHECK
+            .get()
+            .is_some_and(|last| last.elapsed() < SIGNAL_CHECK_INTERVAL)
     {
         return;
     }
@@ -63,7 +66,10 @@ fn is_main(py: Python<'_>) -> PyResult<bool> {
     let _guard = ExitGuard::new()?;
     static MAIN_THREAD: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     static CURRENT_IDENT: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
-    let main = MAIN_THREAD.import(py, "threading", "main_thread")?.call0()?.getattr("ident")?;
+    let main = MAIN_THREAD
+        .import(py, "threading", "main_thread")?
+        .call0()?
+        .getattr("ident")?;
     let own = CURRENT_IDENT.import(py, "threading", "get_ident")?.call0()?;
     IS_MAIN.set(own.eq(main)?);
     Ok(IS_MAIN.get())
@@ -81,7 +87,10 @@ pub(crate) fn run_interruptible<T: Send>(
     if !is_main(py)? {
         return Ok(py.detach(work));
     }
-    let call = BlockingCall { interrupt: Arc::new(interrupt), raised: None };
+    let call = BlockingCall {
+        interrupt: Arc::new(interrupt),
+        raised: None,
+    };
     BLOCKING_CALLS.with_borrow_mut(|calls| calls.push(call));
     let guard = CallGuard;
     let result = py.detach(work);
@@ -143,8 +152,7 @@ pub(crate) fn run_detached<T: Send + 'static>(
     let deadline = Deadline::default();
     deadline.set_wait_hook(Arc::new(check_signals));
     let ends = deadline.clone();
-    let result =
-        run_interruptible(py, move || ends.interrupt(), move || deadline.run_detached(work))?;
+    let result = run_interruptible(py, move || ends.interrupt(), move || deadline.run_detached(work))?;
     Ok(result.ok())
 }
 

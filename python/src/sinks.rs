@@ -11,14 +11,9 @@ use pyo3::sync::PyOnceLock;
 use crate::callbacks::Callbacks;
 
 /// Connects output to `output`, or else to the current `sys.stdout`, and log records to Python's `logging`.
-pub(crate) fn connect(
-    builder: HostBuilder,
-    output: Option<Py<PyAny>>,
-    callbacks: &Arc<Callbacks>,
-) -> HostBuilder {
+pub(crate) fn connect(builder: HostBuilder, output: Option<Py<PyAny>>, callbacks: &Arc<Callbacks>) -> HostBuilder {
     let output = output.map(|function| callbacks.share(function));
-    let (prints, notes, logs) =
-        (Arc::clone(callbacks), Arc::clone(callbacks), Arc::clone(callbacks));
+    let (prints, notes, logs) = (Arc::clone(callbacks), Arc::clone(callbacks), Arc::clone(callbacks));
     builder
         .output(move |text| {
             prints.notify(|py| match &output {

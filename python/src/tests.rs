@@ -5,9 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh::host::HostError;
-use agencysh::host::testing::{
-    Event, Glob, Observer, Selection, TestRun as Run, TestSettings, Verdict,
-};
+use agencysh::host::testing::{Event, Glob, Observer, Selection, TestRun as Run, TestSettings, Verdict};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyString};
@@ -166,7 +164,11 @@ fn strings(given: Option<&Bound<'_, PyAny>>) -> PyResult<Option<Vec<String>>> {
     let Some(given) = given else { return Ok(None) };
     match given.cast::<PyString>() {
         Ok(string) => Ok(Some(vec![string.extract()?])),
-        Err(_) => given.try_iter()?.map(|text| text?.extract()).collect::<PyResult<_>>().map(Some),
+        Err(_) => given
+            .try_iter()?
+            .map(|text| text?.extract())
+            .collect::<PyResult<_>>()
+            .map(Some),
     }
 }
 

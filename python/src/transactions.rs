@@ -24,11 +24,10 @@ pub(crate) enum Rejection {
 ///
 /// # Errors
 /// An item is neither a transaction nor a list of paths.
-pub(crate) fn items(
-    given: &Value,
-    path: impl Fn(&str) -> String,
-) -> Result<Vec<Value>, ClientError> {
-    let bad = |reason: &str| ClientError::BadArgument { reason: reason.to_owned() };
+pub(crate) fn items(given: &Value, path: impl Fn(&str) -> String) -> Result<Vec<Value>, ClientError> {
+    let bad = |reason: &str| ClientError::BadArgument {
+        reason: reason.to_owned(),
+    };
     let given = given.as_array().filter(|items| !items.is_empty());
     let given = given.ok_or_else(|| bad("a list with at least one transaction is needed"))?;
     given
@@ -39,7 +38,9 @@ pub(crate) fn items(
 
 /// Converts the paths of one item; leaves malformed parts to the validation.
 fn with_paths(item: &Value, path: &impl Fn(&str) -> String) -> Value {
-    let Some(parts) = item.as_array() else { return item.clone() };
+    let Some(parts) = item.as_array() else {
+        return item.clone();
+    };
     let is_read = is_read(item);
     let part = |part: &Value| match part {
         Value::String(one) if is_read => path(one).into(),
@@ -72,11 +73,13 @@ pub(crate) fn run(client: &AgencyClient, items: &[Value]) -> Result<TransactOutc
         }
         return Ok(TransactOutcome { status, results });
     }
-    let transactions: Result<Vec<Transaction>, _> =
-        items.iter().map(AgencyClient::parse_transaction).collect();
+    let transactions: Result<Vec<Transaction>, _> = items.iter().map(AgencyClient::parse_transaction).collect();
     let outcome = client.write(&transactions?)?;
     let results = outcome.results.into_iter().map(Value::from).collect();
-    Ok(TransactOutcome { status: outcome.status, results })
+    Ok(TransactOutcome {
+        status: outcome.status,
+        results,
+    })
 }
 
 impl TransactOutcome {

@@ -30,9 +30,15 @@ const IGNORED_VALUE: ArangoshOption = Value(None);
 const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
     ("javascript.execute", Script(|file| ScriptAction::RunFile(file.into()))),
     ("javascript.execute-string", Script(ScriptAction::RunCode)),
-    ("javascript.check-syntax", Script(|file| ScriptAction::CheckFile(file.into()))),
+    (
+        "javascript.check-syntax",
+        Script(|file| ScriptAction::CheckFile(file.into())),
+    ),
     ("javascript.execution-deadline", Value(Some("--deadline="))),
-    ("javascript.allow-external-process-control", Flag(None, Some("--no-exec"))),
+    (
+        "javascript.allow-external-process-control",
+        Flag(None, Some("--no-exec")),
+    ),
     ("javascript.allow-port-testing", Flag(None, Some("--no-port-test"))),
     ("javascript.startup-directory", IGNORED_VALUE),
     ("javascript.module-directory", IGNORED_VALUE),
@@ -57,9 +63,15 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
 
 /// Our options that replace one of a configuration file, besides the option itself.
 const OVERRIDES: &[(&str, &[&str])] = &[
-    ("server.endpoint", &["--topology", "--embedded", "--simulated", "--processes"]),
+    (
+        "server.endpoint",
+        &["--topology", "--embedded", "--simulated", "--processes"],
+    ),
     ("server.username", &["--jwt-secret-file", "--jwt-token"]),
-    ("server.password", &["--jwt-secret-file", "--jwt-token", "--password-file"]),
+    (
+        "server.password",
+        &["--jwt-secret-file", "--jwt-token", "--password-file"],
+    ),
     ("server.jwt-secret-keyfile", &["--jwt-token", "--username"]),
     ("server.jwt-token", &["--jwt-secret-file", "--username"]),
 ];
@@ -88,10 +100,7 @@ pub(super) struct RewrittenArgs {
 ///
 /// # Errors
 /// A configuration file cannot be read or is invalid.
-pub(super) fn rewrite(
-    argv: Vec<OsString>,
-    command: &clap::Command,
-) -> Result<RewrittenArgs, String> {
+pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<RewrittenArgs, String> {
     let mut rest = VecDeque::from(argv);
     let mut result = RewrittenArgs::default();
     result.args.extend(rest.pop_front());
@@ -179,10 +188,7 @@ fn take_config_option(text: &str, rest: &mut VecDeque<OsString>, config: &mut Co
 }
 
 /// Returns name and value of one of [`ARANGOSH_OPTIONS`]; the value may be the first of `rest`.
-fn take_arangosh_option(
-    text: &str,
-    rest: &mut VecDeque<OsString>,
-) -> Option<(&'static str, String)> {
+fn take_arangosh_option(text: &str, rest: &mut VecDeque<OsString>) -> Option<(&'static str, String)> {
     let (name, value) = split_option(text.strip_prefix("--")?);
     let (name, option) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name)?;
 
@@ -206,7 +212,9 @@ fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> bool
     match option {
         Flag(if_true, if_false) => {
             let Some(is_set) = parse_bool(value) else { return false };
-            result.args.extend(if is_set { if_true } else { if_false }.map(OsString::from));
+            result
+                .args
+                .extend(if is_set { if_true } else { if_false }.map(OsString::from));
         }
         Script(action) => result.steps.push(action(value.to_owned())),
         // 0 seconds mean no deadline
@@ -245,7 +253,11 @@ fn configured_options(
     command: &clap::Command,
 ) -> Result<RewrittenArgs, String> {
     let names = command.get_arguments().flat_map(|argument| {
-        argument.get_all_aliases().unwrap_or_default().into_iter().chain(argument.get_long())
+        argument
+            .get_all_aliases()
+            .unwrap_or_default()
+            .into_iter()
+            .chain(argument.get_long())
     });
     let translated = ARANGOSH_OPTIONS.iter().map(|(name, _)| *name);
     let known: Vec<&str> = names.filter(|name| name.contains('.')).chain(translated).collect();
@@ -253,9 +265,7 @@ fn configured_options(
     let is_given = |option: &str| {
         let argument = command.get_arguments().find(|argument| is_named(argument, option));
         let mut names = args.iter().filter_map(|arg| Some(split_option(arg.to_str()?).0));
-        argument.is_some_and(|argument| {
-            names.any(|name| name.starts_with('-') && is_named(argument, name))
-        })
+        argument.is_some_and(|argument| names.any(|name| name.starts_with('-') && is_named(argument, name)))
     };
     let is_replaced = |name: &str| {
         let mut overrides = OVERRIDES.iter().filter(|(option, _)| *option == name);
@@ -268,25 +278,26 @@ fn configured_options(
             result.args.push(format!("--{name}={value}").into());
         }
     }
-    result.args.retain(|arg| !is_given(split_option(&arg.to_string_lossy()).0));
+    result
+        .args
+        .retain(|arg| !is_given(split_option(&arg.to_string_lossy()).0));
     Ok(result)
 }
 
 /// Splits `NAME=VALUE` or `NAME`.
 fn split_option(text: &str) -> (&str, Option<&str>) {
-    text.split_once('=').map_or((text, None), |(name, value)| (name, Some(value)))
+    text.split_once('=')
+        .map_or((text, None), |(name, value)| (name, Some(value)))
 }
 
 /// Takes the options of `run` and its script from `rest`; returns false if the script's arguments are separated already.
-fn take_script(
-    rest: &mut VecDeque<OsString>,
-    result: &mut RewrittenArgs,
-    command: &clap::Command,
-) -> bool {
+fn take_script(rest: &mut VecDeque<OsString>, result: &mut RewrittenArgs, command: &clap::Command) -> bool {
     while let Some(arg) = rest.pop_front() {
         let text = arg.to_str().unwrap_or_default();
         let is_option = text.len() > 1 && text.starts_with('-');
-        let value = (is_option && takes_value(text, command)).then(|| rest.pop_front()).flatten();
+        let value = (is_option && takes_value(text, command))
+            .then(|| rest.pop_front())
+            .flatten();
         let is_separator = text == "--";
         result.args.push(arg);
         result.args.extend(value);
@@ -305,8 +316,14 @@ fn is_known_option(text: &str, command: &clap::Command) -> bool {
         return true;
     }
 
-    let run = command.find_subcommand("run").into_iter().flat_map(clap::Command::get_arguments);
-    command.get_arguments().chain(run).any(|argument| is_named(argument, option))
+    let run = command
+        .find_subcommand("run")
+        .into_iter()
+        .flat_map(clap::Command::get_arguments);
+    command
+        .get_arguments()
+        .chain(run)
+        .any(|argument| is_named(argument, option))
 }
 
 /// Returns whether an option such as `--format` or `-o` is this one.
@@ -326,9 +343,7 @@ fn is_named(argument: &clap::Arg, option: &str) -> bool {
 /// Returns whether the next argument is the value of this option.
 fn takes_value(option: &str, command: &clap::Command) -> bool {
     command.get_arguments().any(|argument| {
-        is_named(argument, option)
-            && argument.get_action().takes_values()
-            && !argument.is_require_equals_set()
+        is_named(argument, option) && argument.get_action().takes_values() && !argument.is_require_equals_set()
     })
 }
 
@@ -355,7 +370,10 @@ mod tests {
 
     fn args(line: &str) -> String {
         let args = rewritten(line).args;
-        args.iter().map(|arg| arg.to_string_lossy()).collect::<Vec<_>>().join(" ")
+        args.iter()
+            .map(|arg| arg.to_string_lossy())
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 
     #[test]
@@ -363,7 +381,10 @@ mod tests {
         for (short, long) in [
             ("a x.rhai -x --y 3", "a run x.rhai -x --y 3"),
             ("a --endpoint tcp://h:1 x.rhai", "a --endpoint tcp://h:1 run x.rhai"),
-            ("a --server.endpoint tcp://h:1 x.rhai", "a --server.endpoint tcp://h:1 run x.rhai"),
+            (
+                "a --server.endpoint tcp://h:1 x.rhai",
+                "a --server.endpoint tcp://h:1 run x.rhai",
+            ),
             ("a --embedded x.rhai", "a --embedded run x.rhai"),
             ("a --embedded=1 x.rhai", "a --embedded=1 run x.rhai"),
             ("a --insecure -", "a --insecure run -"),
@@ -381,8 +402,14 @@ mod tests {
 
     #[test]
     fn commands_and_options_alone_stay() {
-        for line in ["a", "a run x", "a --deadline 3 eval 1", "a --help", "a help run", "a doc fs"]
-        {
+        for line in [
+            "a",
+            "a run x",
+            "a --deadline 3 eval 1",
+            "a --help",
+            "a help run",
+            "a doc fs",
+        ] {
             assert_eq!(args(line), line);
         }
         assert_eq!(args("a --deadline 3 -e 1"), "a --deadline 3 eval 1");
@@ -458,7 +485,10 @@ mod tests {
     #[test]
     fn the_arguments_of_a_script_are_left_alone() {
         for (line, ours) in [
-            ("a run x.rhai --quiet --temp.path y", "a run x.rhai --quiet --temp.path y"),
+            (
+                "a run x.rhai --quiet --temp.path y",
+                "a run x.rhai --quiet --temp.path y",
+            ),
             ("a x.rhai --javascript.execute y", "a run x.rhai --javascript.execute y"),
             ("a -- --quiet", "a run -- --quiet"),
         ] {

@@ -10,8 +10,7 @@ use clap::{Args, Subcommand};
 use super::help::examples;
 use super::{ExitCode, Failure, GlobalOptions, output, parse_seconds};
 use crate::cluster::processes::{
-    ClusterOptions, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit,
-    WatchedCluster, rename_servers,
+    ClusterOptions, ProcessClusterError, ServerRename, ServerStatus, UnexpectedExit, WatchedCluster, rename_servers,
 };
 use crate::cluster::{Action, Cluster, ClusterError, LaunchOptions, Server, State};
 use crate::deadline::{Deadline, Stop};
@@ -110,9 +109,7 @@ pub(super) struct ServerNames {
 /// The message and exit code of an error.
 fn failure(error: ProcessClusterError) -> Failure {
     let code = match &error {
-        ProcessClusterError::NotRunning { .. } | ProcessClusterError::NotReady { .. } => {
-            ExitCode::UNREACHABLE
-        }
+        ProcessClusterError::NotRunning { .. } | ProcessClusterError::NotReady { .. } => ExitCode::UNREACHABLE,
         ProcessClusterError::Topology { .. }
         | ProcessClusterError::NoTopology { .. }
         | ProcessClusterError::NoFolder { .. }
@@ -164,7 +161,9 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
     if let Some(base) = port_base
         && usize::from(u16::MAX - base) + 1 < servers
     {
-        return Err(usage(format!("--port-base {base} leaves no ports for {servers} servers")));
+        return Err(usage(format!(
+            "--port-base {base} leaves no ports for {servers} servers"
+        )));
     }
     let contents = up.from.as_deref().map(read_tree).transpose();
     let contents = contents.map_err(|error| usage(with_causes(&error)))?;
@@ -203,9 +202,13 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
 }
 
 fn report_exit(UnexpectedExit { status, log }: &UnexpectedExit) {
-    let ServerStatus { server, state, exit, .. } = status;
-    let (process, exit) =
-        (format!("{} (process {})", server.name, server.pid), exit.unwrap_or_default());
+    let ServerStatus {
+        server, state, exit, ..
+    } = status;
+    let (process, exit) = (
+        format!("{} (process {})", server.name, server.pid),
+        exit.unwrap_or_default(),
+    );
     output::eprintln(&match state {
         State::Crashed => format!("{process} crashed: {exit}; the end of its log:\n{log}"),
         _ => format!("{process} was stopped by another process: {exit}"),
@@ -215,9 +218,7 @@ fn report_exit(UnexpectedExit { status, log }: &UnexpectedExit) {
 fn cluster_failure(error: ClusterError) -> Failure {
     match error {
         ClusterError::Processes(error) => failure(error),
-        ClusterError::UnknownServer { .. } | ClusterError::Secret(_) => {
-            (with_causes(&error), ExitCode::USAGE)
-        }
+        ClusterError::UnknownServer { .. } | ClusterError::Secret(_) => (with_causes(&error), ExitCode::USAGE),
         _ => (with_causes(&error), ExitCode::FAILED),
     }
 }
@@ -229,34 +230,38 @@ fn succeed(result: Result<(), ClusterError>) -> Result<ExitCode, Failure> {
 /// The cluster of a `cluster up`.
 fn attach(options: &GlobalOptions) -> Result<Cluster, Failure> {
     let topology = options.connection.announced_topology_file().ok_or_else(|| {
-        ("--topology FILE is needed; `cluster up` prints it".to_owned(), ExitCode::USAGE)
+        (
+            "--topology FILE is needed; `cluster up` prints it".to_owned(),
+            ExitCode::USAGE,
+        )
     })?;
     let cluster = Cluster::adopt(&topology).map_err(cluster_failure)?;
     if !cluster.backend().capabilities().control {
         let source = std::io::ErrorKind::NotFound.into();
         return Err(failure(ProcessClusterError::NotRunning { topology, source }));
     }
-    Ok(cluster
-        .with_operation_timeout(Some(options.connection.timeout.unwrap_or(SHORT_NAME_TIMEOUT))))
+    Ok(cluster.with_operation_timeout(Some(options.connection.timeout.unwrap_or(SHORT_NAME_TIMEOUT))))
 }
 
-fn act(
-    options: &GlobalOptions,
-    servers: &ServerNames,
-    action: &Action,
-) -> Result<ExitCode, Failure> {
+fn act(options: &GlobalOptions, servers: &ServerNames, action: &Action) -> Result<ExitCode, Failure> {
     let cluster = attach(options)?;
     // all names are checked before the first action
-    let servers: Result<Vec<Server>, _> =
-        servers.names.iter().map(|name| cluster.find(name)).collect();
-    succeed(servers.and_then(|servers| {
-        servers.iter().try_for_each(|server| cluster.act(&server.name, action))
-    }))
+    let servers: Result<Vec<Server>, _> = servers.names.iter().map(|name| cluster.find(name)).collect();
+    succeed(servers.and_then(|servers| servers.iter().try_for_each(|server| cluster.act(&server.name, action))))
 }
 
 fn status(options: &GlobalOptions) -> Result<ExitCode, Failure> {
     let servers = attach(options)?.servers().map_err(cluster_failure)?;
-    for Server { name, state, pid, url, id, exit, .. } in &servers {
+    for Server {
+        name,
+        state,
+        pid,
+        url,
+        id,
+        exit,
+        ..
+    } in &servers
+    {
         let (pid, id) = (pid.unwrap_or_default(), id.as_deref().unwrap_or_default());
         let exit = exit.map_or_else(String::new, |exit| format!("  {exit}"));
         output::write(&format!("{name:<12} {state:<9} {pid:>8}  {url}  {id}{exit}\n"));

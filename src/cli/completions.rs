@@ -69,7 +69,11 @@ fn signatures(line: &str) -> String {
     });
     let typed: Vec<String> = typed.collect();
     let signature = |count: usize| {
-        format!("{start}({}) -> {};", typed[..count].join(", "), result.trim_end_matches(';'))
+        format!(
+            "{start}({}) -> {};",
+            typed[..count].join(", "),
+            result.trim_end_matches(';')
+        )
     };
     (required..=typed.len()).map(signature).collect::<Vec<_>>().join("\n\n")
 }

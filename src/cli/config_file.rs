@@ -97,8 +97,9 @@ impl ConfigFiles {
 
         let mut expanded = String::new();
         while let Some((before, after)) = text.split_once('@') {
-            let known =
-                after.split_once('@').and_then(|(name, rest)| Some((value_of(name)?, rest)));
+            let known = after
+                .split_once('@')
+                .and_then(|(name, rest)| Some((value_of(name)?, rest)));
             let (value, rest) = known.unwrap_or_else(|| ("@".to_owned(), after));
             expanded.extend([before, &value]);
             text = rest;

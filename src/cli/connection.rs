@@ -130,7 +130,9 @@ impl TargetSummary {
 impl ConnectionArgs {
     /// The topology file, from the command line or the environment.
     fn topology_file(&self) -> Option<PathBuf> {
-        self.topology.clone().or_else(|| variable("AGENCYSH_TOPOLOGY").map(PathBuf::from))
+        self.topology
+            .clone()
+            .or_else(|| variable("AGENCYSH_TOPOLOGY").map(PathBuf::from))
     }
 
     /// The topology file of `cluster`, which ignores endpoints; one from the environment is named on stderr.
@@ -144,16 +146,15 @@ impl ConnectionArgs {
 
     /// Returns whether an option selects the servers, so that the environment does not.
     pub(super) fn is_explicit(&self) -> bool {
-        !self.endpoint.is_empty()
-            || self.topology.is_some()
-            || self.backend().is_some()
-            || self.arangod.is_some()
+        !self.endpoint.is_empty() || self.topology.is_some() || self.backend().is_some() || self.arangod.is_some()
     }
 
     /// The variable that selects the servers, as `NAME=VALUE`.
     pub(super) fn target_variable(&self) -> Option<String> {
         let assignment = |name| Some(format!("{name}={}", variable(name)?));
-        let found = ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"].into_iter().find_map(assignment);
+        let found = ["AGENCYSH_ENDPOINT", "AGENCYSH_TOPOLOGY"]
+            .into_iter()
+            .find_map(assignment);
         found.filter(|_| !self.is_explicit())
     }
 
@@ -174,7 +175,10 @@ impl ConnectionArgs {
     pub(super) fn backend(&self) -> Option<BackendKind> {
         let embedded = self.embedded.map(|_| BackendKind::Embedded);
         let simulated = self.simulated.map(|_| BackendKind::Simulated);
-        self.processes.map(|_| BackendKind::Processes).or(embedded).or(simulated)
+        self.processes
+            .map(|_| BackendKind::Processes)
+            .or(embedded)
+            .or(simulated)
     }
 
     /// The numbers of servers after one of these options, unless they are its default.
@@ -188,14 +192,17 @@ impl ConnectionArgs {
     /// Running servers selected by options or environment; `None` if servers have to be started.
     pub(super) fn existing_target(&self) -> CommandResult<Option<Target>> {
         if self.arangod.is_some() {
-            let second = if self.topology.is_some() { "--topology" } else { "--endpoint" };
+            let second = if self.topology.is_some() {
+                "--topology"
+            } else {
+                "--endpoint"
+            };
             return match self.endpoint.is_empty() && self.topology.is_none() {
                 true => Ok(None),
                 false => Err(format!("--arangod cannot be used with {second}")),
             };
         }
-        let is_running =
-            |target: &Target| !matches!(target, Target::Embedded { .. } | Target::Launched(_));
+        let is_running = |target: &Target| !matches!(target, Target::Embedded { .. } | Target::Launched(_));
         Ok(self.selected_target()?.filter(is_running))
     }
 
@@ -237,9 +244,13 @@ impl ConnectionArgs {
             ("--simulated", self.simulated.is_some()),
             ("--processes", self.processes.is_some()),
         ])?;
-        if let Some(ClusterSize { agents, dbservers, coordinators }) = self.processes {
-            let absolute =
-                |path: &PathBuf| std::path::absolute(path).unwrap_or_else(|_| path.clone());
+        if let Some(ClusterSize {
+            agents,
+            dbservers,
+            coordinators,
+        }) = self.processes
+        {
+            let absolute = |path: &PathBuf| std::path::absolute(path).unwrap_or_else(|_| path.clone());
             let options = LaunchOptions {
                 agents,
                 dbservers,
@@ -254,9 +265,13 @@ impl ConnectionArgs {
         if self.arangod.is_some() {
             return Err("--arangod needs --processes".to_owned());
         }
-        if let Some(ClusterSize { agents, dbservers, coordinators }) = self.simulated {
-            let options =
-                LaunchOptions::new(BackendKind::Simulated, agents, dbservers, coordinators);
+        if let Some(ClusterSize {
+            agents,
+            dbservers,
+            coordinators,
+        }) = self.simulated
+        {
+            let options = LaunchOptions::new(BackendKind::Simulated, agents, dbservers, coordinators);
             options.check().map_err(|error| format!("--simulated: {error}"))?;
             return Ok(Some(Target::Launched(Box::new(LaunchOptions {
                 seed: self.simulation_seed(),
@@ -269,9 +284,18 @@ impl ConnectionArgs {
         if let Some((option, endpoints)) = self.endpoints() {
             return self.endpoints_target(option, &endpoints).map(Some);
         }
-        let Some(file) = self.topology_file() else { return Ok(None) };
-        let option = if self.topology.is_some() { "--topology" } else { "AGENCYSH_TOPOLOGY" };
-        let servers = HostSettings { topology: Some(file), ..HostSettings::default() };
+        let Some(file) = self.topology_file() else {
+            return Ok(None);
+        };
+        let option = if self.topology.is_some() {
+            "--topology"
+        } else {
+            "AGENCYSH_TOPOLOGY"
+        };
+        let servers = HostSettings {
+            topology: Some(file),
+            ..HostSettings::default()
+        };
         self.running_target(option, servers).map(Some)
     }
 
@@ -281,7 +305,10 @@ impl ConnectionArgs {
     }
 
     pub(super) fn target_summary(&self) -> CommandResult<TargetSummary> {
-        let mut summary = TargetSummary { user: self.username.clone(), ..TargetSummary::default() };
+        let mut summary = TargetSummary {
+            user: self.username.clone(),
+            ..TargetSummary::default()
+        };
         let mut set_servers = |name: &str, agents: usize| {
             summary.name = Some(name.to_owned());
             summary.agents = (1..=agents).map(|number| format!("agent{number}")).collect();
@@ -289,7 +316,11 @@ impl ConnectionArgs {
         match self.target()? {
             Target::Embedded { agents, .. } => set_servers("embedded", agents),
             Target::Launched(options) => set_servers(&options.backend.to_string(), options.agents),
-            Target::Running { topology: Some(file), agency, .. } => {
+            Target::Running {
+                topology: Some(file),
+                agency,
+                ..
+            } => {
                 let name = file.file_stem().unwrap_or_default().to_string_lossy();
                 summary.name = Some(name.into_owned());
                 let agents = Topology::read(&file).map(|topology| topology.agents);
@@ -311,7 +342,11 @@ impl ConnectionArgs {
     pub(super) fn secrets(&self) -> Vec<String> {
         let files = [&self.jwt_secret_file, &self.password_file].into_iter().flatten();
         let texts = files.filter_map(|file| std::fs::read_to_string(file).ok());
-        let given = self.jwt_token.iter().chain(&self.password).filter(|secret| !secret.is_empty());
+        let given = self
+            .jwt_token
+            .iter()
+            .chain(&self.password)
+            .filter(|secret| !secret.is_empty());
         texts.map(|text| text.trim().to_owned()).chain(given.cloned()).collect()
     }
 
@@ -329,7 +364,10 @@ impl ConnectionArgs {
             return Err(format!("{option}: {problem}"));
         }
         let endpoints = endpoints.iter().map(|text| text.trim().to_owned()).collect();
-        let servers = HostSettings { endpoints: Some(endpoints), ..HostSettings::default() };
+        let servers = HostSettings {
+            endpoints: Some(endpoints),
+            ..HostSettings::default()
+        };
         self.running_target(option, servers)
     }
 
@@ -432,7 +470,11 @@ impl ClusterSize {
 /// Parses `3`, `3,3,1` or `agents=3,dbservers=3,coordinators=1`; each number is optional.
 fn parse_servers(text: &str) -> Result<ClusterSize, String> {
     let roles = ["agents", "dbservers", "coordinators"];
-    let mut servers = ClusterSize { agents: 3, dbservers: 0, coordinators: 0 };
+    let mut servers = ClusterSize {
+        agents: 3,
+        dbservers: 0,
+        coordinators: 0,
+    };
     let mut seen = Vec::new();
     for (index, part) in text.split(',').enumerate() {
         let (role, number) = match part.split_once('=') {
@@ -448,7 +490,10 @@ fn parse_servers(text: &str) -> Result<ClusterSize, String> {
         if seen.contains(&role) {
             return Err(format!("'{role}' is given twice"));
         }
-        *count = number.trim().parse().map_err(|_| format!("'{number}' is not a number"))?;
+        *count = number
+            .trim()
+            .parse()
+            .map_err(|_| format!("'{number}' is not a number"))?;
         seen.push(role);
     }
     Ok(servers)
@@ -456,7 +501,11 @@ fn parse_servers(text: &str) -> Result<ClusterSize, String> {
 
 /// The value in `env::options()`; a number when there are only agents.
 fn servers_json(servers: ClusterSize) -> serde_json::Value {
-    let ClusterSize { agents, dbservers, coordinators } = servers;
+    let ClusterSize {
+        agents,
+        dbservers,
+        coordinators,
+    } = servers;
     match servers.has_members() {
         false => agents.into(),
         true => format!("agents={agents},dbservers={dbservers},coordinators={coordinators}").into(),
@@ -465,13 +514,21 @@ fn servers_json(servers: ClusterSize) -> serde_json::Value {
 
 /// Servers in this process.
 fn embedded_target(servers: ClusterSize) -> CommandResult<Target> {
-    let ClusterSize { agents, dbservers, coordinators } = servers;
+    let ClusterSize {
+        agents,
+        dbservers,
+        coordinators,
+    } = servers;
     let problem = if agents.is_multiple_of(2) || agents > MAX_AGENTS {
         format!("the number of agents must be odd and at most {MAX_AGENTS}, not {agents}")
     } else if dbservers > MAX_MEMBERS || coordinators > MAX_MEMBERS {
         format!("at most {MAX_MEMBERS} DB-servers and {MAX_MEMBERS} coordinators are possible")
     } else {
-        return Ok(Target::Embedded { agents, dbservers, coordinators });
+        return Ok(Target::Embedded {
+            agents,
+            dbservers,
+            coordinators,
+        });
     };
     Err(format!("--embedded: {problem}"))
 }
@@ -497,7 +554,16 @@ mod tests {
                 "{text}"
             );
         }
-        for text in ["", "x", "1,2,3,4", "agent=1", "agents=1,agents=1", "1,agents=3", "-1", "=1"] {
+        for text in [
+            "",
+            "x",
+            "1,2,3,4",
+            "agent=1",
+            "agents=1,agents=1",
+            "1,agents=3",
+            "-1",
+            "=1",
+        ] {
             assert!(parse_servers(text).is_err(), "{text}");
         }
     }

@@ -43,7 +43,11 @@ pub(super) fn print_source(name: &str) -> ExitCode {
         .chain(stdlib::public_module_names())
         .collect();
     let problem = format!("the standard library has no script '{name}'");
-    unknown(&problem, nearest(name, &known), format!("expected one of {}", known.join(", ")))
+    unknown(
+        &problem,
+        nearest(name, &known),
+        format!("expected one of {}", known.join(", ")),
+    )
 }
 
 /// The most similar function, namespace or arangosh name.
@@ -52,11 +56,19 @@ fn nearest_name(name: &str) -> Option<String> {
     let mut known: Vec<String> = namespaces().iter().map(|&name| name.to_owned()).collect();
     for doc in docs {
         let full = doc.full_name();
-        known.push(if doc.is_method { full.replacen("::", ".", 1) } else { full });
+        known.push(if doc.is_method {
+            full.replacen("::", ".", 1)
+        } else {
+            full
+        });
         known.extend(arangosh_names::replaced_names(doc).into_iter().map(str::to_owned));
     }
     known.extend(language_reference().iter().map(|doc| doc.name.clone()));
-    known.extend(arangosh_names::UNMAPPED_NAMES.iter().map(|(name, _)| (*name).to_owned()));
+    known.extend(
+        arangosh_names::UNMAPPED_NAMES
+            .iter()
+            .map(|(name, _)| (*name).to_owned()),
+    );
     known.extend(finding_ids().into_iter().map(str::to_owned));
     nearest(name.trim(), &known).map(str::to_owned)
 }
@@ -98,10 +110,17 @@ fn text(name: Option<&str>) -> Option<String> {
     let called = name.trim_end_matches("()");
     let same: Vec<&NativeDoc> = match language_reference().iter().any(|doc| doc.name == called) {
         true => all().filter(|doc| doc.name == called).collect(),
-        false => language_reference().iter().filter(|doc| doc.full_name() == called).collect(),
+        false => language_reference()
+            .iter()
+            .filter(|doc| doc.full_name() == called)
+            .collect(),
     };
     if !same.is_empty() {
-        return Some(if let [doc] = same[..] { details(doc) } else { summaries(&same) });
+        return Some(if let [doc] = same[..] {
+            details(doc)
+        } else {
+            summaries(&same)
+        });
     }
     match reference::find(docs, name).as_slice() {
         [] => arangosh_names::find_unmapped_name(name).map(|replacement| match replacement {
@@ -121,7 +140,10 @@ fn finding_text(name: &str) -> Option<String> {
         return explain(name).map(|text| format!("{name}\n\n{text}\n"));
     }
     let summary = |id: &str| {
-        Some(format!("{id}\n    {}\n", explain(id)?.split("\n\n").next()?.replace('\n', "\n    ")))
+        Some(format!(
+            "{id}\n    {}\n",
+            explain(id)?.split("\n\n").next()?.replace('\n', "\n    ")
+        ))
     };
     Some(finding_ids().into_iter().filter_map(summary).collect())
 }
@@ -143,7 +165,9 @@ fn overview(docs: &[NativeDoc]) -> String {
 }
 
 fn summaries(docs: &[&NativeDoc]) -> String {
-    docs.iter().map(|doc| format!("{}\n    {}\n", doc.signature, doc.summary)).collect()
+    docs.iter()
+        .map(|doc| format!("{}\n    {}\n", doc.signature, doc.summary))
+        .collect()
 }
 
 fn details(doc: &NativeDoc) -> String {
@@ -158,16 +182,29 @@ fn details(doc: &NativeDoc) -> String {
     add("arangosh equivalent", &doc.arangosh_equivalent);
     if let Some(needs) = required_permissions(&doc.full_name()) {
         let options = |permissions: &[Permission]| {
-            permissions.iter().map(|needed| needed.option()).collect::<Vec<_>>().join(", ")
+            permissions
+                .iter()
+                .map(|needed| needed.option())
+                .collect::<Vec<_>>()
+                .join(", ")
         };
         add("Restricted by", &options(needs.always));
         add("Restricted for some arguments by", &options(needs.sometimes));
         add("Limited by", &doc.limit_options().join(", "));
     }
     let example: String = doc.example.lines().map(|line| format!("\n    {line}")).collect();
-    let example = if example.is_empty() { example } else { format!("Example:{example}") };
-    let mut paragraphs =
-        vec![&*doc.signature, &doc.summary, &doc.description, facts.trim_end(), &example];
+    let example = if example.is_empty() {
+        example
+    } else {
+        format!("Example:{example}")
+    };
+    let mut paragraphs = vec![
+        &*doc.signature,
+        &doc.summary,
+        &doc.description,
+        facts.trim_end(),
+        &example,
+    ];
     paragraphs.retain(|text| !text.is_empty());
     paragraphs.join("\n\n") + "\n"
 }

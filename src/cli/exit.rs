@@ -68,9 +68,7 @@ impl ExitCode {
     pub fn of_stop(stop: &Stop) -> Self {
         match stop {
             Stop::Interrupted => Self::INTERRUPTED,
-            Stop::TooMuchOutput { .. }
-            | Stop::TooManyOperations { .. }
-            | Stop::TooMuchMemory { .. } => Self::FAILED,
+            Stop::TooMuchOutput { .. } | Stop::TooManyOperations { .. } | Stop::TooMuchMemory { .. } => Self::FAILED,
             _ => Self::DEADLINE,
         }
     }
@@ -86,11 +84,9 @@ impl ExitCode {
             | "agency.timeout"
             | "agency.reset"
             | "agency.redirect_loop" => Self::UNREACHABLE,
-            "agency.unauthorized"
-            | "http.tls"
-            | "http.no_tls"
-            | "http.tls_only"
-            | "http.plaintext_auth" => Self::UNAUTHORIZED,
+            "agency.unauthorized" | "http.tls" | "http.no_tls" | "http.tls_only" | "http.plaintext_auth" => {
+                Self::UNAUTHORIZED
+            }
             kind if kind.starts_with("usage.") => Self::USAGE,
             _ => Self::FAILED,
         }

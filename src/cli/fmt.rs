@@ -13,8 +13,7 @@ use crate::natives::{escape_within_lines, with_causes};
 
 const STDIN: &str = "-";
 
-const NO_INPUT: &str =
-    "no script on stdin; name files or folders, such as `.` for the working directory";
+const NO_INPUT: &str = "no script on stdin; name files or folders, such as `.` for the working directory";
 
 #[derive(Debug, Args)]
 pub(super) struct FmtArgs {
@@ -36,7 +35,11 @@ pub(super) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
     let mut code = ExitCode::OK;
     let mut files = Vec::new();
     let stdin_only = [PathBuf::from(STDIN)];
-    for path in if args.files.is_empty() { &stdin_only } else { args.files.as_slice() } {
+    for path in if args.files.is_empty() {
+        &stdin_only
+    } else {
+        args.files.as_slice()
+    } {
         match scripts_below(path) {
             _ if path == Path::new(STDIN) => files.push(path.clone()),
             Ok(found) => files.extend(found),
@@ -59,7 +62,11 @@ pub(super) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
 fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(), String> {
     let is_stdin = file == Path::new(STDIN);
     let is_check = args.check || args.diff;
-    let name = if is_stdin { "<stdin>".into() } else { file.to_string_lossy() };
+    let name = if is_stdin {
+        "<stdin>".into()
+    } else {
+        file.to_string_lossy()
+    };
 
     let text = if is_stdin {
         io::read_to_string(stdin())
@@ -94,7 +101,10 @@ fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(
 
 /// Prints a unified diff, which `patch -p0` applies.
 fn print_diff(name: &str, old: &str, new: &str, is_colored: bool) {
-    let diff = TextDiff::from_lines(old, new).unified_diff().header(name, name).to_string();
+    let diff = TextDiff::from_lines(old, new)
+        .unified_diff()
+        .header(name, name)
+        .to_string();
     if !is_colored {
         output::write_data(&diff);
         return;

@@ -59,11 +59,7 @@ pub(super) fn on_first_ctrl_c(handler: impl Fn() + Send + 'static) {
 }
 
 /// Runs a script of a host until it ends, or until Ctrl-C or the deadline. Exits the process if a single call continues after that.
-pub(super) fn run_script<T>(
-    handle: InterruptHandle,
-    reporter: Reporter,
-    run: impl FnOnce() -> T,
-) -> T {
+pub(super) fn run_script<T>(handle: InterruptHandle, reporter: Reporter, run: impl FnOnce() -> T) -> T {
     on_ctrl_c(handle.clone());
     let (running, ended) = channel::<()>();
     std::thread::spawn(move || {
@@ -72,9 +68,7 @@ pub(super) fn run_script<T>(
             let Some(reason) = handle.stop_reason() else { continue };
             if stopped.get_or_insert_with(Instant::now).elapsed() >= GRACE_PERIOD {
                 let waited = GRACE_PERIOD.as_secs();
-                let message = format!(
-                    "{reason}, but a built-in function has not returned within {waited} s; exiting"
-                );
+                let message = format!("{reason}, but a built-in function has not returned within {waited} s; exiting");
                 reporter.message(&message, None);
                 std::process::exit(i32::from(ExitCode::of_stop(&reason).0));
             }

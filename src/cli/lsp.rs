@@ -28,7 +28,11 @@ impl ScriptHost for EditorHost {
             Ok(host) => host.diagnostics(path, text).unwrap_or_default(),
             Err(problem) => {
                 let error = ScriptError::new("usage.project", problem);
-                vec![Diagnostic { error, range: 0..0, fix: None }]
+                vec![Diagnostic {
+                    error,
+                    range: 0..0,
+                    fix: None,
+                }]
             }
         }
     }

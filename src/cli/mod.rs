@@ -243,7 +243,12 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
         )
     });
     let result = rewritten.and_then(|rewritten| {
-        let argv::RewrittenArgs { args, steps, script_args, has_arangosh_options } = rewritten;
+        let argv::RewrittenArgs {
+            args,
+            steps,
+            script_args,
+            has_arangosh_options,
+        } = rewritten;
         let matches = parse(&mut command, &args)?;
         if let Some((name, arguments)) = script_commands::selected_command(&matches) {
             let mut options = GlobalOptions::from_arg_matches(&matches)?.with_shortcuts(&matches);
@@ -275,9 +280,7 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
         let code = ExitCode(u8::try_from(error.exit_code()).unwrap_or(ExitCode::USAGE.0));
         match error.print() {
             // requested help that could not be written
-            Err(lost) if code == ExitCode::OK && lost.kind() != ErrorKind::BrokenPipe => {
-                ExitCode::FAILED
-            }
+            Err(lost) if code == ExitCode::OK && lost.kind() != ErrorKind::BrokenPipe => ExitCode::FAILED,
             _ => code,
         }
     });
@@ -299,7 +302,9 @@ fn parse(command: &mut clap::Command, args: &[OsString]) -> clap::error::Result<
             return Err(error);
         }
         *command = help::add_pages(std::mem::take(command));
-        command.try_get_matches_from_mut(args).map_err(|error| help::with_suggestion(error, args))
+        command
+            .try_get_matches_from_mut(args)
+            .map_err(|error| help::with_suggestion(error, args))
     })
 }
 
@@ -356,12 +361,23 @@ fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[Strin
 fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
     let Cli { options, repl } = cli;
     let result = match command {
-        Some(Command::Run { watch: true, file, arguments }) => {
-            run::watch_file(&options, &file, &arguments)
-        }
+        Some(Command::Run {
+            watch: true,
+            file,
+            arguments,
+        }) => run::watch_file(&options, &file, &arguments),
         Some(Command::Run { file, arguments, .. }) => run::run_file(&options, &file, &arguments),
-        Some(Command::Eval { exit_code, source, code, arguments }) => {
-            let of_outcome = if exit_code { ExitCode::of_integer } else { ExitCode::of_value };
+        Some(Command::Eval {
+            exit_code,
+            source,
+            code,
+            arguments,
+        }) => {
+            let of_outcome = if exit_code {
+                ExitCode::of_integer
+            } else {
+                ExitCode::of_value
+            };
             run::eval(&options, &source, &code, &arguments, of_outcome)
         }
         Some(Command::Test(test)) => test::run(&options, &test),
@@ -383,7 +399,11 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
             output::write(&reference_page::render());
             Ok(ExitCode::OK)
         }
-        Some(Command::Doc { name: Some(name), source: true, .. }) => Ok(doc::print_source(&name)),
+        Some(Command::Doc {
+            name: Some(name),
+            source: true,
+            ..
+        }) => Ok(doc::print_source(&name)),
         Some(Command::Doc { name, .. }) => Ok(doc::print(name.as_deref(), "agencysh doc")),
         Some(Command::Definitions { dir }) => Ok(completions::write_definitions(&options, &dir)),
         Some(Command::Completions { shell }) => Ok(completions::print(Some(shell))),

@@ -34,9 +34,15 @@ const JSON: &str = "json";
 /// Adds `-o FORMAT` and `--json`, short for `--format`, to a command and its subcommands.
 pub(super) fn add_format_shortcuts(command: Command) -> Command {
     let json = Arg::new(JSON).long(JSON).action(ArgAction::SetTrue).hide(true);
-    let format = Arg::new(SHORT_FORMAT).short('o').value_parser(value_parser!(OutputFormat));
+    let format = Arg::new(SHORT_FORMAT)
+        .short('o')
+        .value_parser(value_parser!(OutputFormat));
     let is_taken = |short| command.get_arguments().any(|one| one.get_short() == Some(short));
-    let command = if is_taken('o') { command } else { command.arg(format.hide(true)) };
+    let command = if is_taken('o') {
+        command
+    } else {
+        command.arg(format.hide(true))
+    };
     command.arg(json).mut_subcommands(add_format_shortcuts)
 }
 
@@ -44,7 +50,12 @@ pub(super) fn add_format_shortcuts(command: Command) -> Command {
 #[command(next_help_heading = "General")]
 pub(super) struct GlobalOptions {
     /// Maximum duration of the whole run; it is aborted then with exit code 124
-    #[arg(long, value_name = "SECONDS", env = "AGENCYSH_DEADLINE", allow_negative_numbers = true)]
+    #[arg(
+        long,
+        value_name = "SECONDS",
+        env = "AGENCYSH_DEADLINE",
+        allow_negative_numbers = true
+    )]
     #[arg(alias = "javascript.execution-deadline", value_parser = parse_seconds)]
     pub(super) deadline: Option<Duration>,
     /// Folder that `import` and `require` search after the script's own, before those of agencysh.toml; repeatable
@@ -176,7 +187,10 @@ impl GlobalOptions {
 
     /// The output of a command, unlike that of a user's script, never needs control characters.
     fn builder_for_data(&self, target: Target) -> CommandResult<HostBuilder> {
-        Ok(self.host_builder(target)?.output(output::write_data).notes(output::note))
+        Ok(self
+            .host_builder(target)?
+            .output(output::write_data)
+            .notes(output::note))
     }
 
     fn host_builder(&self, target: Target) -> CommandResult<HostBuilder> {
@@ -236,8 +250,11 @@ impl GlobalOptions {
         let mut options = self.connection.to_json();
         options["deadline"] = self.deadline.as_ref().map(Duration::as_secs_f64).into();
         options["log-level"] = self.log_level.as_slice().into();
-        options["format"] =
-            self.format.to_possible_value().map(|value| value.get_name().to_owned()).into();
+        options["format"] = self
+            .format
+            .to_possible_value()
+            .map(|value| value.get_name().to_owned())
+            .into();
         options.as_object().cloned().unwrap_or_default()
     }
 }

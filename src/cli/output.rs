@@ -59,11 +59,13 @@ pub(super) fn try_write(text: &str) -> Result<(), ExitCode> {
     erase_status();
 
     let mut stdout = io::stdout().lock();
-    let written = stdout.write_all(text.as_bytes()).and_then(|()| match text.ends_with('\n') {
-        true => Ok(()),
-        // a prompt has to be visible before the user types
-        false => stdout.flush(),
-    });
+    let written = stdout
+        .write_all(text.as_bytes())
+        .and_then(|()| match text.ends_with('\n') {
+            true => Ok(()),
+            // a prompt has to be visible before the user types
+            false => stdout.flush(),
+        });
     written.map_err(|error| match error.kind() {
         io::ErrorKind::BrokenPipe => BROKEN_PIPE,
         _ => {
@@ -124,7 +126,12 @@ impl LogOutput {
             LogDestination::Stderr => (None, is_colored(color, &io::stderr())),
             LogDestination::File(path) => (Some(open_log_file(path)?), false),
         };
-        Ok(Self { destination, file, is_colored, has_failed: AtomicBool::new(false) })
+        Ok(Self {
+            destination,
+            file,
+            is_colored,
+            has_failed: AtomicBool::new(false),
+        })
     }
 
     fn write(&self, line: &str) {
@@ -171,8 +178,10 @@ pub(super) fn eprintln(line: &str) {
 pub(super) fn show_status(line: &str) {
     let size = terminal_size::terminal_size_of(io::stderr());
     let width = size.map_or(80, |(width, _)| usize::from(width.0));
-    let line: String =
-        escape_control_characters(line).chars().take(width.saturating_sub(1)).collect();
+    let line: String = escape_control_characters(line)
+        .chars()
+        .take(width.saturating_sub(1))
+        .collect();
 
     // a wrapped line could not be erased, and characters may be two columns wide: so wrapping is off meanwhile
     let _ = io::stderr().write_all(format!("{ERASE_LINE}\x1b[?7l{line}\x1b[?7h").as_bytes());

@@ -21,8 +21,7 @@ use crate::natives::{NativeContext, with_causes};
 const FILE_NAME: &str = "agencysh.toml";
 
 /// The remedy for a mistake in the structure of the file.
-const FORMAT: &str =
-    "the file has module-path = [\"FOLDER\", …], working-dir = \"FOLDER\" and a table [cluster]";
+const FORMAT: &str = "the file has module-path = [\"FOLDER\", …], working-dir = \"FOLDER\" and a table [cluster]";
 
 /// Options of a cluster whose values are paths.
 const PATH_OPTIONS: [&str; 3] = ["jwt_secret_file", "output_directory", "root"];
@@ -70,7 +69,11 @@ impl Project {
     /// A file is invalid, or leads to a folder that the scripts of `builder` may not read.
     pub(super) fn of(script: &Path, builder: &HostBuilder) -> CommandResult<Self> {
         let mut project = Self::default();
-        for path in Self::possible_files(script).iter().rev().filter(|path| is_trusted(path)) {
+        for path in Self::possible_files(script)
+            .iter()
+            .rev()
+            .filter(|path| is_trusted(path))
+        {
             let restrictions = builder.restrictions();
             ProjectFile::read(path, &restrictions)?.apply(&mut project)?;
         }
@@ -80,7 +83,9 @@ impl Project {
     /// The places of the files for a script, nearest first.
     pub(super) fn possible_files(script: &Path) -> Vec<PathBuf> {
         let folder = script.parent().filter(|folder| *folder != Path::new(""));
-        let Ok(folder) = folder.unwrap_or(Path::new(".")).canonicalize() else { return Vec::new() };
+        let Ok(folder) = folder.unwrap_or(Path::new(".")).canonicalize() else {
+            return Vec::new();
+        };
         folder.ancestors().map(|folder| folder.join(FILE_NAME)).collect()
     }
 }
@@ -89,7 +94,9 @@ impl ModuleSettings {
     /// Adds the settings to those of the command line, whose folders are searched first.
     pub(super) fn apply(&self, builder: HostBuilder) -> HostBuilder {
         let builder = self.module_path.iter().fold(builder, HostBuilder::module_folder);
-        self.working_dir.iter().fold(builder, HostBuilder::javascript_working_dir)
+        self.working_dir
+            .iter()
+            .fold(builder, HostBuilder::javascript_working_dir)
     }
 }
 
@@ -97,9 +104,7 @@ impl ModuleSettings {
 fn is_trusted(path: &Path) -> bool {
     const STICKY_AND_WRITABLE_BY_ALL: u32 = 0o1002;
 
-    let (Ok(entry), Some(Ok(folder))) =
-        (path.symlink_metadata(), path.parent().map(Path::metadata))
-    else {
+    let (Ok(entry), Some(Ok(folder))) = (path.symlink_metadata(), path.parent().map(Path::metadata)) else {
         return false;
     };
     let is_public = folder.mode() & STICKY_AND_WRITABLE_BY_ALL == STICKY_AND_WRITABLE_BY_ALL;
@@ -110,8 +115,12 @@ fn is_trusted(path: &Path) -> bool {
 impl<'a> ProjectFile<'a> {
     fn read(path: &'a Path, restrictions: &'a NativeContext) -> CommandResult<Self> {
         let folder = path.parent().unwrap_or(path);
-        let mut file =
-            Self { folder, name: shortest_path(path), text: String::new(), restrictions };
+        let mut file = Self {
+            folder,
+            name: shortest_path(path),
+            text: String::new(),
+            restrictions,
+        };
 
         let real = file.confined(path).map_err(|problem| file.error(0..0, &problem))?;
         file.text = read_script(&real).map_err(|error| with_causes(&error))?;
@@ -121,7 +130,10 @@ impl<'a> ProjectFile<'a> {
     /// Replaces the keys that this file has.
     fn apply(&self, project: &mut Project) -> CommandResult<()> {
         let keys: Keys = toml::from_str(&self.text).map_err(|error| {
-            self.error(error.span().unwrap_or_default(), &format!("{}; {FORMAT}", error.message()))
+            self.error(
+                error.span().unwrap_or_default(),
+                &format!("{}; {FORMAT}", error.message()),
+            )
         })?;
 
         if let Some(folders) = &keys.module_path {
@@ -145,7 +157,9 @@ impl<'a> ProjectFile<'a> {
             return Err(self.error(folder.span(), &problem));
         }
 
-        let real = self.confined(&path).map_err(|problem| self.error(folder.span(), &problem))?;
+        let real = self
+            .confined(&path)
+            .map_err(|problem| self.error(folder.span(), &problem))?;
         Ok(shortest_path(&real))
     }
 
@@ -169,10 +183,11 @@ impl<'a> ProjectFile<'a> {
         for (key, value) in table.get_ref() {
             cluster.insert(key.clone(), self.cluster_value(key, value.get_ref()));
         }
-        let problem_of = |options: &Map<String, Value>| {
-            LaunchOptions::from_map(options).err().map(|error| with_causes(&error))
+        let problem_of =
+            |options: &Map<String, Value>| LaunchOptions::from_map(options).err().map(|error| with_causes(&error));
+        let Some(problem) = problem_of(cluster) else {
+            return Ok(());
         };
-        let Some(problem) = problem_of(cluster) else { return Ok(()) };
 
         // the key that has this problem by itself; otherwise it is one of several keys together
         let culprit = table.get_ref().iter().find(|(key, _)| {
@@ -181,18 +196,14 @@ impl<'a> ProjectFile<'a> {
         });
         let remedy = "`agencysh doc cluster::launch` lists the options";
         Err(match culprit {
-            Some((key, value)) => {
-                self.error(value.span(), &format!("cluster.{key}: {problem}; {remedy}"))
-            }
+            Some((key, value)) => self.error(value.span(), &format!("cluster.{key}: {problem}; {remedy}")),
             None => self.error(table.span(), &format!("[cluster]: {problem}; {remedy}")),
         })
     }
 
     /// Makes a path relative to this file.
     fn cluster_value(&self, key: &str, value: &Value) -> Value {
-        let is_path = |text: &&str| {
-            PATH_OPTIONS.contains(&key) || PROGRAM_OPTIONS.contains(&key) && text.contains('/')
-        };
+        let is_path = |text: &&str| PATH_OPTIONS.contains(&key) || PROGRAM_OPTIONS.contains(&key) && text.contains('/');
         match value.as_str().filter(is_path) {
             Some(path) => self.folder.join(path).to_string_lossy().into(),
             None => value.clone(),
@@ -215,7 +226,10 @@ pub(super) struct ProjectHosts {
 impl ProjectHosts {
     /// `builder` has the settings of the command line.
     pub(super) fn new(builder: HostBuilder) -> Self {
-        Self { builder, hosts: Mutex::default() }
+        Self {
+            builder,
+            hosts: Mutex::default(),
+        }
     }
 
     /// Returns the host for a script. The files of its project are read again, as they may have been edited.

@@ -25,11 +25,15 @@ pub(super) fn render() -> String {
     }
     page.push_str("\n| Namespace | Functions |\n|---|---|\n");
     for (namespace, members) in &namespaces {
-        let links: Vec<String> =
-            members.iter().map(|one| format!("[`{}`](#{})", one.name, anchor(one))).collect();
+        let links: Vec<String> = members
+            .iter()
+            .map(|one| format!("[`{}`](#{})", one.name, anchor(one)))
+            .collect();
         line(&mut page, format_args!("| `{namespace}` | {} |", links.join(" ")));
     }
-    page.push_str("| names in arangosh | [with an equivalent](#names-in-arangosh), [without](#names-without-an-equivalent) |\n");
+    page.push_str(
+        "| names in arangosh | [with an equivalent](#names-in-arangosh), [without](#names-without-an-equivalent) |\n",
+    );
     page.push_str("| restrictions | [restricted functions](#permissions) |\n");
     for (namespace, members) in &namespaces {
         line(&mut page, format_args!("\n## {namespace}"));
@@ -65,7 +69,10 @@ fn permissions(page: &mut String) {
         };
         let always = restricted(|needs| needs.always);
         let sometimes = restricted(|needs| needs.sometimes);
-        line(page, format_args!("| `{}` | {always} | {sometimes} |", permission.option()));
+        line(
+            page,
+            format_args!("| `{}` | {always} | {sometimes} |", permission.option()),
+        );
     }
 }
 
@@ -95,12 +102,14 @@ fn arangosh_names(page: &mut String) {
 
 /// Returns whether arangosh defines this name globally, such as `SYS_READ`.
 fn is_global(name: &str) -> bool {
-    name.len() > 1 && name.chars().all(|c| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_')
+    name.len() > 1
+        && name
+            .chars()
+            .all(|c| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_')
 }
 
 fn links<'a>(functions: impl IntoIterator<Item = &'a NativeDoc>, separator: &str) -> String {
-    let link =
-        |function: &NativeDoc| format!("[`{}`](#{})", function.full_name(), anchor(function));
+    let link = |function: &NativeDoc| format!("[`{}`](#{})", function.full_name(), anchor(function));
     functions.into_iter().map(link).collect::<Vec<_>>().join(separator)
 }
 

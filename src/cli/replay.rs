@@ -46,9 +46,8 @@ fn parse_position(text: &str) -> Result<LogPosition, String> {
 
 /// Replays a dump; returns exit code 5 if the result differs from the recorded tree.
 pub(super) fn run(options: &GlobalOptions, replay: &ReplayArgs) -> ExitCode {
-    try_run(replay).unwrap_or_else(|error| {
-        options.fail(&escape_control_characters(&with_causes(&error)), ExitCode::USAGE)
-    })
+    try_run(replay)
+        .unwrap_or_else(|error| options.fail(&escape_control_characters(&with_causes(&error)), ExitCode::USAGE))
 }
 
 fn try_run(replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
@@ -109,8 +108,7 @@ fn verify(dump: &RecordedLog, replayed: &ReplayResult) -> Result<Option<ExitCode
 }
 
 fn line(change: &TreeChange) -> String {
-    let side =
-        |name: &str, value: &Option<Value>| Some(format!("{name} {}", short_json(value.as_ref()?)));
+    let side = |name: &str, value: &Option<Value>| Some(format!("{name} {}", short_json(value.as_ref()?)));
     let sides = [side("recorded", &change.before), side("replayed", &change.after)];
     let kind = match &sides {
         [Some(_), None] => "missing",

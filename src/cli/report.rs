@@ -32,7 +32,9 @@ pub(super) struct Reporter {
 impl Reporter {
     pub(super) fn new(colored: bool) -> Self {
         let renderer = if colored { Renderer::styled() } else { Renderer::plain() };
-        Self { renderer: renderer.decor_style(DecorStyle::Ascii) }
+        Self {
+            renderer: renderer.decor_style(DecorStyle::Ascii),
+        }
     }
 
     pub(super) fn host_error(&self, error: &HostError) {
@@ -63,12 +65,7 @@ impl Reporter {
         self.render_escaped(error, escape_within_lines, Calls::SourceLines)
     }
 
-    fn render_escaped(
-        &self,
-        error: &ScriptError,
-        escape: fn(&str) -> String,
-        calls: Calls,
-    ) -> String {
+    fn render_escaped(&self, error: &ScriptError, escape: fn(&str) -> String, calls: Calls) -> String {
         let note = |text: String| Level::NOTE.message(escape(&text));
         let message = escape(&error.message);
 
@@ -80,9 +77,15 @@ impl Reporter {
             None => headline.to_owned(),
         };
 
-        let level = if error.is_warning() { Level::WARNING } else { Level::ERROR };
-        let mut group: Group<'_> =
-            level.primary_title(title).id(error.kind.as_str()).elements(excerpt(error));
+        let level = if error.is_warning() {
+            Level::WARNING
+        } else {
+            Level::ERROR
+        };
+        let mut group: Group<'_> = level
+            .primary_title(title)
+            .id(error.kind.as_str())
+            .elements(excerpt(error));
         if !details.is_empty() {
             group = group.element(Level::NOTE.no_name().message(details.replace("\n  ", "\n")));
         }
@@ -125,10 +128,18 @@ impl Reporter {
 /// The source line with a caret below the column.
 fn excerpt(error: &ScriptError) -> Option<Snippet<'_, Annotation<'_>>> {
     let location = error.location.as_ref()?;
-    let Location { source, line, column, text } = location;
+    let Location {
+        source,
+        line,
+        column,
+        text,
+    } = location;
     let text = text.as_deref().unwrap_or_default();
     let start = byte_offset(text, column.unwrap_or(1));
-    let end = text[start..].chars().next().map_or(start, |letter| start + letter.len_utf8());
+    let end = text[start..]
+        .chars()
+        .next()
+        .map_or(start, |letter| start + letter.len_utf8());
     Some(
         Snippet::source(text)
             .line_start(*line)
@@ -139,14 +150,19 @@ fn excerpt(error: &ScriptError) -> Option<Snippet<'_, Annotation<'_>>> {
 
 /// Byte offset of a column, which counts characters from 1.
 fn byte_offset(text: &str, column: usize) -> usize {
-    text.char_indices().nth(column.saturating_sub(1)).map_or(text.len(), |(offset, _)| offset)
+    text.char_indices()
+        .nth(column.saturating_sub(1))
+        .map_or(text.len(), |(offset, _)| offset)
 }
 
 /// The call stack, a line per call, innermost first.
 fn call_stack(error: &ScriptError, calls: Calls) -> Vec<String> {
     let line = |call: FoldedFrame<'_>| {
-        let location =
-            call.frame.location.as_ref().filter(|at| Some(*at) != error.location.as_ref());
+        let location = call
+            .frame
+            .location
+            .as_ref()
+            .filter(|at| Some(*at) != error.location.as_ref());
         match location.and_then(|location| location.text.as_deref()) {
             Some(text) if calls == Calls::SourceLines => {
                 format!("{call}\n    {}", without_middle(text.trim(), MAX_CALL_CHARS))

@@ -6,8 +6,7 @@ use clap::Args;
 
 use super::CommandResult;
 use crate::host::{
-    AllowList, GrantedPermissions, Limits, MAX_CALL_DEPTH, PermissionError, PermissionSettings,
-    Permissions,
+    AllowList, GrantedPermissions, Limits, MAX_CALL_DEPTH, PermissionError, PermissionSettings, Permissions,
 };
 use crate::natives::with_causes;
 
@@ -75,7 +74,11 @@ impl Restrictions {
         };
         let granted = GrantedPermissions {
             files: only(&self.fs_root),
-            network: if self.no_net { AllowList::Any(false) } else { only(&self.net) },
+            network: if self.no_net {
+                AllowList::Any(false)
+            } else {
+                only(&self.net)
+            },
             environment: only(&self.env),
             ports: !self.no_net && !self.no_port_test,
             processes: !self.no_exec,

@@ -7,16 +7,12 @@ use super::inspect::SourceOptions;
 use super::project::{Project, ProjectHosts};
 use super::script_files::scripts_below;
 use super::watch::FileWatch;
-use super::{
-    CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, options, output,
-};
+use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, options, output};
 use crate::client::AgencyClient;
 use crate::cluster::Cluster;
 use crate::cluster::{BackendKind, LaunchOptions};
 use crate::host::testing::{ClusterRequirements, LaunchOverrides, find_files, is_ported_suite};
-use crate::host::{
-    Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from,
-};
+use crate::host::{Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from};
 use crate::natives::agency::AgencyTarget;
 use crate::natives::{from_json, open_source, with_causes};
 use agencysh_runtime::script::read_script_bytes;
@@ -26,11 +22,7 @@ use agencysh_syntax::index::ScriptIndex;
 const STDIN: &str = "<stdin>";
 
 /// Runs a script file, or stdin for `-`.
-pub(super) fn run_file(
-    options: &GlobalOptions,
-    file: &Path,
-    arguments: &[String],
-) -> CommandResult {
+pub(super) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
     if file == Path::new("-") {
         return run_stdin(options, arguments);
     }
@@ -73,12 +65,13 @@ fn is_test_file(file: &Path) -> bool {
     if !file.is_file() || is_javascript(file) || is_ported_suite(file) {
         return false;
     }
-    let Ok(bytes) = read_script_bytes(file) else { return false };
+    let Ok(bytes) = read_script_bytes(file) else {
+        return false;
+    };
     let index = ScriptIndex::new(String::from_utf8_lossy(&bytes).into_owned());
 
     // the script may call a function `test_…` itself
-    let is_used =
-        |name: &str| (0..index.code.len()).filter(|at| index.token(*at) == name).count() > 1;
+    let is_used = |name: &str| (0..index.code.len()).filter(|at| index.token(*at) == name).count() > 1;
     let has_tests = index
         .functions()
         .any(|function| function.name.starts_with("test_") && !is_used(&function.name))
@@ -90,11 +83,9 @@ fn is_test_file(file: &Path) -> bool {
     // under another name it is an ordinary script, unless it does nothing
     let is_call_at_top_level = |at: usize| {
         let offset = index.token_range(at).start;
-        index.token(at) == "("
-            && !index.functions().any(|function| function.full_range.contains(&offset))
+        index.token(at) == "(" && !index.functions().any(|function| function.full_range.contains(&offset))
     };
-    file.to_string_lossy().ends_with("_test.rhai")
-        || !(0..index.code.len()).any(is_call_at_top_level)
+    file.to_string_lossy().ends_with("_test.rhai") || !(0..index.code.len()).any(is_call_at_top_level)
 }
 
 fn reject_test_file(options: &GlobalOptions, file: &Path) -> ExitCode {
@@ -122,21 +113,24 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
     // agents alone are of no use to code for arangosh: it gets the cluster that `test` would start
     let requirements = ClusterRequirements::by_default(project.cluster, true);
     let target = LaunchOverrides::default().target(&requirements, &builder.restrictions(), None);
-    Ok(builder.target(
-        target.map_err(|error| format!("[cluster] of agencysh.toml: {}", error.message()))?,
-    ))
+    Ok(builder.target(target.map_err(|error| format!("[cluster] of agencysh.toml: {}", error.message()))?))
 }
 
 /// Leaves an agency without DB-servers and coordinators empty, as suites for arangosh expect.
 fn with_empty_agency(target: Target) -> Target {
     let options = match target {
-        Target::Embedded { agents, dbservers: 0, coordinators: 0 } => {
-            LaunchOptions::new(BackendKind::Embedded, agents, 0, 0)
-        }
+        Target::Embedded {
+            agents,
+            dbservers: 0,
+            coordinators: 0,
+        } => LaunchOptions::new(BackendKind::Embedded, agents, 0, 0),
         Target::Launched(options) if options.dbservers + options.coordinators == 0 => *options,
         other => return other,
     };
-    Target::Launched(Box::new(LaunchOptions { empty_agency: true, ..options }))
+    Target::Launched(Box::new(LaunchOptions {
+        empty_agency: true,
+        ..options
+    }))
 }
 
 /// Returns the Rhai of a script file. Places without translation get only a note, as the run may never reach them.
@@ -154,11 +148,7 @@ fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
 }
 
 /// Runs a script file, again after each change of it or its modules, until Ctrl-C. Its own servers stay up while all of them run.
-pub(super) fn watch_file(
-    options: &GlobalOptions,
-    file: &Path,
-    arguments: &[String],
-) -> CommandResult {
+pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
     match std::fs::metadata(file) {
         _ if file == Path::new("-") => return Err("--watch: needs a file, not stdin".to_owned()),
         Ok(data) if !data.is_file() => {
@@ -176,8 +166,8 @@ pub(super) fn watch_file(
     loop {
         watch.add_project_files(file);
         let imports = watch.clone();
-        let mut builder = file_builder(options, file)?
-            .on_import(move |importer, file| imports.add_import(importer, file));
+        let mut builder =
+            file_builder(options, file)?.on_import(move |importer, file| imports.add_import(importer, file));
         if let Some(cluster) = cluster {
             builder = builder.target(Target::Shared(cluster));
         }
@@ -186,8 +176,7 @@ pub(super) fn watch_file(
         if interrupt::is_pressed() {
             return Ok(ExitCode::INTERRUPTED);
         }
-        let result =
-            read_file(&host, file).and_then(|text| host.run_script(file, &text, arguments));
+        let result = read_file(&host, file).and_then(|text| host.run_script(file, &text, arguments));
         exit_code(options, &result, ExitCode::of_exit_call);
         cluster = host.cluster().ok().filter(|one| starts_servers && one.prepare_reuse());
         drop(host);
@@ -258,14 +247,12 @@ pub(super) fn eval(
     Ok(exit_code(options, &result, of_outcome))
 }
 
-pub(super) fn run_code(
-    options: &GlobalOptions,
-    code: &str,
-    args: &[String],
-) -> CommandResult<RunResult> {
+pub(super) fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResult<RunResult> {
     let host = options.script_host()?;
     let (handle, reporter) = (host.interrupt_handle(), options.reporter());
-    Ok(interrupt::run_script(handle, reporter, || host.run_str("<eval>", code, args)))
+    Ok(interrupt::run_script(handle, reporter, || {
+        host.run_str("<eval>", code, args)
+    }))
 }
 
 /// Runs code whose `agency` reads the tree of a dump.
@@ -278,17 +265,21 @@ fn run_code_on_dump(
     let host = options::build(options.target_builder()?.target(Target::None))?;
     let dump = source.dump.as_deref().map(Path::to_string_lossy);
 
-    Ok(interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
-        host.run_native(|run| {
-            let snapshot = open_source(run, dump.as_deref(), source.at)?.snapshot()?;
-            snapshot.gaps.iter().for_each(|gap| output::note(&gap.to_string()));
+    Ok(interrupt::run_script(
+        host.interrupt_handle(),
+        options.reporter(),
+        || {
+            host.run_native(|run| {
+                let snapshot = open_source(run, dump.as_deref(), source.at)?.snapshot()?;
+                snapshot.gaps.iter().for_each(|gap| output::note(&gap.to_string()));
 
-            let client = AgencyClient::of_snapshot(snapshot, run.deadline.clone())?;
-            run.extension::<AgencyTarget>().replace(client);
-            Ok(())
-        })?;
-        host.run_str("<eval>", code, args)
-    }))
+                let client = AgencyClient::of_snapshot(snapshot, run.deadline.clone())?;
+                run.extension::<AgencyTarget>().replace(client);
+                Ok(())
+            })?;
+            host.run_str("<eval>", code, args)
+        },
+    ))
 }
 
 /// Reports an error, if any, and returns the exit code.
@@ -317,8 +308,7 @@ fn files_to_check(paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
         }
 
         let name = path.display();
-        let mut found =
-            scripts_below(path).map_err(|error| format!("cannot read '{name}': {error}"))?;
+        let mut found = scripts_below(path).map_err(|error| format!("cannot read '{name}': {error}"))?;
         // definitions for editors are no scripts
         found.retain(|file| !file.to_string_lossy().ends_with(".d.rhai"));
         let suites = find_files(std::slice::from_ref(path)).map_err(|error| with_causes(&error))?;
@@ -329,7 +319,11 @@ fn files_to_check(paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
             ));
         }
 
-        files.extend(found.iter().map(|file| file.strip_prefix(".").unwrap_or(file).to_owned()));
+        files.extend(
+            found
+                .iter()
+                .map(|file| file.strip_prefix(".").unwrap_or(file).to_owned()),
+        );
     }
     Ok(files)
 }

@@ -16,7 +16,10 @@ pub(super) fn add_all(command: Command) -> Command {
 
 /// Adds all commands, but options only to those that `argv` mentions: reading them compiles the script.
 pub(super) fn add_mentioned_commands(command: Command, argv: &[OsString]) -> Command {
-    if argv.iter().any(|arg| ["--help", "-h", "help"].iter().any(|help| arg == help)) {
+    if argv
+        .iter()
+        .any(|arg| ["--help", "-h", "help"].iter().any(|help| arg == help))
+    {
         return add_all(command);
     }
     add(command, |name| argv.iter().any(|arg| arg == name))
@@ -35,7 +38,9 @@ fn add(command: Command, has_options: impl Fn(&str) -> bool) -> Command {
 
 /// Name and arguments of the selected subcommand, if a script implements it.
 pub(super) fn selected_command(matches: &ArgMatches) -> Option<(&str, &ArgMatches)> {
-    matches.subcommand().filter(|(name, _)| stdlib::command_source(name).is_some())
+    matches
+        .subcommand()
+        .filter(|(name, _)| stdlib::command_source(name).is_some())
 }
 
 /// The command line that the script's function `command` declares.
@@ -47,8 +52,7 @@ fn declaration(name: &str) -> CommandLine {
     engine.set_max_expr_depths(0, 0);
     let ast = engine.compile(text).expect(VALID);
     let options = CallFnOptions::new().eval_ast(false);
-    let declaration =
-        engine.call_fn_with_options::<Map>(options, &mut Scope::new(), &ast, "command", ());
+    let declaration = engine.call_fn_with_options::<Map>(options, &mut Scope::new(), &ast, "command", ());
     CommandLine::from_declaration(&declaration.expect(VALID)).expect(VALID)
 }
 
@@ -81,12 +85,7 @@ pub(super) fn run_in_host(
 }
 
 /// Runs a command of the REPL; `words` are its arguments.
-pub(super) fn run_words(
-    host: &Host,
-    reporter: &Reporter,
-    name: &str,
-    words: Vec<String>,
-) -> ExitCode {
+pub(super) fn run_words(host: &Host, reporter: &Reporter, name: &str, words: Vec<String>) -> ExitCode {
     let line = declaration(name);
     let usage = format!(":{name}");
     let command = Command::new(name.to_owned()).bin_name(&usage).no_binary_name(true);
@@ -103,7 +102,11 @@ pub(super) fn run_words(
 pub(super) fn report_usage(error: &clap::Error) -> ExitCode {
     // a closed output is not an error
     let _ = error.print();
-    if error.use_stderr() { ExitCode::USAGE } else { ExitCode::OK }
+    if error.use_stderr() {
+        ExitCode::USAGE
+    } else {
+        ExitCode::OK
+    }
 }
 
 fn call(host: &Host, name: &str, arguments: Map) -> RunResult {

@@ -9,7 +9,9 @@ const FOREIGN_FOLDERS: [&str; 2] = ["target", "node_modules"];
 /// A file, or the Rhai scripts in a folder and below, sorted. Like `test`, skips hidden folders, `target` and
 /// `node_modules`.
 pub(super) fn scripts_below(path: &Path) -> io::Result<Vec<PathBuf>> {
-    collect(path, "rhai", &|name| !name.starts_with('.') && !FOREIGN_FOLDERS.contains(&name))
+    collect(path, "rhai", &|name| {
+        !name.starts_with('.') && !FOREIGN_FOLDERS.contains(&name)
+    })
 }
 
 /// A file, or the files with this extension in a folder and below, sorted.
@@ -18,11 +20,7 @@ pub(super) fn files_below(path: &Path, extension: &str) -> io::Result<Vec<PathBu
 }
 
 /// `is_searched` gets the name of each folder below `path`.
-fn collect(
-    path: &Path,
-    extension: &str,
-    is_searched: &dyn Fn(&str) -> bool,
-) -> io::Result<Vec<PathBuf>> {
+fn collect(path: &Path, extension: &str, is_searched: &dyn Fn(&str) -> bool) -> io::Result<Vec<PathBuf>> {
     if !path.is_dir() {
         std::fs::metadata(path)?;
         return Ok(vec![path.to_owned()]);

@@ -7,9 +7,7 @@ use serde_json::Value as Json;
 
 use super::admin::AdminCommand;
 use super::inspect::InspectCommand;
-use super::{
-    CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output, script_commands,
-};
+use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, help, interrupt, output, script_commands};
 use crate::client::AgencyClient;
 use crate::cluster::Role;
 use crate::host::Host;
@@ -32,7 +30,10 @@ impl SessionCommand {
     /// The names of all commands.
     pub(super) fn names() -> Vec<String> {
         let commands = Self::augment_subcommands(Command::new(""));
-        commands.get_subcommands().map(|command| command.get_name().to_owned()).collect()
+        commands
+            .get_subcommands()
+            .map(|command| command.get_name().to_owned())
+            .collect()
     }
 
     fn execute(&self, session: &Session<'_>) -> NativeResult<ExitCode> {
@@ -47,7 +48,12 @@ impl SessionCommand {
 pub(super) fn run(options: &GlobalOptions, name: &str, command: &SessionCommand) -> CommandResult {
     script_commands::run_in_host(options, name, |host| {
         interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
-            host.run_native(|run| command.execute(&Session { run, format: options.format }))
+            host.run_native(|run| {
+                command.execute(&Session {
+                    run,
+                    format: options.format,
+                })
+            })
         })
     })
 }
@@ -59,8 +65,12 @@ pub(super) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>
     let matches = root.try_get_matches_from(words);
     match matches.and_then(|matches| SessionCommand::from_arg_matches(&matches)) {
         Ok(command) => {
-            let result =
-                host.run_native(|run| command.execute(&Session { run, format: options.format }));
+            let result = host.run_native(|run| {
+                command.execute(&Session {
+                    run,
+                    format: options.format,
+                })
+            });
             result.unwrap_or_else(|error| script_commands::report(&options.reporter(), &error))
         }
         Err(error) => script_commands::report_usage(&error),
@@ -149,7 +159,11 @@ pub(super) fn wrap(text: &str, indent: usize, columns: usize) -> Vec<String> {
     let mut rest = words;
     for word in words.split(' ') {
         // a command that does not fit begins a new line, so that it can be pasted
-        let unit = if word == "agencysh" { rest.split(';').next().unwrap_or(word) } else { word };
+        let unit = if word == "agencysh" {
+            rest.split(';').next().unwrap_or(word)
+        } else {
+            word
+        };
         rest = rest.get(word.len() + 1..).unwrap_or_default();
 
         if has_word && line.chars().count() + 1 + unit.chars().count() > columns {

@@ -34,8 +34,11 @@ pub(super) struct UiArgs {
 }
 
 pub(super) fn run(options: &GlobalOptions, args: &UiArgs) -> CommandResult {
-    let host =
-        if args.dumps.is_empty() { options.command_host("ui")? } else { options.offline_host()? };
+    let host = if args.dumps.is_empty() {
+        options.command_host("ui")?
+    } else {
+        options.offline_host()?
+    };
     let shown = show(options, args, &host);
     Ok(shown.unwrap_or_else(|(problem, code)| options.fail(&problem, code)))
 }
@@ -49,13 +52,15 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     });
 
     let read = host.run_native(|run| {
-        let session = Session { run, format: options.format };
+        let session = Session {
+            run,
+            format: options.format,
+        };
         let (source, model) = read(&session, &args.dumps, &deadline)?;
         let code = session.report_gaps(model.gaps(), ExitCode::OK);
         Ok((source, model, code))
     });
-    let (source, model, code) =
-        read.map_err(|error| (error.message(), ExitCode::of_error(&error)))?;
+    let (source, model, code) = read.map_err(|error| (error.message(), ExitCode::of_error(&error)))?;
 
     if let Some(target) = &args.html {
         let written = standalone_page(&model).and_then(|page| std::fs::write(target, page));
@@ -78,15 +83,15 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     } else {
         deadline.sleep(Duration::MAX).err()
     };
-    Ok(if stop == Some(Stop::Interrupted) { code } else { ExitCode::DEADLINE })
+    Ok(if stop == Some(Stop::Interrupted) {
+        code
+    } else {
+        ExitCode::DEADLINE
+    })
 }
 
 /// Reads the running agency, or the last dump since the first one.
-fn read(
-    session: &Session<'_>,
-    dumps: &[PathBuf],
-    deadline: &Deadline,
-) -> NativeResult<(Source, Model)> {
+fn read(session: &Session<'_>, dumps: &[PathBuf], deadline: &Deadline) -> NativeResult<(Source, Model)> {
     let Some((last, earlier)) = dumps.split_last() else {
         // The page outlives the run that has opened it.
         let client = session.client()?.with_deadline(deadline.clone());
@@ -105,21 +110,30 @@ fn read(
 
 fn read_dump(session: &Session<'_>, path: &Path) -> NativeResult<(Source, Model)> {
     let source = natives::open_source(session.run, Some(&path.to_string_lossy()), None)?;
-    let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
+    let name = path
+        .file_name()
+        .unwrap_or(path.as_os_str())
+        .to_string_lossy()
+        .into_owned();
     let model = Model::read(name, &source)?;
     Ok((source, model))
 }
 
 /// Opens the page if the user works on this machine and has a browser.
 fn open_browser(url: &str) {
-    let has_display =
-        ["DISPLAY", "WAYLAND_DISPLAY"].iter().any(|name| std::env::var_os(name).is_some());
+    let has_display = ["DISPLAY", "WAYLAND_DISPLAY"]
+        .iter()
+        .any(|name| std::env::var_os(name).is_some());
     if !std::io::stdout().is_terminal() || !(has_display || cfg!(target_os = "macos")) {
         return;
     }
     let program = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
     let mut command = Command::new(program);
-    command.arg(url).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    command
+        .arg(url)
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null());
     // without a browser, the printed address remains
     let _ = command.spawn();
 }

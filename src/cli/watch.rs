@@ -46,7 +46,10 @@ impl FileWatch {
     /// Adds an imported file that has not been read yet.
     pub(super) fn add_import(&self, importer: &Path, file: &Path) {
         let mut files = lock(&self.0);
-        files.versions.entry(file.to_owned()).or_insert_with(|| version_of(file));
+        files
+            .versions
+            .entry(file.to_owned())
+            .or_insert_with(|| version_of(file));
         files.imports.insert((importer.to_owned(), file.to_owned()));
     }
 
@@ -105,11 +108,14 @@ impl WatchedFiles {
     fn take_affected(&mut self, changed: &BTreeSet<PathBuf>) -> BTreeSet<PathBuf> {
         let mut affected = changed.clone();
         loop {
-            let is_new = |(importer, file): &&(PathBuf, PathBuf)| {
-                affected.contains(file) && !affected.contains(importer)
-            };
-            let importers: Vec<PathBuf> =
-                self.imports.iter().filter(is_new).map(|(importer, _)| importer.clone()).collect();
+            let is_new =
+                |(importer, file): &&(PathBuf, PathBuf)| affected.contains(file) && !affected.contains(importer);
+            let importers: Vec<PathBuf> = self
+                .imports
+                .iter()
+                .filter(is_new)
+                .map(|(importer, _)| importer.clone())
+                .collect();
             if importers.is_empty() {
                 break;
             }
@@ -136,10 +142,12 @@ fn version_of(file: &Path) -> FileVersion {
 
 fn name_list(files: &BTreeSet<PathBuf>) -> String {
     // imports and the translator spell the same file differently
-    let files: BTreeSet<PathBuf> =
-        files.iter().map(|file| shortest_path(&absolute_file(file))).collect();
-    let names: Vec<String> =
-        files.iter().take(MAX_LISTED_FILES).map(|file| file.display().to_string()).collect();
+    let files: BTreeSet<PathBuf> = files.iter().map(|file| shortest_path(&absolute_file(file))).collect();
+    let names: Vec<String> = files
+        .iter()
+        .take(MAX_LISTED_FILES)
+        .map(|file| file.display().to_string())
+        .collect();
     match files.len().saturating_sub(MAX_LISTED_FILES) {
         _ if files.is_empty() => "the scripts".to_owned(),
         0 => names.join(", "),

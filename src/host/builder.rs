@@ -20,9 +20,7 @@ use crate::deadline::Deadline;
 use crate::natives::env::HostOptions;
 use crate::natives::fs::TempDirectory;
 use crate::natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
-use crate::natives::{
-    MessageAdapter, NAMESPACES, NativeContext, NativeContextBuilder, NativeResult, Permissions,
-};
+use crate::natives::{MessageAdapter, NAMESPACES, NativeContext, NativeContextBuilder, NativeResult, Permissions};
 
 /// Called with the warnings for scripts, before they run.
 #[derive(Clone)]
@@ -129,7 +127,10 @@ impl HostBuilder {
     pub(crate) fn restrictions(&self) -> Arc<NativeContext> {
         let permissions = self.context.permissions.clone().unwrap_or_else(Permissions::none);
         let temporary = self.temp_dir.clone().map(TempDirectory::persistent).unwrap_or_default();
-        NativeContext::builder().permissions(permissions).extension(Arc::new(temporary)).build()
+        NativeContext::builder()
+            .permissions(permissions)
+            .extension(Arc::new(temporary))
+            .build()
     }
 
     /// Limits of scripts; none by default.
@@ -152,7 +153,10 @@ impl HostBuilder {
 
     /// Called with the warnings for scripts that are run and the files that they import, as [`Host::check_file`] returns them; once for each text.
     pub fn warnings(mut self, sink: impl Fn(&ScriptError) + Send + Sync + 'static) -> Self {
-        self.warnings = Some(WarningSink { report: Arc::new(sink), reported: Arc::default() });
+        self.warnings = Some(WarningSink {
+            report: Arc::new(sink),
+            reported: Arc::default(),
+        });
         self
     }
 
@@ -322,8 +326,11 @@ impl HostBuilder {
             deadline.set_wait_hook(hook);
         }
         let permissions = self.context.permissions.unwrap_or_else(Permissions::none);
-        let adapt_message: Option<fn(&str, &mut String)> =
-            if self.uses_cli_option_names { None } else { Some(hints::replace_in_message) };
+        let adapt_message: Option<fn(&str, &mut String)> = if self.uses_cli_option_names {
+            None
+        } else {
+            Some(hints::replace_in_message)
+        };
         let server_log = Arc::downgrade(self.log_levels.server_log());
         let mut context = NativeContextBuilder {
             deadline,
@@ -340,8 +347,11 @@ impl HostBuilder {
         if let Some(folder) = self.temp_dir {
             context = context.extension(Arc::new(TempDirectory::persistent(folder)));
         }
-        let settings =
-            SharedTargetSettings { hosts: permissions.hosts(), server_log, ..self.target_settings };
+        let settings = SharedTargetSettings {
+            hosts: permissions.hosts(),
+            server_log,
+            ..self.target_settings
+        };
         let context = self.target.register(context, settings)?.build();
 
         #[cfg(feature = "cli")]
@@ -390,7 +400,10 @@ impl HostBuilder {
     fn check_names(&self) -> Result<(), HostError> {
         let namespace = |name: &&String| NAMESPACES.iter().any(|(taken, _)| taken == name);
         let natives = self.modules.iter().map(|(name, _)| name).find(namespace);
-        let scripts = self.module_sources.keys().find(|name| stdlib::module_source(name).is_some());
+        let scripts = self
+            .module_sources
+            .keys()
+            .find(|name| stdlib::module_source(name).is_some());
         match natives.or(scripts) {
             Some(name) => Err(HostError::NameTaken { name: name.clone() }),
             None => Ok(()),

@@ -63,23 +63,23 @@ impl ClusterLauncher for SharedTargetSettings {
         };
 
         check_servers(run, &attachment.servers)?;
-        for file in
-            [&mut attachment.jwt_secret_file, &mut attachment.tls.ca_file].into_iter().flatten()
+        for file in [&mut attachment.jwt_secret_file, &mut attachment.tls.ca_file]
+            .into_iter()
+            .flatten()
         {
             *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
         }
         for log in attachment.servers.iter().filter_map(|server| server.log_file.as_ref()) {
             run.permitted_path(log, FinalSymlink::Follow)?;
         }
-        Ok(attachment.attach(run.deadline.clone())?.with_operation_timeout(self.operation_timeout))
+        Ok(attachment
+            .attach(run.deadline.clone())?
+            .with_operation_timeout(self.operation_timeout))
     }
 }
 
 /// Applies the restrictions of a run to options that a script has chosen, by `cluster::launch` or in a test file.
-pub(super) fn restrict_launch(
-    run: &NativeContext,
-    options: &mut LaunchOptions,
-) -> NativeResult<()> {
+pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) -> NativeResult<()> {
     // without `..`: whoever adds an option has to decide whether it needs a permission
     let LaunchOptions {
         backend,
@@ -119,14 +119,19 @@ pub(super) fn restrict_launch(
     run.require(Permission::Processes)?;
 
     let has_output = *output_directory != LaunchOptions::default().output_directory;
-    let paths = [jwt_secret_file.as_ref(), root.as_ref(), has_output.then_some(&*output_directory)];
+    let paths = [
+        jwt_secret_file.as_ref(),
+        root.as_ref(),
+        has_output.then_some(&*output_directory),
+    ];
     for path in paths.into_iter().flatten() {
         run.permitted_path(path, FinalSymlink::Follow)?;
     }
 
     let names = std::env::vars_os().map(|(name, _)| name);
-    *hidden_variables =
-        names.filter(|name| !run.can_read_variable(&name.to_string_lossy())).collect();
+    *hidden_variables = names
+        .filter(|name| !run.can_read_variable(&name.to_string_lossy()))
+        .collect();
     Ok(())
 }
 
@@ -143,20 +148,13 @@ fn check_servers(run: &NativeContext, servers: &[Server]) -> NativeResult<()> {
 }
 
 /// The clusters of a run: the target and those that scripts launch.
-pub(super) fn clusters_of_run(
-    current: Option<Cluster>,
-    settings: &SharedTargetSettings,
-) -> Clusters {
+pub(super) fn clusters_of_run(current: Option<Cluster>, settings: &SharedTargetSettings) -> Clusters {
     let current = current.map(|cluster| cluster.restrict_hosts(settings.hosts.clone()));
     Clusters::new(current, Arc::new(settings.clone()))
 }
 
 /// The clusters of a run whose target is the cluster of a topology file.
-pub(super) fn attached_clusters(
-    topology: &Path,
-    settings: &SharedTargetSettings,
-    deadline: &Deadline,
-) -> Clusters {
+pub(super) fn attached_clusters(topology: &Path, settings: &SharedTargetSettings, deadline: &Deadline) -> Clusters {
     // without the file the agents can still be used, but not the cluster
     let attached = Attachment::from_topology(topology)
         .and_then(|attachment| attachment.attach(deadline.clone()))
@@ -179,7 +177,10 @@ pub(super) fn register(
         let cluster = cluster.clone();
         move |_: &_| Ok(settings.with_database(first_server(&cluster)?))
     };
-    let tls = TlsOptions { insecure: true, ca_file: None };
+    let tls = TlsOptions {
+        insecure: true,
+        ca_file: None,
+    };
     let connector = Arc::new(move |_: &_| Ok(cluster.agency()?));
     context
         .extension(Arc::new(AgencyTarget::lazy(connector)))
@@ -190,7 +191,10 @@ pub(super) fn register(
 /// The first coordinator, or the first agent if there is none.
 fn first_server(cluster: &Cluster) -> Result<ConnectionOptions, ClusterError> {
     let servers = cluster.servers()?;
-    let first = servers.iter().find(|server| server.role == Role::Coordinator).or(servers.first());
+    let first = servers
+        .iter()
+        .find(|server| server.role == Role::Coordinator)
+        .or(servers.first());
     let endpoint = Endpoint::parse(first.map_or("", |server| &server.url))?;
     Ok(ConnectionOptions {
         auth: cluster.backend().access()?.auth,

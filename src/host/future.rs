@@ -21,8 +21,7 @@ thread_local! {
 
 /// Returns whether this thread works for a future that has been dropped.
 pub(super) fn is_dropped() -> bool {
-    FUTURE_DROPPED
-        .with_borrow(|dropped| dropped.as_ref().is_some_and(|it| it.load(Ordering::SeqCst)))
+    FUTURE_DROPPED.with_borrow(|dropped| dropped.as_ref().is_some_and(|it| it.load(Ordering::SeqCst)))
 }
 
 /// Result of [`Host::run_async`]. Dropping it interrupts the run.
@@ -68,7 +67,12 @@ impl Host {
             let _ = sender.send(result);
         };
         let thread = spawn_detached("agencysh-async", run).map_err(HostError::Thread)?;
-        Ok(HostFuture { result, host: Arc::downgrade(self), thread, dropped })
+        Ok(HostFuture {
+            result,
+            host: Arc::downgrade(self),
+            thread,
+            dropped,
+        })
     }
 }
 
@@ -89,8 +93,10 @@ impl<T> Drop for HostFuture<T> {
             // a run that begins later sees the mark
             self.dropped.store(true, Ordering::SeqCst);
             // others may run now
-            if let Some(host) =
-                self.host.upgrade().filter(|host| host.last_script.is_run_by(self.thread))
+            if let Some(host) = self
+                .host
+                .upgrade()
+                .filter(|host| host.last_script.is_run_by(self.thread))
             {
                 host.interrupt_handle().interrupt();
             }

@@ -7,9 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_client::lock;
 
-use super::testing::{
-    self, Observer, Selection, TestRun, TestRunCancelHandle, TestRunner, TestSettings, TestTarget,
-};
+use super::testing::{self, Observer, Selection, TestRun, TestRunCancelHandle, TestRunner, TestSettings, TestTarget};
 use super::{Crash, Host, HostError};
 use crate::client::AgencyClient;
 #[cfg(feature = "emulator")]
@@ -29,7 +27,10 @@ pub struct InterruptHandle {
 
 impl InterruptHandle {
     pub(super) fn new(deadline: Deadline) -> Self {
-        Self { deadline, test_runs: Arc::default() }
+        Self {
+            deadline,
+            test_runs: Arc::default(),
+        }
     }
 
     /// Interrupts the current run or test run: waits end within 20 ms, computations after some steps. Scripts can catch
@@ -57,7 +58,9 @@ impl Host {
 
     /// Returns whether something has failed in a suite that a script has run itself, as those of jsunity do.
     pub fn has_failed_suites(&self) -> bool {
-        self.context.extension::<crate::natives::test::TestRegistry>().has_failed_suites()
+        self.context
+            .extension::<crate::natives::test::TestRegistry>()
+            .has_failed_suites()
     }
 
     /// Handle that interrupts the runs of this host, including later ones.
@@ -100,7 +103,9 @@ impl Host {
                 let _running = self.lock_run()?;
                 self.start_run(None, self.timeout);
                 let client = target.client(&self.context.deadline);
-                client.map_err(|error| self.native_error(error))?.ok_or(HostError::NoTarget)?
+                client
+                    .map_err(|error| self.native_error(error))?
+                    .ok_or(HostError::NoTarget)?
             }
         };
         let own = made.with_deadline(self.context.deadline.independent());
@@ -116,7 +121,9 @@ impl Host {
         self.owner.check()?;
         let clusters = self.context.extension::<Clusters>();
         let cluster = clusters.current().map_err(|error| self.native_error(error))?;
-        Ok(cluster.with_deadline(self.context.deadline.independent()).restrict_hosts(None))
+        Ok(cluster
+            .with_deadline(self.context.deadline.independent())
+            .restrict_hosts(None))
     }
 
     /// Runs the tests in script files, and in the files `*_test.rhai` below folders. Failed tests are part of the result,
@@ -182,6 +189,7 @@ impl Host {
         if let Some(panic) = hook_panic {
             resume_unwind(panic);
         }
-        run.map_err(HostError::Thread)?.map_or_else(|panic| resume_unwind(panic), Ok)
+        run.map_err(HostError::Thread)?
+            .map_or_else(|panic| resume_unwind(panic), Ok)
     }
 }

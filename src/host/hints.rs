@@ -9,7 +9,9 @@ pub(super) fn replace_option_names(error: &mut ScriptError) {
         None => replace_in_message(&error.kind, &mut error.message),
     }
     // drop hints that still name command-line options
-    error.hint.take_if(|hint| hint.contains(" --") || hint.starts_with("--"));
+    error
+        .hint
+        .take_if(|hint| hint.contains(" --") || hint.starts_with("--"));
 }
 
 /// As [`replace_option_names`], for the message of an error without a hint.
@@ -38,21 +40,15 @@ fn advice_for(kind: &str) -> Option<&'static str> {
         "permission.ports" | "permission.processes" | "permission.agency_writes" => {
             "allow it in the `permissions` of the host"
         }
-        "deadline.reached" => {
-            "give it more time with the `deadline` of the host, or find what it waits for"
-        }
+        "deadline.reached" => "give it more time with the `deadline` of the host, or find what it waits for",
         "limit.operations" => "is there an infinite loop? the `limits` of the host can be raised",
         "limit.output" => "print less, or raise the `limits` of the host",
         "limit.size" | "limit.memory" => "the `limits` of the host can be raised",
         "agency.unreachable" => "is an agent running there?",
         "agency.unauthorized" => "give the host the JWT secret of the agents",
         "http.tls" => "give the host the trusted CA certificate, or let it accept any certificate",
-        "http.plaintext_auth" => {
-            "to trust an agent without TLS, name it among the endpoints of the target, too"
-        }
-        "agency.no_target" => {
-            "give the host a target, or use agency::connect(#{ endpoints: [...] })"
-        }
+        "http.plaintext_auth" => "to trust an agent without TLS, name it among the endpoints of the target, too",
+        "agency.no_target" => "give the host a target, or use agency::connect(#{ endpoints: [...] })",
         "arango.no_connection" => "give the host a target, or use arango::reconnect(endpoint)",
         "cluster.not_ours" => "give the host a target with servers",
         "test.deadline" => "the settings of the test run contain the time limit of all tests",
@@ -71,7 +67,10 @@ mod tests {
     fn advice_names_settings_of_the_host() {
         let host = Host::builder().build().unwrap();
         for (code, advice) in [
-            ("fs::read(\"/x--y\")", "run; allow its folder in the `permissions` of the host"),
+            (
+                "fs::read(\"/x--y\")",
+                "run; allow its folder in the `permissions` of the host",
+            ),
             ("cluster::agents()", "cluster: give the host a target with servers"),
             (
                 "arango::get(\"/x\")",

@@ -60,7 +60,10 @@ impl CachingTranslator {
 
     /// Returns the translation of a file, unless the file has changed since.
     fn cached(&self, file: &Path) -> Option<CachedFile> {
-        lock(&self.cache).get(file).filter(|cached| cached.version == version_of(file)).cloned()
+        lock(&self.cache)
+            .get(file)
+            .filter(|cached| cached.version == version_of(file))
+            .cloned()
     }
 
     fn translate_with_modules(&self, root: &Path, check: ReadCheck<'_>) {
@@ -80,18 +83,21 @@ impl CachingTranslator {
             // other files may have imported the earlier translation
             if self.cached(&file).is_none() {
                 let (version, findings) = (version_of(&file), Arc::clone(&findings));
-                lock(&self.cache).insert(file, CachedFile { version, script, findings });
+                lock(&self.cache).insert(
+                    file,
+                    CachedFile {
+                        version,
+                        script,
+                        findings,
+                    },
+                );
             }
         }
     }
 }
 
 impl Translator for CachingTranslator {
-    fn translate(
-        &self,
-        file: &Path,
-        check: ReadCheck<'_>,
-    ) -> Result<Arc<TranslatedScript>, NativeError> {
+    fn translate(&self, file: &Path, check: ReadCheck<'_>) -> Result<Arc<TranslatedScript>, NativeError> {
         let root = absolute_file(file);
         if self.cached(&root).is_none() {
             self.translate_with_modules(&root, check);
@@ -115,7 +121,10 @@ impl Host {
         if cache.is_empty() {
             return Vec::new();
         }
-        cache.get(&absolute_file(file)).map(|cached| cached.findings.to_vec()).unwrap_or_default()
+        cache
+            .get(&absolute_file(file))
+            .map(|cached| cached.findings.to_vec())
+            .unwrap_or_default()
     }
 }
 
@@ -129,7 +138,10 @@ pub(crate) struct SourceFiles<'a> {
 impl<'a> SourceFiles<'a> {
     /// Only the files and folders that pass `check` are read.
     pub(crate) fn new(check: ReadCheck<'a>) -> Self {
-        Self { check, texts: Mutex::default() }
+        Self {
+            check,
+            texts: Mutex::default(),
+        }
     }
 
     /// Converts a result of the translator, and appends its findings.
@@ -140,8 +152,7 @@ impl<'a> SourceFiles<'a> {
     ) -> Result<Arc<TranslatedScript>, String> {
         let name = shortest_path(&file.source);
         let translation = file.result.map_err(|error| error.to_string());
-        let translation = translation
-            .inspect_err(|reason| findings.push(not_translated(&name, reason).into()))?;
+        let translation = translation.inspect_err(|reason| findings.push(not_translated(&name, reason).into()))?;
 
         let script = TranslatedScript {
             text: translation.text,
@@ -198,12 +209,17 @@ fn version_of(file: &Path) -> Option<SystemTime> {
 pub(crate) fn absolute_file(file: &Path) -> PathBuf {
     let absolute = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
     let folder = absolute.parent().and_then(|folder| folder.canonicalize().ok());
-    folder.zip(file.file_name()).map_or(absolute, |(folder, name)| folder.join(name))
+    folder
+        .zip(file.file_name())
+        .map_or(absolute, |(folder, name)| folder.join(name))
 }
 
 /// Returns a canonical path as messages show it: relative if it is below the working directory.
 pub(crate) fn shortest_path(path: &Path) -> PathBuf {
-    match std::env::current_dir().ok().and_then(|folder| path.strip_prefix(folder).ok()) {
+    match std::env::current_dir()
+        .ok()
+        .and_then(|folder| path.strip_prefix(folder).ok())
+    {
         Some(relative) if relative == Path::new("") => ".".into(),
         relative => relative.unwrap_or(path).to_owned(),
     }

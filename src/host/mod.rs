@@ -84,9 +84,7 @@ use run_lock::{LastScript, RunGuard};
 pub use script_stack::on_caller_stack;
 pub use session::AgencyProbe;
 pub use session::{FunctionSignature, Session};
-pub use settings::{
-    AllowList, GrantedPermissions, HostSettings, PermissionSettings, SettingsError,
-};
+pub use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings, SettingsError};
 pub use target::Target;
 use testing::TestRunCancelHandle;
 
@@ -169,7 +167,10 @@ impl Host {
     /// ```
     pub fn register_functions(&self, engine: &mut rhai::Engine) {
         let arguments = self.builder.arguments.clone();
-        self.context.set_invocation(Invocation { script: None, arguments });
+        self.context.set_invocation(Invocation {
+            script: None,
+            arguments,
+        });
         agencysh_natives::register_functions(engine, Arc::clone(&self.context));
     }
 
@@ -194,10 +195,7 @@ impl Host {
     }
 
     /// Runs `work` on the large stack.
-    fn run_on_script_stack<T: 'static>(
-        &self,
-        work: impl FnOnce(&Interpreter) -> T + 'static,
-    ) -> Result<T, HostError> {
+    fn run_on_script_stack<T: 'static>(&self, work: impl FnOnce(&Interpreter) -> T + 'static) -> Result<T, HostError> {
         let interpreter = Arc::clone(&self.interpreter);
         let result = self.stack.run(move || work(&interpreter));
 

@@ -54,9 +54,8 @@ impl ScriptOutcome {
 }
 
 fn from_result<T: DeserializeOwned>(result: Value) -> Result<T, HostError> {
-    serde_json::from_value(result).map_err(|error| {
-        NativeError::wrong_type(format!("the result has an unexpected type: {error}")).into()
-    })
+    serde_json::from_value(result)
+        .map_err(|error| NativeError::wrong_type(format!("the result has an unexpected type: {error}")).into())
 }
 
 /// Maximum number of values that [`leak_data`] looks at: shared ones count each time.
@@ -128,12 +127,7 @@ impl Host {
     ///
     /// # Errors
     /// The script fails.
-    pub fn run_script(
-        &self,
-        path: impl AsRef<Path>,
-        text: &str,
-        arguments: &[impl AsRef<str>],
-    ) -> RunResult {
+    pub fn run_script(&self, path: impl AsRef<Path>, text: &str, arguments: &[impl AsRef<str>]) -> RunResult {
         let path = path.as_ref();
         self.run(&path.to_string_lossy(), text, Some(path), arguments)
     }
@@ -194,8 +188,7 @@ impl Host {
         path: &Path,
         checked: &mut HashSet<PathBuf>,
     ) -> Result<Vec<ScriptError>, HostError> {
-        let mut is_new =
-            |path: &Path| checked.insert(path.canonicalize().unwrap_or_else(|_| path.to_owned()));
+        let mut is_new = |path: &Path| checked.insert(path.canonicalize().unwrap_or_else(|_| path.to_owned()));
         let text = self.script_text(path)?;
         if !is_new(path) {
             return Ok(Vec::new());
@@ -219,11 +212,7 @@ impl Host {
     }
 
     /// As [`Self::check_script`]; for a JavaScript file that has been read, also the places without translation.
-    fn check_with_translation(
-        &self,
-        path: &Path,
-        text: &str,
-    ) -> Result<Vec<ScriptError>, HostError> {
+    fn check_with_translation(&self, path: &Path, text: &str) -> Result<Vec<ScriptError>, HostError> {
         let findings = self.check_script(path, text)?;
         #[cfg(feature = "cli")]
         let findings = [self.untranslated_places(path), findings].concat();
@@ -234,11 +223,7 @@ impl Host {
     ///
     /// # Errors
     /// This thread runs a script, or the host belongs to another process.
-    pub fn check_script(
-        &self,
-        path: impl AsRef<Path>,
-        text: &str,
-    ) -> Result<Vec<ScriptError>, HostError> {
+    pub fn check_script(&self, path: impl AsRef<Path>, text: &str) -> Result<Vec<ScriptError>, HostError> {
         let found = self.diagnostics(path.as_ref(), &strip_bom_and_shebang(text.to_owned()))?;
 
         // warnings are advice for authors of Rhai
@@ -250,11 +235,7 @@ impl Host {
     }
 
     /// As [`Self::check_script`], with ranges and fixes, for a text without byte order mark and shebang.
-    pub(crate) fn diagnostics(
-        &self,
-        path: &Path,
-        text: &str,
-    ) -> Result<Vec<Diagnostic>, HostError> {
+    pub(crate) fn diagnostics(&self, path: &Path, text: &str) -> Result<Vec<Diagnostic>, HostError> {
         let _running = self.lock_run()?;
         self.start_run(Some(path), self.timeout);
 
@@ -264,7 +245,10 @@ impl Host {
 
     /// Returns name and source text of the module that the script `importer` imports as `path`; `None` if it cannot be read.
     pub fn module_text(&self, importer: impl AsRef<Path>, path: &str) -> Option<(String, String)> {
-        self.interpreter.resolver.read_module(&importer.as_ref().to_string_lossy(), path).ok()
+        self.interpreter
+            .resolver
+            .read_module(&importer.as_ref().to_string_lossy(), path)
+            .ok()
     }
 
     /// Calls a function of the last script. An array contains the arguments; any other value is the only argument.
@@ -301,21 +285,23 @@ impl Host {
     ///
     /// # Errors
     /// As [`Self::call`]; the arguments have no JSON form, or the result has another type.
-    pub fn call_as<T: DeserializeOwned>(
-        &self,
-        function: &str,
-        arguments: impl Serialize,
-    ) -> Result<T, HostError> {
+    pub fn call_as<T: DeserializeOwned>(&self, function: &str, arguments: impl Serialize) -> Result<T, HostError> {
         let arguments = serde_json::to_value(arguments)
             .map_err(|error| NativeError::wrong_type(format!("the arguments: {error}")))?;
-        let arguments = if arguments.is_null() { Value::Array(Vec::new()) } else { arguments };
+        let arguments = if arguments.is_null() {
+            Value::Array(Vec::new())
+        } else {
+            arguments
+        };
         from_result(self.call(function, arguments)?)
     }
 
     /// The error for a result without JSON form.
     fn result_error(&self, error: NativeError) -> HostError {
-        let name =
-            self.lock_run().ok().and_then(|run| Some(run.script.as_ref()?.source()?.to_owned()));
+        let name = self
+            .lock_run()
+            .ok()
+            .and_then(|run| Some(run.script.as_ref()?.source()?.to_owned()));
         let error = error.into_engine_error(rhai::Position::NONE);
         self.explain_error(&error, &name.unwrap_or_default())
     }
@@ -366,13 +352,7 @@ impl Host {
     ///
     /// # Errors
     /// There is no such function, or it fails.
-    pub fn call_in(
-        &self,
-        name: &str,
-        text: &str,
-        function: &str,
-        arguments: Vec<Dynamic>,
-    ) -> RunResult {
+    pub fn call_in(&self, name: &str, text: &str, function: &str, arguments: Vec<Dynamic>) -> RunResult {
         self.load(Path::new(name), text)?;
         self.call_function(function, arguments)
     }
@@ -381,10 +361,14 @@ impl Host {
     pub(super) fn load(&self, path: &Path, text: &str) -> Result<AST, HostError> {
         let mut run = self.lock_run()?;
         let name = path.to_string_lossy();
-        self.context
-            .set_invocation(Invocation { script: Some(path.to_owned()), arguments: Vec::new() });
+        self.context.set_invocation(Invocation {
+            script: Some(path.to_owned()),
+            arguments: Vec::new(),
+        });
         self.start_run(Some(path), self.timeout);
-        let ast = self.compile(&name, text)?.map_err(|error| self.explain_error(&error, &name))?;
+        let ast = self
+            .compile(&name, text)?
+            .map_err(|error| self.explain_error(&error, &name))?;
         *run.script = Some(Arc::new(without_top_level_code(&ast, &Scope::new())));
         Ok(ast)
     }
@@ -398,7 +382,9 @@ impl Host {
     ) -> RunResult {
         let run = self.lock_run()?;
         let Some(script) = &*run.script else {
-            return Err(HostError::NothingToCall { function: function.to_owned() });
+            return Err(HostError::NothingToCall {
+                function: function.to_owned(),
+            });
         };
         self.start_run(None, timeout);
         let (ast, function) = (Arc::clone(script), function.to_owned());
@@ -418,7 +404,9 @@ impl Host {
     ) -> RunResult {
         let run = self.lock_run()?;
         let Some(script) = &*run.script else {
-            return Err(HostError::NothingToCall { function: closure.fn_name().to_owned() });
+            return Err(HostError::NothingToCall {
+                function: closure.fn_name().to_owned(),
+            });
         };
         self.start_run(None, timeout);
         let ast = Arc::clone(script);
@@ -436,13 +424,7 @@ impl Host {
         self.to_outcome(script.source().unwrap_or_default(), result)
     }
 
-    fn run(
-        &self,
-        name: &str,
-        text: &str,
-        script: Option<&Path>,
-        arguments: &[impl AsRef<str>],
-    ) -> RunResult {
+    fn run(&self, name: &str, text: &str, script: Option<&Path>, arguments: &[impl AsRef<str>]) -> RunResult {
         let arguments = match arguments {
             [] => self.builder.arguments.clone(),
             words => words.iter().map(|word| word.as_ref().to_owned()).collect(),
@@ -459,7 +441,10 @@ impl Host {
         timeout: Option<Duration>,
     ) -> RunResult {
         let mut run = self.lock_run()?;
-        self.context.set_invocation(Invocation { script: script.map(Path::to_owned), arguments });
+        self.context.set_invocation(Invocation {
+            script: script.map(Path::to_owned),
+            arguments,
+        });
         self.start_run(script, timeout);
         let result = match self.compile(name, text)? {
             Ok(ast) => {
@@ -470,16 +455,15 @@ impl Host {
                 let callable = || Arc::new(without_top_level_code(&ast, &Scope::new()));
                 *run.script = ast.has_functions().then(callable);
                 let leaks_data = self.builder.leaks_data;
-                let (result, callable) =
-                    self.run_on_script_stack(move |Interpreter { engine, .. }| {
-                        let mut scope = Scope::new();
-                        let result = engine.eval_ast_with_scope(&mut scope, &ast);
-                        let callable = without_top_level_code(&ast, &scope);
-                        if leaks_data {
-                            leak_data(scope);
-                        }
-                        (result, callable)
-                    })?;
+                let (result, callable) = self.run_on_script_stack(move |Interpreter { engine, .. }| {
+                    let mut scope = Scope::new();
+                    let result = engine.eval_ast_with_scope(&mut scope, &ast);
+                    let callable = without_top_level_code(&ast, &scope);
+                    if leaks_data {
+                        leak_data(scope);
+                    }
+                    (result, callable)
+                })?;
                 *run.script = Some(Arc::new(callable));
                 result
             }
@@ -489,7 +473,9 @@ impl Host {
     }
 
     fn report_warnings(&self, name: &str, text: &str) -> Result<(), HostError> {
-        let Some(sink) = &self.builder.warnings else { return Ok(()) };
+        let Some(sink) = &self.builder.warnings else {
+            return Ok(());
+        };
 
         let mut files = vec![(name.to_owned(), text.to_owned())];
         files.extend(self.linter().imported_files(name, text));
@@ -498,9 +484,8 @@ impl Host {
 
         files.retain(|(name, _)| !self.interpreter.sources.is_translated(name));
         for (name, text) in files.into_iter().filter(|(name, text)| sink.is_new(name, text)) {
-            let warnings = self.run_on_script_stack(move |interpreter| {
-                Linter::new(interpreter).warnings(&name, &text, is_tried)
-            })?;
+            let warnings =
+                self.run_on_script_stack(move |interpreter| Linter::new(interpreter).warnings(&name, &text, is_tried))?;
             warnings.iter().for_each(|warning| (sink.report)(warning));
         }
         Ok(())
@@ -508,17 +493,11 @@ impl Host {
 
     pub(super) fn compile(&self, name: &str, text: &str) -> Result<CompileResult, HostError> {
         let (name, text) = (name.to_owned(), text.to_owned());
-        self.run_on_script_stack(move |interpreter| {
-            interpreter.compile(&Scope::new(), &name, &text)
-        })
+        self.run_on_script_stack(move |interpreter| interpreter.compile(&Scope::new(), &name, &text))
     }
 
     /// Converts the result of a run, including `exit`.
-    pub(super) fn to_outcome(
-        &self,
-        name: &str,
-        result: Result<Dynamic, Box<EvalAltResult>>,
-    ) -> RunResult {
+    pub(super) fn to_outcome(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
         // the last statement may have exceeded the output limit, also just before `exit`, or the deadline, in an added function
         let deadline = &self.context.deadline;
         let is_over = deadline.is_stopped() || deadline.run_remaining() == Some(Duration::ZERO);
@@ -532,18 +511,23 @@ impl Host {
         if let Some(mut error) = self.exit.error() {
             // the engine's error tells more of the place, unless it is that of a `catch` block that was refused
             let traced = result.err().map(|last| self.linter().explain_run(&last, name));
-            let traced =
-                traced.filter(|traced| traced.kind == error.kind || error.location.is_none());
+            let traced = traced.filter(|traced| traced.kind == error.kind || error.location.is_none());
             if let Some(traced) = traced {
                 (error.location, error.trace) = (traced.location, traced.trace);
             }
             return Err(self.script_error(error));
         }
         if let Some(code) = self.exit.exit_code() {
-            return Ok(ScriptOutcome { value: Dynamic::UNIT, exit_code: Some(code) });
+            return Ok(ScriptOutcome {
+                value: Dynamic::UNIT,
+                exit_code: Some(code),
+            });
         }
         match result {
-            Ok(value) => Ok(ScriptOutcome { value: value.flatten(), exit_code: None }),
+            Ok(value) => Ok(ScriptOutcome {
+                value: value.flatten(),
+                exit_code: None,
+            }),
             Err(error) => Err(self.explain_error(&error, name)),
         }
     }

@@ -25,13 +25,20 @@ impl LastScript {
         self.check_idle()?;
         let script = lock(&self.script);
         *lock(&self.runner) = Some(thread::current().id());
-        Ok(RunGuard { script, runner: &self.runner })
+        Ok(RunGuard {
+            script,
+            runner: &self.runner,
+        })
     }
 
     /// # Errors
     /// As [`Self::lock`].
     pub(super) fn check_idle(&self) -> Result<(), HostError> {
-        if self.is_run_by(thread::current().id()) { Err(HostError::Busy) } else { Ok(()) }
+        if self.is_run_by(thread::current().id()) {
+            Err(HostError::Busy)
+        } else {
+            Ok(())
+        }
     }
 
     pub(super) fn is_run_by(&self, thread: ThreadId) -> bool {

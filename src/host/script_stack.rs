@@ -42,10 +42,7 @@ impl ScriptStack {
     ///
     /// # Panics
     /// Propagates panics of `work`. The stack remains usable.
-    pub(super) fn run<T: 'static>(
-        &self,
-        work: impl FnOnce() -> T + 'static,
-    ) -> Result<T, HostError> {
+    pub(super) fn run<T: 'static>(&self, work: impl FnOnce() -> T + 'static) -> Result<T, HostError> {
         let kept = lock(&self.stack).take();
         let stack = match kept {
             Some(stack) => stack,

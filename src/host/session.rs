@@ -58,7 +58,13 @@ impl Session {
         let mut scope = Scope::new();
         scope.push_dynamic(LAST_VALUE_VARIABLE, Dynamic::UNIT);
         let scope = Arc::new(Mutex::new(scope));
-        Self { host, scope, functions: AST::empty(), modules: BTreeMap::new(), input_count: 0 }
+        Self {
+            host,
+            scope,
+            functions: AST::empty(),
+            modules: BTreeMap::new(),
+            input_count: 0,
+        }
     }
 
     /// Handle that interrupts the running input.
@@ -76,8 +82,7 @@ impl Session {
     /// # Errors
     /// The options are invalid. The agents are not contacted yet.
     pub fn connect(&mut self, agency: ClientOptions) -> Result<(), HostError> {
-        let client = AgencyClient::new(agency, self.host.context.deadline.clone())
-            .map_err(NativeError::from)?;
+        let client = AgencyClient::new(agency, self.host.context.deadline.clone()).map_err(NativeError::from)?;
         self.host.context.extension::<AgencyTarget>().replace(client);
         Ok(())
     }
@@ -103,8 +108,9 @@ impl Session {
         let (globals, _) = self.parse(text).unwrap_or((Vec::new(), Ok(())));
         let used = PREDEFINED_VARIABLES.iter().filter(|(name, _)| globals.contains(name));
         let variables = used.map(|(name, value)| format!("let {name} = {value};"));
-        let import =
-            self.lacks_db_module(text).then(|| format!("import \"{DB_MODULE}\" as {DB_MODULE};"));
+        let import = self
+            .lacks_db_module(text)
+            .then(|| format!("import \"{DB_MODULE}\" as {DB_MODULE};"));
         variables.chain(import).collect()
     }
 
@@ -184,12 +190,11 @@ impl Session {
             whole.set_source(its_name);
 
             let Interpreter { engine, resolver, .. } = interpreter;
-            let inherited = modules.iter().filter_map(|(alias, (importer, path))| {
-                Some((alias.into(), resolver.loaded_module(importer, path)?))
-            });
+            let inherited = modules
+                .iter()
+                .filter_map(|(alias, (importer, path))| Some((alias.into(), resolver.loaded_module(importer, path)?)));
             let linked = resolver.linker.link_input(engine, &whole, inherited.collect());
-            let result =
-                linked.and_then(|linked| engine.eval_ast_with_scope::<Dynamic>(scope, &linked));
+            let result = linked.and_then(|linked| engine.eval_ast_with_scope::<Dynamic>(scope, &linked));
             (Some((whole.clone_functions_only(), imports(&line))), result)
         })?;
         let outcome = self.host.to_outcome(name, result);
@@ -220,9 +225,11 @@ impl Session {
     pub fn variables(&self) -> Vec<(String, Dynamic)> {
         // a later variable shadows an earlier one
         let scope = lock(&self.scope);
-        let visible: BTreeMap<&str, Dynamic> =
-            scope.iter().map(|(name, _, value)| (name, value)).collect();
-        visible.into_iter().map(|(name, value)| (name.to_owned(), value.flatten())).collect()
+        let visible: BTreeMap<&str, Dynamic> = scope.iter().map(|(name, _, value)| (name, value)).collect();
+        visible
+            .into_iter()
+            .map(|(name, value)| (name.to_owned(), value.flatten()))
+            .collect()
     }
 
     /// Value of a variable.
@@ -269,7 +276,9 @@ impl Session {
 }
 
 fn undeclared_global(error: &ParseError) -> Option<&'static str> {
-    let ParseErrorType::VariableUndefined(name) = error.err_type() else { return None };
+    let ParseErrorType::VariableUndefined(name) = error.err_type() else {
+        return None;
+    };
     Session::predefined_variables().find(|global| global == name)
 }
 

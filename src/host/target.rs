@@ -56,7 +56,10 @@ pub enum Target {
 
 /// Settings of the host that apply to every target.
 #[derive(Clone, Default)]
-#[cfg_attr(not(feature = "emulator"), expect(dead_code, reason = "there are no servers to start"))]
+#[cfg_attr(
+    not(feature = "emulator"),
+    expect(dead_code, reason = "there are no servers to start")
+)]
 pub(super) struct SharedTargetSettings {
     /// Timeout of one operation on the agency.
     pub(super) operation_timeout: Option<Duration>,
@@ -94,16 +97,12 @@ impl Target {
     pub(super) fn check(&self) -> Result<(), HostError> {
         match self {
             #[cfg(feature = "emulator")]
-            Self::Embedded { agents, .. } if agents.is_multiple_of(2) => {
-                Err(HostError::PoolSize { agents: *agents })
-            }
+            Self::Embedded { agents, .. } if agents.is_multiple_of(2) => Err(HostError::PoolSize { agents: *agents }),
             #[cfg(feature = "emulator")]
             Self::Launched(options) => options.check().map_err(HostError::Launch),
             #[cfg(feature = "emulator")]
             Self::Shared(cluster) => Ok(cluster.check_owner()?),
-            Self::Running { agency, .. } if agency.endpoints.is_empty() => {
-                Err(HostError::NoEndpoints)
-            }
+            Self::Running { agency, .. } if agency.endpoints.is_empty() => Err(HostError::NoEndpoints),
             _ => Ok(()),
         }
     }
@@ -116,10 +115,11 @@ impl Target {
     pub(super) fn environment(&self, seed: Option<u64>) -> Result<Environment, HostError> {
         match self {
             #[cfg(feature = "emulator")]
-            Self::Launched(options) => {
-                Ok(LaunchOptions { seed: options.seed.or(seed), ..(**options).clone() }
-                    .environment()?)
+            Self::Launched(options) => Ok(LaunchOptions {
+                seed: options.seed.or(seed),
+                ..(**options).clone()
             }
+            .environment()?),
             #[cfg(feature = "emulator")]
             Self::Shared(cluster) => Ok(cluster.deadline().environment().clone()),
             _ => Ok(Environment::default()),
@@ -134,7 +134,10 @@ impl Target {
     ) -> Result<NativeContextBuilder, HostError> {
         #[cfg(feature = "emulator")]
         let context = match &self {
-            Self::Running { topology: Some(topology), .. } => {
+            Self::Running {
+                topology: Some(topology),
+                ..
+            } => {
                 let clusters = clusters::attached_clusters(topology, &settings, &context.deadline);
                 context.extension(Arc::new(clusters))
             }
@@ -145,16 +148,17 @@ impl Target {
         };
 
         Ok(match self {
-            Self::None => {
-                context.extension(Arc::new(ArangoTarget::none(settings.connection_settings())))
-            }
-            Self::Running { agency, coordinator, .. } => {
-                register_running(context, &settings, *agency, coordinator)
-            }
+            Self::None => context.extension(Arc::new(ArangoTarget::none(settings.connection_settings()))),
+            Self::Running {
+                agency, coordinator, ..
+            } => register_running(context, &settings, *agency, coordinator),
             #[cfg(feature = "emulator")]
-            Self::Embedded { agents, dbservers, coordinators } => {
-                let options =
-                    LaunchOptions::new(BackendKind::Embedded, agents, dbservers, coordinators);
+            Self::Embedded {
+                agents,
+                dbservers,
+                coordinators,
+            } => {
+                let options = LaunchOptions::new(BackendKind::Embedded, agents, dbservers, coordinators);
                 let emulator = EmulatorSettings {
                     on_start: settings.on_start.clone(),
                     ..EmulatorSettings::default()
@@ -164,11 +168,7 @@ impl Target {
             }
             #[cfg(feature = "emulator")]
             Self::Launched(options) => {
-                let cluster = settings.create_cluster(
-                    *options,
-                    EmulatorSettings::default(),
-                    &context.deadline,
-                )?;
+                let cluster = settings.create_cluster(*options, EmulatorSettings::default(), &context.deadline)?;
                 clusters::register(context, settings, cluster)
             }
             #[cfg(feature = "emulator")]
@@ -183,7 +183,11 @@ impl Target {
     /// Agents in this process, without other servers.
     #[cfg(feature = "emulator")]
     pub fn embedded(agents: usize) -> Self {
-        Self::Embedded { agents, dbservers: 0, coordinators: 0 }
+        Self::Embedded {
+            agents,
+            dbservers: 0,
+            coordinators: 0,
+        }
     }
 
     /// A cluster in virtual time, which is that of the host's scripts, too. Its seed is that of
@@ -215,8 +219,16 @@ impl Target {
 
     /// Running agents with these endpoints.
     pub fn agency(endpoints: Vec<Endpoint>, auth: ClientAuth) -> Self {
-        let agency = Box::new(ClientOptions { endpoints, auth, ..ClientOptions::default() });
-        Self::Running { agency, coordinator: None, topology: None }
+        let agency = Box::new(ClientOptions {
+            endpoints,
+            auth,
+            ..ClientOptions::default()
+        });
+        Self::Running {
+            agency,
+            coordinator: None,
+            topology: None,
+        }
     }
 }
 
@@ -228,11 +240,17 @@ fn register_running(
     coordinator: Option<Endpoint>,
 ) -> NativeContextBuilder {
     let connect_timeout = options.connect_timeout;
-    let shared = SharedConnectionSettings { connect_timeout, ..settings.connection_settings() };
+    let shared = SharedConnectionSettings {
+        connect_timeout,
+        ..settings.connection_settings()
+    };
     let arango = match coordinator.or_else(|| options.endpoints.first().cloned()) {
         Some(endpoint) => {
             let auth = options.auth.clone();
-            let connection = ConnectionOptions { auth, ..ConnectionOptions::new(endpoint) };
+            let connection = ConnectionOptions {
+                auth,
+                ..ConnectionOptions::new(endpoint)
+            };
             let connection = settings.with_database(connection);
             let connector = Arc::new(move |_: &_| Ok(connection.clone()));
             ArangoTarget::lazy(connector, shared, options.tls.clone())
@@ -247,5 +265,7 @@ fn register_running(
         }
         Ok(AgencyClient::new(options.clone(), deadline.clone())?)
     };
-    context.extension(Arc::new(AgencyTarget::lazy(Arc::new(connector)))).extension(Arc::new(arango))
+    context
+        .extension(Arc::new(AgencyTarget::lazy(Arc::new(connector))))
+        .extension(Arc::new(arango))
 }

@@ -33,7 +33,10 @@ fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
     let error = "error[test.deadline]: the deadline of all tests passed before the end of test_a";
     assert!(out.contains(error), "{out}");
     assert!(!out.contains("--test-timeout"), "the hint is for another limit: {out}");
-    assert!(out.contains("note: tear_down did not run: all tests have been ended"), "{out}");
+    assert!(
+        out.contains("note: tear_down did not run: all tests have been ended"),
+        "{out}"
+    );
     assert!(out.contains("tear_down_all did not run"), "{out}");
     assert_eq!(out.matches("error[").count(), 1, "{out}");
     let tree = std::fs::read(folder.path().join("r/UNITTEST_RESULT.json")).unwrap();
@@ -55,7 +58,11 @@ fn a_hanging_cluster_function_fails_its_file_only() {
         "{}",
         result.stdout
     );
-    assert!(result.stdout.contains("ok      b_test.rhai::test_b"), "{}", result.stdout);
+    assert!(
+        result.stdout.contains("ok      b_test.rhai::test_b"),
+        "{}",
+        result.stdout
+    );
     let began = Instant::now();
     let result = test(&folder, &["--deadline", "1"]);
     assert_eq!(result.code, Some(124), "{}", result.stdout);
@@ -96,7 +103,9 @@ fn servers_exit_when_the_runner_is_killed() {
     let (mut child, servers) = start_tests(&folder);
     child.kill().unwrap();
     child.wait().unwrap();
-    wait_until("exit of all servers", || servers.iter().all(|server| !is_running(*server)));
+    wait_until("exit of all servers", || {
+        servers.iter().all(|server| !is_running(*server))
+    });
 }
 
 #[test]
@@ -108,7 +117,9 @@ fn servers_exit_after_the_second_ctrl_c() {
     std::thread::sleep(Duration::from_millis(20));
     let _ = kill(pid(child.id()), Signal::SIGINT);
     assert_eq!(child.wait().unwrap().code(), Some(130));
-    wait_until("exit of all servers", || servers.iter().all(|server| !is_running(*server)));
+    wait_until("exit of all servers", || {
+        servers.iter().all(|server| !is_running(*server))
+    });
 }
 
 #[test]
@@ -193,7 +204,11 @@ fn tap_has_a_line_and_diagnostics_per_test() {
         lines[at + 1..at + 4],
         ["  ---", "  message: \"no # sign\"", "  severity: \"fail\""]
     );
-    assert!(lines[at + 4].starts_with("  failures: [{\"phase\":\"test\""), "{}", result.stdout);
+    assert!(
+        lines[at + 4].starts_with("  failures: [{\"phase\":\"test\""),
+        "{}",
+        result.stdout
+    );
     assert_eq!(lines[at + 5], "  ...");
 }
 
@@ -218,15 +233,21 @@ fn m89_files_are_skipped_by_markers_in_their_names() {
     let (all, out) = ran(&jobs);
     assert_eq!(all, ['a', 'd', 'e'], "{out}");
     assert!(
-        out.contains("b-noncluster: it is for a server without")
-            || out.contains("-noncluster: it is"),
+        out.contains("b-noncluster: it is for a server without") || out.contains("-noncluster: it is"),
         "{out}"
     );
     assert!(out.contains("-nightly is skipped by default"), "{out}");
     assert_eq!(ran(&["--skip", "grey", "--skip=-cluster"]).0, ['e']);
     assert_eq!(ran(&["--only", "nightly"]).0, ['c']);
     // files named on the command line always run
-    let named = ["--jobs", "1", "--skip", "grey", "d-grey_test.rhai", "c-nightly_test.rhai"];
+    let named = [
+        "--jobs",
+        "1",
+        "--skip",
+        "grey",
+        "d-grey_test.rhai",
+        "c-nightly_test.rhai",
+    ];
     let mut both = ran(&named).0;
     both.sort_unstable();
     assert_eq!(both, ['c', 'd']);
@@ -274,5 +295,9 @@ fn servers_of_another_program_get_cluster_options() {
     assert_eq!(result.code, Some(0), "{}{}", result.stdout, result.stderr);
     let result = test(&folder, &["--arangod", "./none", "--no-dump"]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);
-    assert!(result.stdout.contains("none"), "the error has no program: {}", result.stdout);
+    assert!(
+        result.stdout.contains("none"),
+        "the error has no program: {}",
+        result.stdout
+    );
 }

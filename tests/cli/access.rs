@@ -43,9 +43,7 @@ fn run(url: &str, words: &str) -> ProgramOutput {
 #[track_caller]
 fn assert_output(output: &ProgramOutput, code: i32, stdout: &str, stderr: &str) {
     assert!(
-        output.code == Some(code)
-            && output.stdout.contains(stdout)
-            && output.stderr.contains(stderr),
+        output.code == Some(code) && output.stdout.contains(stdout) && output.stderr.contains(stderr),
         "expected {code}, {stdout:?} and {stderr:?}: {output:?}"
     );
 }
@@ -77,7 +75,12 @@ fn a_forwarded_leader_is_the_way_in() {
     assert_output(&run(&port.url, "servers"), 0, "DBServer0002", "");
     assert_output(&run(&port.url, "eval agency::current().leader()"), 0, &leader, "");
     assert_output(&run(&port.url, "set Note second"), 0, "", "");
-    assert_output(&run(&port.url, &format!("can-restart {leader}")), 5, "cannot be asked", "");
+    assert_output(
+        &run(&port.url, &format!("can-restart {leader}")),
+        5,
+        "cannot be asked",
+        "",
+    );
 
     let folder = Folder::new();
     let dump = folder.path().join("dump.zip").display().to_string();
@@ -116,14 +119,24 @@ fn a_forwarded_follower_shows_its_copy_and_names_the_leader() {
 
     let folder = Folder::new();
     let dump = folder.path().join("dump.zip").display().to_string();
-    assert_output(&run(follower, &format!("dump --output {dump}")), 3, "", "it is the leader");
+    assert_output(
+        &run(follower, &format!("dump --output {dump}")),
+        3,
+        "",
+        "it is the leader",
+    );
     assert_output(&agencysh(&["doctor", &dump]), 3, "", "may be stale");
 
     // With the leader's port among them, the order does not matter.
     let others = format!("--endpoint {} --endpoint {}", ports[2].url, ports[0].url);
     assert_output(&run(follower, &format!("{others} doctor")), 0, "no problems found", "");
     assert_output(&run(follower, &format!("{others} set Note second")), 0, "", "");
-    assert_output(&run(follower, &format!("{others} can-restart {leader}")), 0, "can restart", "");
+    assert_output(
+        &run(follower, &format!("{others} can-restart {leader}")),
+        0,
+        "can restart",
+        "",
+    );
 }
 
 #[test]
@@ -135,11 +148,16 @@ fn without_a_quorum_the_tree_of_a_living_agent_is_shown() {
         }
     }
     let port = forward(&urls[1]);
-    wait_until("the loss of the leader", || run(&port.url, "doctor").stderr.contains("no leader"));
+    wait_until("the loss of the leader", || {
+        run(&port.url, "doctor").stderr.contains("no leader")
+    });
 
     for url in [&urls[1], &port.url] {
         let servers = run(url, "servers");
-        assert!(servers.code != Some(0) && servers.stdout.contains("DBServer0002"), "{servers:?}");
+        assert!(
+            servers.code != Some(0) && servers.stdout.contains("DBServer0002"),
+            "{servers:?}"
+        );
         assert_output(&run(url, "doctor"), 5, "agency-without-leader", "no leader");
         assert_output(&run(url, "--timeout 1 get Note"), 3, "first", "may be stale");
     }
@@ -165,7 +183,12 @@ fn a_coordinator_is_the_way_in_for_reading() {
         assert_output(&run(&port.url, command), 0, expected, "");
     }
     for change in ["set Note second", "maintenance on --yes"] {
-        assert_output(&run(&port.url, change), 1, "", "a change needs the endpoint of an agent");
+        assert_output(
+            &run(&port.url, change),
+            1,
+            "",
+            "a change needs the endpoint of an agent",
+        );
     }
 
     let dbserver = cluster.find("dbserver1").unwrap().url;
@@ -193,7 +216,9 @@ fn following_continues_the_history_at_every_kind_of_server() {
         let written = agency.set("Note", json!(note)).unwrap();
         let mut indexes = Vec::new();
         let followed = source.follow(last.clone(), &mut |revision| {
-            let Ok(revision) = revision else { return ControlFlow::Continue(()) };
+            let Ok(revision) = revision else {
+                return ControlFlow::Continue(());
+            };
             indexes.push(revision.index);
             if Tree::new(revision.tree.clone()).string("/arango/Note") == Some(&note) {
                 return ControlFlow::Break(());
@@ -220,9 +245,12 @@ fn a_dump_is_read_at_a_moment() {
     let dump = folder.file("dump.json", recorded_state().to_string());
     let eval = |at, code| agencysh(&["eval", "--dump", &dump, "--at", at, code]);
 
-    for (at, note) in
-        [("1", "1\n"), ("10:00:02", "2\n"), ("5s", "2\n"), ("2026-03-01T10:00:09Z", "3\n")]
-    {
+    for (at, note) in [
+        ("1", "1\n"),
+        ("10:00:02", "2\n"),
+        ("5s", "2\n"),
+        ("2026-03-01T10:00:09Z", "3\n"),
+    ] {
         assert_eq!(agencysh(&["get", &dump, "Note", "--at", at]).stdout, note, "{at}");
         assert_eq!(eval(at, r#"agency::current().get("Note")"#).stdout, note, "{at}");
     }
@@ -232,7 +260,12 @@ fn a_dump_is_read_at_a_moment() {
     for (at, message) in [("10:00:00", covered), ("10:00:10", covered), ("4", "out of range")] {
         assert_output(&agencysh(&["doctor", &dump, "--at", at]), 2, "", message);
     }
-    assert_output(&agencysh(&["doctor", "--embedded=1", "--at", "1"]), 2, "", "--at needs a dump");
+    assert_output(
+        &agencysh(&["doctor", "--embedded=1", "--at", "1"]),
+        2,
+        "",
+        "--at needs a dump",
+    );
 }
 
 fn debug_package(files: &[(&str, &str)]) -> Vec<u8> {
@@ -259,7 +292,12 @@ fn the_debug_package_of_the_operator_is_a_dump() {
 
     assert_output(&get(&[tree, dump], &["--at", "2"]), 0, "2", "");
     assert_output(&get(&[(dump.0, ""), tree], &[]), 0, "4", "");
-    assert_output(&get(&[dump, ("blog/agency/dump.json", &state)], &[]), 2, "", "2 deployments");
+    assert_output(
+        &get(&[dump, ("blog/agency/dump.json", &state)], &[]),
+        2,
+        "",
+        "2 deployments",
+    );
     assert_output(&get(&[], &[]), 2, "", "without agency/dump.json");
 
     let mut archive = tar::Builder::new(Vec::new());

@@ -34,10 +34,19 @@ fn s3_scripts_run_in_order_until_one_fails() {
     };
     let result = run(&[&first, &last]);
     let output = "first [\"word\", \"--x\"]\nlast\n";
-    assert_eq!((result.code, result.stdout.as_str()), (Some(0), output), "{}", result.stderr);
+    assert_eq!(
+        (result.code, result.stdout.as_str()),
+        (Some(0), output),
+        "{}",
+        result.stderr
+    );
     let result = run(&[&first, &failing, &last]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stdout.ends_with("failing\n"), "the last script was run: {}", result.stdout);
+    assert!(
+        result.stdout.ends_with("failing\n"),
+        "the last script was run: {}",
+        result.stdout
+    );
 }
 
 #[test]
@@ -63,7 +72,11 @@ fn options_of_arangosh_select_its_default_endpoint() {
         (&["--quiet", "--endpoint", "tcp://127.0.0.1:1", "-e", code], "1"),
     ] {
         let result = agencysh(args);
-        assert_eq!(result.stdout, format!("http+tcp://127.0.0.1:{endpoint}\n"), "{result:?}");
+        assert_eq!(
+            result.stdout,
+            format!("http+tcp://127.0.0.1:{endpoint}\n"),
+            "{result:?}"
+        );
     }
 }
 
@@ -94,9 +107,11 @@ fn temporary_files_go_to_the_given_folder() {
     let folder = Folder::new();
     let temporary = folder.path().join("temporary");
     let temporary = temporary.to_str().unwrap();
-    let result =
-        agencysh(&["--temp.path", temporary, "--endpoint", "none", "-e", "fs::temp_dir()"]);
-    assert_eq!(result.stdout.trim(), std::fs::canonicalize(temporary).unwrap().to_str().unwrap());
+    let result = agencysh(&["--temp.path", temporary, "--endpoint", "none", "-e", "fs::temp_dir()"]);
+    assert_eq!(
+        result.stdout.trim(),
+        std::fs::canonicalize(temporary).unwrap().to_str().unwrap()
+    );
 }
 
 #[test]
@@ -108,14 +123,26 @@ fn options_come_from_a_configuration_file_unless_the_command_line_has_them() {
          [javascript]\nallow-port-testing = false\n",
     );
     let run = |options: &[&str], code: &str| {
-        output_of(program().env("PORT", "7").env("NAME", "mall").args(options).args(["-e", code]))
+        output_of(
+            program()
+                .env("PORT", "7")
+                .env("NAME", "mall")
+                .args(options)
+                .args(["-e", code]),
+        )
     };
 
     let code = "`${env::options().endpoint} ${env::options().database}`";
     for (options, expected) in [
         (&["-c", &file][..], "[\"tcp://127.0.0.1:7\"] shop\n"),
-        (&["--configuration", &file, "--define", "PORT=8"], "[\"tcp://127.0.0.1:8\"] shop\n"),
-        (&["--endpoint", "none", "-c", &file, "--server.database", "@NAME@"], "[\"none\"] mall\n"),
+        (
+            &["--configuration", &file, "--define", "PORT=8"],
+            "[\"tcp://127.0.0.1:8\"] shop\n",
+        ),
+        (
+            &["--endpoint", "none", "-c", &file, "--server.database", "@NAME@"],
+            "[\"none\"] mall\n",
+        ),
         (&["--embedded", "-c", &file, "--database=@NAME@"], "[] @NAME@\n"),
     ] {
         let result = run(options, code);
@@ -124,7 +151,10 @@ fn options_come_from_a_configuration_file_unless_the_command_line_has_them() {
 
     let code = "net::port_free(1); 0";
     assert!(run(&["-c", &file], code).stderr.contains("permission.ports"));
-    assert_eq!(run(&["-c", &file, "--javascript.allow-port-testing"], code).code, Some(0));
+    assert_eq!(
+        run(&["-c", &file, "--javascript.allow-port-testing"], code).code,
+        Some(0)
+    );
 
     let wrong = run(&["-c", &folder.file("wrong.conf", "[server]\nendpoints = x\n")], "1");
     assert_eq!(wrong.code, Some(2));

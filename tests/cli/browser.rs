@@ -51,8 +51,14 @@ impl Browser {
             .unwrap();
         let requests = File::options().write(true).open(requests).unwrap();
         let responses = BufReader::new(File::open(responses).unwrap());
-        let mut browser =
-            Self { process, requests, responses, session: None, last_id: 0, _profile: profile };
+        let mut browser = Self {
+            process,
+            requests,
+            responses,
+            session: None,
+            last_id: 0,
+            _profile: profile,
+        };
         let target = browser.call("Target.createTarget", &json!({ "url": "about:blank" }));
         let target = json!({ "targetId": target["targetId"], "flatten": true });
         browser.session = Some(browser.call("Target.attachToTarget", &target)["sessionId"].take());
@@ -86,15 +92,13 @@ impl Browser {
 
     /// Sets the size of the window, in CSS pixels.
     pub(crate) fn resize(&mut self, width: u32, height: u32) {
-        let size =
-            json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
+        let size = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
         self.call("Emulation.setDeviceMetricsOverride", &size);
     }
 
     /// Value of an expression or promise in the page.
     pub(crate) fn evaluate(&mut self, expression: &str) -> Value {
-        let params =
-            json!({ "expression": expression, "awaitPromise": true, "returnByValue": true });
+        let params = json!({ "expression": expression, "awaitPromise": true, "returnByValue": true });
         let mut result = self.call("Runtime.evaluate", &params);
         assert!(result["exceptionDetails"].is_null(), "{expression}: {result}");
         result["result"]["value"].take()

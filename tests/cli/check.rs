@@ -18,7 +18,10 @@ fn a_correct_script_has_no_findings_and_is_not_run() {
         ),
     );
     let result = agencysh(&["check", &script]);
-    assert_eq!((result.code, result.stdout.as_str(), result.stderr.as_str()), (Some(0), "", ""));
+    assert_eq!(
+        (result.code, result.stdout.as_str(), result.stderr.as_str()),
+        (Some(0), "", "")
+    );
     assert!(!marker.exists());
 }
 
@@ -29,7 +32,11 @@ fn findings_are_available_as_json() {
     let result = agencysh(&["check", "--json", &script]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""));
     let found: serde_json::Value = serde_json::from_str(&result.stdout).unwrap();
-    assert_eq!((&found[0]["file"], &found[0]["line"]), (&script.into(), &2.into()), "{found}");
+    assert_eq!(
+        (&found[0]["file"], &found[0]["line"]),
+        (&script.into(), &2.into()),
+        "{found}"
+    );
     assert_eq!(found[0]["severity"], "error");
 }
 
@@ -51,7 +58,11 @@ fn unknown_functions_and_modules_are_reported_with_their_lines() {
         (6, "no_such_method"),
     ] {
         assert!(result.stderr.contains(name), "{name}: {}", result.stderr);
-        assert!(result.stderr.contains(&format!("a.rhai:{line}:")), "{line}: {}", result.stderr);
+        assert!(
+            result.stderr.contains(&format!("a.rhai:{line}:")),
+            "{line}: {}",
+            result.stderr
+        );
     }
     assert!(result.stderr.contains("did you mean 'fs::read'?"), "{}", result.stderr);
 }
@@ -208,7 +219,9 @@ fn check_knows_all_options_of_built_in_functions() {
         let Err(HostError::Script(error)) = host.eval(&call("#{ zzzzzzzzzzzz: 1 }")) else {
             continue;
         };
-        let Some((_, options)) = error.message.split_once("known options: ") else { continue };
+        let Some((_, options)) = error.message.split_once("known options: ") else {
+            continue;
+        };
         let keys: Vec<String> = options.split(", ").map(|key| format!("{key:?}: 1")).collect();
         script.push_str(&call(&format!("#{{ {} }}", keys.join(", "))));
         script.push('\n');
@@ -227,7 +240,11 @@ fn a_word_in_the_documentation_is_not_an_option() {
 
     let result = agencysh(&["check", &folder.file("a.rhai", script)]);
 
-    assert!(result.stderr.contains("has no option 'output_directory'"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("has no option 'output_directory'"),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]
@@ -241,7 +258,11 @@ fn import_cycles_are_found() {
         let result = agencysh(&["check", script]);
         assert_eq!(result.code, Some(1), "{}", result.stderr);
         assert!(result.stderr.contains("error[import.cycle]"), "{}", result.stderr);
-        assert!(result.stderr.contains(&format!("{script}:{line}:")), "{}", result.stderr);
+        assert!(
+            result.stderr.contains(&format!("{script}:{line}:")),
+            "{}",
+            result.stderr
+        );
     }
     // imports in functions are loaded on call; importing a module twice is not a cycle
     let lazy = folder.file("lazy.rhai", "import \"a\" as a; import \"b\" as b; a::f();");
@@ -259,8 +280,11 @@ fn all_errors_of_a_file_are_reported() {
         "let x = y + 1;\nfn f(a) {\n    let b = a +;\n    b ? 1 : 2\n}\nfn g( { 1 }\nlet fun = |x| x;\nfun.call(f(x));\nfs::raed(\"x\");\ng();",
     );
     let result = agencysh(&["check", &script]);
-    let lines: Vec<&str> =
-        result.stderr.lines().filter_map(|line| line.split("a.rhai:").nth(1)).collect();
+    let lines: Vec<&str> = result
+        .stderr
+        .lines()
+        .filter_map(|line| line.split("a.rhai:").nth(1))
+        .collect();
     assert_eq!(lines, ["1:9", "3:16", "4:7", "6:7", "9:5"], "{}", result.stderr);
 }
 
@@ -268,9 +292,14 @@ fn all_errors_of_a_file_are_reported() {
 fn imported_files_are_checked_too_and_a_run_shows_their_warnings() {
     let folder = Folder::new();
     folder.file("inner.rhai", "fn half() { 1 / 2 }");
-    folder.file("outer.rhai", "import \"inner\" as inner; fn make() { #{ count: || this.len() } }");
-    let script =
-        folder.file("a.rhai", "import \"outer\" as outer; try { outer::make().count(); } catch {}");
+    folder.file(
+        "outer.rhai",
+        "import \"inner\" as inner; fn make() { #{ count: || this.len() } }",
+    );
+    let script = folder.file(
+        "a.rhai",
+        "import \"outer\" as outer; try { outer::make().count(); } catch {}",
+    );
 
     for command in ["check", "run"] {
         let result = agencysh(&[command, &script]);
@@ -303,7 +332,11 @@ fn the_errors_of_the_page_are_reported() {
 
     for (kind, example) in &rows {
         let result = agencysh(&["check", &folder.file("a.rhai", example.replace("\\|", "|"))]);
-        assert_eq!((result.code, kinds(&result.stderr)), (Some(1), vec![*kind]), "{result:?}");
+        assert_eq!(
+            (result.code, kinds(&result.stderr)),
+            (Some(1), vec![*kind]),
+            "{result:?}"
+        );
     }
     assert!(rows.len() > 5);
 }
@@ -320,11 +353,19 @@ fn the_warnings_of_the_page_are_reported_and_true() {
         let script = folder.file("a_test.rhai", example);
 
         let checked = agencysh(&["check", &script]);
-        assert_eq!((checked.code, kinds(&checked.stderr)), (Some(0), vec![kind]), "{checked:?}");
+        assert_eq!(
+            (checked.code, kinds(&checked.stderr)),
+            (Some(0), vec![kind]),
+            "{checked:?}"
+        );
 
         let run = agencysh(&["run", &script]);
         let (_, output) = example.rsplit_once(" // ").unwrap();
-        assert_eq!((run.stdout.as_str(), kinds(&run.stderr)), (output, vec![kind]), "{run:?}");
+        assert_eq!(
+            (run.stdout.as_str(), kinds(&run.stderr)),
+            (output, vec![kind]),
+            "{run:?}"
+        );
     }
     assert!(sections.len() > 10);
 }

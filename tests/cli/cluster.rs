@@ -9,9 +9,7 @@ use nix::unistd::Pid;
 use serde_json::{Value, json};
 
 use crate::server::reserve_ports;
-use crate::support::{
-    Folder, ProgramOutput, agencysh, is_running, output_of, program, with_enough_time,
-};
+use crate::support::{Folder, ProgramOutput, agencysh, is_running, output_of, program, with_enough_time};
 use crate::wait::wait_until;
 
 /// A cluster that is stopped at the end of the test.
@@ -41,8 +39,15 @@ impl RunningCluster {
             .unwrap();
         let stderr = process.stderr.take().unwrap();
         let mut ready = String::new();
-        BufReader::new(process.stdout.as_mut().unwrap()).read_line(&mut ready).unwrap();
-        let mut cluster = Self { process, stderr, topology, folder: Some(folder) };
+        BufReader::new(process.stdout.as_mut().unwrap())
+            .read_line(&mut ready)
+            .unwrap();
+        let mut cluster = Self {
+            process,
+            stderr,
+            topology,
+            folder: Some(folder),
+        };
         if ready.trim() != format!("ready: {}", cluster.topology.display()) {
             let mut text = String::new();
             cluster.stderr.read_to_string(&mut text).unwrap();
@@ -78,7 +83,10 @@ impl RunningCluster {
 
     pub(crate) fn agents(&self) -> Vec<Value> {
         let text = std::fs::read(&self.topology).unwrap();
-        serde_json::from_slice::<Value>(&text).unwrap()["agents"].as_array().unwrap().clone()
+        serde_json::from_slice::<Value>(&text).unwrap()["agents"]
+            .as_array()
+            .unwrap()
+            .clone()
     }
 
     fn pid(&self, index: usize) -> Pid {
@@ -125,13 +133,24 @@ fn a_cluster_serves_an_empty_agency_and_cleans_up() {
         assert_eq!(agent["name"], format!("agent{}", index + 1));
         assert_eq!(agent["role"], "agent");
         assert!(agent["id"].as_str().unwrap().starts_with("AGNT-"), "{agent}");
-        assert!(agent["endpoint"].as_str().unwrap().starts_with("tcp://127.0.0.1:"), "{agent}");
+        assert!(
+            agent["endpoint"].as_str().unwrap().starts_with("tcp://127.0.0.1:"),
+            "{agent}"
+        );
         assert!(Path::new(agent["data"].as_str().unwrap()).is_dir(), "{agent}");
         let log = std::fs::read_to_string(agent["log"].as_str().unwrap()).unwrap();
-        assert!(log.contains(&format!("agent {} serves", agent["id"].as_str().unwrap())), "{log}");
+        assert!(
+            log.contains(&format!("agent {} serves", agent["id"].as_str().unwrap())),
+            "{log}"
+        );
     }
     let status = cluster.control(&["status"]);
-    assert_eq!((status.code, status.stdout.lines().count()), (Some(0), 3), "{}", status.stdout);
+    assert_eq!(
+        (status.code, status.stdout.lines().count()),
+        (Some(0), 3),
+        "{}",
+        status.stdout
+    );
     let pids = [cluster.pid(0), cluster.pid(1), cluster.pid(2)];
     let topology = cluster.topology.clone();
     assert_eq!(cluster.control(&["down"]).code, Some(0));
@@ -144,7 +163,11 @@ fn a_cluster_serves_an_empty_agency_and_cleans_up() {
 fn sigterm_shuts_down_a_cluster() {
     let cluster = RunningCluster::start(&["--agents", "1"]);
     let agent = cluster.pid(0);
-    kill(Pid::from_raw(i32::try_from(cluster.process.id()).unwrap()), Signal::SIGTERM).unwrap();
+    kill(
+        Pid::from_raw(i32::try_from(cluster.process.id()).unwrap()),
+        Signal::SIGTERM,
+    )
+    .unwrap();
     let topology = cluster.topology.clone();
     assert_eq!(cluster.ended(), (Some(0), String::new()));
     assert!(!is_there(agent) && !topology.exists());
@@ -159,7 +182,10 @@ fn writes_survive_the_kill_of_all_agents() {
     );
     let before: Vec<Value> = cluster.agents();
     assert_eq!(cluster.control(&["kill", "agent1", "agent2", "agent3"]).code, Some(0));
-    assert_eq!(cluster.control(&["restart", "agent1", "agent2", "agent3"]).code, Some(0));
+    assert_eq!(
+        cluster.control(&["restart", "agent1", "agent2", "agent3"]).code,
+        Some(0)
+    );
     assert_eq!(cluster.eval("print(agency::current().get(\"x\"))"), "42\n");
     for (old, new) in before.iter().zip(cluster.agents()) {
         assert_eq!((&old["id"], &old["url"]), (&new["id"], &new["url"]));
@@ -203,7 +229,9 @@ fn a_crashed_server_is_reported() {
     let cluster = RunningCluster::start(&[]);
     let victim = cluster.pid(1);
     kill(victim, Signal::SIGKILL).unwrap();
-    wait_until("the crash in the status", || cluster.control(&["status"]).code == Some(5));
+    wait_until("the crash in the status", || {
+        cluster.control(&["status"]).code == Some(5)
+    });
     let status = cluster.control(&["status"]).stdout;
     assert!(status.contains("agent2       crashed"), "{status}");
     assert!(status.contains("signal 9 (SIGKILL)"), "{status}");
@@ -224,9 +252,16 @@ pub(crate) fn get(server: &Value, path: &str) -> Result<Value, ureq::Error> {
 /// Sends a request to the first agent; returns status and body.
 fn request(cluster: &RunningCluster, method: &str, path: &str, body: &str) -> (u16, String) {
     let url = format!("{}{path}", cluster.agents()[0]["url"].as_str().unwrap());
-    let request = ureq::http::Request::builder().method(method).uri(url).body(body).unwrap();
+    let request = ureq::http::Request::builder()
+        .method(method)
+        .uri(url)
+        .body(body)
+        .unwrap();
     let mut response = ureq::run(request).unwrap();
-    (response.status().as_u16(), response.body_mut().read_to_string().unwrap())
+    (
+        response.status().as_u16(),
+        response.body_mut().read_to_string().unwrap(),
+    )
 }
 
 #[test]
@@ -256,7 +291,10 @@ fn an_agent_process_writes_the_trace_of_raft_to_its_log() {
     cluster.eval("agency::current().set(\"x\", 1); ()");
     assert!(!log().contains(&commit), "{}", log());
 
-    assert_eq!(request(&cluster, "PUT", "/_admin/log/level", r#"{"agency":"trace"}"#).0, 200);
+    assert_eq!(
+        request(&cluster, "PUT", "/_admin/log/level", r#"{"agency":"trace"}"#).0,
+        200
+    );
     cluster.eval("agency::current().set(\"x\", \"hunter2\"); ()");
     assert!(log().contains(&commit) && !log().contains("hunter2"), "{}", log());
 }
@@ -264,7 +302,10 @@ fn an_agent_process_writes_the_trace_of_raft_to_its_log() {
 #[test]
 fn an_agent_stopped_by_sigterm_has_not_crashed() {
     let cluster = RunningCluster::start(&[]);
-    assert_eq!(request(&cluster, "DELETE", "/_admin/shutdown", ""), (200, "\"OK\"".to_owned()));
+    assert_eq!(
+        request(&cluster, "DELETE", "/_admin/shutdown", ""),
+        (200, "\"OK\"".to_owned())
+    );
     wait_until("exit of the agent", || {
         cluster.control(&["status"]).stdout.contains("agent1       stopped")
     });
@@ -276,7 +317,10 @@ fn an_agent_stopped_by_sigterm_has_not_crashed() {
     cluster.control(&["down"]);
     let (code, report) = cluster.ended();
     assert_eq!(code, Some(0));
-    assert!(report.contains("agent1") && report.contains("exit status 0"), "{report}");
+    assert!(
+        report.contains("agent1") && report.contains("exit status 0"),
+        "{report}"
+    );
     assert!(!report.contains("crashed"), "{report}");
 }
 
@@ -292,8 +336,9 @@ fn an_agent_persists_the_endpoints_of_the_others() {
         let leader = cluster.eval("agency::current().leader()");
         let leader = agents.iter().find(|agent| agent["id"] == leader.trim()).unwrap();
         let to = format!("{}/_api/agency/config", leader["url"].as_str().unwrap());
-        let is_accepted =
-            ureq::post(to).send(&*body).is_ok_and(|response| response.status() == 200);
+        let is_accepted = ureq::post(to)
+            .send(&*body)
+            .is_ok_and(|response| response.status() == 200);
         is_accepted
             && agents.iter().all(|agent| {
                 let file = Path::new(agent["data"].as_str().unwrap()).join("pool.json");
@@ -333,10 +378,11 @@ fn initial_contents_need_an_empty_agency_and_a_tree() {
     let topology = folder.path().join("t.json");
     let args = |data: &str, from: &str| {
         let from = ["cluster", "up", "--agents", "1", "--data", data, "--from", from];
-        [&["--topology", topology.to_str().unwrap()], &from[..]].concat().join("\u{1f}")
+        [&["--topology", topology.to_str().unwrap()], &from[..]]
+            .concat()
+            .join("\u{1f}")
     };
-    let run_in =
-        |data: &str, from: &str| agencysh(&args(data, from).split('\u{1f}').collect::<Vec<_>>());
+    let run_in = |data: &str, from: &str| agencysh(&args(data, from).split('\u{1f}').collect::<Vec<_>>());
     let run = |from: &str| run_in(&data, from);
     let missing = run("/no/such/dump");
     assert_eq!(missing.code, Some(2));
@@ -355,9 +401,14 @@ fn initial_contents_need_an_empty_agency_and_a_tree() {
         .spawn()
         .unwrap();
     let mut ready = String::new();
-    BufReader::new(cluster.stdout.as_mut().unwrap()).read_line(&mut ready).unwrap();
+    BufReader::new(cluster.stdout.as_mut().unwrap())
+        .read_line(&mut ready)
+        .unwrap();
     kill(Pid::from_raw(i32::try_from(cluster.id()).unwrap()), Signal::SIGTERM).unwrap();
-    assert!(cluster.wait().unwrap().success() && ready.starts_with("ready: "), "{ready}");
+    assert!(
+        cluster.wait().unwrap().success() && ready.starts_with("ready: "),
+        "{ready}"
+    );
 
     let again = run(&tree);
     assert_eq!(again.code, Some(1));
@@ -376,13 +427,20 @@ fn invalid_cluster_commands_are_rejected() {
     assert_eq!(cluster.control(&["kill", "agent1"]).code, Some(1));
     assert_eq!(agencysh(&["cluster", "status"]).code, Some(2));
     assert_eq!(agencysh(&["cluster", "status", "--topology", "/no/such"]).code, Some(2));
-    let by_variable =
-        output_of(program().env("AGENCYSH_TOPOLOGY", "/no/such").args(["cluster", "status"]));
+    let by_variable = output_of(
+        program()
+            .env("AGENCYSH_TOPOLOGY", "/no/such")
+            .args(["cluster", "status"]),
+    );
     assert!(by_variable.stderr.contains("'/no/such'"), "{}", by_variable.stderr);
     assert_eq!(agencysh(&["cluster", "up", "--agents", "2"]).code, Some(2));
     let result = agencysh(&["cluster", "up", "--topology", "/no/such/folder/t.json"]);
     assert_eq!(result.code, Some(2));
-    assert!(result.stderr.contains("the folder of the topology file"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("the folder of the topology file"),
+        "{}",
+        result.stderr
+    );
     let result = agencysh(&["cluster", "up", "--agents", "1", "--arangod", "/no/such/arangod"]);
     assert_eq!(result.code, Some(1));
     assert!(result.stderr.contains("/no/such/arangod"), "{}", result.stderr);
@@ -417,8 +475,10 @@ fn agents_sign_with_a_private_key() {
     let cluster = RunningCluster::start(&["--agents", "3", "--jwt-secret-file", &secret]);
     assert_eq!(cluster.eval("agency::current().set(\"x\", 1); ()"), "");
     let endpoint = cluster.agents()[0]["endpoint"].as_str().unwrap().to_owned();
-    let public =
-        folder.file("public.pem", include_str!("../../crates/client/src/auth/tests/ec-public.pem"));
+    let public = folder.file(
+        "public.pem",
+        include_str!("../../crates/client/src/auth/tests/ec-public.pem"),
+    );
     let args = [
         "--endpoint",
         &endpoint,
@@ -428,9 +488,19 @@ fn agents_sign_with_a_private_key() {
         "agency::current().get(\"x\")",
     ];
     assert_ne!(agencysh(&args).code, Some(0), "a public key was accepted");
-    let args = ["arangod", "--agency.activate", "true", "--server.jwt-secret-keyfile", &public];
+    let args = [
+        "arangod",
+        "--agency.activate",
+        "true",
+        "--server.jwt-secret-keyfile",
+        &public,
+    ];
     let result = agencysh(&args);
-    assert!(result.code == Some(2) && result.stderr.contains("cannot sign"), "{}", result.stderr);
+    assert!(
+        result.code == Some(2) && result.stderr.contains("cannot sign"),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]
@@ -439,13 +509,28 @@ fn arangod_rejects_unsupported_roles_and_unknown_options() {
         (&["--agency.sizes", "3"][..], "--agency.size"),
         (&["--agency.activate", "true", "--agency.size", "2"], "odd"),
         (&["--agency.activate", "false"], "--agency.activate true"),
-        (&["--agency.activate", "true", "--server.endpoint", "udp://127.0.0.1:1"], "udp://"),
-        (&["--agency.activate", "true", "--server.jwt-secret-keyfile", "/no/such"], "/no/such"),
-        (&["--agency.activate", "true", "--agency.election-timeout-min", "9"], "election-timeout"),
-        (&["--agency.activate", "true", "--ssl.cafile", "x.pem"], "client certificates"),
+        (
+            &["--agency.activate", "true", "--server.endpoint", "udp://127.0.0.1:1"],
+            "udp://",
+        ),
+        (
+            &["--agency.activate", "true", "--server.jwt-secret-keyfile", "/no/such"],
+            "/no/such",
+        ),
+        (
+            &["--agency.activate", "true", "--agency.election-timeout-min", "9"],
+            "election-timeout",
+        ),
+        (
+            &["--agency.activate", "true", "--ssl.cafile", "x.pem"],
+            "client certificates",
+        ),
         (&["--agency.activate", "true", "--log.level", "loud"], "loud"),
         (&["--agency.activate", "true", "--log.output", "nowhere"], "nowhere"),
-        (&["--agency.activate", "true", "--log.file", "/no/such/log"], "/no/such/log"),
+        (
+            &["--agency.activate", "true", "--log.file", "/no/such/log"],
+            "/no/such/log",
+        ),
     ] {
         let result = agencysh(&[&["arangod"], args].concat());
         assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
@@ -454,7 +539,11 @@ fn arangod_rejects_unsupported_roles_and_unknown_options() {
     let result = agencysh(&["arangod", "--help"]);
     assert_eq!(result.code, Some(0));
     assert!(result.stdout.contains("--agency.endpoint") && !result.stdout.contains("foxx"));
-    assert!(result.stdout.starts_with("Run one emulated server"), "{}", result.stdout);
+    assert!(
+        result.stdout.starts_with("Run one emulated server"),
+        "{}",
+        result.stdout
+    );
 }
 
 #[test]
@@ -462,7 +551,11 @@ fn a_restarted_cluster_reuses_its_folder_and_ports() {
     let cluster = RunningCluster::start(&["--port-base", &reserve_ports(3).to_string()]);
     cluster.eval("agency::current().set(\"/kept\", \"here\"); 0");
     let urls = |cluster: &RunningCluster| {
-        cluster.agents().iter().map(|agent| agent["url"].clone()).collect::<Vec<_>>()
+        cluster
+            .agents()
+            .iter()
+            .map(|agent| agent["url"].clone())
+            .collect::<Vec<_>>()
     };
     let before = urls(&cluster);
     let folder = cluster.down();
@@ -481,7 +574,10 @@ fn a_restarted_cluster_reuses_its_folder_and_ports() {
 fn arangod_prints_its_version_as_json() {
     let result = agencysh(&["arangod", "--version-json"]);
     let version: Value = serde_json::from_str(&result.stdout).unwrap();
-    assert_eq!((result.code, &version["server-version"]), (Some(0), &version["version"]));
+    assert_eq!(
+        (result.code, &version["server-version"]),
+        (Some(0), &version["version"])
+    );
 }
 
 #[test]
@@ -490,9 +586,17 @@ fn a_running_cluster_keeps_its_folder_and_its_topology_file() {
     let data = cluster.data().to_string_lossy().into_owned();
     let other = cluster.data().join("other.json").to_string_lossy().into_owned();
     let result = agencysh(&["cluster", "up", "--data", &data, "--topology", &other]);
-    assert!(result.stderr.contains("is used by a running cluster"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("is used by a running cluster"),
+        "{}",
+        result.stderr
+    );
     let result = agencysh(&["cluster", "up", "--topology", cluster.file()]);
-    assert!(result.stderr.contains("belongs to a running cluster"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("belongs to a running cluster"),
+        "{}",
+        result.stderr
+    );
     assert_eq!(result.code, Some(1));
     assert_eq!(cluster.control(&["status"]).code, Some(0));
 }
@@ -513,11 +617,9 @@ fn a_cluster_can_be_stopped_during_startup() {
     let folder = Folder::new();
     // a program that never becomes ready
     let program = folder.path().join("arangod");
-    let script =
-        "#!/bin/sh\necho server-version: 3.12.0\n[ \"$1\" = --version ] || exec sleep 1000\n";
+    let script = "#!/bin/sh\necho server-version: 3.12.0\n[ \"$1\" = --version ] || exec sleep 1000\n";
     std::fs::write(&program, script).unwrap();
-    std::fs::set_permissions(&program, std::os::unix::fs::PermissionsExt::from_mode(0o755))
-        .unwrap();
+    std::fs::set_permissions(&program, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
     let data = folder.path().join("data");
     let mut process = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args(["cluster", "up", "--agents", "1", "--arangod"])
@@ -540,7 +642,13 @@ fn a_daemon_runs_in_the_background() {
     let folder = Folder::new();
     let file = folder.path().join("pid").to_string_lossy().into_owned();
     let agent = ["arangod", "--agency.activate", "--server.authentication", "false"];
-    let daemon = ["--server.endpoint", "tcp://127.0.0.1:0", "--daemon", "--pid-file", &file];
+    let daemon = [
+        "--server.endpoint",
+        "tcp://127.0.0.1:0",
+        "--daemon",
+        "--pid-file",
+        &file,
+    ];
     let result = agencysh(&[&agent[..], &daemon].concat());
     assert_eq!(result.code, Some(0), "{}", result.stderr);
     let pid = || Some(Pid::from_raw(std::fs::read_to_string(&file).ok()?.trim().parse().ok()?));
@@ -591,7 +699,16 @@ fn a_cluster_exits_with_124_after_its_deadline() {
     let folder = Folder::new();
     let topology = folder.path().join("topology.json").to_string_lossy().into_owned();
     let data = folder.path().join("data").to_string_lossy().into_owned();
-    let args = ["cluster", "up", "--agents", "1", "--data", &data, "--topology", &topology];
+    let args = [
+        "cluster",
+        "up",
+        "--agents",
+        "1",
+        "--data",
+        &data,
+        "--topology",
+        &topology,
+    ];
     // during startup, and afterwards
     let soon = agencysh(&[&args[..], &["--deadline", "0.001"]].concat());
     assert_eq!((soon.code, &*soon.stdout), (Some(124), ""), "{}", soon.stderr);
@@ -646,7 +763,13 @@ fn an_agent_that_has_moved_saves_the_new_endpoints() {
     let path = |name: &str| folder.path().join(name).to_string_lossy().into_owned();
     let (data, pid_file) = (path("data"), path("pid"));
     let pool = || std::fs::read_to_string(path("data/pool.json")).unwrap_or_default();
-    let agent = ["arangod", "--agency.activate", "--server.authentication", "false", "--daemon"];
+    let agent = [
+        "arangod",
+        "--agency.activate",
+        "--server.authentication",
+        "false",
+        "--daemon",
+    ];
     let files = ["--database.directory", &data, "--pid-file", &pid_file];
     for _ in 0..2 {
         let previous = pool();
@@ -671,7 +794,11 @@ fn an_occupied_port_is_reported_with_a_hint() {
     assert_eq!(result.code, Some(1), "{}", result.stderr);
     let message = format!("agent1 cannot listen on 127.0.0.1:{port}");
     assert!(result.stderr.contains(&message), "{}", result.stderr);
-    assert!(result.stderr.contains("stop the process that uses the port"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("stop the process that uses the port"),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]
@@ -680,7 +807,12 @@ fn no_agent_starts_if_another_agency_has_the_port_of_a_peer() {
     let taken = (base + 2).to_string();
     let _other = RunningCluster::start(&["--agents", "1", "--port-base", &taken]);
     let (data, topology) = (folder.path().join("data"), folder.path().join("topology.json"));
-    let files = ["--data", data.to_str().unwrap(), "--topology", topology.to_str().unwrap()];
+    let files = [
+        "--data",
+        data.to_str().unwrap(),
+        "--topology",
+        topology.to_str().unwrap(),
+    ];
     let up = ["cluster", "up", "--port-base", &base.to_string()];
     let result = agencysh(&[&up[..], &files].concat());
     assert_eq!(result.code, Some(1), "{}", result.stderr);
@@ -733,7 +865,11 @@ fn a_data_folder_with_tls_endpoints_requires_tls() {
         let data = folder.path().join("data").to_string_lossy().into_owned();
         let args = ["cluster", "up", "--agents", "1", "--data", &data];
         let result = agencysh(&[&args[..], then].concat());
-        let expected = if then.is_empty() { "start them with --tls" } else { "without --tls" };
+        let expected = if then.is_empty() {
+            "start them with --tls"
+        } else {
+            "without --tls"
+        };
         assert_eq!(result.code, Some(2), "{}", result.stderr);
         assert!(result.stderr.contains(expected), "{}", result.stderr);
         drop(RunningCluster::start_in(folder, &[&["--agents", "1"], first].concat()));
@@ -763,9 +899,14 @@ fn empty_secrets_are_rejected() {
         "jwt_secret_file": empty,
     });
     let topology = folder.file("topology.json", topology.to_string());
-    let native =
-        format!("agency::connect(#{{ endpoints: `tcp://h:1`, jwt_secret_file: `{empty}` }})");
-    let agent = ["arangod", "--agency.activate", "true", "--server.endpoint", "tcp://127.0.0.1:0"];
+    let native = format!("agency::connect(#{{ endpoints: `tcp://h:1`, jwt_secret_file: `{empty}` }})");
+    let agent = [
+        "arangod",
+        "--agency.activate",
+        "true",
+        "--server.endpoint",
+        "tcp://127.0.0.1:0",
+    ];
     let member = [
         "arangod",
         "--cluster.my-role",
@@ -778,15 +919,30 @@ fn empty_secrets_are_rejected() {
         (&agent, &["--server.jwt-secret-folder", &secrets], &secrets),
         (&agent, &["--server.jwt-secret", ""], "secret is empty"),
         (&member, &["--server.jwt-secret-keyfile", &empty], &empty),
-        (&["cluster", "up", "--agents", "1"], &["--jwt-secret-file", &empty], &empty),
-        (&["--endpoint", "tcp://h:1", "--jwt-secret-file", &empty], &["eval", "1"], &empty),
+        (
+            &["cluster", "up", "--agents", "1"],
+            &["--jwt-secret-file", &empty],
+            &empty,
+        ),
+        (
+            &["--endpoint", "tcp://h:1", "--jwt-secret-file", &empty],
+            &["eval", "1"],
+            &empty,
+        ),
         (&["--topology", &topology], &["eval", "1"], &empty),
         (&["--endpoint", "none", "eval"], &[&native], &empty),
-        (&["--endpoint", "none", "eval"], &["jwt::server_token(`\n`)"], "secret is empty"),
+        (
+            &["--endpoint", "none", "eval"],
+            &["jwt::server_token(`\n`)"],
+            "secret is empty",
+        ),
     ] {
         let result = agencysh(&[args, more].concat());
         assert!(result.code.is_some_and(|code| code > 0), "{args:?} {more:?}");
         let text = result.stderr;
-        assert!(text.contains(part) && text.contains("openssl rand"), "{args:?} {more:?}: {text}");
+        assert!(
+            text.contains(part) && text.contains("openssl rand"),
+            "{args:?} {more:?}: {text}"
+        );
     }
 }

@@ -41,12 +41,12 @@ fn value(cluster: &RunningCluster, path: &str) -> Value {
 
 #[test]
 fn s1_all_members_are_registered_and_good_when_the_cluster_is_ready() {
-    let cluster =
-        RunningCluster::start(&["--agents", "1", "--dbservers", "2", "--coordinators", "1"]);
+    let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "2", "--coordinators", "1"]);
     let topology = topology(&cluster);
-    for (list, key, prefix) in
-        [("dbservers", "DBServers", "PRMR-"), ("coordinators", "Coordinators", "CRDN-")]
-    {
+    for (list, key, prefix) in [
+        ("dbservers", "DBServers", "PRMR-"),
+        ("coordinators", "Coordinators", "CRDN-"),
+    ] {
         for (server, number) in topology[list].as_array().unwrap().iter().zip(1..) {
             let id = server["id"].as_str().unwrap();
             assert!(id.starts_with(prefix), "{id}");
@@ -81,14 +81,19 @@ fn members_use_tls_and_require_the_secret() {
     let cluster = RunningCluster::start(&[&args[..], &["--jwt-secret-file", &secret]].concat());
     let url = server(&cluster, "coordinator1")["url"].as_str().unwrap().to_owned();
     assert!(url.starts_with("https://"), "{url}");
-    assert_eq!(cluster.eval("arango::get(\"/_admin/server/role\").role").trim(), "COORDINATOR");
-    assert_eq!(value(&cluster, "Current/DBServers"), json!({ id(&cluster, "dbserver1"): "none" }));
+    assert_eq!(
+        cluster.eval("arango::get(\"/_admin/server/role\").role").trim(),
+        "COORDINATOR"
+    );
+    assert_eq!(
+        value(&cluster, "Current/DBServers"),
+        json!({ id(&cluster, "dbserver1"): "none" })
+    );
 }
 
 #[test]
 fn s3_members_are_killed_suspended_and_restarted_by_name_or_id() {
-    let cluster =
-        RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--coordinators", "1"]);
+    let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--coordinators", "1"]);
     let (db, co) = (id(&cluster, "dbserver1"), id(&cluster, "coordinator1"));
     let reboot_id = |id: &str| value(&cluster, &format!("Current/ServersKnown/{id}/rebootId"));
     let short = |id: &str| value(&cluster, &format!("Target/MapUniqueToShortID/{id}/ShortName"));
@@ -103,7 +108,10 @@ fn s3_members_are_killed_suspended_and_restarted_by_name_or_id() {
     assert_eq!(cluster.control(&["restart", "coordinator1"]).code, Some(0));
     wait_until("the next reboot id", || reboot_id(&co) == 2);
     assert_eq!(short(&co), "Coordinator0002");
-    assert_eq!((id(&cluster, "dbserver1"), id(&cluster, "coordinator1")), (db.clone(), co));
+    assert_eq!(
+        (id(&cluster, "dbserver1"), id(&cluster, "coordinator1")),
+        (db.clone(), co)
+    );
     assert_eq!(cluster.control(&["suspend", &db]).code, Some(0));
     assert!(cluster.control(&["status"]).stdout.contains("dbserver1    suspended"));
     assert_eq!(cluster.control(&["resume", "dbserver1"]).code, Some(0));
@@ -118,8 +126,7 @@ fn s3_members_are_killed_suspended_and_restarted_by_name_or_id() {
 
 #[test]
 fn all_commands_take_names_and_short_names() {
-    let cluster =
-        RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--coordinators", "1"]);
+    let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--coordinators", "1"]);
     let run = |words: &str| {
         let words: Vec<&str> = words.split(' ').collect();
         agencysh(&[&["--topology", cluster.file()], &words[..]].concat())
@@ -137,7 +144,10 @@ fn all_commands_take_names_and_short_names() {
         let result = cluster.control(&[command, "DBServer0001"]);
         assert_eq!(result.code, Some(0), "{command}: {result:?}");
         let status = cluster.control(&["status"]).stdout;
-        assert!(status.contains(&format!("dbserver1    {state} ")), "{command}: {status}");
+        assert!(
+            status.contains(&format!("dbserver1    {state} ")),
+            "{command}: {status}"
+        );
     }
 
     let shard = cluster.eval("model::read(agency::current()).shards()[0].name");
@@ -154,7 +164,10 @@ fn all_commands_take_names_and_short_names() {
         // most of them are refused, as this is the only DB-server
         let known = run(&words.replace("SERVER", "dbserver1"));
         let text = format!("{}{}", known.stdout, known.stderr);
-        assert!(!text.contains("dbserver1") && !text.contains("unknown"), "{words}: {known:?}");
+        assert!(
+            !text.contains("dbserver1") && !text.contains("unknown"),
+            "{words}: {known:?}"
+        );
 
         let unknown = run(&words.replace("SERVER", "dbserver9"));
         assert_ne!(unknown.code, Some(0), "{words}: {unknown:?}");
@@ -166,7 +179,9 @@ fn all_commands_take_names_and_short_names() {
 fn a_crash_of_a_member_is_reported_and_a_clean_exit_is_not() {
     let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "2"]);
     kill(pid(&server(&cluster, "dbserver1")), Signal::SIGKILL).unwrap();
-    wait_until("the crash in the status", || cluster.control(&["status"]).code == Some(5));
+    wait_until("the crash in the status", || {
+        cluster.control(&["status"]).code == Some(5)
+    });
     assert!(cluster.control(&["status"]).stdout.contains("dbserver1    crashed"));
     let other = id(&cluster, "dbserver2");
     kill(pid(&server(&cluster, "dbserver2")), Signal::SIGTERM).unwrap();
@@ -174,14 +189,20 @@ fn a_crash_of_a_member_is_reported_and_a_clean_exit_is_not() {
         cluster.control(&["status"]).stdout.contains("dbserver2    stopped")
     });
     assert_eq!(value(&cluster, &format!("Current/DBServers/{other}")), json!(null));
-    assert_eq!(value(&cluster, &format!("Current/ServersRegistered/{other}")), json!(null));
+    assert_eq!(
+        value(&cluster, &format!("Current/ServersRegistered/{other}")),
+        json!(null)
+    );
     assert_eq!(value(&cluster, &format!("Plan/DBServers/{other}")), "none");
     assert_eq!(value(&cluster, &format!("Current/ServersKnown/{other}/rebootId")), 1);
     cluster.control(&["down"]);
     let (code, report) = cluster.ended();
     assert_eq!(code, Some(0));
     assert!(report.contains("dbserver1") && report.contains("signal 9"), "{report}");
-    assert!(report.contains("dbserver2") && report.contains("exit status 0"), "{report}");
+    assert!(
+        report.contains("dbserver2") && report.contains("exit status 0"),
+        "{report}"
+    );
 }
 
 #[test]
@@ -199,7 +220,10 @@ fn members_join_an_agency_from_a_dump_with_renamed_servers() {
     let args = ["--agents", "1", "--dbservers", "1", "--from", &dump];
     let cluster = RunningCluster::start(&[&args[..], &["--rename", "PRMR-old=PRMR-new"]].concat());
     let own = id(&cluster, "dbserver1");
-    assert_eq!(value(&cluster, "Plan/DBServers"), json!({ "PRMR-new": "none", &*own: "none" }));
+    assert_eq!(
+        value(&cluster, "Plan/DBServers"),
+        json!({ "PRMR-new": "none", &*own: "none" })
+    );
     assert_eq!(value(&cluster, "Target/leader"), "PRMR-new");
     let short = value(&cluster, &format!("Target/MapUniqueToShortID/{own}/ShortName"));
     assert_eq!(short, "DBServer0005");
@@ -212,7 +236,11 @@ fn members_join_an_agency_from_a_dump_with_renamed_servers() {
         assert!(result.stderr.contains(part), "{}", result.stderr);
     }
     let result = agencysh(&["cluster", "up", "--rename", "a=b"]);
-    assert!(result.code == Some(2) && result.stderr.contains("--from"), "{}", result.stderr);
+    assert!(
+        result.code == Some(2) && result.stderr.contains("--from"),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]
@@ -221,7 +249,11 @@ fn ds1_a_cluster_that_was_killed_during_its_bootstrap_finishes_it_before_it_is_r
     let cluster = RunningCluster::start(&args);
     let planned = value(&cluster, "Plan/Collections/_system");
     let reported = value(&cluster, "Current/Collections/_system");
-    let factors = planned.as_object().unwrap().values().map(|entry| &entry["replicationFactor"]);
+    let factors = planned
+        .as_object()
+        .unwrap()
+        .values()
+        .map(|entry| &entry["replicationFactor"]);
     assert_eq!(factors.collect::<Vec<_>>(), [2; 9]);
     assert_eq!(reported.as_object().unwrap().len(), 9);
 
@@ -259,7 +291,16 @@ fn start_from_dump(bootstrap: &str, collections: &Value) -> RunningCluster {
     }});
     let folder = Folder::new();
     let dump = folder.file("dump.json", dump.to_string());
-    let args = ["--agents", "1", "--dbservers", "1", "--coordinators", "1", "--from", &dump];
+    let args = [
+        "--agents",
+        "1",
+        "--dbservers",
+        "1",
+        "--coordinators",
+        "1",
+        "--from",
+        &dump,
+    ];
     RunningCluster::start_in(folder, &args)
 }
 
@@ -267,9 +308,8 @@ fn start_from_dump(bootstrap: &str, collections: &Value) -> RunningCluster {
 fn ds1_a_dump_from_before_the_bootstrap_gets_system_collections_on_running_servers() {
     let cluster = start_from_dump("CRDN-old", &json!({}));
 
-    let shards = cluster.eval(
-        r#"json::stringify(arango::get("/_api/collection/_graphs/shards?details=true").shards.values())"#,
-    );
+    let shards =
+        cluster.eval(r#"json::stringify(arango::get("/_api/collection/_graphs/shards?details=true").shards.values())"#);
     assert_eq!(shards.trim(), json!([[id(&cluster, "dbserver1")]]).to_string());
     assert_eq!(value(&cluster, "SystemCollectionsCreated"), true);
 }
@@ -305,7 +345,10 @@ impl Member {
     /// Waits for a log line with this text.
     fn logs(&mut self, part: &str) {
         let mut lines = BufReader::new(self.0.stderr.as_mut().unwrap()).lines();
-        assert!(lines.any(|line| line.unwrap().contains(part)), "{part} is not in the log");
+        assert!(
+            lines.any(|line| line.unwrap().contains(part)),
+            "{part} is not in the log"
+        );
     }
 
     fn terminate(&self) {
@@ -329,7 +372,12 @@ impl Drop for Member {
 
 #[test]
 fn a_member_waits_for_the_agency() {
-    let args = ["--cluster.my-role", "DBSERVER", "--cluster.agency-endpoint", "tcp://127.0.0.1:9"];
+    let args = [
+        "--cluster.my-role",
+        "DBSERVER",
+        "--cluster.agency-endpoint",
+        "tcp://127.0.0.1:9",
+    ];
     let mut member = Member::start(&[&args[..], &["--server.authentication", "false"]].concat());
     member.logs("waiting for the agency at tcp://127.0.0.1:9");
     member.terminate();
@@ -341,9 +389,7 @@ fn an_agent_unknown_to_a_complete_agency_exits() {
     let cluster = RunningCluster::start(&["--agents", "1"]);
     let agent = server(&cluster, "agent1")["endpoint"].as_str().unwrap().to_owned();
     let args = ["--agency.activate", "true", "--agency.size", "3", "--agency.endpoint"];
-    let start = |endpoint| {
-        Member::start(&[&args[..], &[endpoint, "--server.authentication", "false"]].concat())
-    };
+    let start = |endpoint| Member::start(&[&args[..], &[endpoint, "--server.authentication", "false"]].concat());
     let (code, text) = start(&agent).ended();
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("does not know this agent"), "{text}");
@@ -354,8 +400,7 @@ fn an_agent_unknown_to_a_complete_agency_exits() {
 fn a_member_with_another_secret_is_rejected() {
     let folder = Folder::new();
     let (secret, other) = (folder.file("secret", "s3cret\n"), folder.file("other", "other\n"));
-    let cluster =
-        RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--jwt-secret-file", &secret]);
+    let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "1", "--jwt-secret-file", &secret]);
     let agent = server(&cluster, "agent1");
     let agent = agent["endpoint"].as_str().unwrap();
     let args = ["--cluster.my-role", "COORDINATOR", "--cluster.agency-endpoint", agent];
@@ -385,12 +430,15 @@ fn all_servers_require_a_token() {
         let status = |method: &str, path: &str| -> u16 {
             let mut stream = TcpStream::connect(url.trim_start_matches("http://")).unwrap();
             let deferred = "x-arango-async: store\r\nContent-Encoding: gzip";
-            let head =
-                format!("{method} {path} HTTP/1.1\r\n{deferred}\r\nContent-Length: 99\r\n\r\n");
+            let head = format!("{method} {path} HTTP/1.1\r\n{deferred}\r\nContent-Length: 99\r\n\r\n");
             stream.write_all(head.as_bytes()).unwrap();
             let mut line = String::new();
             BufReader::new(stream).read_line(&mut line).unwrap();
-            line.split(' ').nth(1).unwrap_or_else(|| panic!("{path}: {line}")).parse().unwrap()
+            line.split(' ')
+                .nth(1)
+                .unwrap_or_else(|| panic!("{path}: {line}"))
+                .parse()
+                .unwrap()
         };
         for path in [
             "/_api/version",
@@ -436,7 +484,12 @@ fn a_member_rejects_the_data_folder_of_another_one() {
     let data = folder.path().to_string_lossy().into_owned();
     folder.file("UUID", "CRDN-1\n");
     let start = |role| {
-        let args = ["--cluster.my-role", role, "--cluster.agency-endpoint", "tcp://127.0.0.1:9"];
+        let args = [
+            "--cluster.my-role",
+            role,
+            "--cluster.agency-endpoint",
+            "tcp://127.0.0.1:9",
+        ];
         let more = ["--server.authentication", "false", "--database.directory", &data];
         Member::start(&[&args[..], &more].concat())
     };
@@ -460,8 +513,7 @@ fn a_dbserver_that_cannot_write_its_logs_exits() {
         env!("CARGO_BIN_EXE_agencysh")
     );
     let arangod = folder.file("arangod", script);
-    std::fs::set_permissions(&arangod, std::os::unix::fs::PermissionsExt::from_mode(0o755))
-        .unwrap();
+    std::fs::set_permissions(&arangod, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
     let members = ["--agents", "1", "--dbservers", "1", "--coordinators", "1"];
     let cluster = RunningCluster::start(&[&members[..], &["--arangod", &arangod]].concat());
     let coordinator = server(&cluster, "coordinator1")["url"].as_str().unwrap().to_owned();
@@ -470,7 +522,10 @@ fn a_dbserver_that_cannot_write_its_logs_exits() {
         // in the background, as the server may exit before it responds
         request.header("x-arango-async", "true").send(body.to_string()).unwrap();
     };
-    post("/_api/database", json!({"name": "d", "options": {"replicationVersion": "2"}}));
+    post(
+        "/_api/database",
+        json!({"name": "d", "options": {"replicationVersion": "2"}}),
+    );
     let databases = || get(&server(&cluster, "coordinator1"), "/_api/database").unwrap();
     wait_until("the database", || databases()["result"] == json!(["_system", "d"]));
     let mut number = 0;
@@ -488,8 +543,14 @@ fn arangod_reports_invalid_member_options() {
     for (args, part) in [
         (&["--cluster.my-role", "SINGLE"][..], "there is no single server"),
         (&["--cluster.my-role", "BOSS"], "unknown role 'BOSS'"),
-        (&["--agency.activate", "true", "--cluster.my-role", "DBSERVER"], "cannot be used with"),
-        (&["--cluster.my-role", "DBSERVER", "--cluster.my-address", "here"], "'here'"),
+        (
+            &["--agency.activate", "true", "--cluster.my-role", "DBSERVER"],
+            "cannot be used with",
+        ),
+        (
+            &["--cluster.my-role", "DBSERVER", "--cluster.my-address", "here"],
+            "'here'",
+        ),
     ] {
         let result = agencysh(&[&["arangod"], args, &agency].concat());
         assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
@@ -521,9 +582,11 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     let leader = cluster.eval("agency::current().leader()");
     let agents = cluster.agents();
     let is_leader = |agent: &&Value| leader.contains(agent["id"].as_str().unwrap());
-    let [lost, leader] =
-        [agents.iter().find(|agent| !is_leader(agent)), agents.iter().find(is_leader)]
-            .map(|agent| agent.unwrap().clone());
+    let [lost, leader] = [
+        agents.iter().find(|agent| !is_leader(agent)),
+        agents.iter().find(is_leader),
+    ]
+    .map(|agent| agent.unwrap().clone());
     let id = lost["id"].as_str().unwrap();
     assert_eq!(cluster.control(&["kill", id]).code, Some(0));
     let data = Folder::new();
@@ -576,15 +639,17 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     drop(agent);
     let _agent = Member::start_at(&second, &args);
     for other in &others {
-        assert_eq!(cluster.control(&["restart", other["id"].as_str().unwrap()]).code, Some(0));
+        assert_eq!(
+            cluster.control(&["restart", other["id"].as_str().unwrap()]).code,
+            Some(0)
+        );
     }
     wait_until("the second address", || endpoint() == *second);
 }
 
 #[test]
 fn ds43_documents_survive_the_kill_of_all_db_servers() {
-    let cluster =
-        RunningCluster::start(&["--agents", "1", "--dbservers", "2", "--coordinators", "1"]);
+    let cluster = RunningCluster::start(&["--agents", "1", "--dbservers", "2", "--coordinators", "1"]);
     cluster.eval(
         r#"arango::check(arango::post_raw("/_api/database", #{ name: "logs", options: #{ replicationVersion: "2" } }));
         for api in ["/_db/_system/_api", "/_db/logs/_api"] {
@@ -598,9 +663,7 @@ fn ds43_documents_survive_the_kill_of_all_db_servers() {
     assert_eq!(cluster.control(&["restart", "dbserver1", "dbserver2"]).code, Some(0));
     for database in ["_system", "logs"] {
         let query = r#"#{ query: "FOR d IN c RETURN [d._key, d.n]" }"#;
-        let found = format!(
-            r#"json::stringify(arango::post("/_db/{database}/_api/cursor", {query}).result)"#
-        );
+        let found = format!(r#"json::stringify(arango::post("/_db/{database}/_api/cursor", {query}).result)"#);
         assert_eq!(cluster.eval(&found).trim(), r#"[["kept",1]]"#);
     }
 }

@@ -21,7 +21,10 @@ fn shown(page: &str) -> Vec<Shown> {
             ("```console", _) => inside = true,
             ("```", _) => inside = false,
             (_, Some(line)) if inside => {
-                all.push(Shown { line: line.to_owned(), output: String::new() });
+                all.push(Shown {
+                    line: line.to_owned(),
+                    output: String::new(),
+                });
             }
             (line, None) if inside => {
                 let output = &mut all.last_mut().unwrap().output;
@@ -38,7 +41,9 @@ fn shown(page: &str) -> Vec<Shown> {
 fn fits(mut output: &str, shown: &str) -> bool {
     let mut parts = shown.trim_end().split('…').peekable();
     let first = parts.next().unwrap_or_default();
-    let Some(rest) = output.trim_end().strip_prefix(first) else { return false };
+    let Some(rest) = output.trim_end().strip_prefix(first) else {
+        return false;
+    };
     output = rest;
     if parts.peek().is_none() {
         return output.is_empty();
@@ -62,8 +67,7 @@ fn is_installed(name: &str) -> bool {
 fn run_examples(page: &str, folder: &Path, endpoint: Option<&str>) {
     let binary = Path::new(program().get_program()).parent().unwrap().to_owned();
     let path = std::env::join_paths(
-        std::iter::once(binary)
-            .chain(std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default())),
+        std::iter::once(binary).chain(std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default())),
     );
     let path = path.unwrap();
     let shown = shown(page);
@@ -74,7 +78,10 @@ fn run_examples(page: &str, folder: &Path, endpoint: Option<&str>) {
             return;
         }
         let mut shell = assert_cmd::Command::new("sh");
-        shell.args(["-c", &format!("{{ {line}; }} 2>&1")]).current_dir(folder).env("PATH", &path);
+        shell
+            .args(["-c", &format!("{{ {line}; }} 2>&1")])
+            .current_dir(folder)
+            .env("PATH", &path);
         if let Some(endpoint) = endpoint {
             shell.env("AGENCYSH_ENDPOINT", endpoint);
         }
@@ -106,7 +113,11 @@ fn examples_about_dumps_and_trouble_have_the_shown_output() {
     let dump = folder.path().join("dump.zip").to_str().unwrap().to_owned();
     agencysh(&["dump", "--output", &dump, "--endpoint", endpoint]);
     run_examples(include_str!("../../docs/have_a_dump.md"), folder.path(), None);
-    run_examples(include_str!("../../docs/cluster_in_trouble.md"), folder.path(), Some(endpoint));
+    run_examples(
+        include_str!("../../docs/cluster_in_trouble.md"),
+        folder.path(),
+        Some(endpoint),
+    );
 }
 
 #[test]
@@ -116,9 +127,7 @@ fn runbooks_have_the_output_of_their_incidents_and_their_remedies_work() {
     let play = |incident: &str| {
         // A quarter of an hour of heartbeats takes a while without optimization.
         let timeout = std::time::Duration::from_secs(300);
-        let run = |args: &[&str]| {
-            output_of(program().args(args).current_dir(folder.path()).timeout(timeout))
-        };
+        let run = |args: &[&str]| output_of(program().args(args).current_dir(folder.path()).timeout(timeout));
         let played = run(&["run", "--simulated=3,3,1", "--seed", "1", script, "--", incident, "."]);
         assert_eq!(played.code, Some(0), "{incident}: {played:?}");
 
@@ -147,6 +156,9 @@ fn runbooks_have_the_output_of_their_incidents_and_their_remedies_work() {
         (&["shards"], 0, "has no leader"),
     ] {
         let result = agencysh(&[args, &[dump.to_str().unwrap()]].concat());
-        assert!(result.code == Some(code) && result.stderr.contains(note), "{args:?}: {result:?}");
+        assert!(
+            result.code == Some(code) && result.stderr.contains(note),
+            "{args:?}: {result:?}"
+        );
     }
 }

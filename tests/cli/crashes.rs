@@ -17,8 +17,9 @@ fn skip<T>(reason: &str) -> Option<T> {
 
 fn installed(tool: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let found =
-        std::env::split_paths(&path).map(|folder| folder.join(tool)).find(|file| file.is_file());
+    let found = std::env::split_paths(&path)
+        .map(|folder| folder.join(tool))
+        .find(|file| file.is_file());
     found.or_else(|| skip(&format!("{tool} is not installed")))
 }
 
@@ -47,37 +48,55 @@ impl Project {
             .output()
             .unwrap();
 
-        let runs =
-            Command::new(&server).arg("--version").output().is_ok_and(|run| run.status.success());
-        assert!(runs || !flags.is_empty(), "{}", String::from_utf8_lossy(&compiled.stderr));
-        if runs { Some(Self(folder)) } else { skip(&format!("cc {flags:?} does not work")) }
+        let runs = Command::new(&server)
+            .arg("--version")
+            .output()
+            .is_ok_and(|run| run.status.success());
+        assert!(
+            runs || !flags.is_empty(),
+            "{}",
+            String::from_utf8_lossy(&compiled.stderr)
+        );
+        if runs {
+            Some(Self(folder))
+        } else {
+            skip(&format!("cc {flags:?} does not work"))
+        }
     }
 
     /// Runs tests, of which one must fail, with only this debugger in the `PATH`. Returns the report.
     fn fail(&self, tests: &str, debugger: Option<&Path>, arguments: &[&str]) -> String {
         let tools = Folder::new();
         if let Some(debugger) = debugger {
-            std::os::unix::fs::symlink(debugger, tools.path().join(debugger.file_name().unwrap()))
-                .unwrap();
+            std::os::unix::fs::symlink(debugger, tools.path().join(debugger.file_name().unwrap())).unwrap();
         }
         let get = r#"fn get(path) { http::get(cluster::current().find("agent1").url + path) }"#;
         self.0.file("a_test.rhai", format!("{AGENT}{get}\n{tests}"));
 
         let mut command = program();
         // the folders of crashed servers are kept
-        command.current_dir(self.0.path()).env("PATH", tools.path()).env("TMPDIR", tools.path());
+        command
+            .current_dir(self.0.path())
+            .env("PATH", tools.path())
+            .env("TMPDIR", tools.path());
         // the runner waits in vain for an agent that hangs, several times
-        command.env("ASAN_OPTIONS", "exitcode=77").timeout(Duration::from_secs(240));
-        let result =
-            output_of(command.args(["test", "--arangod", "./server", "--no-dump"]).args(arguments));
+        command
+            .env("ASAN_OPTIONS", "exitcode=77")
+            .timeout(Duration::from_secs(240));
+        let result = output_of(
+            command
+                .args(["test", "--arangod", "./server", "--no-dump"])
+                .args(arguments),
+        );
         assert_eq!(result.code, Some(1), "{result:?}");
         result.stdout
     }
 
     /// The text of the file in the output directory whose name has this end.
     fn output(&self, end: &str) -> Option<String> {
-        let mut files =
-            std::fs::read_dir(self.0.path().join("out")).ok()?.map(|file| file.unwrap().path());
+        let mut files = std::fs::read_dir(self.0.path().join("out"))
+            .ok()?
+            .map(|file| file.unwrap().path());
         let file = files.find(|file| file.to_string_lossy().ends_with(end))?;
         Some(std::fs::read_to_string(file).unwrap())
     }
@@ -104,8 +123,12 @@ fn crash_has_stacks(debugger: &str) -> Option<()> {
     core_files()?;
     let (project, program) = (Project::new(&[])?, installed(debugger)?);
     let report = project.fail(CRASH, Some(&program), &[]);
-    let stacks =
-        ["crashed:", "#0 write_to_null (server.c:", "#1 serve", "5 idle threads in wait_for_work"];
+    let stacks = [
+        "crashed:",
+        "#0 write_to_null (server.c:",
+        "#1 serve",
+        "5 idle threads in wait_for_work",
+    ];
     assert_in_order(
         &report,
         &[&["test_crash", "SIGSEGV"][..], &stacks, &[debugger, "test_after"]].concat(),
@@ -127,11 +150,19 @@ fn a_crash_has_the_stacks_from_lldb() {
 
 #[test]
 fn a_crash_without_a_debugger_names_the_remedy() {
-    let (Some(project), Some(())) = (Project::new(&[]), core_files()) else { return };
+    let (Some(project), Some(())) = (Project::new(&[]), core_files()) else {
+        return;
+    };
     let report = project.fail(CRASH, None, &[]);
     assert_in_order(
         &report,
-        &["test_crash", "neither gdb nor lldb", "install", "core file", "test_after"],
+        &[
+            "test_crash",
+            "neither gdb nor lldb",
+            "install",
+            "core file",
+            "test_after",
+        ],
     );
 }
 
@@ -166,7 +197,9 @@ fn a_server_with_one_deadlocked_thread_has_the_stacks_from_lldb() {
 
 #[test]
 fn a_suspended_server_is_not_analysed() {
-    let (Some(project), Some(gdb)) = (Project::new(&[]), installed("gdb")) else { return };
+    let (Some(project), Some(gdb)) = (Project::new(&[]), installed("gdb")) else {
+        return;
+    };
     let tests = r#"fn test_wait() { cluster::current().find("agent1").suspend(); get("/"); }"#;
     let report = project.fail(tests, Some(&gdb), &["--test-timeout", "4"]);
     assert!(report.contains("test_wait") && !report.contains("stacks"), "{report}");
@@ -175,7 +208,9 @@ fn a_suspended_server_is_not_analysed() {
 
 #[test]
 fn a_leak_fails_the_file() {
-    let Some(project) = Project::new(&["-fsanitize=address"]) else { return };
+    let Some(project) = Project::new(&["-fsanitize=address"]) else {
+        return;
+    };
     let report = project.fail(r#"fn test_leak() { get("/leak"); }"#, None, &[]);
     assert_in_order(
         &report,
@@ -186,7 +221,9 @@ fn a_leak_fails_the_file() {
 
 #[test]
 fn a_leak_fails_the_test_that_stops_the_server() {
-    let Some(project) = Project::new(&["-fsanitize=address"]) else { return };
+    let Some(project) = Project::new(&["-fsanitize=address"]) else {
+        return;
+    };
     let tests = r#"
         fn test_leak() { get("/leak"); cluster::current().find("agent1").restart(); }
         fn test_after() {}
@@ -198,11 +235,18 @@ fn a_leak_fails_the_test_that_stops_the_server() {
 
 #[test]
 fn a_memory_error_is_part_of_the_crash_and_given_options_apply() {
-    let Some(project) = Project::new(&["-fsanitize=address"]) else { return };
+    let Some(project) = Project::new(&["-fsanitize=address"]) else {
+        return;
+    };
     let report = project.fail(r#"fn test_free() { get("/use-after-free"); }"#, None, &[]);
     assert_in_order(
         &report,
-        &["test_free", "exit status 77", "heap-use-after-free", "in use_after_free"],
+        &[
+            "test_free",
+            "exit status 77",
+            "heap-use-after-free",
+            "in use_after_free",
+        ],
     );
     assert!(!report.contains("Shadow bytes"), "{report}");
 }
@@ -218,7 +262,14 @@ fn undefined_behaviour_fails_its_test_while_the_server_runs() {
         let report = project.fail(tests, None, &[]);
         assert_in_order(
             &report,
-            &["FAILED", "test_add", "integer overflow", "in overflow", "ok ", "test_after"],
+            &[
+                "FAILED",
+                "test_add",
+                "integer overflow",
+                "in overflow",
+                "ok ",
+                "test_after",
+            ],
         );
         assert!(report.contains("1 passed, 1 failed"), "{report}");
     }

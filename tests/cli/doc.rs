@@ -33,7 +33,9 @@ fn internal_modules_are_not_in_the_reference() {
     let is_listed = |module: &str| all.lines().any(|line| line == module);
     assert!(is_listed("db/collection") && is_listed("arangosh/db"), "{all}");
     assert!(
-        !["agency_keys", "db/adapter", "arangosh/support/api"].into_iter().any(is_listed),
+        !["agency_keys", "db/adapter", "arangosh/support/api"]
+            .into_iter()
+            .any(is_listed),
         "{all}"
     );
     assert_eq!(agencysh(&["doc", "agency_keys", "--source"]).code, Some(0));
@@ -42,7 +44,10 @@ fn internal_modules_are_not_in_the_reference() {
 #[test]
 fn namespaces_and_the_whole_reference_are_listed() {
     let namespace = agencysh(&["doc", "assert"]).stdout;
-    assert!(namespace.contains("assert::equal(") && !namespace.contains("failed("), "{namespace}");
+    assert!(
+        namespace.contains("assert::equal(") && !namespace.contains("failed("),
+        "{namespace}"
+    );
     let all = agencysh(&["doc"]).stdout;
     for namespace in ["agency", "cluster", "fs", "http", "time", "assert"] {
         assert!(all.lines().any(|line| line == namespace), "{namespace}: {all}");
@@ -66,7 +71,11 @@ fn similar_names_are_suggested() {
     ] {
         let result = agencysh(&["doc", name]);
         assert_eq!(result.code, Some(1));
-        assert!(result.stderr.contains(&format!("did you mean '{near}'?")), "{}", result.stderr);
+        assert!(
+            result.stderr.contains(&format!("did you mean '{near}'?")),
+            "{}",
+            result.stderr
+        );
     }
 }
 
@@ -106,9 +115,7 @@ fn every_arangosh_global_has_an_equivalent_or_a_reason() {
         match (owners, arangosh_names::find_unmapped_name(name)) {
             (1, None) | (0, Some(_)) => {}
             (0, None) => wrong.push(format!("{name} has neither an equivalent nor a reason")),
-            (_, Some(_)) => {
-                wrong.push(format!("{name} has an equivalent, and is in arangosh_names.rs too"))
-            }
+            (_, Some(_)) => wrong.push(format!("{name} has an equivalent, and is in arangosh_names.rs too")),
             (more, None) => wrong.push(format!(
                 "{name} has {more} equivalents: name the main one in arangosh_names.rs"
             )),
@@ -126,9 +133,11 @@ fn an_arangosh_name_shows_the_page_of_its_equivalent() {
             assert!(by_own_name.iter().any(|one| std::ptr::eq(*one, *owner)), "{name}");
         }
     }
-    for (name, own) in
-        [("SYS_RAND", "random::int32"), ("SYS_READ", "fs::read"), ("SYS_MD5", "crypto::md5")]
-    {
+    for (name, own) in [
+        ("SYS_RAND", "random::int32"),
+        ("SYS_READ", "fs::read"),
+        ("SYS_MD5", "crypto::md5"),
+    ] {
         let by_legacy = agencysh(&["doc", name]).stdout;
         assert_eq!(by_legacy, agencysh(&["doc", own]).stdout, "{name}");
     }
@@ -161,7 +170,12 @@ fn definitions_cover_every_namespace() {
     let folder = Folder::new();
     let files = folder.path().join("new/definitions");
     let result = agencysh(&["definitions", files.to_str().unwrap()]);
-    assert_eq!((result.code, result.stdout.as_str()), (Some(0), ""), "{}", result.stderr);
+    assert_eq!(
+        (result.code, result.stdout.as_str()),
+        (Some(0), ""),
+        "{}",
+        result.stderr
+    );
     for (namespace, line) in [
         ("fs", "fn read(path: string) -> string;"),
         ("agency", "fn current() -> Agency;"),
@@ -199,6 +213,10 @@ fn functions_of_the_language_are_documented() {
         ("type_of", "type_of(value: any) -> string"),
     ] {
         let result = agencysh(&["doc", name]);
-        assert!(result.code == Some(0) && result.stdout.contains(signature), "{}", result.stdout);
+        assert!(
+            result.code == Some(0) && result.stdout.contains(signature),
+            "{}",
+            result.stdout
+        );
     }
 }

@@ -44,7 +44,9 @@ fn a_dump_is_complete_and_contains_no_secrets() {
     let folder = Folder::new();
     let secret = folder.file("secret", SECRET);
     let cluster = RunningCluster::start(&["--jwt-secret-file", &secret]);
-    cluster.eval(&format!("let a = agency::current(); a.set(\"x\", 1); a.set(\"say\", \"{SECRET}\"); a.set(\"x\", 2); ()"));
+    cluster.eval(&format!(
+        "let a = agency::current(); a.set(\"x\", 1); a.set(\"say\", \"{SECRET}\"); a.set(\"x\", 2); ()"
+    ));
     let out = Folder::new();
     let mut dumps = 0;
     for (format, ending) in [("zip", ".zip"), ("gzip", ".json.gz"), ("folder", "")] {
@@ -72,10 +74,8 @@ fn a_dump_is_complete_and_contains_no_secrets() {
         assert_eq!(found, pids);
         for agent in manifest["agents"].as_array().unwrap() {
             let files = agent["files"].as_array().unwrap();
-            let files: Vec<&str> =
-                files.iter().map(|file| file["name"].as_str().unwrap()).collect();
-            let expected = ["Config", "State", "Plan"]
-                .map(|value| format!("agency{value}_{}.json", agent["pid"]));
+            let files: Vec<&str> = files.iter().map(|file| file["name"].as_str().unwrap()).collect();
+            let expected = ["Config", "State", "Plan"].map(|value| format!("agency{value}_{}.json", agent["pid"]));
             assert_eq!(files, expected);
         }
         let get = |path: &str| agencysh(&["dump", "get", &archive, path]);
@@ -84,8 +84,12 @@ fn a_dump_is_complete_and_contains_no_secrets() {
         assert_eq!((get("nothing").stdout.as_str(), get("nothing").code), ("", Some(1)));
         let log = agencysh(&["dump", "log", &archive, "x", "--format", "json"]);
         let log: Value = serde_json::from_str(&log.stdout).unwrap();
-        let written: Vec<&Value> =
-            log.as_array().unwrap().iter().map(|entry| &entry["operations"][0]["value"]).collect();
+        let written: Vec<&Value> = log
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|entry| &entry["operations"][0]["value"])
+            .collect();
         assert_eq!(written, [&json!(1), &json!(2)]);
         assert!(log[0]["time"].is_string() && log[0]["client_id"].as_str().unwrap() != "");
         let at = log[0]["index"].to_string();
@@ -106,8 +110,16 @@ fn m71_suspended_and_crashed_agents_are_skipped_with_the_reason() {
     let result = dump(&cluster, &out, &[]);
     cluster.control(&["resume", "agent2"]);
     assert_eq!(result.code, Some(0), "{}", result.stderr);
-    assert!(result.stderr.contains("agent2 was skipped: it is suspended"), "{}", result.stderr);
-    assert!(result.stderr.contains("agent3 was skipped: it exited"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("agent2 was skipped: it is suspended"),
+        "{}",
+        result.stderr
+    );
+    assert!(
+        result.stderr.contains("agent3 was skipped: it exited"),
+        "{}",
+        result.stderr
+    );
     let manifest = manifest(&archive(&result));
     let agents = manifest["agents"].as_array().unwrap();
     assert_eq!(
@@ -165,7 +177,15 @@ fn a_deadline_keeps_the_data_received_so_far() {
     let result = with_enough_time(
         0.5,
         |limit| {
-            agencysh(&["dump", "--endpoint", &endpoint, "--output", &output, "--deadline", limit])
+            agencysh(&[
+                "dump",
+                "--endpoint",
+                &endpoint,
+                "--output",
+                &output,
+                "--deadline",
+                limit,
+            ])
         },
         |_| !file_names(folder.path()).is_empty(),
     );
@@ -207,7 +227,10 @@ added    /arango/e: {}
     assert_eq!((result.code, &*result.stdout), (Some(5), expected));
     let result = agencysh(&["dump", "diff", &before, &after, "--format", "json"]);
     let rows: Value = serde_json::from_str(&result.stdout).unwrap();
-    assert_eq!(rows[1], json!({ "path": "/arango/b/d", "before": [1], "after": [1, 2] }));
+    assert_eq!(
+        rows[1],
+        json!({ "path": "/arango/b/d", "before": [1], "after": [1, 2] })
+    );
     let result = agencysh(&["dump", "diff", &before, &before]);
     assert_eq!((result.code, &*result.stdout), (Some(0), ""));
 }

@@ -29,30 +29,43 @@ fn e5_an_uncaught_error_shows_number_message_file_and_line_with_a_caret() {
 #[test]
 fn errors_in_modules_show_their_location_and_the_call_stack() {
     let folder = Folder::new();
-    folder.file("m.rhai", "fn outer() { inner() }\nfn inner() {\n    throw \"broken\";\n}");
+    folder.file(
+        "m.rhai",
+        "fn outer() { inner() }\nfn inner() {\n    throw \"broken\";\n}",
+    );
     let script = folder.file("a.rhai", "import \"m\" as m;\nm::outer();");
     let stderr = agencysh(&[&script]).stderr;
     assert!(stderr.contains("error[script.thrown]: broken"), "{stderr}");
     assert!(stderr.contains("m.rhai:3:5\n"), "{stderr}");
-    assert!(stderr.contains("in inner, called at") && stderr.contains("m.rhai:1:14"), "{stderr}");
-    assert!(stderr.contains("in outer, called at") && stderr.contains("a.rhai:2:4"), "{stderr}");
+    assert!(
+        stderr.contains("in inner, called at") && stderr.contains("m.rhai:1:14"),
+        "{stderr}"
+    );
+    assert!(
+        stderr.contains("in outer, called at") && stderr.contains("a.rhai:2:4"),
+        "{stderr}"
+    );
 }
 
 #[test]
 fn errors_in_closures_show_the_script_of_the_closure() {
     let folder = Folder::new();
     folder.file("m.rhai", "fn twice(f) { f.call(); }");
-    let script =
-        folder.file("a.rhai", "import \"m\" as m;\n\n\n\nm::twice(|| {\n    throw 1;\n});");
+    let script = folder.file("a.rhai", "import \"m\" as m;\n\n\n\nm::twice(|| {\n    throw 1;\n});");
     let stderr = agencysh(&[&script]).stderr;
-    assert!(stderr.contains("a.rhai:6:5\n") && stderr.contains("throw 1;"), "{stderr}");
+    assert!(
+        stderr.contains("a.rhai:6:5\n") && stderr.contains("throw 1;"),
+        "{stderr}"
+    );
 }
 
 #[test]
 fn failed_assertions_show_both_values_and_the_line_of_the_script() {
     let folder = Folder::new();
-    let script =
-        folder.file("a.rhai", "import \"assert\" as assert;\n\nassert::equal([1], [2], \"list\");");
+    let script = folder.file(
+        "a.rhai",
+        "import \"assert\" as assert;\n\nassert::equal([1], [2], \"list\");",
+    );
     let stderr = agencysh(&[&script]).stderr;
     assert!(stderr.contains("list: [ 1 ] is not the expected [ 2 ]"), "{stderr}");
     assert!(stderr.contains("a.rhai:3:"), "{stderr}");
@@ -74,10 +87,7 @@ fn causes_and_a_hint_are_shown() {
 #[test]
 fn similar_names_are_suggested() {
     assert!(stderr("fs::raed(\"x\")").contains("did you mean 'fs::read'?"));
-    assert!(
-        stderr("http::get(\"http://127.0.0.1:1/\", #{ timout: 1 })")
-            .contains("did you mean 'timeout'?")
-    );
+    assert!(stderr("http::get(\"http://127.0.0.1:1/\", #{ timout: 1 })").contains("did you mean 'timeout'?"));
     assert!(stderr("fs::read(1)").contains("must be a string"));
 }
 
@@ -91,20 +101,30 @@ fn syntax_errors_point_to_their_location() {
 #[test]
 fn data_races_of_closures_have_a_hint() {
     let stderr = stderr("let a = 1; let f = |x| { a += x }; a.call(f)");
-    assert!(stderr.contains("script.data_race") && stderr.contains("help: "), "{stderr}");
+    assert!(
+        stderr.contains("script.data_race") && stderr.contains("help: "),
+        "{stderr}"
+    );
 }
 
 #[test]
 fn missing_and_binary_scripts_are_reported() {
     let folder = Folder::new();
     for (path, kind) in [
-        (folder.path().join("none.rhai").to_string_lossy().into_owned(), "script.missing"),
+        (
+            folder.path().join("none.rhai").to_string_lossy().into_owned(),
+            "script.missing",
+        ),
         (folder.path().to_string_lossy().into_owned(), "script.unreadable"),
         (folder.file("binary.rhai", b"print(1);\xff"), "script.not_utf8"),
     ] {
         let result = agencysh(&["run", &path]);
         assert_eq!(result.code, Some(1), "{kind}");
-        assert!(result.stderr.contains(kind) && result.stderr.contains(&path), "{}", result.stderr);
+        assert!(
+            result.stderr.contains(kind) && result.stderr.contains(&path),
+            "{}",
+            result.stderr
+        );
     }
 }
 
@@ -177,17 +197,29 @@ fn import_cycles_are_reported_with_their_modules() {
 fn all_assertions_show_their_values_and_the_line_of_the_script() {
     for (assertion, kind, text) in [
         ("is_true(1)", "assert.is_true", "1 is not true"),
-        ("is_true(false, \"ready\")", "assert.is_true", "ready: the condition is false"),
+        (
+            "is_true(false, \"ready\")",
+            "assert.is_true",
+            "ready: the condition is false",
+        ),
         ("is_false(())", "assert.is_false", "null is not false"),
         (
             "equal(#{ a: 1 }, [\"x\"])",
             "assert.equal",
             "{ \"a\" : 1 } is not the expected [ \"x\" ]",
         ),
-        ("equal(1, 1.5, \"sum\")", "assert.equal", "sum: 1 is not the expected 1.5"),
+        (
+            "equal(1, 1.5, \"sum\")",
+            "assert.equal",
+            "sum: 1 is not the expected 1.5",
+        ),
         ("not_equal([1], [1.0])", "assert.not_equal", "both values are [ 1 ]"),
         ("throws(|| 1)", "assert.throws", "nothing was thrown"),
-        ("throws(|| 1, \"fs.failed\")", "assert.throws", "nothing was thrown, not fs.failed"),
+        (
+            "throws(|| 1, \"fs.failed\")",
+            "assert.throws",
+            "nothing was thrown, not fs.failed",
+        ),
         ("throws(5)", "assert.throws", "5 is not a function"),
         (
             "throws(|| fs::read(\"/none\"), \"fs.failed\")",
@@ -195,10 +227,13 @@ fn all_assertions_show_their_values_and_the_line_of_the_script() {
             "fs.not_found was thrown, not fs.failed: No such file",
         ),
     ] {
-        let result =
-            agencysh(&["eval", &format!("import \"assert\" as assert;\n\nassert::{assertion}")]);
+        let result = agencysh(&["eval", &format!("import \"assert\" as assert;\n\nassert::{assertion}")]);
         assert_eq!(result.code, Some(1), "{assertion}: {}", result.stderr);
-        assert!(result.stderr.contains(&format!("error[{kind}]: {text}")), "{}", result.stderr);
+        assert!(
+            result.stderr.contains(&format!("error[{kind}]: {text}")),
+            "{}",
+            result.stderr
+        );
         assert!(result.stderr.contains("<eval>:3:"), "{}", result.stderr);
     }
     let fine = "import \"assert\" as assert; fn f() { throw 1; }
@@ -230,5 +265,9 @@ fn errors_in_predicates_have_the_location_in_the_script() {
     let result = agencysh(&["--endpoint", "none", "run", &script]);
     assert!(result.stdout.contains("a.rhai:3:29)"), "{}", result.stdout);
     assert!(result.stderr.contains("a.rhai:5:26"), "{}", result.stderr);
-    assert!(result.stderr.contains("= help: the value before the dot is ()"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("= help: the value before the dot is ()"),
+        "{}",
+        result.stderr
+    );
 }

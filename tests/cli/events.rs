@@ -34,34 +34,47 @@ const INCIDENT: &str = r#"
 fn a_failover_reads_in_a_few_lines_and_can_be_filtered() {
     let folder = Folder::new();
     folder.file("incident.rhai", INCIDENT);
-    let played =
-        agencysh_in(&folder, &["run", "--simulated=3,3,1", "--seed", "1", "incident.rhai"]);
+    let played = agencysh_in(&folder, &["run", "--simulated=3,3,1", "--seed", "1", "incident.rhai"]);
     assert_eq!(played.code, Some(0), "{played:?}");
-    let events = |options: &[&str]| {
-        agencysh_in(&folder, &[&["events", played.stdout.trim()], options].concat())
-    };
+    let events = |options: &[&str]| agencysh_in(&folder, &[&["events", played.stdout.trim()], options].concat());
     let kinds = |options: &[&str]| -> Vec<String> {
         let result = events(&[options, &["--format", "json"]].concat());
         let events: Vec<Json> = serde_json::from_str(&result.stdout).unwrap();
-        events.iter().map(|event| event["kind"].as_str().unwrap().to_owned()).collect()
+        events
+            .iter()
+            .map(|event| event["kind"].as_str().unwrap().to_owned())
+            .collect()
     };
 
     let failover = events(&["--since", "00:01:00", "--until", "00:02:00"]);
     let lines: Vec<&str> = failover.stdout.lines().collect();
     assert_eq!(failover.code, Some(0), "{failover:?}");
-    assert!(lines[0].starts_with("the log reaches from 2025-01-01 00:00:00 to "), "{lines:#?}");
-    assert!(lines[2].ends_with("error    DBServer0002 FAILED") && lines.len() <= 14, "{lines:#?}");
+    assert!(
+        lines[0].starts_with("the log reaches from 2025-01-01 00:00:00 to "),
+        "{lines:#?}"
+    );
+    assert!(
+        lines[2].ends_with("error    DBServer0002 FAILED") && lines.len() <= 14,
+        "{lines:#?}"
+    );
     assert!(failover.stdout.contains("the leader of _system/orders ("), "{lines:#?}");
 
     let of_server = kinds(&["--server", "dbserver0002", "--since", "00:03:00"]);
     assert_eq!(of_server, ["server-restarted", "server-good"]);
-    assert_eq!(kinds(&["--collection", "orders"]), kinds(&["--collection", "_system/orders"]));
-    assert_eq!(kinds(&["--collection", "orders", "--until", "00:00:30"]), ["collection-created"]);
+    assert_eq!(
+        kinds(&["--collection", "orders"]),
+        kinds(&["--collection", "_system/orders"])
+    );
+    assert_eq!(
+        kinds(&["--collection", "orders", "--until", "00:00:30"]),
+        ["collection-created"]
+    );
     assert!(kinds(&["--since", "3m"]).contains(&"election".to_owned()));
 
-    for (option, name, hint) in
-        [("--server", "DBServr0002", "DBServer0002"), ("--collection", "order", "orders")]
-    {
+    for (option, name, hint) in [
+        ("--server", "DBServr0002", "DBServer0002"),
+        ("--collection", "order", "orders"),
+    ] {
         let result = events(&[option, name]);
         assert_eq!(result.code, Some(2), "{result:?}");
         assert!(result.stderr.contains(&format!("did you mean '{hint}'?")), "{result:?}");
@@ -77,7 +90,9 @@ fn a_dump_without_a_log_gives_its_timestamps_and_is_no_success() {
     let result = agencysh(&["events", &folder.file("tree.json", tree.to_string())]);
     assert_eq!(result.code, Some(3), "{result:?}");
     assert!(
-        result.stdout.ends_with("2025-03-04\n05:06:07  error    DBServer0001 FAILED\n"),
+        result
+            .stdout
+            .ends_with("2025-03-04\n05:06:07  error    DBServer0001 FAILED\n"),
         "{result:?}"
     );
     assert!(result.stderr.contains("cannot read the agency's log"), "{result:?}");
@@ -108,8 +123,9 @@ fn follow_prints_each_event_once_even_if_nothing_comes_after_it() {
         .unwrap();
     let lines = BufReader::new(child.stdout.take().unwrap()).lines();
     let events = lines.map(|line| serde_json::from_str::<Json>(&line.unwrap()).unwrap());
-    let mut jobs =
-        events.filter(|event| event["kind"] == "lock-stale").map(|event| event["jobs"].clone());
+    let mut jobs = events
+        .filter(|event| event["kind"] == "lock-stale")
+        .map(|event| event["jobs"].clone());
 
     let first = jobs.next();
     set("Supervision/Shards/s2", r#""8""#);

@@ -12,13 +12,19 @@ fn results(script: &str, options: &[&str]) -> Vec<Value> {
     folder.file("a_test.rhai", script);
     let output = test(&folder, &[&["--no-dump", "--report", "jsonl"], options].concat());
 
-    let events = output.stdout.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let events = output
+        .stdout
+        .lines()
+        .map(|line| serde_json::from_str::<Value>(line).unwrap());
     events.filter(|event| event["event"] == "test_ended").collect()
 }
 
 /// The kind of the first failure of each test; empty if it has none.
 fn kinds(results: &[Value]) -> Vec<&str> {
-    results.iter().map(|test| test["failures"][0]["kind"].as_str().unwrap_or_default()).collect()
+    results
+        .iter()
+        .map(|test| test["failures"][0]["kind"].as_str().unwrap_or_default())
+        .collect()
 }
 
 #[test]
@@ -83,11 +89,21 @@ fn a_failure_has_its_own_events_and_leaves_no_faults() {
     assert_eq!(kinds(&results), ["script.thrown", "", "script.thrown"], "{results:?}");
 
     let has_failed_server = |test: &Value| {
-        test["events"].as_array().unwrap().iter().any(|event| event["kind"] == "server-failed")
+        test["events"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|event| event["kind"] == "server-failed")
     };
-    assert!(has_failed_server(&results[0]) && !has_failed_server(&results[2]), "{results:?}");
+    assert!(
+        has_failed_server(&results[0]) && !has_failed_server(&results[2]),
+        "{results:?}"
+    );
     let note = "after the failure, the runner resumed dbserver1, restarted dbserver2";
-    assert!(results[0]["notes"][0].as_str().unwrap().contains(" is dbserver1"), "{results:?}");
+    assert!(
+        results[0]["notes"][0].as_str().unwrap().contains(" is dbserver1"),
+        "{results:?}"
+    );
     assert_eq!(results[0]["notes"][1], note);
 }
 

@@ -15,8 +15,10 @@ fn failures_are_reported_with_the_expected_text() {
 
     // durations, seeds and the summary vary, or are the subject of other tests
     let reports = result.stdout.lines().take_while(|line| *line != "failures:");
-    let reports: String =
-        reports.filter(|line| line.starts_with("  ")).flat_map(|line| [line, "\n"]).collect();
+    let reports: String = reports
+        .filter(|line| line.starts_with("  "))
+        .flat_map(|line| [line, "\n"])
+        .collect();
 
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/failures/ten.txt");
     if std::env::var("AGENCYSH_EXPECT").is_ok_and(|value| value == "write") {

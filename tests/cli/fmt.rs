@@ -12,7 +12,11 @@ fn files_folders_and_stdin_are_formatted() {
     let path = path.to_str().unwrap();
     let checked = agencysh(&["fmt", "--check", path]);
     assert_eq!(checked.code, Some(1));
-    assert!(checked.stderr.contains("one.rhai' is not formatted"), "{}", checked.stderr);
+    assert!(
+        checked.stderr.contains("one.rhai' is not formatted"),
+        "{}",
+        checked.stderr
+    );
     assert_eq!(agencysh(&["fmt", path]).code, Some(0));
     assert_eq!(std::fs::read_to_string(script).unwrap(), "if true {\n    print(1)\n}\n");
     assert_eq!(agencysh(&["fmt", "--check", path]).code, Some(0));
@@ -21,7 +25,11 @@ fn files_folders_and_stdin_are_formatted() {
     assert_eq!((result.code, &*result.stdout), (Some(0), "f(1)\n"));
     let result = agencysh(&["fmt", &broken]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stderr.contains("broken.rhai: line 1: no bracket matches"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("broken.rhai: line 1: no bracket matches"),
+        "{}",
+        result.stderr
+    );
     assert_eq!(std::fs::read_to_string(broken).unwrap(), "f(");
 }
 
@@ -64,8 +72,7 @@ fn a_diff_shows_the_changes_and_writes_nothing() {
 
     let result = output_of(program().current_dir(folder.path()).args(["fmt", "--diff", "."]));
 
-    let diff =
-        "--- ./a.rhai\n+++ ./a.rhai\n@@ -1,2 +1,2 @@\n let x = 1;\n-print( x );\n+print(x);\n";
+    let diff = "--- ./a.rhai\n+++ ./a.rhai\n@@ -1,2 +1,2 @@\n let x = 1;\n-print( x );\n+print(x);\n";
     assert_eq!((result.code, result.stdout.as_str()), (Some(1), diff));
     assert_eq!(std::fs::read_to_string(script).unwrap(), "let x = 1;\nprint( x );\n");
 }

@@ -23,8 +23,7 @@ fn tree() -> Value {
 
 fn dump(folder: &Folder) -> String {
     let request = json!({format!("/arango/{EVIL}"): {"op": "set", "new": EVIL}});
-    let entry =
-        json!({"_key": "00000000000000000001", "term": 1, "clientId": EVIL, "request": request});
+    let entry = json!({"_key": "00000000000000000001", "term": 1, "clientId": EVIL, "request": request});
     folder.file(
         "dump.json",
         json!({"index": 1, "term": 1, "agency": tree(), "log": [entry]}).to_string(),

@@ -21,14 +21,19 @@ fn group<'a>(overview: &'a str, heading: &str) -> Vec<&'a str> {
 
 /// The long options that a help explains.
 fn options(help: &str) -> Vec<&str> {
-    let lines = help.lines().filter(|line| line.starts_with("  -") || line.starts_with("      --"));
-    let words =
-        lines.filter_map(|line| line.split_whitespace().find(|word| word.starts_with("--")));
+    let lines = help
+        .lines()
+        .filter(|line| line.starts_with("  -") || line.starts_with("      --"));
+    let words = lines.filter_map(|line| line.split_whitespace().find(|word| word.starts_with("--")));
     words.map(|word| word.split(['[', '=']).next().unwrap()).collect()
 }
 
 fn assert_fits(help: &str) {
-    assert!(help.lines().count() <= MAX_LINES, "{} lines:\n{help}", help.lines().count());
+    assert!(
+        help.lines().count() <= MAX_LINES,
+        "{} lines:\n{help}",
+        help.lines().count()
+    );
     assert!(help.lines().all(|line| line.chars().count() <= MAX_COLUMNS), "{help}");
     assert!(!help.contains('\x1b'), "{help}");
 }
@@ -38,12 +43,18 @@ fn the_overview_has_a_line_for_each_command_in_its_group() {
     let overview = help(&["--help"]);
 
     assert_fits(&overview);
-    assert!(overview.starts_with("Inspects and changes an ArangoDB cluster"), "{overview}");
+    assert!(
+        overview.starts_with("Inspects and changes an ArangoDB cluster"),
+        "{overview}"
+    );
     assert_eq!(help(&["-h"]), overview);
     assert_eq!(help(&["help"]), overview);
     for (heading, commands) in [
         ("Scripts", "run eval test check fmt port doc init lsp"),
-        ("Inspect", "status doctor servers shards jobs events size can-restart ui dump replay"),
+        (
+            "Inspect",
+            "status doctor servers shards jobs events size can-restart ui dump replay",
+        ),
         ("Change", "shard server collection maintenance"),
         ("Keys", "get ls search watch set rm cas txn"),
         ("Servers of your own", "cluster arangod"),
@@ -87,7 +98,10 @@ fn a_command_shows_the_options_that_it_uses() {
     ] {
         let text = help(&[command, &["--help"]].concat());
 
-        assert!(options(&text).contains(&used) && !options(&text).contains(&unused), "{text}");
+        assert!(
+            options(&text).contains(&used) && !options(&text).contains(&unused),
+            "{text}"
+        );
         assert_eq!(help(&[&["help"], command].concat()), text);
     }
 }
@@ -96,7 +110,13 @@ fn a_command_shows_the_options_that_it_uses() {
 fn options_that_a_command_does_not_show_are_accepted() {
     for args in [
         &["--endpoint", "tcp://127.0.0.1:1", "doc", "agency::cas"][..],
-        &["doc", "agency::cas", "--server.endpoint", "tcp://127.0.0.1:1", "--read-only"],
+        &[
+            "doc",
+            "agency::cas",
+            "--server.endpoint",
+            "tcp://127.0.0.1:1",
+            "--read-only",
+        ],
     ] {
         assert_eq!(agencysh(args).code, Some(0), "{args:?}");
     }
@@ -104,15 +124,17 @@ fn options_that_a_command_does_not_show_are_accepted() {
 
 #[test]
 fn topics_have_the_other_options_and_no_values_of_variables() {
-    let connection =
-        output_of(program().env("AGENCYSH_USERNAME", "alice").args(["help", "connection"]));
+    let connection = output_of(program().env("AGENCYSH_USERNAME", "alice").args(["help", "connection"]));
     let text = connection.stdout;
 
     assert!(
         options(&text).contains(&"--ca-file") && !options(&text).contains(&"--read-only"),
         "{text}"
     );
-    assert!(text.contains("--server.endpoint") && text.contains("AGENCYSH_USERNAME"), "{text}");
+    assert!(
+        text.contains("--server.endpoint") && text.contains("AGENCYSH_USERNAME"),
+        "{text}"
+    );
     assert!(!text.contains("alice"), "{text}");
     assert!(options(&help(&["help", "restrictions"])).contains(&"--read-only"));
     assert!(help(&["status", "--help"]).contains("`agencysh help connection`"));
@@ -125,7 +147,10 @@ fn the_manual_page_and_the_completions_are_complete() {
     let completions = help(&["completions", "bash"]);
 
     let all = help(&["help", "options"]);
-    assert!(options(&all).contains(&"--prompt") && options(&all).contains(&"--log-json"), "{all}");
+    assert!(
+        options(&all).contains(&"--prompt") && options(&all).contains(&"--log-json"),
+        "{all}"
+    );
     for option in options(&all) {
         assert!(manual.contains(option) && completions.contains(option), "{option}");
     }
@@ -138,7 +163,10 @@ fn the_manual_page_and_the_completions_are_complete() {
 fn an_unknown_command_is_reported_as_one() {
     for (args, hint) in [
         (&["health"][..], "did you mean the command `servers`?"),
-        (&["health", "--endpoint", "tcp://127.0.0.1:1"], "did you mean the command `servers`?"),
+        (
+            &["health", "--endpoint", "tcp://127.0.0.1:1"],
+            "did you mean the command `servers`?",
+        ),
         (&["rebalance"], "did you mean the command `shard rebalance`?"),
         (&["frobnicate"], "`agencysh --help` lists the commands"),
     ] {
@@ -146,9 +174,15 @@ fn an_unknown_command_is_reported_as_one() {
 
         assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""), "{args:?}");
         let problem = format!("there is no command or script '{}'", args[0]);
-        assert!(result.stderr.contains(&problem) && result.stderr.contains(hint), "{result:?}");
+        assert!(
+            result.stderr.contains(&problem) && result.stderr.contains(hint),
+            "{result:?}"
+        );
     }
 
     let result = agencysh(&["help", "health"]);
-    assert!(result.code == Some(2) && result.stderr.contains("'servers'"), "{result:?}");
+    assert!(
+        result.code == Some(2) && result.stderr.contains("'servers'"),
+        "{result:?}"
+    );
 }

@@ -6,21 +6,29 @@ use crate::support::{Folder, agencysh_in};
 fn a_new_project_passes_the_commands_of_its_workflow() {
     let folder = Folder::new();
     let created = agencysh_in(&folder, &["init"]);
-    assert_eq!((created.code, created.stdout.lines().count()), (Some(0), 3), "{created:?}");
+    assert_eq!(
+        (created.code, created.stdout.lines().count()),
+        (Some(0), 3),
+        "{created:?}"
+    );
 
     for args in [&["check"][..], &["fmt", "--check", "."]] {
         let result = agencysh_in(&folder, args);
         assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{args:?}");
     }
     let tested = agencysh_in(&folder, &["test"]);
-    assert!(tested.code == Some(0) && tested.stdout.contains("1 test: 1 passed"), "{tested:?}");
+    assert!(
+        tested.code == Some(0) && tested.stdout.contains("1 test: 1 passed"),
+        "{tested:?}"
+    );
 
     // one seed is enough to see that the options exist
-    let workflow =
-        std::fs::read_to_string(folder.path().join(".github/workflows/agencysh.yml")).unwrap();
+    let workflow = std::fs::read_to_string(folder.path().join(".github/workflows/agencysh.yml")).unwrap();
     let workflow = workflow.replace("--seeds 10", "--seeds 1");
-    let commands: Vec<&str> =
-        workflow.lines().filter_map(|line| line.trim().strip_prefix("- run: agencysh ")).collect();
+    let commands: Vec<&str> = workflow
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("- run: agencysh "))
+        .collect();
     assert_eq!(commands.len(), 3);
     for command in commands {
         let result = agencysh_in(&folder, &command.split(' ').collect::<Vec<_>>());
@@ -44,17 +52,20 @@ fn nothing_is_overwritten() {
     let own = folder.file("my project/agencysh.toml", "# mine\n");
     let elsewhere = folder.path().join("elsewhere");
     std::fs::create_dir(folder.path().join("my project/tests")).unwrap();
-    std::os::unix::fs::symlink(
-        &elsewhere,
-        folder.path().join("my project/tests/failover_test.rhai"),
-    )
-    .unwrap();
+    std::os::unix::fs::symlink(&elsewhere, folder.path().join("my project/tests/failover_test.rhai")).unwrap();
 
     let result = agencysh_in(&folder, &["init", "my project"]);
 
-    let verbs: Vec<&str> =
-        result.stdout.lines().map(|line| line.split(' ').next().unwrap()).collect();
-    assert_eq!((result.code, verbs), (Some(0), vec!["kept", "kept", "created"]), "{result:?}");
+    let verbs: Vec<&str> = result
+        .stdout
+        .lines()
+        .map(|line| line.split(' ').next().unwrap())
+        .collect();
+    assert_eq!(
+        (result.code, verbs),
+        (Some(0), vec!["kept", "kept", "created"]),
+        "{result:?}"
+    );
     assert_eq!(result.stderr, "next: agencysh test 'my project'\n");
     assert_eq!(std::fs::read_to_string(own).unwrap(), "# mine\n");
     assert!(!elsewhere.exists());

@@ -21,7 +21,11 @@ fn large_dump(folder: &Folder) -> String {
     let report = tree["Current"]["Collections"]["_system"][id][name].clone();
     for number in 0..100 {
         let (id, shard) = ((200 + number).to_string(), format!("s{}", 400 + number));
-        let servers = if number == 99 { json!(["PRMR-gone"]) } else { report["servers"].clone() };
+        let servers = if number == 99 {
+            json!(["PRMR-gone"])
+        } else {
+            report["servers"].clone()
+        };
         let entry = &mut tree["Plan"]["Collections"]["_system"][&id];
         *entry = plan.clone();
         entry["id"] = json!(id);
@@ -49,28 +53,57 @@ fn long_lists_begin_with_the_worst_and_say_what_they_leave_out() {
         "{shards:?}"
     );
     assert!(lines.contains(&"and 60 more; --limit 100 shows all"), "{shards:?}");
-    assert!(shards.stdout.contains("\n[1] the only copy is on PRMR-gone"), "{shards:?}");
+    assert!(
+        shards.stdout.contains("\n[1] the only copy is on PRMR-gone"),
+        "{shards:?}"
+    );
     assert!(!shards.stdout.contains("_users"), "{shards:?}");
 
     let named = agencysh(&["shards", &dump, "--collection", "_users"]);
-    assert!(named.code == Some(0) && named.stdout.contains("DBServer000"), "{named:?}");
+    assert!(
+        named.code == Some(0) && named.stdout.contains("DBServer000"),
+        "{named:?}"
+    );
     let by_server = agencysh(&["shards", &dump, "--by", "server", "--format", "json"]);
     let first = &serde_json::from_str::<Value>(&by_server.stdout).unwrap()[0];
-    assert_eq!((&first["server"], &first["unavailable"]), (&json!("PRMR-gone"), &json!(1)));
+    assert_eq!(
+        (&first["server"], &first["unavailable"]),
+        (&json!("PRMR-gone"), &json!(1))
+    );
     let on_server = agencysh(&["shards", &dump, "--server", "DBServer0001", "--limit", "200"]);
-    assert!(on_server.code == Some(0) && !on_server.stdout.contains("c99"), "{on_server:?}");
+    assert!(
+        on_server.code == Some(0) && !on_server.stdout.contains("c99"),
+        "{on_server:?}"
+    );
     for option in ["--collection", "--server"] {
         let unknown = agencysh(&["shards", &dump, option, "none"]);
-        assert!(unknown.code == Some(2) && unknown.stderr.contains("'none'"), "{unknown:?}");
+        assert!(
+            unknown.code == Some(2) && unknown.stderr.contains("'none'"),
+            "{unknown:?}"
+        );
     }
 
     let jobs = agencysh(&["jobs", &dump]);
-    assert!(jobs.stdout.ends_with("and 19980 older jobs; --limit 20000 shows all\n"), "{jobs:?}");
+    assert!(
+        jobs.stdout.ends_with("and 19980 older jobs; --limit 20000 shows all\n"),
+        "{jobs:?}"
+    );
 
     let size = agencysh(&["size", &dump]);
-    let first = size.stdout.lines().skip_while(|line| !line.starts_with("PATH")).nth(1).unwrap();
-    assert!(first.starts_with("Target/Finished") && first.contains("20000 jobs"), "{size:?}");
-    assert!(size.stdout.contains("\nTarget/Finished: the supervision removes"), "{size:?}");
+    let first = size
+        .stdout
+        .lines()
+        .skip_while(|line| !line.starts_with("PATH"))
+        .nth(1)
+        .unwrap();
+    assert!(
+        first.starts_with("Target/Finished") && first.contains("20000 jobs"),
+        "{size:?}"
+    );
+    assert!(
+        size.stdout.contains("\nTarget/Finished: the supervision removes"),
+        "{size:?}"
+    );
     assert_eq!(agencysh(&["size", &dump, "--path", "Plan/None"]).code, Some(1));
 }
 
@@ -81,7 +114,10 @@ fn a_part_of_the_tree_is_no_success() {
     for command in ["status", "servers", "shards", "jobs"] {
         let result = agencysh(&[command, &dump]);
         let output = format!("{}{}", result.stdout, result.stderr);
-        assert!(result.code == Some(5) && output.contains("only a part"), "{command}: {result:?}");
+        assert!(
+            result.code == Some(5) && output.contains("only a part"),
+            "{command}: {result:?}"
+        );
     }
 }
 
@@ -93,7 +129,10 @@ fn a_watched_status_is_printed_again_when_it_changes() {
         agencysh(&["status", "--endpoint", endpoint]).code == Some(0)
     });
     let size = agencysh(&["size", "--endpoint", endpoint]);
-    assert!(size.code == Some(0) && size.stdout.contains("the log has about"), "{size:?}");
+    assert!(
+        size.code == Some(0) && size.stdout.contains("the log has about"),
+        "{size:?}"
+    );
 
     let mut child = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args(["status", "--watch", "--deadline", "50", "--endpoint", endpoint])

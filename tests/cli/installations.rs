@@ -64,7 +64,11 @@ impl Stub {
         }
 
         let absolute = |path: &str| folder.path().join(path).display().to_string();
-        let license = if self.enterprise_js.is_some() { "enterprise" } else { "community" };
+        let license = if self.enterprise_js.is_some() {
+            "enterprise"
+        } else {
+            "community"
+        };
         let known = concat!(env!("CARGO_MANIFEST_DIR"), "/src/cli/arangod/known_options.txt");
         let variables = [
             ("version", self.version),
@@ -84,11 +88,12 @@ impl Stub {
 
 /// Runs `code` with a cluster `c` of one server for each role.
 fn with_cluster(folder: &Folder, options: &str, code: &str) -> ProgramOutput {
-    let script = format!(
-        "let c = cluster::launch(#{{ agents: 1, dbservers: 1, coordinators: 1, {options} }}); {code}"
-    );
+    let script = format!("let c = cluster::launch(#{{ agents: 1, dbservers: 1, coordinators: 1, {options} }}); {code}");
     let mut command = program();
-    command.current_dir(folder.path()).env_remove("ICU_DATA").env_remove("TZ_DATA");
+    command
+        .current_dir(folder.path())
+        .env_remove("ICU_DATA")
+        .env_remove("TZ_DATA");
     output_of(command.args(["--endpoint", "none", "eval", &script]))
 }
 
@@ -99,7 +104,11 @@ fn assert_succeeds(result: &ProgramOutput) {
 
 #[track_caller]
 fn assert_fails(result: &ProgramOutput, part: &str) {
-    assert!(result.code != Some(0) && result.stderr.contains(part), "{}", result.stderr);
+    assert!(
+        result.code != Some(0) && result.stderr.contains(part),
+        "{}",
+        result.stderr
+    );
 }
 
 #[track_caller]
@@ -119,7 +128,11 @@ fn a_package_of_3_11_starts_through_a_link() {
 
 #[test]
 fn a_tar_archive_of_3_12_starts_through_its_script() {
-    let folder = Stub { version: "3.12.4-3", ..PACKAGE }.install();
+    let folder = Stub {
+        version: "3.12.4-3",
+        ..PACKAGE
+    }
+    .install();
     executable(&folder, "top/bin/arangod", r#"exec "${0%/*}/../usr/sbin/arangod" "$@""#);
     assert_starts(&folder, "top/bin/arangod");
 }
@@ -136,7 +149,15 @@ fn a_build_without_v8_starts() {
 
 #[test]
 fn a_package_of_4_starts() {
-    assert_starts(&Stub { version: "4.0.0", v8: "none", ..PACKAGE }.install(), PACKAGE.arangod);
+    assert_starts(
+        &Stub {
+            version: "4.0.0",
+            v8: "none",
+            ..PACKAGE
+        }
+        .install(),
+        PACKAGE.arangod,
+    );
 }
 
 #[test]
@@ -144,7 +165,10 @@ fn the_stub_rejects_what_a_real_server_would() {
     let folder = PACKAGE.install();
     for (arguments, part) in [
         (r#"agent: ["--tls.keyfile", "x"]"#, "unknown option '--tls.keyfile'"),
-        (r#"coordinator: ["--javascript.startup-directory", "/"]"#, "wrong javascript.startup"),
+        (
+            r#"coordinator: ["--javascript.startup-directory", "/"]"#,
+            "wrong javascript.startup",
+        ),
     ] {
         let options = format!("arangod: {:?}, root: \"{}\"", PACKAGE.arangod, &arguments[..5]);
         let options = format!("{options}, arguments: #{{ {arguments} }}");
@@ -154,13 +178,16 @@ fn the_stub_rejects_what_a_real_server_would() {
 
 #[test]
 fn scripts_in_an_unusual_place_must_be_named() {
-    let folder = Stub { js: "elsewhere", ..PACKAGE }.install();
+    let folder = Stub {
+        js: "elsewhere",
+        ..PACKAGE
+    }
+    .install();
     let options = format!("arangod: {:?}", PACKAGE.arangod);
     assert_fails(&with_cluster(&folder, &options, ""), "cannot find the folder 'js'");
 
     let js = folder.path().join("elsewhere");
-    let named =
-        format!(r#"arguments: #{{ coordinator: ["--javascript.startup-directory", {js:?}] }}"#);
+    let named = format!(r#"arguments: #{{ coordinator: ["--javascript.startup-directory", {js:?}] }}"#);
     assert_succeeds(&with_cluster(&folder, &format!("{options}, {named}"), ""));
 }
 
@@ -221,14 +248,21 @@ fn tools_beside_arangod_get_endpoint_and_credentials() {
 fn with_tool_on_path(folder: &Folder, options: &[&str], code: &str) -> Command {
     install_tool(folder, "tools/arangobench");
     let mut command = Command::new(AGENCYSH);
-    command.env_clear().env("PATH", format!("{}/tools:/usr/bin:/bin", folder.path().display()));
-    command.args(options).arg("eval").arg(format!("let c = cluster::current(); {code}"));
+    command
+        .env_clear()
+        .env("PATH", format!("{}/tools:/usr/bin:/bin", folder.path().display()));
+    command
+        .args(options)
+        .arg("eval")
+        .arg(format!("let c = cluster::current(); {code}"));
     command
 }
 
 fn run_with_tool_on_path(options: &[&str], code: &str) -> ProgramOutput {
     let folder = Folder::new();
-    output_of(&mut assert_cmd::Command::from_std(with_tool_on_path(&folder, options, code)))
+    output_of(&mut assert_cmd::Command::from_std(with_tool_on_path(
+        &folder, options, code,
+    )))
 }
 
 const EMBEDDED: &[&str] = &["--embedded=1,1,1"];
@@ -256,7 +290,11 @@ fn load_runs_in_the_background_and_is_checked_later() {
     "#;
     let options = [EMBEDDED, &["--deadline", "120"]].concat();
     let result = run_with_tool_on_path(&options, code);
-    assert_eq!(result.stdout, "argument.invalid\ncluster.tool_timeout\n", "{}", result.stderr);
+    assert_eq!(
+        result.stdout, "argument.invalid\ncluster.tool_timeout\n",
+        "{}",
+        result.stderr
+    );
     assert_fails(&result, "arangobench failed with exit status 3");
     assert_fails(&result, "unknown option '--nope'");
 }
@@ -266,14 +304,14 @@ fn load_ends_with_the_run_even_if_that_is_killed() {
     for is_killed in [false, true] {
         let folder = Folder::new();
         let pause = if is_killed { 600 } else { 0 };
-        let code = format!(
-            r#"print(c.start_tool("arangobench", ["--script", "sleep(600)"]).pid); sleep({pause})"#
-        );
+        let code = format!(r#"print(c.start_tool("arangobench", ["--script", "sleep(600)"]).pid); sleep({pause})"#);
         let mut command = with_tool_on_path(&folder, EMBEDDED, &code);
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
 
         let mut line = String::new();
-        BufReader::new(child.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
+        BufReader::new(child.stdout.as_mut().unwrap())
+            .read_line(&mut line)
+            .unwrap();
         let tool = Pid::from_raw(line.trim().parse().unwrap());
         if is_killed {
             assert!(is_running(tool));
@@ -289,7 +327,11 @@ fn tools_that_cannot_run_name_the_reason() {
     for (options, tool, part) in [
         (&["--simulated"][..], "arangobench", "cannot reach a simulated cluster"),
         (&["--embedded=1,0,0"], "arangobench", "need a running coordinator"),
-        (&["--embedded=1,1,1", "--no-exec"], "arangobench", "permission.processes"),
+        (
+            &["--embedded=1,1,1", "--no-exec"],
+            "arangobench",
+            "permission.processes",
+        ),
         (EMBEDDED, "./none/arangodump", "neither beside arangod nor on the PATH"),
         (EMBEDDED, "sh", "is no client tool"),
     ] {

@@ -60,7 +60,10 @@ fn an_interrupt_exits_while_the_script_is_read_from_stdin() {
     let pid = nix::unistd::Pid::from_raw(child.id().try_into().unwrap());
     let begin = Instant::now();
     let status = loop {
-        assert!(begin.elapsed() < Duration::from_secs(30), "the program is still reading");
+        assert!(
+            begin.elapsed() < Duration::from_secs(30),
+            "the program is still reading"
+        );
         kill(pid, Signal::SIGINT).unwrap();
         std::thread::sleep(Duration::from_millis(10));
         if let Some(status) = child.try_wait().unwrap() {
@@ -85,7 +88,11 @@ fn an_interrupt_exits_while_the_script_is_read_from_a_pipe() {
         .unwrap();
     // returns when the program opens the pipe for reading
     let writer = std::fs::OpenOptions::new().write(true).open(&pipe).unwrap();
-    kill(nix::unistd::Pid::from_raw(child.id().try_into().unwrap()), Signal::SIGINT).unwrap();
+    kill(
+        nix::unistd::Pid::from_raw(child.id().try_into().unwrap()),
+        Signal::SIGINT,
+    )
+    .unwrap();
     let status = wait_for("exit of the program", || child.try_wait().unwrap());
     assert_eq!(status.code(), Some(130), "{status}");
     drop(writer);
@@ -111,7 +118,10 @@ fn thrown_values_are_printed_readably() {
 #[test]
 fn hints_match_the_error() {
     for (code, expected) in [
-        ("throw agency::current", "a function is called with parentheses: agency::current(…)"),
+        (
+            "throw agency::current",
+            "a function is called with parentheses: agency::current(…)",
+        ),
         ("agncy::current()", "did you mean 'agency'?"),
         ("() + 1", "operator + is not defined for (), i64"),
         ("fn print(x) { 7 }", "use another name"),
@@ -147,11 +157,18 @@ fn invalid_script_files_are_reported_once() {
     let folder = Folder::new();
     let directory = folder.path().to_string_lossy().into_owned();
     let result = agencysh(&[&directory]);
-    assert_eq!((result.code, result.stderr.matches("Is a directory").count()), (Some(1), 1));
+    assert_eq!(
+        (result.code, result.stderr.matches("Is a directory").count()),
+        (Some(1), 1)
+    );
     let binary = folder.file("b.rhai", b"\x7fELF\xff\xfe\x00");
     assert!(agencysh(&[&binary]).stderr.contains("not UTF-8"));
     assert_eq!(agencysh(&[&folder.file("empty.rhai", "")]).code, Some(0));
-    let output = program().args(["-"]).write_stdin(b"print(\"\xff\")".to_vec()).output().unwrap();
+    let output = program()
+        .args(["-"])
+        .write_stdin(b"print(\"\xff\")".to_vec())
+        .output()
+        .unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert!(output.status.code() == Some(1) && stderr.contains("UTF-8"), "{stderr}");
 }
@@ -182,9 +199,15 @@ fn exit_ends_the_run_wherever_it_is_called() {
 #[test]
 fn empty_environment_variables_are_ignored() {
     let mut command = program();
-    for name in
-        ["DEADLINE", "TIMEOUT", "INSECURE", "JWT_SECRET_FILE", "COLOR", "ENDPOINT", "LOG_LEVEL"]
-    {
+    for name in [
+        "DEADLINE",
+        "TIMEOUT",
+        "INSECURE",
+        "JWT_SECRET_FILE",
+        "COLOR",
+        "ENDPOINT",
+        "LOG_LEVEL",
+    ] {
         command.env(format!("AGENCYSH_{name}"), "");
     }
     let output = command.args(["eval", "()"]).output().unwrap();
@@ -195,8 +218,7 @@ fn empty_environment_variables_are_ignored() {
 #[test]
 fn the_timeout_limits_operations_on_the_embedded_agency_too() {
     let begin = Instant::now();
-    let code =
-        "let a = agency::current(); cluster::current().find(\"agent1\").suspend(); a.get(\"x\")";
+    let code = "let a = agency::current(); cluster::current().find(\"agent1\").suspend(); a.get(\"x\")";
     let result = agencysh(&["--embedded=1", "--timeout", "1", "eval", code]);
     assert_eq!(result.code, Some(3), "{}", result.stderr);
     // the default timeout is 30 s
@@ -251,7 +273,12 @@ fn lost_output_on_a_full_disk_is_reported() {
     let logged = ["--endpoint", "none", "--log-output", "file:///dev/full", "-e"];
     let result = agencysh(&[&logged[..], &["log::error(1); log::error(2); print(3)"]].concat());
     assert_eq!((result.code, result.stdout.as_str()), (Some(0), "3\n"));
-    assert_eq!(result.stderr.matches("cannot write log lines").count(), 1, "{}", result.stderr);
+    assert_eq!(
+        result.stderr.matches("cannot write log lines").count(),
+        1,
+        "{}",
+        result.stderr
+    );
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
     let help = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .arg("--help")

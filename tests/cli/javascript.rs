@@ -30,23 +30,26 @@ fn a_file_runs_with_its_modules_and_nothing_is_written() {
         "#!/usr/bin/arangosh\nconst prices = require('shop/prices');\nprint(prices.half(7));\n",
     );
 
-    for args in
-        [&["main.js"][..], &["--server.endpoint", "none", "--javascript.execute", "main.js"]]
-    {
+    for args in [
+        &["main.js"][..],
+        &["--server.endpoint", "none", "--javascript.execute", "main.js"],
+    ] {
         let result = agencysh_in(&folder, args);
         assert_eq!((result.code, &*result.stdout, &*result.stderr), (Some(0), "3.5\n", ""));
     }
     assert_eq!(agencysh_in(&folder, &["check", "main.js"]).code, Some(0));
 
-    let entries =
-        [".", "lib/shop"].map(|name| folder.path().join(name).read_dir().unwrap().count());
+    let entries = [".", "lib/shop"].map(|name| folder.path().join(name).read_dir().unwrap().count());
     assert_eq!(entries, [3, 1]);
 }
 
 #[test]
 fn a_file_gets_a_coordinator_unless_servers_are_selected() {
     let folder = Folder::new();
-    folder.file("init.js", "db._create('notes');\nprint(db._collection('notes').name());\n");
+    folder.file(
+        "init.js",
+        "db._create('notes');\nprint(db._collection('notes').name());\n",
+    );
     let result = agencysh_in(&folder, &["init.js"]);
     assert_eq!(result.stdout, "notes\n", "{}", result.stderr);
     assert_eq!(agencysh_in(&folder, &["--endpoint", "none", "init.js"]).code, Some(1));
@@ -59,13 +62,19 @@ fn errors_show_the_lines_of_the_javascript() {
         "lib.js",
         "'use strict';\n\n\n\nexports.fail = function (n) {\n  throw new Error('no ' + n);\n};\n",
     );
-    folder
-        .file("main.js", "const lib = require('./lib'); let a = 1; let b = 2;\nlib.fail(a + b);\n");
+    folder.file(
+        "main.js",
+        "const lib = require('./lib'); let a = 1; let b = 2;\nlib.fail(a + b);\n",
+    );
 
     let result = agencysh_in(&folder, &["main.js"]);
     assert_eq!(result.code, Some(1));
-    for part in ["no 3", "lib.js:6:3", "6 |   throw new Error('no ' + n);", "called at main.js:2:1"]
-    {
+    for part in [
+        "no 3",
+        "lib.js:6:3",
+        "6 |   throw new Error('no ' + n);",
+        "called at main.js:2:1",
+    ] {
         assert!(result.stderr.contains(part), "{part}: {}", result.stderr);
     }
 
@@ -103,7 +112,10 @@ fn a_place_without_translation_ends_a_run_that_reaches_it_and_fails_check() {
 fn imports_prefer_the_language_of_the_importer_and_fall_back_to_the_other() {
     let folder = Folder::new();
     for name in ["both", "old"] {
-        folder.file(&format!("{name}.js"), "exports.language = function () { return 'js'; };\n");
+        folder.file(
+            &format!("{name}.js"),
+            "exports.language = function () { return 'js'; };\n",
+        );
     }
     for name in ["both", "new"] {
         folder.file(&format!("{name}.rhai"), "fn language() { \"rhai\" }\n");
@@ -149,8 +161,12 @@ fn a_folder_has_suites_or_their_translations_but_no_helpers() {
 
     let result = tested();
     assert_eq!(result.code, Some(1));
-    for part in ["suite.js:7:7", "7 |       assertEqual(2, helper.one());", "1 passed", "1 failed"]
-    {
+    for part in [
+        "suite.js:7:7",
+        "7 |       assertEqual(2, helper.one());",
+        "1 passed",
+        "1 failed",
+    ] {
         assert!(result.stdout.contains(part), "{part}: {result:?}");
     }
     assert!(!result.stdout.contains("helper.js"), "{}", result.stdout);

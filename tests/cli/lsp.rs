@@ -39,7 +39,12 @@ impl Editor {
                 }
             }
         });
-        Self { input: program.stdin.take().unwrap(), program, messages, next_id: 0 }
+        Self {
+            input: program.stdin.take().unwrap(),
+            program,
+            messages,
+            next_id: 0,
+        }
     }
 
     fn notify(&mut self, method: &str, params: Value) {
@@ -65,8 +70,7 @@ impl Editor {
     /// Diagnostics of a version of a document.
     fn diagnostics(&mut self, version: i32) -> Value {
         loop {
-            if let Message::Notification(one) =
-                self.messages.recv_timeout(RESPONSE_TIMEOUT).unwrap()
+            if let Message::Notification(one) = self.messages.recv_timeout(RESPONSE_TIMEOUT).unwrap()
                 && one.method == "textDocument/publishDiagnostics"
                 && one.params["version"] == version
             {
@@ -97,14 +101,18 @@ fn after(uri: &str, text: &str, part: &str) -> Value {
 }
 
 fn labels(completion: &Value) -> Vec<&str> {
-    completion.as_array().unwrap().iter().map(|item| item["label"].as_str().unwrap()).collect()
+    completion
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|item| item["label"].as_str().unwrap())
+        .collect()
 }
 
 #[test]
 fn an_editor_gets_responses_about_a_script() {
     let folder = Folder::new();
-    let helper =
-        uri(folder.file("helper.rhai", "/// Doubles a number.\nfn twice(n) {\n    n * 2\n}\n"));
+    let helper = uri(folder.file("helper.rhai", "/// Doubles a number.\nfn twice(n) {\n    n * 2\n}\n"));
     let text = "import \"helper\" as helper;\nimport \"wait\" as wait;\nlet list = [1];\nprint(\"𝄞\" + fs::raed(\"é\"));\nhelper::twice(list.len());\n";
     let main = uri(folder.file("main.rhai", text));
     let mut editor = Editor::start(folder.path());
@@ -120,8 +128,7 @@ fn an_editor_gets_responses_about_a_script() {
     let diagnostics = editor.diagnostics(1);
     assert_eq!(diagnostics.as_array().unwrap().len(), 1, "{diagnostics}");
     assert_eq!(diagnostics[0]["code"], "script.unknown_function");
-    let range =
-        json!({ "start": { "line": 3, "character": 13 }, "end": { "line": 3, "character": 21 } });
+    let range = json!({ "start": { "line": 3, "character": 13 }, "end": { "line": 3, "character": 21 } });
     assert_eq!(diagnostics[0]["range"], range);
     let context = json!({ "diagnostics": diagnostics });
     let params = json!({ "textDocument": { "uri": main }, "range": range, "context": context });
@@ -136,27 +143,38 @@ fn an_editor_gets_responses_about_a_script() {
     let version = json!({ "uri": main, "version": 2 });
     let change = json!({ "textDocument": version, "contentChanges": [{ "text": text }] });
     editor.notify("textDocument/didChange", change);
-    let completion =
-        editor.request("textDocument/completion", after(&main, &text, "\nlist.")).unwrap();
+    let completion = editor
+        .request("textDocument/completion", after(&main, &text, "\nlist."))
+        .unwrap();
     let found = labels(&completion);
     assert!(found.contains(&"push") && !found.contains(&"to_upper"), "{found:?}");
-    let completion =
-        editor.request("textDocument/completion", after(&main, &text, "\nwait::")).unwrap();
+    let completion = editor
+        .request("textDocument/completion", after(&main, &text, "\nwait::"))
+        .unwrap();
     assert!(labels(&completion).contains(&"wait_for"), "{completion}");
-    let completion =
-        editor.request("textDocument/completion", after(&main, &text, "print(")).unwrap();
+    let completion = editor
+        .request("textDocument/completion", after(&main, &text, "print("))
+        .unwrap();
     for name in ["list", "helper", "fs", "print", "while"] {
         assert!(labels(&completion).contains(&name), "{name}: {completion}");
     }
-    let help =
-        editor.request("textDocument/signatureHelp", after(&main, &text, "\"é\", ")).unwrap();
-    assert!(help["signatures"][0]["label"].as_str().unwrap().starts_with("fs::read("), "{help}");
+    let help = editor
+        .request("textDocument/signatureHelp", after(&main, &text, "\"é\", "))
+        .unwrap();
+    assert!(
+        help["signatures"][0]["label"]
+            .as_str()
+            .unwrap()
+            .starts_with("fs::read("),
+        "{help}"
+    );
     assert_eq!(help["activeParameter"], 1);
-    for (part, expected) in
-        [("helper::tw", "Doubles a number."), ("fs::re", "Reads"), ("len", "len")]
-    {
+    for (part, expected) in [("helper::tw", "Doubles a number."), ("fs::re", "Reads"), ("len", "len")] {
         let hover = editor.request("textDocument/hover", after(&main, &text, part)).unwrap();
-        assert!(hover["contents"]["value"].as_str().unwrap().contains(expected), "{part}: {hover}");
+        assert!(
+            hover["contents"]["value"].as_str().unwrap().contains(expected),
+            "{part}: {hover}"
+        );
     }
 
     // names in several files
@@ -166,9 +184,15 @@ fn an_editor_gets_responses_about_a_script() {
         (&definition[0]["uri"], &definition[0]["range"]["start"]["line"]),
         (&json!(helper), &json!(1))
     );
-    let library =
-        editor.request("textDocument/definition", after(&main, &text, "import \"wait")).unwrap();
-    let library = library[0]["uri"].as_str().unwrap().strip_prefix("file://").unwrap().to_owned();
+    let library = editor
+        .request("textDocument/definition", after(&main, &text, "import \"wait"))
+        .unwrap();
+    let library = library[0]["uri"]
+        .as_str()
+        .unwrap()
+        .strip_prefix("file://")
+        .unwrap()
+        .to_owned();
     assert!(std::fs::read_to_string(library).unwrap().contains("fn wait_for("));
     // the search for references must not wait for a pipe
     nix::unistd::mkfifo(&folder.path().join("pipe.rhai"), nix::sys::stat::Mode::S_IRWXU).unwrap();
@@ -176,12 +200,18 @@ fn an_editor_gets_responses_about_a_script() {
     rename["newName"] = json!("double");
     let changes = editor.request("textDocument/rename", rename.clone()).unwrap()["changes"].clone();
     assert_eq!(
-        (changes[&main].as_array().unwrap().len(), changes[&helper].as_array().unwrap().len()),
+        (
+            changes[&main].as_array().unwrap().len(),
+            changes[&helper].as_array().unwrap().len()
+        ),
         (1, 1)
     );
     rename["newName"] = json!("if");
     assert!(
-        editor.request("textDocument/rename", rename).unwrap_err().contains("not a valid name")
+        editor
+            .request("textDocument/rename", rename)
+            .unwrap_err()
+            .contains("not a valid name")
     );
     let mut references = after(&main, &text, "let li");
     references["context"] = json!({ "includeDeclaration": true });
@@ -193,20 +223,34 @@ fn an_editor_gets_responses_about_a_script() {
     let symbols = editor.request("textDocument/documentSymbol", whole.clone()).unwrap();
     assert_eq!(symbols[0]["name"], "list");
     let folds = editor.request("textDocument/foldingRange", whole.clone()).unwrap();
-    assert_eq!((&folds[0]["kind"], &folds[0]["endLine"]), (&json!("imports"), &json!(1)));
+    assert_eq!(
+        (&folds[0]["kind"], &folds[0]["endLine"]),
+        (&json!("imports"), &json!(1))
+    );
     let edits = editor.request("textDocument/formatting", whole).unwrap();
-    assert!(edits[0]["newText"].as_str().unwrap().contains("read(\"é\",));"), "{edits}");
+    assert!(
+        edits[0]["newText"].as_str().unwrap().contains("read(\"é\",));"),
+        "{edits}"
+    );
 
     // invalid messages
     editor.input.write_all(b"Content-Length: 9\r\n\r\n{\"id\": }}").unwrap();
     assert!(
-        editor.request("no/such", json!(null)).unwrap_err().contains("unknown method 'no/such'")
+        editor
+            .request("no/such", json!(null))
+            .unwrap_err()
+            .contains("unknown method 'no/such'")
     );
     assert!(editor.request("textDocument/hover", json!({ "position": -1 })).is_err());
     editor.notify("textDocument/didChange", json!([1]));
     let mut missing = at;
     missing["textDocument"]["uri"] = json!("untitled:other");
-    assert!(editor.request("textDocument/hover", missing).unwrap_err().contains("is not open"));
+    assert!(
+        editor
+            .request("textDocument/hover", missing)
+            .unwrap_err()
+            .contains("is not open")
+    );
 
     editor.request("shutdown", json!(null)).unwrap();
     editor.notify("exit", json!(null));
@@ -226,8 +270,7 @@ fn fixes_and_errors_of_modules_have_their_ranges_in_the_editor() {
     editor.notify("textDocument/didOpen", json!({ "textDocument": document }));
 
     let position = |line: u32, character: u32| json!({ "line": line, "character": character });
-    let range =
-        |line, start, end| json!({ "start": position(line, start), "end": position(line, end) });
+    let range = |line, start, end| json!({ "start": position(line, start), "end": position(line, end) });
     let diagnostics = editor.diagnostics(1);
     assert_eq!(diagnostics[0]["range"], range(1, 7, 15), "{diagnostics}");
     assert_eq!(
@@ -267,9 +310,18 @@ fn neovim_uses_the_server() {
         .unwrap();
     let results = std::fs::read(&results).unwrap_or_else(|_| panic!("{status:?}"));
     let results: Value = serde_json::from_slice(&results).unwrap();
-    assert!(results["error"].as_str().unwrap().contains("unknown variable 'lits'"), "{results}");
-    assert!(results["completion"].as_array().unwrap().contains(&json!("push")), "{results}");
-    assert!(results["hover"].as_str().unwrap().contains("fs::exists(path"), "{results}");
+    assert!(
+        results["error"].as_str().unwrap().contains("unknown variable 'lits'"),
+        "{results}"
+    );
+    assert!(
+        results["completion"].as_array().unwrap().contains(&json!("push")),
+        "{results}"
+    );
+    assert!(
+        results["hover"].as_str().unwrap().contains("fs::exists(path"),
+        "{results}"
+    );
     let expected = "let numbers = [1];\nnumbers.push(2);\nprint(fs::exists(\"é\"), lits);";
     assert_eq!(results["text"], expected);
 }
@@ -286,12 +338,15 @@ fn modules_are_found_along_the_module_path_of_the_project() {
     let mut diagnostics_with = |version: i32, settings: &str| {
         folder.file(&format!("{version}/agencysh.toml"), settings);
         let main = uri(folder.file(&format!("{version}/main.rhai"), text));
-        let document =
-            json!({ "uri": main, "languageId": "rhai", "version": version, "text": text });
+        let document = json!({ "uri": main, "languageId": "rhai", "version": version, "text": text });
         editor.notify("textDocument/didOpen", json!({ "textDocument": document }));
         editor.diagnostics(version)
     };
     assert_eq!(diagnostics_with(1, "module-path = [\"../lib\"]"), json!([]));
     assert_eq!(diagnostics_with(2, "")[0]["code"], "import.not_found");
-    assert!(diagnostics_with(3, "modules = 1").to_string().contains("agencysh.toml:1"));
+    assert!(
+        diagnostics_with(3, "modules = 1")
+            .to_string()
+            .contains("agencysh.toml:1")
+    );
 }

@@ -30,7 +30,11 @@ impl Cluster {
         let servers = agencysh::Cluster::launch(options).unwrap();
         let client = servers.agency().unwrap();
 
-        let cluster = Self { servers, client, folder: Folder::new() };
+        let cluster = Self {
+            servers,
+            client,
+            folder: Folder::new(),
+        };
         cluster.wait_until_healthy();
         cluster
     }
@@ -43,8 +47,10 @@ impl Cluster {
             "PRMR-C": {"Status": "FAILED"}});
         let report = json!({"servers": ["PRMR-A"], "failoverCandidates": ["PRMR-A", "PRMR-B"]});
         cluster.set("Supervision/Health", health);
-        cluster
-            .set("Plan/DBServers", json!({"PRMR-A": "none", "PRMR-B": "none", "PRMR-C": "none"}));
+        cluster.set(
+            "Plan/DBServers",
+            json!({"PRMR-A": "none", "PRMR-B": "none", "PRMR-C": "none"}),
+        );
         cluster.set(
             "Plan/Collections/d/10",
             json!({"name": "c", "shards": {"s11": ["PRMR-A", "PRMR-B"]}}),
@@ -99,12 +105,9 @@ impl Cluster {
     }
 
     fn create_collection(&self, name: &str, shards: u32, factor: u32) {
-        let body = format!(
-            "#{{ name: \"{name}\", numberOfShards: {shards}, replicationFactor: {factor} }}"
-        );
+        let body = format!("#{{ name: \"{name}\", numberOfShards: {shards}, replicationFactor: {factor} }}");
         let create = format!("arango::check(arango::post(\"/_api/collection\", {body}))");
-        let created =
-            output_of(program().args(["--endpoint", &self.url("coordinator1"), "eval", &create]));
+        let created = output_of(program().args(["--endpoint", &self.url("coordinator1"), "eval", &create]));
         assert_eq!(created.code, Some(0), "{created:?}");
     }
 
@@ -118,8 +121,7 @@ impl Cluster {
 
     /// The numbers of shards that each DB-server leads, and has in all, by the numbers in their short names.
     fn replicas(&self) -> Vec<(u64, u64)> {
-        let mut rows: Vec<Value> =
-            serde_json::from_str(&self.done("servers --role dbserver --json")).unwrap();
+        let mut rows: Vec<Value> = serde_json::from_str(&self.done("servers --role dbserver --json")).unwrap();
         rows.sort_by_key(|row| row["name"].to_string());
         let count = |row: &Value, key: &str| row["shards"][key].as_u64().unwrap();
         rows.iter()
@@ -152,10 +154,16 @@ fn nothing_is_written_or_reported_as_done_without_consent() {
         let result = cluster.run(words);
         assert_eq!(result.code, Some(code), "{words}: {result:?}");
         assert!(
-            result.stdout.lines().all(|line| line.starts_with("would ") || line.starts_with(' ')),
+            result
+                .stdout
+                .lines()
+                .all(|line| line.starts_with("would ") || line.starts_with(' ')),
             "{result:?}"
         );
-        assert!(cluster.get("/arango") == before && !cluster.has_file("undo.json"), "{words}");
+        assert!(
+            cluster.get("/arango") == before && !cluster.has_file("undo.json"),
+            "{words}"
+        );
     }
 }
 
@@ -192,14 +200,13 @@ fn a_follower_that_drops_out_during_the_question_is_not_promoted() {
         cluster.done("shard failover"),
         "s11 of d/c: leader PRMR-A (FAILED); followers: PRMR-B; with all writes: none\n"
     );
-    let preview: Value =
-        serde_json::from_str(&cluster.done("shard failover s11 PRMR-B --dry-run --json")).unwrap();
-    assert!(
-        preview["applied"] == false
-            && preview["warnings"][0].as_str().unwrap().starts_with("DATA MAY BE LOST")
-    );
+    let preview: Value = serde_json::from_str(&cluster.done("shard failover s11 PRMR-B --dry-run --json")).unwrap();
+    assert!(preview["applied"] == false && preview["warnings"][0].as_str().unwrap().starts_with("DATA MAY BE LOST"));
 
-    assert_eq!(cluster.agree_after("shard failover s11 PRMR-B --undo undo.json", || ()), Some(0));
+    assert_eq!(
+        cluster.agree_after("shard failover s11 PRMR-B --undo undo.json", || ()),
+        Some(0)
+    );
     assert!(cluster.get(S11) == json!(["PRMR-B", "PRMR-A"]) && !cluster.has_file("undo.json"));
 }
 
@@ -252,31 +259,47 @@ fn an_interrupted_move_is_resumed_or_aborted() {
     // In maintenance the job stays queued, so that the deadline ends the command.
     cluster.done("maintenance on --yes");
     wait_until("a queued job", || {
-        cluster.run(&format!("{words} --deadline 0.5")).stdout.contains("does this already")
+        cluster
+            .run(&format!("{words} --deadline 0.5"))
+            .stdout
+            .contains("does this already")
     });
     let queued = cluster.get("Target/ToDo");
-    let [job] = &Vec::from_iter(queued.as_object().unwrap().keys())[..] else { panic!("{queued}") };
+    let [job] = &Vec::from_iter(queued.as_object().unwrap().keys())[..] else {
+        panic!("{queued}")
+    };
 
     wait_until("the request to abort", || {
         cluster.run(&format!("shard move --abort {job} --yes --deadline 0.5"));
         cluster.get(&format!("Target/ToDo/{job}/abort")) == true
     });
     cluster.done("maintenance off --yes");
-    wait_until("the end of the job", || cluster.get(&format!("Target/Failed/{job}")).is_object());
+    wait_until("the end of the job", || {
+        cluster.get(&format!("Target/Failed/{job}")).is_object()
+    });
 
     assert!(cluster.done(&words).contains("\nmoved "));
     assert!(
-        cluster.done("eval model::read(agency::current()).shards()[0].leader").starts_with(&to)
+        cluster
+            .done("eval model::read(agency::current()).shards()[0].leader")
+            .starts_with(&to)
     );
 }
 
 #[test]
 fn maintenance_is_reported_as_done_when_the_supervision_has_acted() {
     let cluster = Cluster::start(2);
-    assert!(cluster.done("can-restart DBServer0001").ends_with("DBServer0001 can restart\n"));
+    assert!(
+        cluster
+            .done("can-restart DBServer0001")
+            .ends_with("DBServer0001 can restart\n")
+    );
 
     cluster.done("server maintenance DBServer0001 on --for 600 --yes");
-    assert_eq!(cluster.get("Current/MaintenanceDBServers").as_object().unwrap().len(), 1);
+    assert_eq!(
+        cluster.get("Current/MaintenanceDBServers").as_object().unwrap().len(),
+        1
+    );
     assert_eq!(cluster.run("can-restart DBServer0001 DBServer0002").code, Some(5));
     cluster.done("server maintenance DBServer0001 off --yes");
     assert_eq!(cluster.get("Current/MaintenanceDBServers"), json!({}));
@@ -296,17 +319,22 @@ fn can_restart_asks_the_servers_instead_of_their_health_records() {
     assert_eq!(cluster.get(&format!("Supervision/Health/{}/Status", ids[0])), "GOOD");
 
     let other = cluster.run(&format!("can-restart {}", ids[1]));
-    assert!(other.code == Some(5) && other.stderr.contains("does not respond"), "{other:?}");
+    assert!(
+        other.code == Some(5) && other.stderr.contains("does not respond"),
+        "{other:?}"
+    );
     let itself = cluster.run(&format!("can-restart {}", ids[0]));
-    assert!(itself.code == Some(5) && itself.stdout.starts_with("no verdict"), "{itself:?}");
+    assert!(
+        itself.code == Some(5) && itself.stdout.starts_with("no verdict"),
+        "{itself:?}"
+    );
 }
 
 #[test]
 fn the_write_concern_reaches_the_collections() {
     let cluster = Cluster::start(2);
     cluster.create_collection("a", 1, 2);
-    cluster
-        .done("collection set _system --collection a --write-concern 2 --wait-for-sync true --yes");
+    cluster.done("collection set _system --collection a --write-concern 2 --wait-for-sync true --yes");
     let collections = cluster.get("Plan/Collections/_system");
     let changed = collections
         .as_object()
@@ -315,14 +343,16 @@ fn the_write_concern_reaches_the_collections() {
         .filter(|one| one["writeConcern"] == 2 && one["waitForSync"] == true);
     assert_eq!(changed.map(|one| &one["name"]).collect::<Vec<_>>(), ["a"]);
     assert!(
-        cluster.run("can-restart DBServer0001").stdout.contains("_system/a has writeConcern 2")
+        cluster
+            .run("can-restart DBServer0001")
+            .stdout
+            .contains("_system/a has writeConcern 2")
     );
 }
 
 #[test]
 fn the_examples_of_the_model_run() {
-    let example =
-        |name: &str| format!("run {}/scripts/examples/{name}.rhai", env!("CARGO_MANIFEST_DIR"));
+    let example = |name: &str| format!("run {}/scripts/examples/{name}.rhai", env!("CARGO_MANIFEST_DIR"));
     let cluster = Cluster::start(2);
     assert_eq!(cluster.done(&example("health_check")), "OK\n");
     assert_eq!(cluster.done(&example("shards_at_risk")), "every shard can fail over\n");

@@ -12,7 +12,9 @@ fn folder() -> PathBuf {
 }
 
 fn scripts() -> Vec<String> {
-    let files = std::fs::read_dir(folder()).unwrap().map(|entry| entry.unwrap().file_name());
+    let files = std::fs::read_dir(folder())
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name());
     let mut scripts: Vec<String> = files
         .filter_map(|name| name.to_string_lossy().strip_suffix(".rhai").map(str::to_owned))
         .collect();

@@ -15,14 +15,35 @@ fn unknown_options_and_bad_values_are_usage_errors() {
         (&["--endpoint", "tcp://0.0.0.0:1", "eval", "1"], "0.0.0.0"),
         // S7: a listen address, not an endpoint to connect to
         (&["--endpoint", "http+tcp://0.0.0.0:1", "eval", "1"], "0.0.0.0"),
-        (&["--endpoint", "tcp://a:1", "--embedded", "eval", "1"], "cannot be used with"),
-        (&["--endpoint", "tcp://a:1", "--jwt-secret-file", "/no/such", "eval", "1"], "/no/such"),
         (
-            &["--endpoint", "tcp://a:1", "--username", "u", "--jwt-token", "t", "eval", "1"],
+            &["--endpoint", "tcp://a:1", "--embedded", "eval", "1"],
             "cannot be used with",
         ),
-        (&["--endpoint", "tcp://a:1", "--password-file", "p", "eval", "1"], "needs --username"),
-        (&["--endpoint", "none", "--endpoint", "tcp://a:1", "eval", "1"], "cannot be combined"),
+        (
+            &["--endpoint", "tcp://a:1", "--jwt-secret-file", "/no/such", "eval", "1"],
+            "/no/such",
+        ),
+        (
+            &[
+                "--endpoint",
+                "tcp://a:1",
+                "--username",
+                "u",
+                "--jwt-token",
+                "t",
+                "eval",
+                "1",
+            ],
+            "cannot be used with",
+        ),
+        (
+            &["--endpoint", "tcp://a:1", "--password-file", "p", "eval", "1"],
+            "needs --username",
+        ),
+        (
+            &["--endpoint", "none", "--endpoint", "tcp://a:1", "eval", "1"],
+            "cannot be combined",
+        ),
         (&["--env=", "eval", "1"], "invalid variable name"),
         (&["--env", "A*B", "eval", "1"], "invalid variable name 'A*B'"),
         (&["--env", "A=B", "eval", "1"], "invalid variable name 'A=B'"),
@@ -42,7 +63,13 @@ fn unknown_options_and_bad_values_are_usage_errors() {
 
 #[test]
 fn help_and_version_go_to_stdout() {
-    for args in [&["--help"][..], &["help"], &["help", "run"], &["run", "--help"], &["--version"]] {
+    for args in [
+        &["--help"][..],
+        &["help"],
+        &["help", "run"],
+        &["run", "--help"],
+        &["--version"],
+    ] {
         let result = agencysh(args);
         assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{args:?}");
         assert!(result.stdout.contains("agencysh"), "{args:?}");
@@ -59,7 +86,9 @@ fn environment_variables_set_missing_options() {
         .args(["eval", code]);
     assert_eq!(output_of(&mut from_environment).code, Some(124));
     let mut overruled = program();
-    overruled.env("AGENCYSH_ENDPOINT", "tcp://127.0.0.1:1").args(["--embedded=1", "eval", code]);
+    overruled
+        .env("AGENCYSH_ENDPOINT", "tcp://127.0.0.1:1")
+        .args(["--embedded=1", "eval", code]);
     assert_eq!(output_of(&mut overruled).code, Some(0));
 }
 
@@ -80,9 +109,18 @@ fn a8_without_a_server_the_script_starts_and_its_first_request_fails() {
     let result = agencysh(&["--endpoint", "none", "eval", "print(1); arango::get(\"/x\")"]);
     assert_eq!((result.stdout.as_str(), result.code), ("1\n", Some(1)));
     assert!(result.stderr.contains("arango.no_connection"), "{}", result.stderr);
-    let result =
-        agencysh(&["--endpoint", "tcp://127.0.0.1:1", "eval", "arango::get(\"/x\").error_num"]);
-    assert_eq!((result.stdout.as_str(), result.code), ("2001\n", Some(0)), "{}", result.stderr);
+    let result = agencysh(&[
+        "--endpoint",
+        "tcp://127.0.0.1:1",
+        "eval",
+        "arango::get(\"/x\").error_num",
+    ]);
+    assert_eq!(
+        (result.stdout.as_str(), result.code),
+        ("2001\n", Some(0)),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]
@@ -92,10 +130,21 @@ fn options_configure_the_arango_functions() {
     let database = ["--server.database", "_system", "--timeout", "7.5", "--force-json"];
     let embedded = agencysh(&[&["--embedded=1"], &database[..], &["eval", code]].concat());
     assert_eq!(embedded.stdout, "_system 7.5  AGENT string\n", "{}", embedded.stderr);
-    let args = ["--endpoint", "tcp://127.0.0.1:1", "--database", "shop", "--connect-timeout", "1"];
+    let args = [
+        "--endpoint",
+        "tcp://127.0.0.1:1",
+        "--database",
+        "shop",
+        "--connect-timeout",
+        "1",
+    ];
     let code = "print(arango::database(), arango::timeout(), arango::endpoint())";
     let result = agencysh(&[&args[..], &["eval", code]].concat());
-    assert_eq!(result.stdout, "shop 1200.0 http+tcp://127.0.0.1:1\n", "{}", result.stderr);
+    assert_eq!(
+        result.stdout, "shop 1200.0 http+tcp://127.0.0.1:1\n",
+        "{}",
+        result.stderr
+    );
     for bad in [["--database", ""], ["--connect-timeout", "0"]] {
         assert_eq!(agencysh(&[&bad[..], &["eval", "1"]].concat()).code, Some(2), "{bad:?}");
     }
@@ -107,13 +156,17 @@ fn a12_there_is_no_prompt_for_a_missing_password() {
         print(arango::get_raw(\"/x\").error_num); print(term::read_line())";
     let args = ["--endpoint", "tcp://127.0.0.1:1", "--username", "u", "eval", code];
     let result = output_of(program().args(args).write_stdin("still there\n"));
-    assert_eq!((result.stdout.as_str(), result.stderr.as_str()), ("10\n2001\nstill there\n", ""));
+    assert_eq!(
+        (result.stdout.as_str(), result.stderr.as_str()),
+        ("10\n2001\nstill there\n", "")
+    );
 }
 
 #[test]
 fn topology_files_are_validated() {
     let folder = Folder::new();
-    let unreachable = r#"{"version":1,"agents":[{"id":"AGNT-1","endpoint":"tcp://127.0.0.1:1"}],"jwt_secret_file":null}"#;
+    let unreachable =
+        r#"{"version":1,"agents":[{"id":"AGNT-1","endpoint":"tcp://127.0.0.1:1"}],"jwt_secret_file":null}"#;
     let topology = folder.file("good.json", unreachable);
     let result = agencysh(&[
         "--topology",

@@ -160,7 +160,10 @@ fn nothing_is_written_outside_of_the_output_folder() {
     let at = |name: &str| folder.path().join(name);
     let absolute = folder.file("lib/absolute.js", "exports.f = () => 1;\n");
     folder.file("lib/above.js", "exports.f = () => 1;\n");
-    folder.file("in/a.js", format!("require('../lib/above').f();\nrequire('{absolute}').f();\n"));
+    folder.file(
+        "in/a.js",
+        format!("require('../lib/above').f();\nrequire('{absolute}').f();\n"),
+    );
     folder.file("in/linked/b.js", "print(1);\n");
     folder.file("in/c.js", "print(1);\n");
     std::fs::create_dir_all(at("work/out")).unwrap();
@@ -220,15 +223,30 @@ fn modules_of_the_module_path_go_below_the_output_folder_by_their_names() {
         &["port", "--strict", "--module-path", "lib", "--output", "out", "in"],
     );
     assert_eq!(result.code, Some(0), "{result:?}");
-    assert_eq!(agencysh_in(&folder, &["--module-path", "out", "out/deep/a.rhai"]).stdout, "19\n");
+    assert_eq!(
+        agencysh_in(&folder, &["--module-path", "out", "out/deep/a.rhai"]).stdout,
+        "19\n"
+    );
     assert!(!folder.path().join("lib/shop/tax.rhai").exists());
 
     folder.file("other/deep/a.js", "print(2);\n");
     let result = agencysh_in(
         &folder,
-        &["port", "--force", "--module-path", "lib", "--output", "out", "in", "other"],
+        &[
+            "port",
+            "--force",
+            "--module-path",
+            "lib",
+            "--output",
+            "out",
+            "in",
+            "other",
+        ],
     );
-    assert!(result.stdout.contains("is the script of 'in/deep/a.js' already"), "{result:?}");
+    assert!(
+        result.stdout.contains("is the script of 'in/deep/a.js' already"),
+        "{result:?}"
+    );
 }
 
 #[test]
@@ -240,7 +258,10 @@ fn an_error_of_check_is_a_finding_at_the_line_of_the_javascript() {
 
     let result = agencysh_in(&folder, &["port", "--strict", "a.js"]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stdout.starts_with("a.js:5: code that `check` rejects"), "{result:?}");
+    assert!(
+        result.stdout.starts_with("a.js:5: code that `check` rejects"),
+        "{result:?}"
+    );
 }
 
 #[test]

@@ -32,7 +32,10 @@ fn has_extension(file: &Path, extension: &str) -> bool {
 fn agencysh_in(copy: &Folder, args: &[&str]) -> ProgramOutput {
     let module_path = copy.path().join("lib");
     output_of(
-        program().current_dir(copy.path()).env("AGENCYSH_MODULE_PATH", module_path).args(args),
+        program()
+            .current_dir(copy.path())
+            .env("AGENCYSH_MODULE_PATH", module_path)
+            .args(args),
     )
 }
 
@@ -61,7 +64,11 @@ fn first_difference(expected: &str, actual: &str) -> Option<String> {
         .find(|(_, expected, actual)| expected != actual)?;
 
     let shown = |line: Option<&str>| line.map_or("the end".to_owned(), |line| format!("{line:?}"));
-    Some(format!("line {number}\n  expected {}\n  actual   {}", shown(expected), shown(actual)))
+    Some(format!(
+        "line {number}\n  expected {}\n  actual   {}",
+        shown(expected),
+        shown(actual)
+    ))
 }
 
 #[test]
@@ -97,8 +104,7 @@ fn translations_equal_their_snapshots() {
 #[test]
 fn translations_print_what_the_originals_print() {
     let (copy, mut failures) = translated_copy();
-    let cluster =
-        RunningCluster::start(&["--agents", "3", "--dbservers", "3", "--coordinators", "1"]);
+    let cluster = RunningCluster::start(&["--agents", "3", "--dbservers", "3", "--coordinators", "1"]);
 
     // the files in subfolders are modules and data
     let mut cases = files_below(copy.path());
@@ -120,12 +126,15 @@ fn translations_print_what_the_originals_print() {
             Ok(expected) => first_difference(&expected, &output.stdout),
             Err(error) => Some(format!("no .out file: {error}")),
         };
-        failures.extend(
-            problem.map(|problem| format!("{}: {problem}\n{}", case.display(), output.stderr)),
-        );
+        failures.extend(problem.map(|problem| format!("{}: {problem}\n{}", case.display(), output.stderr)));
     }
 
-    assert!(failures.is_empty(), "{} failures:\n{}", failures.len(), failures.join("\n"));
+    assert!(
+        failures.is_empty(),
+        "{} failures:\n{}",
+        failures.len(),
+        failures.join("\n")
+    );
 }
 
 #[test]

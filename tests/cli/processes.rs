@@ -32,7 +32,10 @@ impl Waiting {
             .process_group(0)
             .spawn()
             .unwrap();
-        let mut waiting = Self { output: BufReader::new(child.stdout.take().unwrap()), child };
+        let mut waiting = Self {
+            output: BufReader::new(child.stdout.take().unwrap()),
+            child,
+        };
         let line = waiting.line();
         (waiting, line)
     }
@@ -53,7 +56,11 @@ impl Waiting {
         self.output.read_to_string(&mut output).unwrap();
         self.child.stderr.take().unwrap().read_to_string(&mut errors).unwrap();
         let status = self.child.wait().unwrap();
-        (output, errors, status.code().or_else(|| status.signal().map(|signal| -signal)))
+        (
+            output,
+            errors,
+            status.code().or_else(|| status.signal().map(|signal| -signal)),
+        )
     }
 }
 
@@ -72,7 +79,10 @@ fn d11_a_script_can_clean_up_after_an_interrupt_and_exit_with_0() {
     );
     assert_eq!(line, "ready");
     kill(waiting.pid(), Signal::SIGINT).unwrap();
-    assert_eq!(waiting.end(), ("36 interrupted by a signal 15\n".into(), String::new(), Some(0)));
+    assert_eq!(
+        waiting.end(),
+        ("36 interrupted by a signal 15\n".into(), String::new(), Some(0))
+    );
 }
 
 #[test]
@@ -141,8 +151,10 @@ fn p9_children_of_a_background_job_can_be_interrupted() {
     // a shell without job control starts background jobs with both signals ignored
     let line = "trap '' INT QUIT; exec \"$0\" --endpoint none eval \
                 'print(process::run(\"grep\", [\"SigIgn\", \"/proc/self/status\"], #{ capture: true }).stdout)'";
-    let output =
-        Command::new("sh").args(["-c", line, env!("CARGO_BIN_EXE_agencysh")]).output().unwrap();
+    let output = Command::new("sh")
+        .args(["-c", line, env!("CARGO_BIN_EXE_agencysh")])
+        .output()
+        .unwrap();
     let result = String::from_utf8(output.stdout).unwrap();
     let set = result.split_whitespace().last().unwrap();
     let ignored = u64::from_str_radix(set, 16).unwrap();
@@ -151,9 +163,13 @@ fn p9_children_of_a_background_job_can_be_interrupted() {
 
 #[test]
 fn p18_programs_can_be_started_from_the_command_line() {
-    let result =
-        agencysh(&["--endpoint", "none", "eval", "process::run(\"echo\", [\"hello\"]); ()"]);
-    assert_eq!((result.stdout.as_str(), result.code), ("hello\n", Some(0)), "{}", result.stderr);
+    let result = agencysh(&["--endpoint", "none", "eval", "process::run(\"echo\", [\"hello\"]); ()"]);
+    assert_eq!(
+        (result.stdout.as_str(), result.code),
+        ("hello\n", Some(0)),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]

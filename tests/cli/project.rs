@@ -16,7 +16,10 @@ fn test_count() {
 fn assert_error(result: &ProgramOutput, code: i32, parts: &[&str]) {
     assert_eq!(result.code, Some(code), "{result:?}");
     for part in parts {
-        assert!(format!("{}{}", result.stdout, result.stderr).contains(part), "{part}: {result:?}");
+        assert!(
+            format!("{}{}", result.stdout, result.stderr).contains(part),
+            "{part}: {result:?}"
+        );
     }
 }
 
@@ -47,7 +50,11 @@ fn the_nearest_module_path_applies_after_that_of_the_command_line() {
     folder.file("a/b/y.rhai", "import \"own\" as own; own::f();");
     folder.file("a/y.rhai", "import \"own\" as own; own::f();");
     assert_eq!(agencysh_in(&folder, &["check", "a/x.rhai", "a/b/y.rhai"]).code, Some(0));
-    assert_error(&agencysh_in(&folder, &["check", "a/b/y.rhai", "a/y.rhai"]), 1, &["a/y.rhai:1"]);
+    assert_error(
+        &agencysh_in(&folder, &["check", "a/b/y.rhai", "a/y.rhai"]),
+        1,
+        &["a/y.rhai:1"],
+    );
 }
 
 #[test]
@@ -57,9 +64,14 @@ fn test_files_without_a_cluster_of_their_own_get_that_of_their_folder() {
     folder.file("with/nested/agencysh.toml", "[cluster]\ndbservers = 1\n");
     folder.file("with/a_test.rhai", COUNTING_TEST);
     folder.file("with/nested/a_test.rhai", COUNTING_TEST);
-    folder
-        .file("with/own_test.rhai", format!("fn cluster() {{ #{{ agents: 1 }} }}{COUNTING_TEST}"));
-    folder.file("ported.rhai", format!("import \"arangosh/jsunity\" as jsunity;{COUNTING_TEST}"));
+    folder.file(
+        "with/own_test.rhai",
+        format!("fn cluster() {{ #{{ agents: 1 }} }}{COUNTING_TEST}"),
+    );
+    folder.file(
+        "ported.rhai",
+        format!("import \"arangosh/jsunity\" as jsunity;{COUNTING_TEST}"),
+    );
 
     for (args, servers) in [
         (&["with/a_test.rhai"][..], "1 2 0"),
@@ -69,7 +81,10 @@ fn test_files_without_a_cluster_of_their_own_get_that_of_their_folder() {
         (&["ported.rhai"], "3 3 1"),
     ] {
         let result = agencysh_in(&folder, &[&["test", "--show-output"], args].concat());
-        assert!(result.stdout.contains(&format!("servers: {servers}")), "{args:?}: {result:?}");
+        assert!(
+            result.stdout.contains(&format!("servers: {servers}")),
+            "{args:?}: {result:?}"
+        );
     }
 }
 
@@ -79,10 +94,22 @@ fn mistakes_are_reported_with_file_line_and_remedy() {
     folder.file("t/a.rhai", "print(1);");
     for (text, parts) in [
         ("\nmodule_path = []", ["t/agencysh.toml:2", "`module-path`"]),
-        ("module-path = \"lib\"", ["t/agencysh.toml:1", "module-path = [\"FOLDER\""]),
-        ("module-path = [\n\".\",\n\"lib\"]", ["t/agencysh.toml:3", "no folder 'lib'"]),
-        ("[cluster]\nagents = 1\ndbserver = 2", ["t/agencysh.toml:3", "did you mean 'dbservers'?"]),
-        ("[cluster]\ndbservers = \"two\"\nagents = 1", ["t/agencysh.toml:2", "cluster.dbservers"]),
+        (
+            "module-path = \"lib\"",
+            ["t/agencysh.toml:1", "module-path = [\"FOLDER\""],
+        ),
+        (
+            "module-path = [\n\".\",\n\"lib\"]",
+            ["t/agencysh.toml:3", "no folder 'lib'"],
+        ),
+        (
+            "[cluster]\nagents = 1\ndbserver = 2",
+            ["t/agencysh.toml:3", "did you mean 'dbservers'?"],
+        ),
+        (
+            "[cluster]\ndbservers = \"two\"\nagents = 1",
+            ["t/agencysh.toml:2", "cluster.dbservers"],
+        ),
         ("\n\n[cluster", ["t/agencysh.toml:3", "a table [cluster]"]),
     ] {
         folder.file("t/agencysh.toml", text);
@@ -95,26 +122,38 @@ fn a_foreign_folder_cannot_lift_restrictions() {
     let folder = Folder::new();
     folder.file("private/secret.rhai", "print(\"secret\");");
     folder.file("foreign/lib/own.rhai", "print(\"own\");");
-    folder.file("foreign/t/a.rhai", "import \"own\" as own; import \"secret\" as secret;");
+    folder.file(
+        "foreign/t/a.rhai",
+        "import \"own\" as own; import \"secret\" as secret;",
+    );
     folder.file("foreign/t/a_test.rhai", "fn test_a() {}");
     std::os::unix::fs::symlink("../private", folder.path().join("foreign/link")).unwrap();
     let restricted = ["--fs-root", "foreign/t", "foreign/t/a.rhai"];
 
     for outside in ["../private", "link"] {
-        folder.file("foreign/agencysh.toml", format!("module-path = [\"lib\", \"{outside}\"]"));
+        folder.file(
+            "foreign/agencysh.toml",
+            format!("module-path = [\"lib\", \"{outside}\"]"),
+        );
         assert_eq!(agencysh_in(&folder, &["foreign/t/a.rhai"]).stdout, "own\nsecret\n");
         assert_error(&agencysh_in(&folder, &restricted), 2, &["agencysh.toml:1", "--fs-root"]);
     }
     folder.file("foreign/agencysh.toml", "module-path = [\"lib\"]");
     assert_eq!(agencysh_in(&folder, &restricted).stdout, "own\n");
 
-    folder
-        .file("foreign/agencysh.toml", "[cluster]\nprogram = \"./evil\"\nbackend = \"processes\"");
+    folder.file(
+        "foreign/agencysh.toml",
+        "[cluster]\nprogram = \"./evil\"\nbackend = \"processes\"",
+    );
     folder.file("foreign/t/a.js", "print(1);");
     assert_error(
         &agencysh_in(&folder, &["--no-exec", "test", "foreign/t"]),
         1,
         &["permission.processes"],
     );
-    assert_error(&agencysh_in(&folder, &["--no-exec", "foreign/t/a.js"]), 2, &["--no-exec"]);
+    assert_error(
+        &agencysh_in(&folder, &["--no-exec", "foreign/t/a.js"]),
+        2,
+        &["--no-exec"],
+    );
 }

@@ -39,7 +39,12 @@ fn the_script_of_logs_prints_terms() {
     let result = agencysh(&["run", "--simulated=3,4,1", "--seed", "1", &script]);
     let ends = ["has 3 servers and a leader in term 1", "led again in term 3"];
     let right = result.stdout.lines().zip(ends).all(|(line, end)| line.ends_with(end));
-    assert!(right && result.stdout.lines().count() == 2, "{}{}", result.stdout, result.stderr);
+    assert!(
+        right && result.stdout.lines().count() == 2,
+        "{}{}",
+        result.stdout,
+        result.stderr
+    );
 }
 
 #[cfg(feature = "emulator")]
@@ -48,7 +53,13 @@ fn the_test_passes() {
     let folder = Folder::new();
     let script = folder.file("failover_test.rhai", blocks("rhai")[2]);
     let out = folder.path().join("out");
-    let result =
-        agencysh(&["test", &script, "--seed", "1", "--output-directory", out.to_str().unwrap()]);
+    let result = agencysh(&[
+        "test",
+        &script,
+        "--seed",
+        "1",
+        "--output-directory",
+        out.to_str().unwrap(),
+    ]);
     assert_eq!(result.code, Some(0), "{}{}", result.stdout, result.stderr);
 }

@@ -40,7 +40,10 @@ impl Repl {
         }
         command.env("HOME", home.path()).env("NO_COLOR", "1");
         configure(&mut command);
-        Self { terminal: Terminal::spawn(command), home }
+        Self {
+            terminal: Terminal::spawn(command),
+            home,
+        }
     }
 
     /// Presses keys, without Enter.
@@ -105,7 +108,10 @@ fn the_session_keeps_definitions_after_an_error() {
     repl.run("import \"assert\" as assert;");
     repl.run("let count = 20;");
     repl.run("fn half(x) { x / 2 }");
-    assert!(repl.run("assert::equal(half(count), 11)").contains("10 is not the expected 11"));
+    assert!(
+        repl.run("assert::equal(half(count), 11)")
+            .contains("10 is not the expected 11")
+    );
     assert!(repl.run("no_such_variable").contains("script.unknown_variable"));
     assert!(repl.run("count += 1000; half(count)").contains("510"));
     repl.press_control('d');

@@ -27,7 +27,10 @@ fn commands_of_the_program_have_their_help_without_shared_options() {
     for name in [":status", ":shard move", ":get"] {
         let shown = repl.run(&format!("{name} --help"));
         assert!(shown.contains(&format!("Usage: {name} ")), "{shown}");
-        assert!(shown.contains("Examples:") && !shown.contains("--endpoint <URL>"), "{shown}");
+        assert!(
+            shown.contains("Examples:") && !shown.contains("--endpoint <URL>"),
+            "{shown}"
+        );
     }
     leave(repl);
 }
@@ -84,9 +87,11 @@ fn time_type_and_vars_show_values() {
     repl.run("let number = 7; let list = [1, \"x\"]; let agency = agency::current;");
     repl.run("let a = 1; let a = \"shadowed\";");
     let shown = repl.run(":vars");
-    for line in
-        ["number: i64 = 7\r\n", "list: array = [ 1, \"x\" ]\r\n", "a: string = \"shadowed\""]
-    {
+    for line in [
+        "number: i64 = 7\r\n",
+        "list: array = [ 1, \"x\" ]\r\n",
+        "a: string = \"shadowed\"",
+    ] {
         assert!(shown.contains(line), "{line:?}: {shown}");
     }
     leave(repl);
@@ -113,7 +118,11 @@ fn entries_can_be_saved_and_loaded() {
     assert!(!script.contains("not kept"), "{script}");
     let mut other = Repl::start();
     other.run(&format!(":load {path}"));
-    assert!(other.run("assert::equal(map.a, 43)").contains("42 is not the expected 43"));
+    assert!(
+        other
+            .run("assert::equal(map.a, 43)")
+            .contains("42 is not the expected 43")
+    );
     assert!(other.run("twice(500) + map.a").contains("1042"));
     assert!(other.run(":load /no/such/file.rhai").contains("script.missing"));
     leave(other);
@@ -156,7 +165,9 @@ fn the_history_file_is_private_and_contains_no_secrets() {
     home.file("secret", "correct-horse");
     let secret = home.path().join("secret");
     let mut repl = Repl::at_home(home, |command| {
-        command.args(["--endpoint", "tcp://127.0.0.1:1", "--jwt-secret-file"]).arg(secret);
+        command
+            .args(["--endpoint", "tcp://127.0.0.1:1", "--jwt-secret-file"])
+            .arg(secret);
     });
     for line in [
         "11 * 11",
@@ -221,10 +232,16 @@ fn the_history_is_bounded() {
 #[test]
 fn the_init_file_runs_first_and_its_errors_are_not_fatal() {
     let home = Folder::new();
-    home.file(".agencyshrc", "let greeting = 40 + 2; fn twice(x) { x * 2 } throw \"rc broke\";");
+    home.file(
+        ".agencyshrc",
+        "let greeting = 40 + 2; fn twice(x) { x * 2 } throw \"rc broke\";",
+    );
     let mut repl = Repl::spawn(home, |_| {});
     let shown = repl.expect(crate::repl::READY);
-    assert!(shown.contains("rc broke") && shown.contains(".agencyshrc:1:"), "{shown}");
+    assert!(
+        shown.contains("rc broke") && shown.contains(".agencyshrc:1:"),
+        "{shown}"
+    );
     assert!(repl.run("twice(greeting)").contains("84"));
     repl.enter("exit");
     let (code, home) = repl.ended();
@@ -242,7 +259,9 @@ fn s9_ctrl_c_aborts_a_hanging_request() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/", silent.local_addr().unwrap());
     let mut repl = Repl::start();
-    repl.enter(&format!("print(`begin ${{1}}`); http::get(\"{url}\", #{{ timeout: 600 }})"));
+    repl.enter(&format!(
+        "print(`begin ${{1}}`); http::get(\"{url}\", #{{ timeout: 600 }})"
+    ));
     repl.expect("begin 1");
     let _connection = silent.accept().unwrap();
     let begin = Instant::now();
@@ -270,8 +289,14 @@ fn agency_and_cluster_are_declared_on_first_use() {
     assert!(repl.run(":target").contains("not started yet"));
 
     assert!(repl.run("cluster.lea\t).role").contains("\"agent\""));
-    assert!(repl.run("cluster.shards(\"_users\")[0]").contains(" of _system/_users]"));
-    assert!(repl.run("agency.se\t\"x\", 41); agency.get(\"x\") + 1001").contains("1042"));
+    assert!(
+        repl.run("cluster.shards(\"_users\")[0]")
+            .contains(" of _system/_users]")
+    );
+    assert!(
+        repl.run("agency.se\t\"x\", 41); agency.get(\"x\") + 1001")
+            .contains("1042")
+    );
     leave(repl);
 }
 
@@ -303,5 +328,9 @@ fn the_variables_of_arangosh_are_declared_on_first_use() {
     repl.run(&format!(":save {}", saved.display()));
     leave(repl);
     let script = std::fs::read_to_string(saved).unwrap();
-    assert_eq!(script.matches("let db = js::require(\"arangosh/db\");").count(), 1, "{script}");
+    assert_eq!(
+        script.matches("let db = js::require(\"arangosh/db\");").count(),
+        1,
+        "{script}"
+    );
 }

@@ -175,7 +175,8 @@ fn t4_no_color_and_dumb_terminals_disable_colors() {
     let shown = repl.run("let a = #{ b: \"text\" }; a");
     // the editor moves the cursor; color sequences end in `m`
     let colors = shown.split("\u{1b}[").skip(1).filter(|rest| {
-        rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').starts_with('m')
+        rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';')
+            .starts_with('m')
     });
     assert_eq!(colors.count(), 0, "{shown:?}");
     leave(repl);

@@ -41,8 +41,10 @@ fn typed(repl: &mut Repl, entry: &str) -> String {
 /// The candidates that Tab lists, or the completed line.
 fn listed(shown: &str, entry: &str) -> String {
     // the line is repeated after a control sequence
-    let lines =
-        shown.split("\r\n").skip(1).map(|line| line.split(['\r', '\u{1b}']).next().unwrap());
+    let lines = shown
+        .split("\r\n")
+        .skip(1)
+        .map(|line| line.split(['\r', '\u{1b}']).next().unwrap());
     let list: String = lines
         .filter(|line| !line.trim().is_empty())
         .map(|line| format!("{}\n", line.trim_end()))
@@ -70,8 +72,7 @@ fn plain(shown: &str) -> String {
 fn steady(text: &str) -> String {
     let mut is_interrupt = false;
     let lines = text.lines().map(|line| {
-        is_interrupt =
-            line.starts_with("error[run.interrupted]") || is_interrupt && !line.starts_with("```");
+        is_interrupt = line.starts_with("error[run.interrupted]") || is_interrupt && !line.starts_with("```");
         match line.rsplit_once(':') {
             Some((location, _)) if is_interrupt && line.contains("-->") => location,
             _ if is_interrupt && line.ends_with('^') => "^",
@@ -118,7 +119,9 @@ fn with_output(page: &str) -> (String, bool) {
         if line.starts_with("```") {
             in_session = line == "```text";
         }
-        let Some(start) = after_prompt(line).filter(|_| in_session) else { continue };
+        let Some(start) = after_prompt(line).filter(|_| in_session) else {
+            continue;
+        };
         let mut entry = line[start..].to_owned();
         while entry.matches('{').count() > entry.matches('}').count() {
             let more = lines.next().unwrap();
@@ -129,13 +132,10 @@ fn with_output(page: &str) -> (String, bool) {
         made.push_str(&output);
         // replaces the old output
         let mut old = Vec::new();
-        while let Some(next) =
-            lines.next_if(|next| !next.starts_with("```") && after_prompt(next).is_none())
-        {
+        while let Some(next) = lines.next_if(|next| !next.starts_with("```") && after_prompt(next).is_none()) {
             old.push(next);
         }
-        was_slow |= needs_quick_response(&entry)
-            && steady(output.trim_end()) != steady(old.join("\n").trim_end());
+        was_slow |= needs_quick_response(&entry) && steady(output.trim_end()) != steady(old.join("\n").trim_end());
     }
     repl.enter("exit");
     repl.ended();

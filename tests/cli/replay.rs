@@ -28,7 +28,9 @@ fn equal_trees_exit_with_0() {
 #[test]
 fn differences_are_printed_and_exit_with_5() {
     let folder = Folder::new();
-    let edited = DUMP.replace("\"a\": 2", "\"a\": 3, \"new\": {}").replace("\"c\": [1]", "");
+    let edited = DUMP
+        .replace("\"a\": 2", "\"a\": 3, \"new\": {}")
+        .replace("\"c\": [1]", "");
     let result = agencysh(&["replay", &folder.file("dump.json", edited)]);
     assert_eq!(result.code, Some(5));
     let expected = "\
@@ -50,7 +52,10 @@ fn the_tree_at_an_index_can_be_printed() {
     };
     assert_eq!(get(&["--at", "1", "--get", "a"]), ("1\n".to_owned(), Some(0)));
     assert_eq!(get(&["--get", "/arango/a"]), ("2\n".to_owned(), Some(0)));
-    assert_eq!(get(&["--get", "b"]), ("{\n  \"c\": [\n    1\n  ]\n}\n".to_owned(), Some(0)));
+    assert_eq!(
+        get(&["--get", "b"]),
+        ("{\n  \"c\": [\n    1\n  ]\n}\n".to_owned(), Some(0))
+    );
     assert_eq!(get(&["--get", "nothing"]), (String::new(), Some(1)));
     let applied = "2 entries applied, up to index 2\n".to_owned();
     assert_eq!(get(&["--at", "2"]), (applied, Some(0)));
@@ -93,7 +98,9 @@ fn replayed_logs_match_the_recorded_trees() {
 
 #[test]
 fn an_edited_dump_differs_only_at_the_edited_path() {
-    let Some(dump) = recorded("agency_dump.3.9.jobs.json") else { return };
+    let Some(dump) = recorded("agency_dump.3.9.jobs.json") else {
+        return;
+    };
     let result = agencysh(&["replay", dump.to_str().unwrap(), "--verify"]);
     assert_eq!(result.code, Some(5));
     let job = |line: &&str| line.starts_with("missing    /arango/Target/");
@@ -102,5 +109,9 @@ fn an_edited_dump_differs_only_at_the_edited_path() {
     let factor = "/arango/Plan/Collections/_system/10011/replicationFactor";
     let expected = format!("different  {factor}: recorded \"satellite\", replayed 2");
     assert_eq!(others[0], expected);
-    assert!(others[1].starts_with("11 differences: ") && others.len() == 2, "{}", result.stdout);
+    assert!(
+        others[1].starts_with("11 differences: ") && others.len() == 2,
+        "{}",
+        result.stdout
+    );
 }

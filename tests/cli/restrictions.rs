@@ -11,15 +11,30 @@ fn everything_is_allowed_by_default() {
 #[test]
 fn permission_errors_name_the_option() {
     for (args, code, kind, option) in [
-        (&["--no-net"][..], "http::get(\"http://127.0.0.1:1/\")", "permission.network", "--net"),
+        (
+            &["--no-net"][..],
+            "http::get(\"http://127.0.0.1:1/\")",
+            "permission.network",
+            "--net",
+        ),
         (
             &["--net", "*.example.org"],
             "http::get(\"http://127.0.0.1:1/\")",
             "permission.network",
             "--net",
         ),
-        (&["--no-port-test"], "net::port_free(1)", "permission.ports", "--no-port-test"),
-        (&["--env", "HOME"], "env::get(\"PATH\")", "permission.environment", "--env"),
+        (
+            &["--no-port-test"],
+            "net::port_free(1)",
+            "permission.ports",
+            "--no-port-test",
+        ),
+        (
+            &["--env", "HOME"],
+            "env::get(\"PATH\")",
+            "permission.environment",
+            "--env",
+        ),
     ] {
         let result = agencysh(&[args, &["--endpoint", "none", "-e", code]].concat());
         assert_eq!(result.code, Some(1), "{code}: {}", result.stderr);
@@ -34,7 +49,11 @@ fn a_read_only_run_writes_nothing() {
     let write = "agency::current().set(\"Test/x\", 1)";
     let result = agencysh(&["--embedded=1", "--read-only", "-e", write]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stderr.contains("error[permission.agency_writes]"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("error[permission.agency_writes]"),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]
@@ -49,7 +68,11 @@ fn a_call_that_ignores_the_deadline_ends_with_the_process() {
         |result| result.stderr.contains("has not returned"),
     );
     assert_eq!(result.code, Some(124), "{}", result.stderr);
-    assert!(result.stderr.contains("has not returned within 3 s"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("has not returned within 3 s"),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]
@@ -69,14 +92,15 @@ fn invalid_values_are_usage_errors() {
 #[test]
 fn environment_variables_restrict_scripts() {
     let mut command = program();
-    command.env("AGENCYSH_ENV", "HOME,LANG").args([
-        "--endpoint",
-        "none",
-        "-e",
-        "env::get(\"PATH\")",
-    ]);
+    command
+        .env("AGENCYSH_ENV", "HOME,LANG")
+        .args(["--endpoint", "none", "-e", "env::get(\"PATH\")"]);
     let result = output_of(&mut command);
-    assert!(result.stderr.contains("error[permission.environment]"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("error[permission.environment]"),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]
@@ -105,23 +129,26 @@ fn modules_are_imported_from_the_script_folder_or_permitted_folders() {
     let far = folder.file("far.rhai", format!("import {outside:?} as o; print(o::X);"));
     let root = Folder::new();
     let root = root.path().to_str().unwrap();
-    let run =
-        |root: &str, script: &str| agencysh(&["--endpoint", "none", "--fs-root", root, script]);
+    let run = |root: &str, script: &str| agencysh(&["--endpoint", "none", "--fs-root", root, script]);
     assert_eq!(run(root, &script).stdout, "1\n");
     let rejected = run(root, &far);
-    assert!(rejected.stderr.contains("error[permission.files]"), "{}", rejected.stderr);
+    assert!(
+        rejected.stderr.contains("error[permission.files]"),
+        "{}",
+        rejected.stderr
+    );
     assert_eq!(run(other.path().to_str().unwrap(), &far).stdout, "2\n");
 }
 
 /// Runs a script without a target in a folder.
 fn eval_in(folder: &Folder, args: &[&str], code: &str) -> ProgramOutput {
     let mut command = program();
-    output_of(command.current_dir(folder.path()).args(args).args([
-        "--endpoint",
-        "none",
-        "-e",
-        code,
-    ]))
+    output_of(
+        command
+            .current_dir(folder.path())
+            .args(args)
+            .args(["--endpoint", "none", "-e", code]),
+    )
 }
 
 #[cfg(feature = "emulator")]
@@ -140,11 +167,18 @@ fn the_cluster_of_a_test_file_has_the_restrictions_of_the_run() {
         assert!(result.stdout.contains(kind), "{options}: {}", result.stdout);
     };
 
-    let commands =
-        [r#"arangod: "false""#, r#"program: "false""#, r#"arguments: #{ agent: ["-x"] }"#];
+    let commands = [
+        r#"arangod: "false""#,
+        r#"program: "false""#,
+        r#"arguments: #{ agent: ["-x"] }"#,
+    ];
     for options in commands.into_iter().chain([r#"root: "data""#]) {
         assert_denied(&["--no-exec"], options, "permission.processes");
-        assert_denied(&["--no-exec", "--backend", "processes"], options, "permission.processes");
+        assert_denied(
+            &["--no-exec", "--backend", "processes"],
+            options,
+            "permission.processes",
+        );
     }
     for options in [r#"backend: "processes""#, "tls: true"] {
         assert_denied(&["--no-exec"], options, "permission.processes");
@@ -168,11 +202,17 @@ fn the_runner_does_not_write_through_links_of_a_test() {
     let file = outside.file("file", "unchanged");
     for links in [
         format!(r#"fs::create_dir("out"); fs::symlink({file:?}, "out/last-failed.json")"#),
-        format!(r#"fs::remove_dir_all("out", true); fs::symlink({:?}, "out")"#, outside.path()),
+        format!(
+            r#"fs::remove_dir_all("out", true); fs::symlink({:?}, "out")"#,
+            outside.path()
+        ),
         format!(r#"fs::remove_file("r.xml"); fs::symlink({file:?}, "r.xml")"#),
     ] {
         let body = format!("{links}; throw \"planted\";");
-        folder.file("a_test.rhai", format!("{}fn test_it() {{ {body} }}", crate::support::AGENT));
+        folder.file(
+            "a_test.rhai",
+            format!("{}fn test_it() {{ {body} }}", crate::support::AGENT),
+        );
         let result = test(&folder, &["--fs-root", ".", "--report", "junit=r.xml", "a_test.rhai"]);
 
         assert!(result.stdout.contains("]: planted"), "{}", result.stdout);
@@ -199,14 +239,16 @@ fn links_in_a_dump_folder_do_not_leave_the_root() {
     ] {
         let code = format!("fs::create_dir(\"d\"); {steps} d.tree()");
         let result = eval_in(&Folder::new(), &["--fs-root", "."], &code);
-        assert!(result.stderr.contains("error[permission.files]"), "{steps}: {}", result.stderr);
+        assert!(
+            result.stderr.contains("error[permission.files]"),
+            "{steps}: {}",
+            result.stderr
+        );
     }
 
     let folder = Folder::new();
     folder.file("plan.json", r#"{"key": "INSIDE"}"#);
-    let code = format!(
-        r#"fs::create_dir("d"); fs::symlink("../plan.json", "d/agencyPlan_1.json"); {open} d.tree()"#
-    );
+    let code = format!(r#"fs::create_dir("d"); fs::symlink("../plan.json", "d/agencyPlan_1.json"); {open} d.tree()"#);
     let result = eval_in(&folder, &["--fs-root", "."], &code);
     assert!(result.stdout.contains("INSIDE"), "{}", result.stderr);
 }
@@ -250,9 +292,12 @@ fn memory_counts_wherever_it_is_held() {
         "fs::read_gzip(\"bomb.json.gz\");",
         "blob(400000000, 1);",
     ] {
-        let result =
-            eval_in(&folder, &MAX_MEMORY, &format!("let s = \"x\".repeat(1000000); {code}"));
-        assert!(result.stderr.contains("error[limit.memory]"), "{code}: {}", result.stderr);
+        let result = eval_in(&folder, &MAX_MEMORY, &format!("let s = \"x\".repeat(1000000); {code}"));
+        assert!(
+            result.stderr.contains("error[limit.memory]"),
+            "{code}: {}",
+            result.stderr
+        );
     }
 }
 

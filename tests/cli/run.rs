@@ -87,7 +87,12 @@ fn s1_exit_ends_the_run_from_within_functions_and_try() {
         loop {}
     ";
     let result = agencysh(&[&folder.file("a.rhai", script)]);
-    assert_eq!((result.stdout.as_str(), result.code), ("", Some(7)), "{}", result.stderr);
+    assert_eq!(
+        (result.stdout.as_str(), result.code),
+        ("", Some(7)),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]
@@ -145,7 +150,12 @@ fn the_embedded_agency_is_the_target_by_default() {
     ]);
     assert_eq!(result.stdout, "[ \n  5, \n  3, \n  1 \n]\n", "{}", result.stderr);
     let result = agencysh(&["--embedded=1", "eval", "cluster::agents().len()"]);
-    assert_eq!((result.stdout.as_str(), result.code), ("1\n", Some(0)), "{}", result.stderr);
+    assert_eq!(
+        (result.stdout.as_str(), result.code),
+        ("1\n", Some(0)),
+        "{}",
+        result.stderr
+    );
 }
 
 #[test]
@@ -199,7 +209,10 @@ fn l13_log_lines_are_colored_on_a_terminal_only() {
     };
     let shown = on_a_terminal(&["--log-output", "+", "--log-output", &file]);
     let lines: Vec<&str> = shown.lines().collect();
-    assert!(lines[0].starts_with("\u{1b}[31m") && lines[0].ends_with("bad\u{1b}[0m"), "{shown}");
+    assert!(
+        lines[0].starts_with("\u{1b}[31m") && lines[0].ends_with("bad\u{1b}[0m"),
+        "{shown}"
+    );
     assert!(lines[1].starts_with("\u{1b}[33m"), "{shown}");
     assert!(!lines[2].contains('\u{1b}') && lines[2].ends_with("well"), "{shown}");
     for plain in [["--color", "never"], ["--log-json", "--color=auto"]] {
@@ -222,7 +235,9 @@ fn a_closed_pipe_exits_silently() {
         .spawn()
         .unwrap();
     let mut line = String::new();
-    BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();
+    BufReader::new(child.stdout.take().unwrap())
+        .read_line(&mut line)
+        .unwrap();
     let mut stderr = String::new();
     child.stderr.take().unwrap().read_to_string(&mut stderr).unwrap();
     assert_eq!((child.wait().unwrap().code(), stderr.as_str()), (Some(141), ""));
@@ -260,13 +275,10 @@ fn the_deadline_limits_reading_from_stdin() {
 
 #[test]
 fn stdin_can_be_read_by_line_and_by_available_bytes() {
-    let code =
-        "print([term::read_line(), term::read_line(\"> \"), term::read_line(), term::read_line()])";
+    let code = "print([term::read_line(), term::read_line(\"> \"), term::read_line(), term::read_line()])";
     let result = output_of(program().args(["eval", code]).write_stdin("one\r\ntwo\n\u{fffd}"));
     assert_eq!(result.stdout, "> [ \"one\", \"two\", \"\u{fffd}\", null ]\n");
-    let result = run_with_program(
-        "print(term::read_password(\"\") == \"\"); print(term::poll_input() == \"\")",
-    );
+    let result = run_with_program("print(term::read_password(\"\") == \"\"); print(term::poll_input() == \"\")");
     assert_eq!(result, "\ntrue\ntrue\n");
 }
 
@@ -289,7 +301,12 @@ fn s10_the_target_gets_no_request_unless_the_script_sends_one() {
     listener.set_nonblocking(true).unwrap();
     let endpoint = format!("tcp://{}", listener.local_addr().unwrap());
     let result = agencysh(&["--endpoint", &endpoint, "-e", "print(1 + 1)"]);
-    assert_eq!((result.code, result.stdout.as_str()), (Some(0), "2\n"), "{}", result.stderr);
+    assert_eq!(
+        (result.code, result.stdout.as_str()),
+        (Some(0), "2\n"),
+        "{}",
+        result.stderr
+    );
     let error = listener.accept().unwrap_err();
     assert_eq!(error.kind(), std::io::ErrorKind::WouldBlock, "a client connected");
 }

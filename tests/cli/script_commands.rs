@@ -18,7 +18,9 @@ impl Servers {
 
     fn endpoints(&self) -> Vec<String> {
         let urls = self.0.agent_urls().unwrap();
-        urls.into_iter().flat_map(|url| ["--endpoint".to_owned(), url]).collect()
+        urls.into_iter()
+            .flat_map(|url| ["--endpoint".to_owned(), url])
+            .collect()
     }
 
     /// Runs a command against these servers.
@@ -33,7 +35,11 @@ impl Servers {
 }
 
 fn assert_output(result: &ProgramOutput, code: i32, stdout: &str, stderr: &str) {
-    assert_eq!((result.code, result.stdout.as_str()), (Some(code), stdout), "{result:?}");
+    assert_eq!(
+        (result.code, result.stdout.as_str()),
+        (Some(code), stdout),
+        "{result:?}"
+    );
     assert!(result.stderr.contains(stderr), "{result:?}");
 }
 
@@ -67,10 +73,20 @@ fn values_are_read_written_and_swapped() {
     assert_output(&servers.run(&["get", "Plan/Version"]), 0, "1\n", "");
     assert_eq!(servers.run(&["set", "Test/a", r#"{"x":[1,"word"]}"#]).code, Some(0));
     assert_output(&servers.run(&["get", "Test/a/x"]), 0, "[\n  1,\n  \"word\"\n]\n", "");
-    assert_output(&servers.run(&["get", "Test/a", "--format", "yaml"]), 0, "x:\n- 1\n- word\n", "");
+    assert_output(
+        &servers.run(&["get", "Test/a", "--format", "yaml"]),
+        0,
+        "x:\n- 1\n- word\n",
+        "",
+    );
     assert_eq!(servers.run(&["set", "Test/b", "plain words"]).code, Some(0));
     assert_output(&servers.run(&["get", "Test/b"]), 0, "plain words\n", "");
-    assert_output(&servers.run(&["get", "Test/b", "--format", "json"]), 0, "\"plain words\"\n", "");
+    assert_output(
+        &servers.run(&["get", "Test/b", "--format", "json"]),
+        0,
+        "\"plain words\"\n",
+        "",
+    );
     assert_eq!(servers.run(&["set", "Test/c", "--text", "7"]).code, Some(0));
     assert_eq!(
         servers.json(&["get", "Test/b", "Test/c"]),
@@ -86,14 +102,24 @@ fn values_are_read_written_and_swapped() {
         "key not found: 'Test/none'",
     );
 
-    assert_output(&servers.run(&["cas", "Test/d", "-3", "4"]), 0, "Test/d is replaced\n", "");
+    assert_output(
+        &servers.run(&["cas", "Test/d", "-3", "4"]),
+        0,
+        "Test/d is replaced\n",
+        "",
+    );
     assert_output(
         &servers.run(&["cas", "Test/d", "-3", "5"]),
         6,
         "",
         "precondition failed: 'Test/d' is 4, expected -3",
     );
-    assert_output(&servers.run(&["cas", "Test/new", "null", "x"]), 0, "Test/new is replaced\n", "");
+    assert_output(
+        &servers.run(&["cas", "Test/new", "null", "x"]),
+        0,
+        "Test/new is replaced\n",
+        "",
+    );
     let rejected = servers.json(&["cas", "Test/new", "null", "y"]);
     assert_eq!(rejected, json!({"path": "Test/new", "applied": false, "present": "x"}));
 }
@@ -107,15 +133,26 @@ fn invalid_and_lossy_writes_need_an_option() {
     for (args, part) in [
         (&["set", "Test/a", "{x: 1}"][..], "--string"),
         (&["set", "Test/a", "\"open"], "--string"),
-        (&["set", "Test", r#"{"b": 1}"#], "would be lost: /arango/Test/a, /arango/Test/b/c;"),
+        (
+            &["set", "Test", r#"{"b": 1}"#],
+            "would be lost: /arango/Test/a, /arango/Test/b/c;",
+        ),
         (&["rm", "Test/b"], "--force"),
     ] {
         assert_output(&servers.run(args), 2, "", part);
     }
     let dry = servers.run(&["set", "Test", "7", "--dry-run"]);
-    assert_output(&dry, 0, "would change /arango/Test: {\"a\":1,\"b\":{\"c\":2}} -> 7\n", "");
+    assert_output(
+        &dry,
+        0,
+        "would change /arango/Test: {\"a\":1,\"b\":{\"c\":2}} -> 7\n",
+        "",
+    );
     // no key is lost
-    assert_eq!(servers.run(&["set", "Test", r#"{"a": 1, "b": {"c": 2}, "d": 3}"#]).code, Some(0));
+    assert_eq!(
+        servers.run(&["set", "Test", r#"{"a": 1, "b": {"c": 2}, "d": 3}"#]).code,
+        Some(0)
+    );
     let removed = servers.run(&["rm", "--force", "Test/b", "Test/d", "--undo", &undo]);
     assert_output(&removed, 0, "removed Test/b, Test/d\n", "");
     assert_eq!(servers.json(&["ls", "Test"]), json!([{"name": "a", "value": "1"}]));
@@ -165,7 +202,12 @@ fn every_loss_is_shown_needs_force_and_is_undone() {
         assert!(preview.stdout.contains(lost), "{args:?} {preview:?}");
         assert_output(&servers.run(args), 2, "", "--force");
 
-        let undo = folder.path().join(format!("{number}.json")).to_str().unwrap().to_owned();
+        let undo = folder
+            .path()
+            .join(format!("{number}.json"))
+            .to_str()
+            .unwrap()
+            .to_owned();
         let forced = servers.run(&[args, &["--force", "--undo", &undo]].concat());
         assert_eq!(forced.code, Some(0), "{args:?} {forced:?}");
         assert_ne!(state(), tree, "{args:?}");
@@ -196,7 +238,12 @@ fn a_guarded_transaction_fails_after_a_change_of_what_it_replaces() {
             a.set(if path == "T" { "T/b" } else { "New" }, [1]);
             print(a.write([guarded]).applied, a.write([a.preview([[operations]]).guarded]).applied);
         }"#;
-    assert_output(&agencysh(&["--embedded=1", "eval", code]), 0, "false true\nfalse true\n", "");
+    assert_output(
+        &agencysh(&["--embedded=1", "eval", code]),
+        0,
+        "false true\nfalse true\n",
+        "",
+    );
 }
 
 #[test]
@@ -205,9 +252,12 @@ fn paths_with_an_empty_segment_are_not_written_to() {
     let folder = Folder::new();
     for path in ["", "/", "Plan/", "Plan//Version"] {
         let file = folder.file("txn.json", json!([[{ path: {"op": "delete"} }]]).to_string());
-        for args in
-            [&["rm", path][..], &["set", path, "2"], &["cas", path, "1", "2"], &["txn", &file]]
-        {
+        for args in [
+            &["rm", path][..],
+            &["set", path, "2"],
+            &["cas", path, "1", "2"],
+            &["txn", &file],
+        ] {
             assert_output(&servers.run(&[args, &["--force"]].concat()), 2, "", "usage.path");
         }
     }
@@ -255,8 +305,7 @@ fn large_integers_stay_exact() {
 fn a_version_that_was_changed_alone_is_restored() {
     let servers = Servers::start(1, 0, 0);
     let folder = Folder::new();
-    let both =
-        folder.file("both.json", r#"[[{"Plan/x": 1, "Plan/Version": {"op": "increment"}}]]"#);
+    let both = folder.file("both.json", r#"[[{"Plan/x": 1, "Plan/Version": {"op": "increment"}}]]"#);
     for (args, version) in [(&["rm", "Plan/Version"][..], "1\n"), (&["txn", &both], "3\n")] {
         let undo = folder.path().join(args[0]).to_str().unwrap().to_owned();
         servers.run(&[args, &["--undo", &undo]].concat());
@@ -272,7 +321,10 @@ fn a_target_from_the_environment_is_named_and_not_used_by_tests() {
     let endpoint = &servers.0.agent_urls().unwrap()[0];
     let run = |args: &[&str]| {
         output_of(
-            program().current_dir(folder.path()).env("AGENCYSH_ENDPOINT", endpoint).args(args),
+            program()
+                .current_dir(folder.path())
+                .env("AGENCYSH_ENDPOINT", endpoint)
+                .args(args),
         )
     };
 
@@ -293,8 +345,7 @@ fn a_target_from_the_environment_is_named_and_not_used_by_tests() {
         assert_eq!(result.stderr.matches(&note).count(), count, "{args:?} {result:?}");
     }
 
-    let test =
-        r#"fn cluster() { #{ agents: 1 } } fn test_it() { agency::current().set("Shop", 1); }"#;
+    let test = r#"fn cluster() { #{ agents: 1 } } fn test_it() { agency::current().set("Shop", 1); }"#;
     let file = folder.file("a_test.rhai", test);
     let result = run(&["test", &file]);
     assert!(
@@ -330,22 +381,40 @@ fn dumps_are_read_from_files_and_pipes() {
         let mut command = program();
         let result = output_of(command.args(args).write_stdin(tree.to_string()));
         assert_eq!((result.code, &*result.stderr), (Some(code), ""), "{args:?} {result:?}");
-        assert!(result.stdout.contains("FAILED") || args[0] == "jobs", "{args:?} {result:?}");
+        assert!(
+            result.stdout.contains("FAILED") || args[0] == "jobs",
+            "{args:?} {result:?}"
+        );
     }
-    assert_output(&agencysh(&["status", "none.json"]), 2, "", "cannot read the dump 'none.json'");
+    assert_output(
+        &agencysh(&["status", "none.json"]),
+        2,
+        "",
+        "cannot read the dump 'none.json'",
+    );
 }
 
 #[test]
 fn transactions_come_from_a_file_or_the_standard_input() {
     let servers = Servers::start(1, 0, 0);
     let folder = Folder::new();
-    let good = folder
-        .file("good.json", r#"[[{"Test/a": 1}, {"Test/a": {"oldEmpty": true}}], [{"Test/b": 2}]]"#);
+    let good = folder.file(
+        "good.json",
+        r#"[[{"Test/a": 1}, {"Test/a": {"oldEmpty": true}}], [{"Test/b": 2}]]"#,
+    );
     let sent = servers.run(&["txn", &good]);
     assert_eq!(sent.code, Some(0), "{sent:?}");
     let rows = servers.json(&["txn", &good]);
-    assert_eq!((&rows[0]["applied"], &rows[1]["applied"]), (&json!(false), &json!(true)), "{rows}");
-    assert_eq!((&rows[0]["index"], rows[1]["index"].is_u64()), (&Value::Null, true), "{rows}");
+    assert_eq!(
+        (&rows[0]["applied"], &rows[1]["applied"]),
+        (&json!(false), &json!(true)),
+        "{rows}"
+    );
+    assert_eq!(
+        (&rows[0]["index"], rows[1]["index"].is_u64()),
+        (&Value::Null, true),
+        "{rows}"
+    );
     for args in [&["txn"][..], &["txn", "-"]] {
         let mut command = program();
         let sent = output_of(
@@ -398,7 +467,13 @@ fn watch_prints_each_change() {
 }
 
 fn run_with_program(servers: &Servers, args: &[&str], server_program: &[&str]) -> ProgramOutput {
-    output_of(program().args(args).args(servers.endpoints()).arg("--").args(server_program))
+    output_of(
+        program()
+            .args(args)
+            .args(servers.endpoints())
+            .arg("--")
+            .args(server_program),
+    )
 }
 
 #[test]
@@ -420,7 +495,11 @@ fn status_shows_leader_and_unreachable_agents() {
         let has_leader = text.stdout.contains(&format!("leader       {leader}, term "));
         (text.code == Some(0) && has_leader).then_some((leader, text))
     });
-    assert!(text.stdout.contains("DB-servers   1 of 1 GOOD\ncoordinators 1 of 1 GOOD"), "{text:?}");
+    assert!(
+        text.stdout
+            .contains("DB-servers   1 of 1 GOOD\ncoordinators 1 of 1 GOOD"),
+        "{text:?}"
+    );
 
     let agents = servers.0.servers_with(Role::Agent).unwrap();
     let ids: Vec<String> = agents.into_iter().filter_map(|agent| agent.id).collect();
@@ -435,16 +514,31 @@ fn status_shows_leader_and_unreachable_agents() {
     assert!(line.contains("unreachable"), "{line}");
     let found = servers.run(&["doctor", "--only", "agent-unreachable"]);
     assert_eq!(found.code, Some(5), "{found:?}");
-    assert!(found.stdout.contains(&format!("at /.agency/pool/{follower}")), "{found:?}");
+    assert!(
+        found.stdout.contains(&format!("at /.agency/pool/{follower}")),
+        "{found:?}"
+    );
 
     let last = ids.iter().find(|id| **id != leader && *id != follower).unwrap();
     servers.0.stop(last).unwrap();
-    wait_until("an agency without a leader", || servers.json(&["status"])["leader"] == Value::Null);
+    wait_until("an agency without a leader", || {
+        servers.json(&["status"])["leader"] == Value::Null
+    });
     let text = servers.run(&["status"]);
     assert_eq!(text.code, Some(5), "{text:?}");
     assert!(text.stdout.contains("\nleader       none\n"), "{text:?}");
-    assert!(text.stdout.lines().next().unwrap().ends_with("the agency has no leader"), "{text:?}");
-    assert_eq!(servers.run(&["doctor", "--only", "agency-without-leader"]).code, Some(5));
+    assert!(
+        text.stdout
+            .lines()
+            .next()
+            .unwrap()
+            .ends_with("the agency has no leader"),
+        "{text:?}"
+    );
+    assert_eq!(
+        servers.run(&["doctor", "--only", "agency-without-leader"]).code,
+        Some(5)
+    );
     wait_until("no agent to respond", || {
         let result = servers.run(&["get", "Plan/Version", "--timeout", "0.5"]);
         result.code == Some(3)
@@ -456,7 +550,9 @@ fn servers_and_jobs_are_listed() {
     let servers = Servers::start(1, 2, 1);
     assert_eq!(servers.run(&["servers"]).code, Some(0));
     let rows = servers.json(&["servers", "--role", "dbserver"]);
-    let [first, second] = rows.as_array().unwrap().as_slice() else { panic!("{rows}") };
+    let [first, second] = rows.as_array().unwrap().as_slice() else {
+        panic!("{rows}")
+    };
     for row in [first, second] {
         assert_eq!(
             (&row["status"], &row["reboot_id"], &row["notes"]),
@@ -484,11 +580,22 @@ fn servers_and_jobs_are_listed() {
         (&json!("77"), &json!("PRMR-none")),
         "{failed}"
     );
-    assert_eq!(servers.json(&["jobs", "--server", "PRMR-none"]).as_array().unwrap().len(), 1);
+    assert_eq!(
+        servers
+            .json(&["jobs", "--server", "PRMR-none"])
+            .as_array()
+            .unwrap()
+            .len(),
+        1
+    );
     assert_eq!(servers.json(&["jobs", "--server", id]), json!([]));
     assert_eq!(servers.json(&["jobs", "--limit", "0"]), json!([]));
     let one = servers.json(&["jobs", "77"]);
-    assert_eq!((&one["state"], &one["job"]["creator"]), (&json!("Failed"), &json!("me")), "{one}");
+    assert_eq!(
+        (&one["state"], &one["job"]["creator"]),
+        (&json!("Failed"), &json!("me")),
+        "{one}"
+    );
     assert_output(&servers.run(&["jobs", "78"]), 1, "", "job not found: '78'");
 }
 
@@ -500,10 +607,21 @@ fn suggested_fixes_of_doctor_can_be_applied() {
     servers.run(&["set", "Supervision/Shards/s417", "no-such-job"]);
     servers.run(&["set", "Plan/Lock", "LOCKED"]);
     let found = servers.json(&["doctor"]);
-    let ids: Vec<&str> =
-        found.as_array().unwrap().iter().map(|one| one["id"].as_str().unwrap()).collect();
+    let ids: Vec<&str> = found
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|one| one["id"].as_str().unwrap())
+        .collect();
     assert_eq!(ids, ["lock-stale", "lock-held"]);
-    assert_eq!(servers.json(&["doctor", "--severity", "error"]).as_array().unwrap().len(), 1);
+    assert_eq!(
+        servers
+            .json(&["doctor", "--severity", "error"])
+            .as_array()
+            .unwrap()
+            .len(),
+        1
+    );
     let folder = Folder::new();
     for finding in found.as_array().unwrap() {
         let file = folder.file("fix.json", finding["transaction"].to_string());
@@ -520,10 +638,22 @@ fn suggested_fixes_of_doctor_can_be_applied() {
         would remove Supervision/Shards/s417: \"no-such-job\"\n";
     assert_output(&asked, 5, changes, "nothing is changed");
     let undo = folder.path().join("undo.json");
-    let fix = ["doctor", "--fix", "lock-stale", "--yes", "--undo", undo.to_str().unwrap()];
+    let fix = [
+        "doctor",
+        "--fix",
+        "lock-stale",
+        "--yes",
+        "--undo",
+        undo.to_str().unwrap(),
+    ];
     let resolved = format!("{changes}removed the lock of job no-such-job on s417\n");
     assert_output(&servers.run(&fix), 0, &resolved, "to undo: agencysh txn");
-    assert_output(&servers.run(&["doctor", "--fix", "lock-stale"]), 0, "no problems found\n", "");
+    assert_output(
+        &servers.run(&["doctor", "--fix", "lock-stale"]),
+        0,
+        "no problems found\n",
+        "",
+    );
     assert_eq!(servers.run(&["txn", undo.to_str().unwrap()]).code, Some(0));
     assert_eq!(servers.run(&["doctor"]).code, Some(5));
 }
@@ -540,7 +670,9 @@ fn doctor_finds_only_the_edited_entries() {
         let result = agencysh(&["doctor", "--dump", file.to_str().unwrap()]);
         assert_output(&result, 0, "no problems found\n", "");
     }
-    let Some(file) = recorded("agency_dump.3.9.jobs.json") else { return };
+    let Some(file) = recorded("agency_dump.3.9.jobs.json") else {
+        return;
+    };
     let result = agencysh(&["doctor", "--format", "json", "--dump", file.to_str().unwrap()]);
     assert_eq!(result.code, Some(5));
     let found: Vec<Value> = serde_json::from_str(&result.stdout).unwrap();
@@ -548,7 +680,11 @@ fn doctor_finds_only_the_edited_entries() {
         .iter()
         .map(|one| {
             let entries = one["paths"].as_array().unwrap().len();
-            format!("{} {} {entries}", one["id"].as_str().unwrap(), one["path"].as_str().unwrap())
+            format!(
+                "{} {} {entries}",
+                one["id"].as_str().unwrap(),
+                one["path"].as_str().unwrap()
+            )
         })
         .collect();
     assert_eq!(
@@ -594,8 +730,13 @@ fn commands_have_help_and_completions() {
         "txn",
         "watch",
     ] {
-        let line = all.lines().find(|line| line.trim_start().starts_with(&format!("{name} ")));
-        assert!(line.is_some_and(|line| line.trim().len() > name.len() + 20), "{name}: {all}");
+        let line = all
+            .lines()
+            .find(|line| line.trim_start().starts_with(&format!("{name} ")));
+        assert!(
+            line.is_some_and(|line| line.trim().len() > name.len() + 20),
+            "{name}: {all}"
+        );
         let subcommand = format!("agencysh__subcmd__{}", name.replace('-', "__subcmd__"));
         assert!(completions.contains(&subcommand), "{name}");
         let help = agencysh(&[name, "--help"]);
@@ -606,7 +747,10 @@ fn commands_have_help_and_completions() {
         let own = help.stdout.split("Shared options:").next().unwrap();
         assert!(!own.contains("--deadline") && own.contains("--help"), "{own}");
     }
-    assert!(completions.contains("--severity"), "the completions lack options of commands");
+    assert!(
+        completions.contains("--severity"),
+        "the completions lack options of commands"
+    );
 }
 
 #[test]
@@ -624,7 +768,11 @@ fn invalid_use_is_reported() {
         assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
     }
     let near = agencysh(&["stauts"]);
-    assert!(near.stderr.contains("did you mean the command `status`?"), "{}", near.stderr);
+    assert!(
+        near.stderr.contains("did you mean the command `status`?"),
+        "{}",
+        near.stderr
+    );
     let unreachable = agencysh(&["status", "--endpoint", "tcp://127.0.0.1:1", "--timeout", "0.5"]);
     assert_output(&unreachable, 3, "", "error[agency.");
     assert!(
@@ -644,8 +792,7 @@ fn the_source_of_a_command_runs_as_a_script() {
     let file = folder.file("mine.rhai", &source.stdout);
     let result = agencysh(&["run", "--embedded=1", &file, "Plan/Version"]);
     assert_output(&result, 0, "1\n", "");
-    let result =
-        agencysh(&["run", "--embedded=1", "--format", "json", &file, "Plan/Version", "None"]);
+    let result = agencysh(&["run", "--embedded=1", "--format", "json", &file, "Plan/Version", "None"]);
     assert_output(&result, 1, "{\n  \"Plan/Version\": 1\n}\n", "key not found: 'None'");
     let help = agencysh(&["run", &file, "--", "--help"]);
     assert!(help.stdout.contains("Usage: agencysh run mine.rhai"), "{help:?}");
@@ -657,7 +804,12 @@ fn the_source_of_a_command_runs_as_a_script() {
 #[test]
 fn eval_prints_tables_and_yaml() {
     let rows = "[#{ id: 1, b: \"x\" }, #{ id: 20, b: () }]";
-    assert_output(&agencysh(&["eval", "--format", "table", rows]), 0, "B  ID\nx   1\n   20\n", "");
+    assert_output(
+        &agencysh(&["eval", "--format", "table", rows]),
+        0,
+        "B  ID\nx   1\n   20\n",
+        "",
+    );
     assert_output(&agencysh(&["eval", "--format", "table", "\"x\""]), 0, "x\n", "");
     assert_output(&agencysh(&["eval", "-o", "yaml", "#{ a: [1] }"]), 0, "a:\n- 1\n", "");
 }

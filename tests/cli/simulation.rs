@@ -35,8 +35,7 @@ fn eval(options: &[&str], code: &str) -> String {
 
 /// The first seed from 1 on with which [`UNSTEADY`] fails.
 fn first_failing_seed(folder: &Folder) -> u64 {
-    let fails =
-        |seed: &u64| test(folder, &["--no-dump", "--seed", &seed.to_string()]).code != Some(0);
+    let fails = |seed: &u64| test(folder, &["--no-dump", "--seed", &seed.to_string()]).code != Some(0);
     (1..50).find(fails).unwrap()
 }
 
@@ -63,7 +62,10 @@ fn the_option_takes_the_numbers_of_servers() {
     for (option, expected) in [
         ("--simulated", "simulated agent1 agent2 agent3 "),
         ("--simulated=1", "simulated agent1 "),
-        ("--simulated=1,2,1", "simulated agent1 dbserver1 dbserver2 coordinator1 "),
+        (
+            "--simulated=1,2,1",
+            "simulated agent1 dbserver1 dbserver2 coordinator1 ",
+        ),
         ("--simulated=agents=1,dbservers=1", "simulated agent1 dbserver1 "),
     ] {
         assert_eq!(eval(&[option], code).replace('\n', " "), expected);
@@ -77,11 +79,17 @@ fn invalid_options_are_usage_errors() {
         (&["--simulated", "--embedded", "eval", "1"], "cannot be used with"),
         (&["--simulated", "--seed", "x", "eval", "1"], "invalid value 'x'"),
         (&["test", "--seeds", "0"], "invalid value '0'"),
-        (&["test", "--backend", "simulated", "--arangod", "x"], "needs --backend processes"),
+        (
+            &["test", "--backend", "simulated", "--arangod", "x"],
+            "needs --backend processes",
+        ),
     ] {
         let result = agencysh(args);
         assert_eq!(result.code, Some(2), "{args:?}: {result:?}");
-        assert!(result.stderr.contains(part) && !result.stderr.contains("repeats"), "{result:?}");
+        assert!(
+            result.stderr.contains(part) && !result.stderr.contains("repeats"),
+            "{result:?}"
+        );
     }
 }
 
@@ -140,7 +148,11 @@ fn tests_are_simulated_unless_file_or_option_choose_another_backend() {
     ] {
         let result = test(&folder, &[args, &["--no-dump"]].concat());
         assert_eq!(errors(&result), [format!("    error[script.thrown]: on {backend}")]);
-        assert_eq!(result.stdout.contains("the same seed"), backend == "simulated", "{result:?}");
+        assert_eq!(
+            result.stdout.contains("the same seed"),
+            backend == "simulated",
+            "{result:?}"
+        );
     }
 }
 
@@ -156,7 +168,10 @@ fn the_command_after_a_failed_test_fails_in_the_same_way() {
 
     let command = command_to_repeat(&first);
     let words: Vec<&str> = command.iter().map(String::as_str).collect();
-    assert_eq!(words[..5], ["agencysh", "test", "--no-dump", "my tests/a_test.rhai", "--seed"]);
+    assert_eq!(
+        words[..5],
+        ["agencysh", "test", "--no-dump", "my tests/a_test.rhai", "--seed"]
+    );
 
     let again = agencysh_in(&folder, &words[1..]);
     assert_eq!((again.code, errors(&again)), (Some(1), errors(&first)));
@@ -221,8 +236,14 @@ fn the_deadline_of_all_tests_is_real_time() {
     let result = test(&folder, &["--deadline", "50"]);
     assert_eq!(result.code, Some(0), "{result:?}");
 
-    folder.file("a_test.rhai", format!("{AGENT}fn test_a() {{ time::sleep(100000000); }}"));
-    let result = test(&folder, &["--no-dump", "--deadline", "1", "--test-timeout", "200000000"]);
+    folder.file(
+        "a_test.rhai",
+        format!("{AGENT}fn test_a() {{ time::sleep(100000000); }}"),
+    );
+    let result = test(
+        &folder,
+        &["--no-dump", "--deadline", "1", "--test-timeout", "200000000"],
+    );
     assert_eq!(result.code, Some(124), "{result:?}");
     assert!(result.stdout.contains("stopped by the deadline"), "{}", result.stdout);
 }
@@ -230,7 +251,10 @@ fn the_deadline_of_all_tests_is_real_time() {
 #[test]
 fn a_test_that_starts_a_process_is_told_the_other_backends() {
     let folder = Folder::new();
-    folder.file("a_test.rhai", format!(r#"{AGENT}fn test_a() {{ process::run("true", []); }}"#));
+    folder.file(
+        "a_test.rhai",
+        format!(r#"{AGENT}fn test_a() {{ process::run("true", []); }}"#),
+    );
 
     let result = test(&folder, &["--no-dump"]);
     assert_eq!(result.code, Some(1), "{result:?}");
@@ -250,13 +274,19 @@ fn a_retry_does_not_hide_the_seed_that_fails() {
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
 
     let result = test(&folder, &["--no-dump", "--seed", "1", "--seeds", "5", "--retries", "1"]);
-    assert!(result.stdout.contains("passed with 1 of 2 seeds from 1 on"), "{result:?}");
+    assert!(
+        result.stdout.contains("passed with 1 of 2 seeds from 1 on"),
+        "{result:?}"
+    );
 }
 
 #[test]
 fn the_command_names_the_tests_that_failed_before() {
     let folder = Folder::new();
-    folder.file("a_test.rhai", format!("{AGENT}fn test_a() {{}}\nfn test_b() {{ throw 1; }}"));
+    folder.file(
+        "a_test.rhai",
+        format!("{AGENT}fn test_a() {{}}\nfn test_b() {{ throw 1; }}"),
+    );
     test(&folder, &["--no-dump"]);
 
     let result = test(&folder, &["--no-dump", "--failed", "--filter", "test_*", "--seed", "3"]);

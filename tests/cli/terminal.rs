@@ -23,7 +23,9 @@ impl Terminal {
     /// The program, for `spawn`. `setsid` makes the terminal the controlling one, so that Ctrl-C arrives as a signal.
     pub(crate) fn program() -> Command {
         let mut command = Command::new("setsid");
-        command.args(["--ctty", env!("CARGO_BIN_EXE_agencysh")]).env("TERM", "xterm");
+        command
+            .args(["--ctty", env!("CARGO_BIN_EXE_agencysh")])
+            .env("TERM", "xterm");
         command
     }
 
@@ -54,7 +56,12 @@ impl Terminal {
                 }
             }
         });
-        Self { child, input, output, pending: Vec::new() }
+        Self {
+            child,
+            input,
+            output,
+            pending: Vec::new(),
+        }
     }
 
     pub(crate) fn send(&mut self, keys: &[u8]) {
@@ -70,8 +77,10 @@ impl Terminal {
     pub(crate) fn expect(&mut self, text: &str) -> String {
         let deadline = Instant::now() + TIMEOUT;
         loop {
-            if let Some(start) =
-                self.pending.windows(text.len()).position(|window| window == text.as_bytes())
+            if let Some(start) = self
+                .pending
+                .windows(text.len())
+                .position(|window| window == text.as_bytes())
             {
                 let before = String::from_utf8_lossy(&self.pending[..start]).into_owned();
                 self.pending.drain(..start + text.len());
@@ -94,7 +103,10 @@ impl Terminal {
 
     /// Receives more output; false at its end.
     fn receive(&mut self, deadline: Instant) -> bool {
-        match self.output.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
+        match self
+            .output
+            .recv_timeout(deadline.saturating_duration_since(Instant::now()))
+        {
             Ok(bytes) => self.pending.extend(bytes),
             Err(RecvTimeoutError::Disconnected) => return false,
             Err(RecvTimeoutError::Timeout) => panic!("timeout; output so far: {}", self.pending()),

@@ -15,8 +15,10 @@ fn two_files() -> Folder {
 
 /// The names of the tests that have run, sorted.
 fn tested(result: &ProgramOutput) -> Vec<&str> {
-    let lines =
-        result.stdout.lines().filter(|line| line.starts_with("ok ") || line.starts_with("FAILED "));
+    let lines = result
+        .stdout
+        .lines()
+        .filter(|line| line.starts_with("ok ") || line.starts_with("FAILED "));
     let mut names: Vec<&str> = lines.map(|line| line.split_whitespace().nth(1).unwrap()).collect();
     names.sort_unstable();
     names
@@ -32,7 +34,10 @@ fn tests_are_selected_by_their_names_and_by_words() {
             "a_test.rhai::test_one ./a_test.rhai::test_two",
             "a_test.rhai::test_one a_test.rhai::test_two",
         ),
-        ("a_test.rhai::test_two sub", "a_test.rhai::test_two sub/leader_test.rhai::test_one"),
+        (
+            "a_test.rhai::test_two sub",
+            "a_test.rhai::test_two sub/leader_test.rhai::test_one",
+        ),
         ("--filter tw", "a_test.rhai::test_two"),
         ("--filter leader", "sub/leader_test.rhai::test_one"),
     ] {
@@ -47,7 +52,12 @@ fn tests_are_selected_by_their_names_and_by_words() {
     test(&folder, &["--no-dump", "a_test.rhai"]);
     let result = test(
         &folder,
-        &["--no-dump", "--failed", "a_test.rhai::test_one", "a_test.rhai::test_one_more"],
+        &[
+            "--no-dump",
+            "--failed",
+            "a_test.rhai::test_one",
+            "a_test.rhai::test_one_more",
+        ],
     );
     assert_eq!(tested(&result), ["a_test.rhai::test_one_more"]);
 }
@@ -79,15 +89,17 @@ fn the_list_has_added_tests_too_and_runs_none() {
     folder.file("b_test.rhai", format!("{AGENT}{script}"));
 
     let result = test(&folder, &["--list", "b_test.rhai", "sub"]);
-    let expected =
-        "b_test.rhai::test_own\nb_test.rhai::test_added\nsub/leader_test.rhai::test_one\n";
+    let expected = "b_test.rhai::test_own\nb_test.rhai::test_added\nsub/leader_test.rhai::test_one\n";
     assert_eq!((result.code, result.stdout.as_str()), (Some(0), expected), "{result:?}");
     assert!(!folder.path().join("ran").exists() && !folder.path().join("out").exists());
 
     assert_eq!(test(&folder, &["--list", "--filter", "nothing"]).code, Some(7));
     folder.file("c_test.rhai", "fn test_c() { let }");
     let broken = test(&folder, &["--list"]);
-    assert!(broken.code == Some(1) && broken.stderr.contains("c_test.rhai:1"), "{broken:?}");
+    assert!(
+        broken.code == Some(1) && broken.stderr.contains("c_test.rhai:1"),
+        "{broken:?}"
+    );
 }
 
 #[test]
@@ -106,12 +118,20 @@ fn the_report_ends_with_the_command_for_the_failed_test_without_secrets() {
     let folder = two_files();
     let result = test(
         &folder,
-        &["--no-dump", "--backend", "embedded", "--server.password=hunter2", "a_test.rhai"],
+        &[
+            "--no-dump",
+            "--backend",
+            "embedded",
+            "--server.password=hunter2",
+            "a_test.rhai",
+        ],
     );
 
     let command = "agencysh test --no-dump --backend embedded --server.password SECRET a_test.rhai::test_one_more";
     assert!(
-        result.stdout.contains(&format!("\nto repeat:\n    {command}\n\n3 tests:")),
+        result
+            .stdout
+            .contains(&format!("\nto repeat:\n    {command}\n\n3 tests:")),
         "{result:?}"
     );
 }
@@ -138,11 +158,12 @@ fn a_kept_cluster_has_the_state_of_the_failure_until_ctrl_c() {
 #[test]
 fn progress_is_shown_on_a_terminal_only() {
     let folder = Folder::new();
-    let script =
-        r#"fn test_waits() { while !fs::exists("go") { time::sleep(0.05); } time::sleep(0.6); }"#;
+    let script = r#"fn test_waits() { while !fs::exists("go") { time::sleep(0.05); } time::sleep(0.6); }"#;
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     let mut command = Terminal::program();
-    command.current_dir(folder.path()).args(["test", "--backend", "embedded", "--color", "never"]);
+    command
+        .current_dir(folder.path())
+        .args(["test", "--backend", "embedded", "--color", "never"]);
     let mut terminal = Terminal::spawn(command);
 
     terminal.expect("[0 done] running for ");
@@ -152,7 +173,10 @@ fn progress_is_shown_on_a_terminal_only() {
     assert_eq!(terminal.wait().1, Some(0));
 
     let piped = test(&folder, &["--backend", "embedded"]);
-    assert!(piped.stderr.is_empty() && !piped.stdout.contains(['\r', '\x1b']), "{piped:?}");
+    assert!(
+        piped.stderr.is_empty() && !piped.stdout.contains(['\r', '\x1b']),
+        "{piped:?}"
+    );
 }
 
 #[test]

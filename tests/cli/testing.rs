@@ -51,7 +51,8 @@ fn tests_run_in_order_between_their_hooks() {
 #[test]
 fn a_failure_shows_line_and_values_and_the_other_tests_run() {
     let folder = Folder::new();
-    let script = "import \"assert\" as assert;\nfn test_a() { print(\"seen\"); assert::equal(1, \"1\"); }\nfn test_b() {}\n";
+    let script =
+        "import \"assert\" as assert;\nfn test_a() { print(\"seen\"); assert::equal(1, \"1\"); }\nfn test_b() {}\n";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     let result = test(&folder, &["--no-dump"]);
     assert_eq!(result.code, Some(1), "{result:?}");
@@ -132,7 +133,10 @@ fn m86_a_failed_set_up_all_fails_all_tests_and_a_failed_set_up_one_and_both_tear
     assert!(out.contains("4 tests: 1 passed, 3 failed in"), "{out}");
     assert!(out.contains("too early"), "{out}");
     assert!(out.contains("    torn down\n") && !out.contains("    ran\n"), "{out}");
-    assert!(out.contains("    torn down test_a\n") && !out.contains("ran a"), "{out}");
+    assert!(
+        out.contains("    torn down test_a\n") && !out.contains("ran a"),
+        "{out}"
+    );
     assert!(out.contains("ran b"), "{out}");
     assert!(out.find("not now").unwrap() < out.find("twice").unwrap(), "{out}");
 }
@@ -158,7 +162,10 @@ fn a_hanging_test_is_aborted_and_the_others_run_in_a_new_host() {
     let out = &result.stdout;
     assert!(out.contains("4 tests: 2 passed, 2 failed"), "{out}");
     assert_eq!(out.matches("error[test.timeout]").count(), 2, "{out}");
-    assert!(out.contains("torn down test_a") && out.contains("torn down test_c"), "{out}");
+    assert!(
+        out.contains("torn down test_a") && out.contains("torn down test_c"),
+        "{out}"
+    );
 }
 
 #[test]
@@ -173,8 +180,7 @@ fn the_deadline_stops_all_tests() {
         assert!(began.elapsed() < Duration::from_secs(40));
         result
     };
-    let result =
-        with_enough_time(1.0, run, |result| result.stdout.contains("before the end of test_a"));
+    let result = with_enough_time(1.0, run, |result| result.stdout.contains("before the end of test_a"));
     assert_eq!(result.code, Some(124), "{}", result.stdout);
     assert!(result.stdout.contains("1 failed, 3 skipped"), "{}", result.stdout);
     assert!(result.stdout.contains("stopped by the deadline"), "{}", result.stdout);
@@ -226,8 +232,7 @@ fn without_tests_the_exit_code_is_7() {
 #[test]
 fn failed_tests_can_be_rerun() {
     let folder = Folder::new();
-    let script =
-        "fn test_a() {} fn test_b() { if !fs::exists(\"good\") { throw 1; } } fn test_c() {}";
+    let script = "fn test_a() {} fn test_b() { if !fs::exists(\"good\") { throw 1; } } fn test_c() {}";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     assert_eq!(test(&folder, &["--no-dump"]).code, Some(1));
     let again = test(&folder, &["--failed", "--no-dump"]);
@@ -248,10 +253,22 @@ fn a_test_that_passes_after_a_retry_is_flaky() {
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     let result = test(&folder, &["--retries", "1", "--no-dump"]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stdout.contains("FLAKY   a_test.rhai::test_a"), "{}", result.stdout);
-    assert!(result.stdout.contains("2 tests: 0 passed, 1 flaky, 1 failed"), "{}", result.stdout);
+    assert!(
+        result.stdout.contains("FLAKY   a_test.rhai::test_a"),
+        "{}",
+        result.stdout
+    );
+    assert!(
+        result.stdout.contains("2 tests: 0 passed, 1 flaky, 1 failed"),
+        "{}",
+        result.stdout
+    );
     let result = test(&folder, &["--no-dump"]);
-    assert!(result.stdout.contains("2 tests: 0 passed, 2 failed"), "{}", result.stdout);
+    assert!(
+        result.stdout.contains("2 tests: 0 passed, 2 failed"),
+        "{}",
+        result.stdout
+    );
 }
 
 #[test]
@@ -263,7 +280,12 @@ fn files_can_be_repeated_and_sharded() {
     let result = test(&folder, &["--repeat", "2", "--shard", "2/3"]);
     assert_eq!(result.code, Some(0), "{}", result.stdout);
     assert!(result.stdout.contains("2 tests: 2 passed"), "{}", result.stdout);
-    assert_eq!(result.stdout.matches("b_test.rhai::test_b").count(), 2, "{}", result.stdout);
+    assert_eq!(
+        result.stdout.matches("b_test.rhai::test_b").count(),
+        2,
+        "{}",
+        result.stdout
+    );
     let result = test(&folder, &["--buckets", "2/1"]);
     assert_eq!(lines(&result.stdout, "ok").len(), 1, "{}", result.stdout);
 }
@@ -279,7 +301,14 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
     folder.file("a_test.rhai", script);
     let result = test(
         &folder,
-        &["--test-timeout", "60", "--legacy-reports", "legacy", "--report", "junit=j.xml"],
+        &[
+            "--test-timeout",
+            "60",
+            "--legacy-reports",
+            "legacy",
+            "--report",
+            "junit=j.xml",
+        ],
     );
     assert_eq!(result.code, Some(1));
     let mut names: Vec<String> = std::fs::read_dir(folder.path().join("out"))
@@ -292,8 +321,7 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
     for (name, test) in [("a_test-test_b.zip", "test_b"), ("a_test-test_c.zip", "test_c")] {
         let file = std::fs::File::open(folder.path().join("out").join(name)).unwrap();
         let mut archive = zip::ZipArchive::new(file).unwrap();
-        let manifest: serde_json::Value =
-            serde_json::from_reader(archive.by_name("manifest.json").unwrap()).unwrap();
+        let manifest: serde_json::Value = serde_json::from_reader(archive.by_name("manifest.json").unwrap()).unwrap();
         assert_eq!(manifest["reason"], "test_failed");
         assert_eq!(manifest["test"], test, "{manifest}");
         assert_eq!(manifest["agents"].as_array().unwrap().len(), 3, "{manifest}");
@@ -305,7 +333,10 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
     assert_eq!(json(&folder, "legacy/UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), false);
     assert_eq!(json(&folder, "legacy/UNITTEST_RESULT_CRASHED.json"), false);
     let xml = std::fs::read_to_string(folder.path().join("j.xml")).unwrap();
-    assert!(xml.contains("tests=\"3\" skipped=\"0\" failures=\"2\" errors=\"0\""), "{xml}");
+    assert!(
+        xml.contains("tests=\"3\" skipped=\"0\" failures=\"2\" errors=\"0\""),
+        "{xml}"
+    );
 }
 
 #[test]
@@ -334,21 +365,36 @@ fn m87_the_summary_is_pessimistic_before_the_first_test() {
     let tree = json(&folder, "r/UNITTEST_RESULT.json");
     assert_eq!([&tree["status"], &tree["crashed"]], [true, false]);
     let suite = &tree["agencysh"];
-    for key in ["status", "failed", "shutdown", "startupTime", "testDuration", "shutdownTime"] {
+    for key in [
+        "status",
+        "failed",
+        "shutdown",
+        "startupTime",
+        "testDuration",
+        "shutdownTime",
+    ] {
         assert!(!suite[key].is_null(), "{key} in {tree}");
     }
     let file = &suite["sub/a_test.rhai"];
-    for key in ["status", "failed", "total", "duration", "suiteName", "totalSetUp", "totalTearDown"]
-    {
+    for key in [
+        "status",
+        "failed",
+        "total",
+        "duration",
+        "suiteName",
+        "totalSetUp",
+        "totalTearDown",
+    ] {
         assert!(!file[key].is_null(), "{key} in {tree}");
     }
     assert_eq!([&file["total"], &file["failed"]], [2, 0]);
     assert_eq!(file["test_b"]["skipped"], true);
-    let xml = std::fs::read_to_string(
-        folder.path().join("r/UNITTEST_RESULT_CE_agencysh__sub_a_test.rhai.xml"),
-    );
+    let xml = std::fs::read_to_string(folder.path().join("r/UNITTEST_RESULT_CE_agencysh__sub_a_test.rhai.xml"));
     let xml = xml.unwrap();
-    assert!(xml.contains("<testsuite errors=\"0\" failures=\"0\" tests=\"2\""), "{xml}");
+    assert!(
+        xml.contains("<testsuite errors=\"0\" failures=\"0\" tests=\"2\""),
+        "{xml}"
+    );
     assert!(xml.contains("<skipped/>"), "{xml}");
 }
 
@@ -363,8 +409,7 @@ fn m75_marks_are_written_to_the_agency_only_with_the_option() {
     let result = test(&folder, &["--marks", "--show-output", "--strict"]);
     assert_eq!(result.code, Some(0), "{}", result.stdout);
     assert!(
-        result.stdout.contains("[ \"Begin\", \"End\" ]")
-            || result.stdout.contains("[\"Begin\", \"End\"]"),
+        result.stdout.contains("[ \"Begin\", \"End\" ]") || result.stdout.contains("[\"Begin\", \"End\"]"),
         "{}",
         result.stdout
     );
@@ -386,14 +431,18 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
         result.stdout
     );
     assert!(
-        result.stdout.contains("left behind: the database shop, the replicated log shop/7"),
+        result
+            .stdout
+            .contains("left behind: the database shop, the replicated log shop/7"),
         "{}",
         result.stdout
     );
     let result = test(&folder, &["--strict", "--no-dump"]);
     assert_eq!(result.code, Some(1));
     assert!(
-        result.stdout.contains("left behind: the replicated log shop/7 (since test_b)"),
+        result
+            .stdout
+            .contains("left behind: the replicated log shop/7 (since test_b)"),
         "{}",
         result.stdout
     );
@@ -402,13 +451,19 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
         "{}",
         result.stdout
     );
-    let result =
-        test(&folder, &["--strict", "--skip-check", "agency", "--skip-check", "databases"]);
+    let result = test(
+        &folder,
+        &["--strict", "--skip-check", "agency", "--skip-check", "databases"],
+    );
     assert_eq!(result.code, Some(0), "{}", result.stdout);
     folder.file("b_test.rhai", "fn test_x() { process::start(\"sleep\", [\"1000\"]); }");
     let result = test(&folder, &["b_test.rhai", "--backend", "embedded"]);
     assert_eq!(result.code, Some(1));
-    assert!(result.stdout.contains("left behind: the child sleep 1000"), "{}", result.stdout);
+    assert!(
+        result.stdout.contains("left behind: the child sleep 1000"),
+        "{}",
+        result.stdout
+    );
 }
 
 #[test]
@@ -416,8 +471,7 @@ fn ctrl_c_stops_all_tests_and_prints_a_summary() {
     use std::io::Read;
     use std::process::{Command, Stdio};
     let folder = Folder::new();
-    let script =
-        "fn test_a() {}\nfn test_b() { fs::write(\"begun\", \"\"); loop {} }\nfn test_c() {}\n";
+    let script = "fn test_a() {}\nfn test_b() { fs::write(\"begun\", \"\"); loop {} }\nfn test_c() {}\n";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     let mut child = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .current_dir(folder.path())
@@ -475,11 +529,22 @@ fn existing_servers_are_shared_and_must_be_sufficient() {
         "b_test.rhai",
         format!("{AGENT}fn test_b() {{ if agency::current().get(\"seen\") != 1 {{ throw 1; }} }}"),
     );
-    folder.file("c_test.rhai", "fn cluster() { #{ agents: 1, dbservers: 3 } }\nfn test_c() {}");
+    folder.file(
+        "c_test.rhai",
+        "fn cluster() { #{ agents: 1, dbservers: 3 } }\nfn test_c() {}",
+    );
     let result = test(&folder, &["--endpoint", &endpoint]);
     assert_eq!(result.code, Some(0), "{}", result.stdout);
-    assert!(result.stdout.contains("3 tests: 2 passed, 1 skipped"), "{}", result.stdout);
-    assert!(result.stdout.contains("it requires 3 DB-servers, found 0"), "{}", result.stdout);
+    assert!(
+        result.stdout.contains("3 tests: 2 passed, 1 skipped"),
+        "{}",
+        result.stdout
+    );
+    assert!(
+        result.stdout.contains("it requires 3 DB-servers, found 0"),
+        "{}",
+        result.stdout
+    );
     // a file that breaks the shared servers stops the run
     folder.file(
         "a_test.rhai",
@@ -492,7 +557,11 @@ fn existing_servers_are_shared_and_must_be_sufficient() {
         "{}",
         result.stdout
     );
-    assert!(result.stdout.contains("a_test.rhai left the cluster unusable"), "{}", result.stdout);
+    assert!(
+        result.stdout.contains("a_test.rhai left the cluster unusable"),
+        "{}",
+        result.stdout
+    );
     assert!(
         result.stdout.contains("3 tests: 1 passed, 2 skipped, 1 failed outside"),
         "{}",
@@ -511,8 +580,11 @@ fn failed_repeats_files_that_failed_outside_of_tests() {
     folder.file("a_test.rhai", "fn test_a() {}");
     let broken = test(&folder, &["--no-dump", "--failed"]);
     assert_eq!(broken.code, Some(1), "{}", broken.stdout);
-    for name in ["ok      a_test.rhai::test_a", "b_test.rhai (load)", "c_test.rhai (tear_down_all)"]
-    {
+    for name in [
+        "ok      a_test.rhai::test_a",
+        "b_test.rhai (load)",
+        "c_test.rhai (tear_down_all)",
+    ] {
         assert!(broken.stdout.contains(name), "{name}: {}", broken.stdout);
     }
     assert!(!broken.stdout.contains("test_d"), "{}", broken.stdout);
@@ -530,7 +602,11 @@ fn files_that_no_filter_can_match_are_not_loaded() {
     folder.file("a_test.rhai", "fn test_a() {}");
     folder.file("b_test.rhai", "fn test_b() { let x = ; }");
     assert_eq!(test(&folder, &["--filter", "a_test.rhai::*"]).code, Some(0));
-    assert_eq!(test(&folder, &["--filter", "test_a"]).code, Some(1), "b may have a test_a, too");
+    assert_eq!(
+        test(&folder, &["--filter", "test_a"]).code,
+        Some(1),
+        "b may have a test_a, too"
+    );
 }
 
 #[test]
@@ -560,13 +636,15 @@ fn every_added_test_runs_and_a_file_without_tests_fails() {
     folder.file("b_test.rhai", format!("{AGENT}fn testOther() {{ throw 1; }}"));
     // in another working folder, where the import has to work as well
     let path = folder.path().to_str().unwrap();
-    let result =
-        agencysh(&["test", "--no-dump", "--output-directory", &format!("{path}/out"), path]);
+    let result = agencysh(&["test", "--no-dump", "--output-directory", &format!("{path}/out"), path]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);
     let out = &result.stdout;
     assert!(out.contains("4 tests: 2 passed, 2 failed"), "{out}");
     assert!(out.contains("size -1") && out.contains("own"), "{out}");
     assert!(out.contains("error[test.no_tests]"), "{out}");
     let all = format!("{out}{}", result.stderr);
-    assert!(all.contains("'testOther' is not called") && all.contains("fn test_other"), "{all}");
+    assert!(
+        all.contains("'testOther' is not called") && all.contains("fn test_other"),
+        "{all}"
+    );
 }

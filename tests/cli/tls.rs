@@ -74,16 +74,27 @@ fn arangod_warns_if_the_advertised_endpoint_differs_in_tls() {
     wait_until("the agent is ready", || text().contains(" serves at https://"));
     kill(Pid::from_raw(i32::try_from(agent.0.id()).unwrap()), Signal::SIGTERM).unwrap();
     assert!(agent.0.wait().unwrap().success());
-    assert!(text().contains("the advertised endpoint tcp://127.0.0.1:1"), "{}", text());
-    assert!(text().contains("the emulator ignores these options: ssl.protocol"), "{}", text());
+    assert!(
+        text().contains("the advertised endpoint tcp://127.0.0.1:1"),
+        "{}",
+        text()
+    );
+    assert!(
+        text().contains("the emulator ignores these options: ssl.protocol"),
+        "{}",
+        text()
+    );
 }
 
 #[test]
 fn arangod_rejects_client_certificate_options() {
-    let result =
-        agencysh(&["arangod", "--agency.activate", "--ssl.require-peer-certificate", "true"]);
+    let result = agencysh(&["arangod", "--agency.activate", "--ssl.require-peer-certificate", "true"]);
     assert_eq!(result.code, Some(2), "{}", result.stderr);
-    assert!(result.stderr.contains("--ssl.require-peer-certificate"), "{}", result.stderr);
+    assert!(
+        result.stderr.contains("--ssl.require-peer-certificate"),
+        "{}",
+        result.stderr
+    );
 }
 
 /// A cluster with TLS.
@@ -149,7 +160,10 @@ fn a_cluster_without_tls_has_no_ca_file() {
     let topology: Value = serde_json::from_slice(&std::fs::read(cluster.file()).unwrap()).unwrap();
     assert_eq!(topology.get("ca_file"), Some(&Value::Null));
     assert!(!cluster.data().join("ca.pem").exists() && !cluster.data().join("server.pem").exists());
-    let url = cluster.agents()[0]["url"].as_str().unwrap().replace("http://", "https://");
+    let url = cluster.agents()[0]["url"]
+        .as_str()
+        .unwrap()
+        .replace("http://", "https://");
     let result = agencysh(&["--endpoint", &url, "eval", READ]);
     fails(&result, "http.no_tls", "http:// or tcp://");
 }
@@ -171,7 +185,10 @@ fn another_program_is_started_with_the_same_options() {
     assert_eq!(cluster.eval("agency::current().set(\"x\", 1); ()"), "");
     let args = std::fs::read_to_string(args).unwrap();
     let key_file = cluster.data().join("server.pem");
-    assert!(args.contains(&format!("--ssl.keyfile {}", key_file.display())), "{args}");
+    assert!(
+        args.contains(&format!("--ssl.keyfile {}", key_file.display())),
+        "{args}"
+    );
     for option in ["server.endpoint", "agency.endpoint", "agency.my-address"] {
         assert!(args.contains(&format!("--{option} ssl://127.0.0.1:")), "{args}");
     }
@@ -186,7 +203,11 @@ fn clients_trust_the_given_ca_or_any_certificate() {
     let request = |variable: (&str, &str)| {
         let endpoint = secure.endpoint().replace("ssl://", "https://");
         let mut program = program();
-        output_of(program.env(variable.0, variable.1).args(["--endpoint", &endpoint, "eval", READ]))
+        output_of(
+            program
+                .env(variable.0, variable.1)
+                .args(["--endpoint", &endpoint, "eval", READ]),
+        )
     };
     for result in [
         secure.eval(&["--ca-file", &ca_file], READ),
@@ -194,7 +215,12 @@ fn clients_trust_the_given_ca_or_any_certificate() {
         request(("AGENCYSH_CA_FILE", &ca_file)),
         request(("AGENCYSH_INSECURE", "true")),
     ] {
-        assert_eq!((result.code, result.stdout.as_str()), (Some(0), "1\n"), "{}", result.stderr);
+        assert_eq!(
+            (result.code, result.stdout.as_str()),
+            (Some(0), "1\n"),
+            "{}",
+            result.stderr
+        );
     }
     let mut repl = Repl::start_with(&["--endpoint", &secure.endpoint(), "--ca-file", &ca_file]);
     let shown = repl.run("agency::current().get(\"x\") + 41");
@@ -239,8 +265,7 @@ fn plain_http_to_a_tls_port_is_reported_immediately() {
 #[test]
 fn a_ca_file_without_certificates_is_a_usage_error() {
     for file in ["/no/such.pem", "/etc/passwd"] {
-        let result =
-            agencysh(&["--endpoint", "ssl://127.0.0.1:1", "--ca-file", file, "eval", READ]);
+        let result = agencysh(&["--endpoint", "ssl://127.0.0.1:1", "--ca-file", file, "eval", READ]);
         assert_eq!(result.code, Some(2), "{}", result.stderr);
         assert!(
             result.stderr.contains("--ca-file") && result.stderr.contains(file),
@@ -269,8 +294,14 @@ fn scripts_can_use_their_own_ca() {
         print(http::get(url, #{ verify_certificates: true }).transport_error);
         "#,
     );
-    let result =
-        agencysh(&["--endpoint", "none", "run", &script, &secure.endpoint(), &secure.ca_file()]);
+    let result = agencysh(&[
+        "--endpoint",
+        "none",
+        "run",
+        &script,
+        &secure.endpoint(),
+        &secure.ca_file(),
+    ]);
     assert_eq!(result.code, Some(0), "{}", result.stderr);
     assert_eq!(result.stdout, "1\nhttp.tls\n200\n200\ntls\n");
 }

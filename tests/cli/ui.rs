@@ -28,15 +28,24 @@ impl RunningPage {
             .spawn()
             .unwrap();
         let mut url = String::new();
-        BufReader::new(program.stdout.take().unwrap()).read_line(&mut url).unwrap();
-        let address = url.trim_end().trim_start_matches("http://").trim_end_matches('/').to_owned();
+        BufReader::new(program.stdout.take().unwrap())
+            .read_line(&mut url)
+            .unwrap();
+        let address = url
+            .trim_end()
+            .trim_start_matches("http://")
+            .trim_end_matches('/')
+            .to_owned();
         Self { program, address }
     }
 
     fn send(&self, target: &str, host: &str) -> TcpStream {
         let mut stream = TcpStream::connect(&self.address).unwrap();
-        write!(stream, "GET {target} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n")
-            .unwrap();
+        write!(
+            stream,
+            "GET {target} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n"
+        )
+        .unwrap();
         stream
     }
 
@@ -88,7 +97,10 @@ fn dump(folder: &Folder) -> String {
         { "_key": "1", "term": 1, "epoch_millis": 1_700_000_000_000_i64, "request": { "/arango": tree } },
         { "_key": "2", "term": 1, "epoch_millis": 1_700_000_060_000_i64, "clientId": "PRMR-2:abc", "request": { servers: ["PRMR-2"] } },
     ]);
-    folder.file("dump.json", json!({ "log": log, "agency": { "arango": latest } }).to_string())
+    folder.file(
+        "dump.json",
+        json!({ "log": log, "agency": { "arango": latest } }).to_string(),
+    )
 }
 
 #[test]
@@ -99,19 +111,40 @@ fn each_view_shows_a_dump_at_any_time_and_names_are_text() {
     assert_eq!(written.code, Some(0), "{}", written.stderr);
     let Some(mut browser) = Browser::start() else { return };
     for (view, expected) in [
-        ("overview", vec!["Degraded\nshop/<img", "DBServer0001", "1 of 2 shards healthy"]),
-        ("overview?at=1", vec!["2 of 2 shards healthy", "the state of 2023-11-14 22:13:20 UTC"]),
+        (
+            "overview",
+            vec!["Degraded\nshop/<img", "DBServer0001", "1 of 2 shards healthy"],
+        ),
+        (
+            "overview?at=1",
+            vec!["2 of 2 shards healthy", "the state of 2023-11-14 22:13:20 UTC"],
+        ),
         ("events?q=onerror", vec!["2023-11-14 22:14:20", MARKUP]),
         ("servers", vec!["\\u202eDBServer0002"]),
         ("server?name=PRMR-1", vec!["DBServer0001", "leads 1, follows 1", MARKUP]),
-        (&*format!("collection?name=shop/{MARKUP}"), vec!["s2\tDegraded", "not in sync"]),
+        (
+            &*format!("collection?name=shop/{MARKUP}"),
+            vec!["s2\tDegraded", "not in sync"],
+        ),
         ("collection?name=shop/missing", vec!["no such collection"]),
         ("jobs", vec!["The agency has no jobs"]),
-        ("shards", vec![MARKUP, "Follower on DBServer0001: not in sync", "\\u202eDBServer0002"]),
+        (
+            "shards",
+            vec![MARKUP, "Follower on DBServer0001: not in sync", "\\u202eDBServer0002"],
+        ),
         ("shards?at=1&trouble=1", vec!["0 of 2 shards"]),
-        ("shards?q=s2", vec!["1 of 2 shards", "DBServer0001 is planned, but not in sync"]),
-        ("tree?path=/arango/Plan/__proto__", vec!["</script><b>", "2023-11-14 22:13:20"]),
-        ("tree?q=dbserver0001", vec!["1 found", "/arango/Supervision/Health/PRMR-1/ShortName"]),
+        (
+            "shards?q=s2",
+            vec!["1 of 2 shards", "DBServer0001 is planned, but not in sync"],
+        ),
+        (
+            "tree?path=/arango/Plan/__proto__",
+            vec!["</script><b>", "2023-11-14 22:13:20"],
+        ),
+        (
+            "tree?q=dbserver0001",
+            vec!["1 found", "/arango/Supervision/Health/PRMR-1/ShortName"],
+        ),
         (
             "changes?from=1",
             vec!["1 change from 2023-11-14 22:13:20 to 2023-11-14 22:14:20", "PRMR-2:abc"],
@@ -182,13 +215,18 @@ fn the_worst_comes_first_and_names_lead_to_their_pages() {
 
     browser.open(&format!("http://{}/", page.address));
     browser.wait_for("Unavailable\nshop/zebras\nDegraded\nshop/apples\n1 system collection");
-    let worst = browser.evaluate("document.querySelector('.problem').innerText").to_string();
+    let worst = browser
+        .evaluate("document.querySelector('.problem').innerText")
+        .to_string();
     for part in ["shop/zebras", "22:17:00 UTC", "only copy", "start DBServer0002"] {
         assert!(worst.contains(part), "{part}: {worst}");
     }
-    let requested =
-        "performance.getEntriesByType('resource').some(({ name }) => /history|details/.test(name))";
-    assert_eq!(browser.evaluate(requested), false, "the first view needs only the summary");
+    let requested = "performance.getEntriesByType('resource').some(({ name }) => /history|details/.test(name))";
+    assert_eq!(
+        browser.evaluate(requested),
+        false,
+        "the first view needs only the summary"
+    );
 
     click(&mut browser, ".problem a[href^='#server']");
     browser.wait_for("leads 1, follows 2");
@@ -219,7 +257,10 @@ fn the_overview_follows_the_slider_and_a_file_says_which_moment_it_has() {
 
     for (address, between_events) in [
         (format!("http://{}/", page.address), "after entry 4. Back"),
-        (format!("file://{file}"), "after entry 3. This file has it only around events"),
+        (
+            format!("file://{file}"),
+            "after entry 3. This file has it only around events",
+        ),
     ] {
         browser.open(&address);
         browser.wait_for("1 open job");
@@ -241,8 +282,7 @@ fn shards_are_not_called_healthy_in_a_part_of_a_tree_or_in_a_broken_collection()
     let folder = Folder::new();
     let mut broken = planned(2, "broken", 1, &json!({ "s2": ["PRMR-1"] }));
     broken["indexes"] = json!([]);
-    let collections =
-        json!({ "1": planned(1, "valid", 1, &json!({ "s1": ["PRMR-1"] })), "2": broken });
+    let collections = json!({ "1": planned(1, "valid", 1, &json!({ "s1": ["PRMR-1"] })), "2": broken });
     let tree = json!({ "arango": { "Plan": {
         "DBServers": { "PRMR-1": "none" }, "Databases": { "shop": {} }, "Collections": { "shop": collections },
     } } });
@@ -251,8 +291,7 @@ fn shards_are_not_called_healthy_in_a_part_of_a_tree_or_in_a_broken_collection()
 
     browser.open(&format!("http://{}/#shards", page.address));
     browser.wait_for("no primary index");
-    let headings =
-        "[...document.querySelectorAll('.heading .badge')].map(badge => badge.innerText)";
+    let headings = "[...document.querySelectorAll('.heading .badge')].map(badge => badge.innerText)";
     assert_eq!(browser.evaluate(headings), json!(["Unavailable", "Unknown"]));
 }
 
@@ -263,8 +302,13 @@ fn no_view_is_wider_than_a_phone() {
     let page = RunningPage::start(&[&outage(&folder)]);
     browser.resize(390, 800);
 
-    let views = ["overview", "events", "servers", "shards", "logs", "jobs", "tree", "changes"];
-    for view in views.into_iter().chain(["server?name=PRMR-2", "collection?name=shop/apples"]) {
+    let views = [
+        "overview", "events", "servers", "shards", "logs", "jobs", "tree", "changes",
+    ];
+    for view in views
+        .into_iter()
+        .chain(["server?name=PRMR-2", "collection?name=shop/apples"])
+    {
         browser.open(&format!("http://{}/#{view}", page.address));
         browser.wait_until("document.querySelector('main[aria-busy=false]')");
         let too_wide = "[...document.querySelectorAll('html, header, nav, main, footer')]
@@ -328,13 +372,10 @@ fn updates_keep_focus_input_selection_scrolling_and_open_nodes() {
     browser.evaluate("document.querySelector('[data-key=\"/arango/Many\"]').click()");
     browser.evaluate("list = document.querySelector('.rows'); list.focus(); list.scrollTop = 2600");
     browser.wait_for("key110\n110");
-    browser.evaluate(
-        "getSelection().selectAllChildren(list.querySelector('[data-key$=key110] .key'))",
-    );
+    browser.evaluate("getSelection().selectAllChildren(list.querySelector('[data-key$=key110] .key'))");
     set("Many/key111", "changed");
     browser.wait_for("key111\n\"changed\"");
-    let kept =
-        browser.evaluate("[document.activeElement === list, list.scrollTop, `${getSelection()}`]");
+    let kept = browser.evaluate("[document.activeElement === list, list.scrollTop, `${getSelection()}`]");
     assert_eq!(kept, json!([true, 2600, "key110"]));
 
     // the cursor in the middle of a typed text
@@ -346,8 +387,7 @@ fn updates_keep_focus_input_selection_scrolling_and_open_nodes() {
     );
     set("Many/key5", "typed");
     browser.wait_for("\"typed\"");
-    let kept =
-        browser.evaluate("[document.activeElement === field, field.value, field.selectionStart]");
+    let kept = browser.evaluate("[document.activeElement === field, field.value, field.selectionStart]");
     assert_eq!(kept, json!([true, "many", 2]));
 
     // a link whose own text changes
@@ -356,7 +396,10 @@ fn updates_keep_focus_input_selection_scrolling_and_open_nodes() {
     browser.evaluate("document.querySelector('.totals [data-key=jobs]').focus()");
     set("Target/Failed/1", "{}");
     browser.wait_for("0 open jobs, 1 failed");
-    assert_eq!(browser.evaluate("document.activeElement.innerText"), "0 open jobs, 1 failed");
+    assert_eq!(
+        browser.evaluate("document.activeElement.innerText"),
+        "0 open jobs, 1 failed"
+    );
 }
 
 #[test]
@@ -410,7 +453,10 @@ fn the_server_responds_only_to_this_machine_and_allows_only_its_own_scripts() {
     let (headers, _) = document.split_once("\r\n\r\n").unwrap();
     assert!(headers.contains("default-src 'none'; script-src 'sha256-"), "{headers}");
     assert!(!headers.contains("unsafe"), "{headers}");
-    assert!(page.get("/timeline", &page.address).contains("\"source\":\"dump.json\""));
+    assert!(
+        page.get("/timeline", &page.address)
+            .contains("\"source\":\"dump.json\"")
+    );
     for target in ["/", "/timeline", "/overview", "/details", "/history", "/updates"] {
         let response = page.get(target, "evil.example");
         assert!(response.starts_with("HTTP/1.1 403"), "{target}: {response}");
@@ -428,7 +474,11 @@ fn other_machines_need_the_token_in_the_address() {
     let (address, token) = page.address.split_once("/?").unwrap();
     let get = |target: &str| {
         let mut stream = TcpStream::connect(address).unwrap();
-        write!(stream, "GET {target} HTTP/1.1\r\nhost: db1\r\nconnection: close\r\n\r\n").unwrap();
+        write!(
+            stream,
+            "GET {target} HTTP/1.1\r\nhost: db1\r\nconnection: close\r\n\r\n"
+        )
+        .unwrap();
         let mut response = String::new();
         stream.read_to_string(&mut response).unwrap();
         response
@@ -456,10 +506,14 @@ fn changes_of_a_running_agency_are_sent_to_the_page() {
 #[test]
 fn two_dumps_are_compared() {
     let folder = Folder::new();
-    let before =
-        folder.file("before.json", json!({ "arango": { "Plan": { "Version": 1 } } }).to_string());
-    let after =
-        folder.file("after.json", json!({ "arango": { "Plan": { "Version": 2 } } }).to_string());
+    let before = folder.file(
+        "before.json",
+        json!({ "arango": { "Plan": { "Version": 1 } } }).to_string(),
+    );
+    let after = folder.file(
+        "after.json",
+        json!({ "arango": { "Plan": { "Version": 2 } } }).to_string(),
+    );
     let page = RunningPage::start(&[&before, &after]);
     let model = page.get("/history", "localhost");
     assert!(

@@ -65,7 +65,10 @@ fn a_script_runs_again_after_a_change_of_its_module() {
     folder.file("main.rhai", main);
     let mut watch = Watch::start(&folder, &["run", "--watch", "main.rhai", "--watch"]);
     let errors = watch.wait_for_run(1);
-    assert!(errors.contains("changes of helper.rhai, inner.rhai, main.rhai\n"), "{errors}");
+    assert!(
+        errors.contains("changes of helper.rhai, inner.rhai, main.rhai\n"),
+        "{errors}"
+    );
     folder.file("inner.rhai", "fn text() {");
     let errors = watch.wait_for_run(2);
     assert!(errors.contains("changed: inner.rhai\nerror[script.syntax]"), "{errors}");
@@ -114,7 +117,10 @@ fn options_that_contradict_watch_are_rejected() {
     for (args, problem) in [
         (&["run", "--watch", "-"][..], "--watch: needs a file, not stdin"),
         (&["run", "--watch", "/"], "--watch: '/' is not a regular file"),
-        (&["test", "--watch", "--shard", "1/2"], "'--watch' cannot be used with '--shard"),
+        (
+            &["test", "--watch", "--shard", "1/2"],
+            "'--watch' cannot be used with '--shard",
+        ),
     ] {
         let result = agencysh(args);
         assert_eq!(result.code, Some(2), "{result:?}");

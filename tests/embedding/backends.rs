@@ -3,9 +3,7 @@
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-use agencysh::cluster::{
-    BackendKind, ClusterError, EmulatorSettings, Fault, LaunchOptions, Role, State,
-};
+use agencysh::cluster::{BackendKind, ClusterError, EmulatorSettings, Fault, LaunchOptions, Role, State};
 use agencysh::emulator::agent::{AgentConfig, CompactionRule};
 use agencysh::emulator::environment::Simulation;
 use agencysh::http::{HttpClient, HttpError, HttpOptions, Request, Response};
@@ -63,7 +61,10 @@ impl TestCluster {
     fn launch(options: LaunchOptions, settings: EmulatorSettings) -> Self {
         let seed = (options.backend == BackendKind::Simulated).then_some(SEED);
         let cluster = Cluster::launch_with(LaunchOptions { seed, ..options }, settings).unwrap();
-        Self { agency: cluster.agency().unwrap(), cluster }
+        Self {
+            agency: cluster.agency().unwrap(),
+            cluster,
+        }
     }
 
     fn get(&self, path: &str) -> Value {
@@ -134,7 +135,9 @@ impl TestCluster {
     }
 
     fn request(&self, server: &str, method: &str, path: &str, body: &str) -> Request {
-        Request::new(method, self.url(server) + path).body(body).timeout(TIMEOUT)
+        Request::new(method, self.url(server) + path)
+            .body(body)
+            .timeout(TIMEOUT)
     }
 
     /// Returns status and body of the response.
@@ -142,7 +145,10 @@ impl TestCluster {
     fn send(&self, server: &str, method: &str, path: &str, body: &str) -> (u16, Value) {
         let request = self.request(server, method, path, body);
         let response = http().send(request, self.cluster.deadline()).unwrap();
-        (response.status, serde_json::from_slice(&response.body).unwrap_or_default())
+        (
+            response.status,
+            serde_json::from_slice(&response.body).unwrap_or_default(),
+        )
     }
 
     /// The body of a successful GET.
@@ -181,8 +187,9 @@ impl TestCluster {
     fn write_without(&self, absent: &str, value: &str) {
         let write = json!([[{"/arango/Test": value}]]);
         let is_applied = |agent: &&str| {
-            let response =
-                self.cluster.request(agent, "POST", "/_api/agency/write", Some(&write), TIMEOUT);
+            let response = self
+                .cluster
+                .request(agent, "POST", "/_api/agency/write", Some(&write), TIMEOUT);
             response.unwrap().status == 200
         };
         self.wait_until("another leader", || {
@@ -201,7 +208,9 @@ impl TestCluster {
             "config": {"writeConcern": 1, "softWriteConcern": 1, "waitForSync": wait_for_sync},
             "properties": {"implementation": {"type": "black-hole", "parameters": {}}},
         });
-        self.agency.set(&format!("Target/ReplicatedLogs/d/{id}"), target).unwrap();
+        self.agency
+            .set(&format!("Target/ReplicatedLogs/d/{id}"), target)
+            .unwrap();
         self.wait_for_leadership(id);
     }
 
@@ -225,7 +234,9 @@ impl TestCluster {
     fn texts(&self, log: u64) -> Vec<String> {
         let head = self.fetch("dbserver1", &format!("/_db/d/_api/log/{log}/head?limit=100"));
         let entries = head["result"].as_array().unwrap().iter();
-        entries.filter_map(|entry| Some(entry["payload"].as_str()?.to_owned())).collect()
+        entries
+            .filter_map(|entry| Some(entry["payload"].as_str()?.to_owned()))
+            .collect()
     }
 }
 
@@ -238,8 +249,14 @@ fn s1_every_member_of_a_fresh_cluster_is_registered() {
     let test = TestCluster::simulated(3, 2);
     let servers = test.cluster.servers().unwrap();
     let names: Vec<&str> = servers.iter().map(|server| server.name.as_str()).collect();
-    let expected =
-        ["agent1", "dbserver1", "dbserver2", "dbserver3", "coordinator1", "coordinator2"];
+    let expected = [
+        "agent1",
+        "dbserver1",
+        "dbserver2",
+        "dbserver3",
+        "coordinator1",
+        "coordinator2",
+    ];
     assert_eq!(names, expected);
     let mut short_names = Vec::new();
     for server in servers.iter().filter(|server| server.role != Role::Agent) {
@@ -260,8 +277,13 @@ fn s1_every_member_of_a_fresh_cluster_is_registered() {
         assert_eq!(test.heartbeat(id)["status"], "SERVING");
     }
     short_names.sort();
-    let all =
-        ["Coordinator0001", "Coordinator0002", "DBServer0001", "DBServer0002", "DBServer0003"];
+    let all = [
+        "Coordinator0001",
+        "Coordinator0002",
+        "DBServer0001",
+        "DBServer0002",
+        "DBServer0003",
+    ];
     assert_eq!(short_names, all);
     test.wait_until("mode", || test.get("Supervision/State/Mode") == "Normal");
     let bootstrap = test.get("Bootstrap");
@@ -269,9 +291,9 @@ fn s1_every_member_of_a_fresh_cluster_is_registered() {
     assert_eq!(test.get("SystemCollectionsCreated"), json!(true));
     test.wait_until("Foxxmaster", || {
         let master = test.get("Current/Foxxmaster");
-        servers.iter().any(|server| {
-            server.role == Role::Coordinator && master.as_str() == server.id.as_deref()
-        })
+        servers
+            .iter()
+            .any(|server| server.role == Role::Coordinator && master.as_str() == server.id.as_deref())
     });
 }
 
@@ -283,7 +305,9 @@ fn s3_a_restarted_member_keeps_its_id_and_has_a_new_reboot_id() {
         let short = format!("Target/MapUniqueToShortID/{id}/ShortName");
         let registered = format!("Current/ServersRegistered/{id}");
         let (short_before, url) = (test.get(&short), test.url(name));
-        test.agency.set(&format!("{registered}/timestamp"), json!("2000-01-01T00:00:00Z")).unwrap();
+        test.agency
+            .set(&format!("{registered}/timestamp"), json!("2000-01-01T00:00:00Z"))
+            .unwrap();
         test.cluster.restart(name).unwrap();
         assert_eq!((test.id(name), test.url(name)), (id.clone(), url.clone()));
         assert_eq!(test.reboot_id(&id), json!(2));
@@ -331,11 +355,17 @@ fn c2_2_a_clean_shutdown_logs_off_and_a_kill_does_not(backend: BackendKind) {
     assert_eq!(test.heartbeat(&stopped)["status"], "SHUTDOWN");
     for name in ["dbserver1", "dbserver2"] {
         assert_eq!(test.state(name), State::Stopped);
-        assert!(test.cluster.request(name, "GET", "/", None, TIMEOUT).is_err(), "it still listens");
+        assert!(
+            test.cluster.request(name, "GET", "/", None, TIMEOUT).is_err(),
+            "it still listens"
+        );
         test.cluster.restart(name).unwrap();
     }
     assert_eq!(exists("Current/DBServers"), [true, true]);
-    assert_eq!((test.reboot_id(&stopped), test.reboot_id(&killed)), (json!(2), json!(2)));
+    assert_eq!(
+        (test.reboot_id(&stopped), test.reboot_id(&killed)),
+        (json!(2), json!(2))
+    );
 }
 
 #[test]
@@ -386,8 +416,7 @@ fn members_have_the_common_endpoints() {
         assert_eq!(status("GET", "/_api/nothing"), 501);
     }
     let dbserver = test.id("dbserver1");
-    let forwarded =
-        |path: &str| test.send("coordinator1", "GET", &format!("{path}?serverId={dbserver}"), "");
+    let forwarded = |path: &str| test.send("coordinator1", "GET", &format!("{path}?serverId={dbserver}"), "");
     assert_eq!(forwarded("/_admin/server/id").1["id"], json!(dbserver));
     // handled by the coordinator: DB-servers do not have this endpoint
     assert_eq!(forwarded("/_api/collection").0, 200);
@@ -453,8 +482,14 @@ fn s2_ids_are_unique_across_clients() {
 fn impossible_actions_are_rejected() {
     let test = TestCluster::simulated(1, 0);
     let cluster = &test.cluster;
-    assert!(matches!(cluster.suspend("nobody"), Err(ClusterError::UnknownServer { .. })));
-    assert!(matches!(cluster.restart("nobody"), Err(ClusterError::UnknownServer { .. })));
+    assert!(matches!(
+        cluster.suspend("nobody"),
+        Err(ClusterError::UnknownServer { .. })
+    ));
+    assert!(matches!(
+        cluster.restart("nobody"),
+        Err(ClusterError::UnknownServer { .. })
+    ));
 
     for name in ["dbserver1", "agent1"] {
         assert!(matches!(cluster.resume(name), Err(ClusterError::WrongState { .. })));
@@ -473,14 +508,19 @@ fn an_added_dbserver_has_the_next_names_and_is_good() {
     let added = test.cluster.add_dbserver().unwrap().id.unwrap();
     assert_eq!(test.id("dbserver2"), added);
     assert_eq!(test.get(&format!("Plan/DBServers/{added}")), "none");
-    assert_eq!(test.get(&format!("Target/MapUniqueToShortID/{added}/ShortName")), "DBServer0002");
+    assert_eq!(
+        test.get(&format!("Target/MapUniqueToShortID/{added}/ShortName")),
+        "DBServer0002"
+    );
     assert_eq!(test.get(&format!("Supervision/Health/{added}/Status")), "GOOD");
 }
 
 #[test]
 fn agents_alone_are_not_supervised() {
-    let settings =
-        EmulatorSettings { heartbeat: Duration::from_millis(50), ..EmulatorSettings::default() };
+    let settings = EmulatorSettings {
+        heartbeat: Duration::from_millis(50),
+        ..EmulatorSettings::default()
+    };
     let test = TestCluster::launch(LaunchOptions::new(BackendKind::Simulated, 1, 0, 0), settings);
     let config = test.agency.config(None).unwrap();
     assert_eq!(config["configuration"]["supervision"], json!(false));
@@ -526,16 +566,20 @@ fn a_server_is_found_by_each_of_its_names(backend: BackendKind) {
 
 on_both_backends!(c2_4_a_suspended_member_sends_nothing_and_responds_when_resumed);
 fn c2_4_a_suspended_member_sends_nothing_and_responds_when_resumed(backend: BackendKind) {
-    let settings =
-        EmulatorSettings { heartbeat: Duration::from_millis(50), ..EmulatorSettings::default() };
-    let options = LaunchOptions { supervision: false, ..LaunchOptions::new(backend, 1, 2, 0) };
+    let settings = EmulatorSettings {
+        heartbeat: Duration::from_millis(50),
+        ..EmulatorSettings::default()
+    };
+    let options = LaunchOptions {
+        supervision: false,
+        ..LaunchOptions::new(backend, 1, 2, 0)
+    };
     let test = TestCluster::launch(options, settings);
     let (id, other) = (test.id("dbserver1"), test.id("dbserver2"));
 
     test.cluster.suspend("dbserver1").unwrap();
     assert_eq!(test.state("dbserver1"), State::Suspended);
-    let waiting =
-        test.send_in_background(test.request("dbserver1", "GET", "/_admin/server/id", ""));
+    let waiting = test.send_in_background(test.request("dbserver1", "GET", "/_admin/server/id", ""));
 
     test.take_heartbeat(&id);
     let mut heartbeats = 0;
@@ -548,7 +592,10 @@ fn c2_4_a_suspended_member_sends_nothing_and_responds_when_resumed(backend: Back
 
     test.cluster.resume(&id).unwrap();
     let response = test.wait_for("the response", || waiting.try_recv().ok()).unwrap();
-    assert_eq!(serde_json::from_slice::<Value>(&response.body).unwrap()["id"], json!(id));
+    assert_eq!(
+        serde_json::from_slice::<Value>(&response.body).unwrap()["id"],
+        json!(id)
+    );
     test.wait_until("a heartbeat", || test.take_heartbeat(&id));
     assert_eq!(test.reboot_id(&id), json!(1), "it is the same incarnation");
 }
@@ -564,7 +611,12 @@ fn a_suspended_leader_is_replaced_and_catches_up_later(backend: BackendKind) {
     assert!(waiting.try_recv().is_err());
 
     test.cluster.resume(&old).unwrap();
-    assert_eq!(test.wait_for("the response", || waiting.try_recv().ok()).unwrap().status, 200);
+    assert_eq!(
+        test.wait_for("the response", || waiting.try_recv().ok())
+            .unwrap()
+            .status,
+        200
+    );
     test.wait_until("it has caught up", || test.stored_by(&old) == "during the suspension");
 
     // a suspended agent can be killed, too
@@ -597,10 +649,11 @@ fn killed_agents_restart_with_their_data_ids_and_ports(backend: BackendKind) {
 
 on_both_backends!(killed_agents_keep_their_own_and_received_snapshots);
 fn killed_agents_keep_their_own_and_received_snapshots(backend: BackendKind) {
-    let configure_agent = Arc::new(|config: &mut AgentConfig| {
-        config.compaction = CompactionRule { step: 10, keep: 5 }
-    });
-    let settings = EmulatorSettings { configure_agent, ..EmulatorSettings::default() };
+    let configure_agent = Arc::new(|config: &mut AgentConfig| config.compaction = CompactionRule { step: 10, keep: 5 });
+    let settings = EmulatorSettings {
+        configure_agent,
+        ..EmulatorSettings::default()
+    };
     let test = TestCluster::launch(LaunchOptions::new(backend, 3, 0, 0), settings);
     let leader = test.leader();
     let follower = AGENTS.into_iter().find(|name| *name != leader).unwrap();
@@ -641,8 +694,10 @@ const UNSYNCED_LOG: u64 = 2;
 
 /// A DB-server with one log that waits for the disk, and one that does not.
 fn with_logs(backend: BackendKind) -> TestCluster {
-    let options =
-        LaunchOptions { supervision_frequency: Some(0.1), ..LaunchOptions::new(backend, 1, 1, 0) };
+    let options = LaunchOptions {
+        supervision_frequency: Some(0.1),
+        ..LaunchOptions::new(backend, 1, 1, 0)
+    };
     let test = TestCluster::launch(options, EmulatorSettings::default());
     test.create_log(SYNCED_LOG, true);
     test.create_log(UNSYNCED_LOG, false);
@@ -718,7 +773,12 @@ fn a_cut_stops_one_direction_only(backend: BackendKind) {
     let test = TestCluster::start(backend, 1, 1, 1);
     test.create_log(1, false);
     let cut = |from: &str, to: &str| {
-        test.cluster.inject(Fault::Cut { from: from.into(), to: to.into() }).unwrap()
+        test.cluster
+            .inject(Fault::Cut {
+                from: from.into(),
+                to: to.into(),
+            })
+            .unwrap()
     };
     let insert = |text: &str| {
         test.send_in_background(test.request(
@@ -735,7 +795,12 @@ fn a_cut_stops_one_direction_only(backend: BackendKind) {
     test.sleep(SILENCE);
     assert!(waiting.try_recv().is_err() && test.texts(1).is_empty());
     test.cluster.heal().unwrap();
-    assert_eq!(test.wait_for("the response", || waiting.try_recv().ok()).unwrap().status, 201);
+    assert_eq!(
+        test.wait_for("the response", || waiting.try_recv().ok())
+            .unwrap()
+            .status,
+        201
+    );
 
     // its request arrives, but the response does not
     cut("dbserver1", "coordinator1");
@@ -744,7 +809,8 @@ fn a_cut_stops_one_direction_only(backend: BackendKind) {
     test.sleep(SILENCE);
     assert!(waiting.try_recv().is_err());
     test.cluster.heal().unwrap();
-    test.wait_for("the end of the request", || waiting.try_recv().ok()).unwrap();
+    test.wait_for("the end of the request", || waiting.try_recv().ok())
+        .unwrap();
     assert_eq!(test.texts(1), ["late", "unconfirmed"]);
 }
 
@@ -763,7 +829,12 @@ fn a_delay_applies_to_the_requests_and_responses_of_one_server(backend: BackendK
     };
     let forwarded = format!("/_admin/server/id?serverId={}", test.id("dbserver1"));
 
-    test.cluster.inject(Fault::Delay { server: "coordinator1".into(), delay: DELAY }).unwrap();
+    test.cluster
+        .inject(Fault::Delay {
+            server: "coordinator1".into(),
+            delay: DELAY,
+        })
+        .unwrap();
     assert_delays("coordinator1", "/_api/version", 1);
     assert_delays("coordinator1", &forwarded, 2);
     assert_delays("dbserver1", "/_api/version", 0);
@@ -776,13 +847,19 @@ on_both_backends!(a_write_whose_response_is_lost_is_applied_exactly_once);
 fn a_write_whose_response_is_lost_is_applied_exactly_once(backend: BackendKind) {
     let test = TestCluster::start(backend, 1, 0, 0);
     let lose = |probability| {
-        test.cluster.inject(Fault::LoseResponses { server: "agent1".into(), probability }).unwrap()
+        test.cluster
+            .inject(Fault::LoseResponses {
+                server: "agent1".into(),
+                probability,
+            })
+            .unwrap()
     };
 
     lose(1.0);
     let increment = json!([[{"/arango/Test": {"op": "increment"}}]]);
-    let result =
-        test.cluster.request("agent1", "POST", "/_api/agency/write", Some(&increment), TIMEOUT);
+    let result = test
+        .cluster
+        .request("agent1", "POST", "/_api/agency/write", Some(&increment), TIMEOUT);
     assert!(matches!(result, Err(ClusterError::Request { .. })), "{result:?}");
     test.cluster.heal().unwrap();
     assert_eq!(test.get("Test"), 1);
@@ -803,8 +880,7 @@ fn an_interrupted_restart_leaves_no_server_behind() {
     cluster.kill("dbserver1").unwrap();
     cluster.suspend("agent1").unwrap();
 
-    let impatient =
-        cluster.with_deadline(cluster.deadline().independent_after(Duration::from_secs(1)));
+    let impatient = cluster.with_deadline(cluster.deadline().independent_after(Duration::from_secs(1)));
     impatient.restart("dbserver1").unwrap_err();
     cluster.resume("agent1").unwrap();
     cluster.deadline().sleep(Duration::from_secs(30)).unwrap();

@@ -34,10 +34,7 @@ fn functions_and_callbacks_run_on_the_thread_of_the_caller() {
             let host = &host;
             scope.spawn(move || {
                 NUMBER.set(number);
-                assert_eq!(
-                    eval_json(host, "print(1); [1].map(|n| own::number())"),
-                    json!([number])
-                );
+                assert_eq!(eval_json(host, "print(1); [1].map(|n| own::number())"), json!([number]));
             });
         }
     });
@@ -66,7 +63,11 @@ fn a_host_is_busy_inside_of_its_own_functions() {
         Ok(result.map_or_else(|error| error.kind().to_owned(), |()| "ran".to_owned()))
     });
     let target = Target::embedded(1);
-    let host = Host::builder().deadline(TIMEOUT).target(target).module("own", module).build();
+    let host = Host::builder()
+        .deadline(TIMEOUT)
+        .target(target)
+        .module("own", module)
+        .build();
     let host = own.get_or_init(|| Arc::new(host.unwrap()));
     for index in 0..uses.len() {
         assert_eq!(eval_json(host, &format!("own::again({index})")), "host.busy", "{index}");
@@ -77,14 +78,20 @@ fn a_host_is_busy_inside_of_its_own_functions() {
 fn errors_name_settings_instead_of_options() {
     let limited = Host::builder().deadline(Duration::from_millis(200)).build().unwrap();
     let host = Host::builder().build().unwrap();
-    for code in ["loop {}", "fs::read(\"/etc/passwd\")", "agency::current()", "cluster::current()"]
-    {
+    for code in [
+        "loop {}",
+        "fs::read(\"/etc/passwd\")",
+        "agency::current()",
+        "cluster::current()",
+    ] {
         let host = if code == "loop {}" { &limited } else { &host };
         let error = host.eval(code).unwrap_err().to_json();
-        assert!(!format!("{}{}", error["message"], error["hint"]).contains("--"), "{error}");
+        assert!(
+            !format!("{}{}", error["message"], error["hint"]).contains("--"),
+            "{error}"
+        );
     }
-    let caught =
-        eval_json(&host, "try { fs::read(\"x\"); } catch (e) { return e.message; }").to_string();
+    let caught = eval_json(&host, "try { fs::read(\"x\"); } catch (e) { return e.message; }").to_string();
     assert!(caught.contains("the `permissions` of the host"), "{caught}");
     let error = host.cluster().unwrap_err().message();
     assert!(error.ends_with("give the host a target with servers"), "{error}");
@@ -124,7 +131,10 @@ fn block_on<T>(future: impl Future<Output = T>) -> T {
 #[test]
 fn a_dropped_future_ends_its_own_run_only() {
     let host = Arc::new(Host::builder().build().unwrap());
-    assert_eq!(block_on(host.run_async(|host| host.eval_as::<i64>("6 * 7")).unwrap()).unwrap(), 42);
+    assert_eq!(
+        block_on(host.run_async(|host| host.eval_as::<i64>("6 * 7")).unwrap()).unwrap(),
+        42
+    );
 
     let sleeping = host.run_async(|host| host.eval("sleep(600)").map(drop)).unwrap();
     drop(sleeping);

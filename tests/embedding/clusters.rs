@@ -80,8 +80,13 @@ fn a_partitioned_leader_is_replaced_and_catches_up() {
     cluster.deadline().sleep(CATCH_UP).unwrap();
     assert!(agency.health().unwrap().healthy);
     assert!(agency.state(Some(&old)).unwrap().to_string().contains("Test/Number"));
-    assert_eq!(cluster.partition(&[["agent9"]]).unwrap_err().kind(), "cluster.unknown_server");
-    let twice = cluster.partition(&[vec!["agent1", "agent2"], vec!["agent1"]]).unwrap_err();
+    assert_eq!(
+        cluster.partition(&[["agent9"]]).unwrap_err().kind(),
+        "cluster.unknown_server"
+    );
+    let twice = cluster
+        .partition(&[vec!["agent1", "agent2"], vec!["agent1"]])
+        .unwrap_err();
     assert_eq!(twice.kind(), "argument.invalid");
 }
 
@@ -118,7 +123,10 @@ fn agents_in_processes_are_killed_restarted_and_stopped() {
     wait_until("healthy agents", || agency.health().is_ok_and(|health| health.healthy));
     let host = Host::builder().target(Target::Shared(cluster.clone())).build().unwrap();
     assert_eq!(eval_json(&host, "agency::current().get(\"Test/Number\")"), 2);
-    assert_eq!(cluster.partition(&[["agent1"]]).unwrap_err().kind(), "cluster.unsupported");
+    assert_eq!(
+        cluster.partition(&[["agent1"]]).unwrap_err().kind(),
+        "cluster.unsupported"
+    );
     assert_eq!(cluster.heal().unwrap_err().kind(), "cluster.unsupported");
     let pids: Vec<i64> = cluster.servers().unwrap().iter().filter_map(|one| one.pid).collect();
     assert_eq!(pids.len(), 3);
@@ -150,10 +158,17 @@ fn invalid_clusters_are_rejected() {
     let even = Cluster::embedded(2).unwrap_err();
     assert_eq!(even.kind(), "usage.agency_size");
     let missing = HostError::from(Cluster::adopt("/no/such/topology.json").unwrap_err());
-    assert!(missing.report().contains("/no/such/topology.json"), "{}", missing.report());
+    assert!(
+        missing.report().contains("/no/such/topology.json"),
+        "{}",
+        missing.report()
+    );
     let folder = tempfile::tempdir().unwrap();
     let program = Some("/no/such/program".into());
-    let options = LaunchOptions { program, ..processes(folder.path(), 1) };
+    let options = LaunchOptions {
+        program,
+        ..processes(folder.path(), 1)
+    };
     let error = HostError::from(Cluster::launch(options).unwrap_err());
     assert!(error.report().contains("/no/such/program"), "{}", error.report());
 }

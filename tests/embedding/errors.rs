@@ -31,8 +31,14 @@ fn errors_have_accessors_for_all_data() {
     );
     assert!(error.message().contains("/no/such") && !error.message().contains("main.rhai"));
     assert_eq!(error.trace()[0].function, "load");
-    assert_eq!(error.trace()[0].location.as_ref().map(|location| location.line), Some(4));
-    assert_eq!((error.stop(), error.is_deadline(), error.is_interrupted()), (None, false, false));
+    assert_eq!(
+        error.trace()[0].location.as_ref().map(|location| location.line),
+        Some(4)
+    );
+    assert_eq!(
+        (error.stop(), error.is_deadline(), error.is_interrupted()),
+        (None, false, false)
+    );
     assert_eq!(error.script().unwrap().name, ErrorName::ArangoError);
 }
 
@@ -44,7 +50,10 @@ fn an_error_as_json_has_all_members() {
     assert_eq!(object["kind"], "fs.not_found");
     assert_eq!(object["name"], "ArangoError");
     assert_eq!((&object["error_num"], &object["code"]), (&json!(14), &json!(null)));
-    assert_eq!(object["context"], json!({"func": "fs::read", "path": "/no/such", "errno": 2}));
+    assert_eq!(
+        object["context"],
+        json!({"func": "fs::read", "path": "/no/such", "errno": 2})
+    );
     assert_eq!(
         (&object["file"], &object["line"], &object["column"]),
         (&json!("main.rhai"), &json!(2), &json!(9))
@@ -59,14 +68,17 @@ fn an_error_as_json_has_all_members() {
 
 #[test]
 fn causes_are_sources_and_not_part_of_the_message() {
-    let code =
-        "agency::connect(#{ endpoints: [\"tcp://127.0.0.1:1\"], connect_timeout: 0.1 }).get(\"x\")";
+    let code = "agency::connect(#{ endpoints: [\"tcp://127.0.0.1:1\"], connect_timeout: 0.1 }).get(\"x\")";
     let error = host().eval(code).unwrap_err();
     let sources = texts(&error);
     assert!(!sources.is_empty(), "{error:?}");
     assert_eq!(error.to_json()["causes"], json!(sources));
     assert!(!error.message().contains(&sources[0]), "{error}");
-    assert!(error.report().contains(&format!("caused by: {}", sources[0])), "{}", error.report());
+    assert!(
+        error.report().contains(&format!("caused by: {}", sources[0])),
+        "{}",
+        error.report()
+    );
 
     // the same for errors outside of scripts
     let endpoint = agencysh::http::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
@@ -94,7 +106,10 @@ fn causes_are_sources_and_not_part_of_the_message() {
     let object = error.to_json();
     assert_eq!(object["causes"], json!(texts(&error)));
     assert_eq!(object["name"], "Error");
-    assert!(object["message"].as_str().unwrap().contains("/no/such.rhai"), "{object}");
+    assert!(
+        object["message"].as_str().unwrap().contains("/no/such.rhai"),
+        "{object}"
+    );
 }
 
 #[test]

@@ -67,14 +67,16 @@ fn tests_can_be_listed_and_filtered() {
     );
     let (code, output) = scripts.run(&["--exact", "sub/b_test.rhai::test_one"]);
     assert_eq!(code, 0);
-    assert!(output.contains("1 passed;") && output.contains("3 filtered out"), "{output}");
+    assert!(
+        output.contains("1 passed;") && output.contains("3 filtered out"),
+        "{output}"
+    );
     assert!(scripts.run(&["--ignored"]).1.contains("running 0 tests"));
 }
 
 #[test]
 fn a_file_with_a_syntax_error_is_a_failed_test() {
-    let scripts =
-        Scripts::new(&[("a_test.rhai", "fn test_one() {}"), ("b_test.rhai", "fn test_(")]);
+    let scripts = Scripts::new(&[("a_test.rhai", "fn test_one() {}"), ("b_test.rhai", "fn test_(")]);
     assert_eq!(
         scripts.run(&["--list", "--format=terse"]).1,
         "a_test.rhai::test_one: test\nb_test.rhai: test\n"

@@ -22,13 +22,21 @@ fn script_error(result: Result<agencysh::host::ScriptOutcome, HostError>) -> Scr
 fn printing(builder: HostBuilder) -> (Host, Arc<Mutex<String>>) {
     let printed = Arc::new(Mutex::new(String::new()));
     let sink = Arc::clone(&printed);
-    (builder.output(move |text| sink.lock().unwrap().push_str(text)).build().unwrap(), printed)
+    (
+        builder
+            .output(move |text| sink.lock().unwrap().push_str(text))
+            .build()
+            .unwrap(),
+        printed,
+    )
 }
 
 #[test]
 fn a_run_returns_its_value_and_captures_its_output() {
     let (host, printed) = printing(Host::builder());
-    let outcome = host.run_str("a", "print(\"x\", env::args()); #{ n: 1.5 }", &["-v"]).unwrap();
+    let outcome = host
+        .run_str("a", "print(\"x\", env::args()); #{ n: 1.5 }", &["-v"])
+        .unwrap();
     assert_eq!(outcome.to_json().unwrap(), json!({"n": 1.5}));
     assert_eq!(*printed.lock().unwrap(), "x [ \"-v\" ]\n");
     assert_eq!(outcome.exit_code, None);
@@ -39,7 +47,10 @@ fn a_run_returns_its_value_and_captures_its_output() {
 #[test]
 fn functions_of_the_last_script_can_be_called() {
     let host = Host::builder().build().unwrap();
-    assert!(matches!(host.call("f", json!([])), Err(HostError::NothingToCall { .. })));
+    assert!(matches!(
+        host.call("f", json!([])),
+        Err(HostError::NothingToCall { .. })
+    ));
     let script = "
         import \"assert\" as assert;
         fn leader(options) { assert::equal(options.db, \"shop\"); `leader of ${options.db}` }
@@ -50,13 +61,21 @@ fn functions_of_the_last_script_can_be_called() {
         fn throw_nothing() {}
     ";
     host.run_str("a", script, NO_ARGUMENTS).unwrap();
-    assert_eq!(host.call("leader", json!({"db": "shop"})).unwrap(), json!("leader of shop"));
+    assert_eq!(
+        host.call("leader", json!({"db": "shop"})).unwrap(),
+        json!("leader of shop")
+    );
     assert_eq!(host.call("sum", json!([1, 2])).unwrap(), json!(3));
     assert_eq!(host.call("leave", json!([])).unwrap(), json!(null));
-    let Err(HostError::Script(error)) = host.call("fail", json!([])) else { panic!("no error") };
+    let Err(HostError::Script(error)) = host.call("fail", json!([])) else {
+        panic!("no error")
+    };
     assert_eq!((error.message.as_str(), error.kind.as_str()), ("no", "script.thrown"));
     assert_eq!(error.location.unwrap().line, 5);
-    assert_eq!(host.call("nothing", json!([])).unwrap_err().kind(), "script.unknown_function");
+    assert_eq!(
+        host.call("nothing", json!([])).unwrap_err().kind(),
+        "script.unknown_function"
+    );
 }
 
 #[test]
@@ -74,8 +93,10 @@ fn a_panic_in_a_function_reaches_the_caller_and_the_host_stays_usable() {
 
 #[test]
 fn an_error_has_kind_location_number_and_trace() {
-    let host =
-        Host::builder().permissions(Permissions::none().allow(Permission::Files)).build().unwrap();
+    let host = Host::builder()
+        .permissions(Permissions::none().allow(Permission::Files))
+        .build()
+        .unwrap();
     let script = "fn load(name) {\n    fs::read(name)\n}\nload(\"/no/such\");";
     let error = script_error(host.run_str("main.rhai", script, NO_ARGUMENTS));
     assert_eq!((error.kind.as_str(), error.error_num), ("fs.not_found", Some(14)));
@@ -116,14 +137,21 @@ fn the_library_grants_no_permissions_by_default() {
 #[test]
 fn a_deadline_ends_callbacks_of_built_in_functions() {
     let prepare = "let list = []; list.pad(20000, 1); let doc = json::tree(json::stringify(list));";
-    for call in
-        ["list.map(|x| x)", "list.filter(|x| true)", "doc.map(|x| x)", "doc.for_each(|x| ())"]
-    {
+    for call in [
+        "list.map(|x| x)",
+        "list.filter(|x| true)",
+        "doc.map(|x| x)",
+        "doc.for_each(|x| ())",
+    ] {
         let host = Host::builder().deadline(Duration::from_millis(100)).build().unwrap();
         let begin = Instant::now();
         let ended = host.eval(&format!("{prepare} loop {{ try {{ {call}; }} catch {{}} }}"));
         assert_eq!(script_error(ended).stop, Some(Stop::Deadline), "{call}");
-        assert!(begin.elapsed() < Duration::from_secs(10), "{call}: {:?}", begin.elapsed());
+        assert!(
+            begin.elapsed() < Duration::from_secs(10),
+            "{call}: {:?}",
+            begin.elapsed()
+        );
     }
 }
 
@@ -133,7 +161,10 @@ fn a_deadline_applies_to_each_run() {
     for _ in 0..2 {
         let begin = Instant::now();
         let error = script_error(host.eval("loop { try { sleep(60); } catch {} }"));
-        assert_eq!((error.kind.as_str(), error.stop), ("deadline.reached", Some(Stop::Deadline)));
+        assert_eq!(
+            (error.kind.as_str(), error.stop),
+            ("deadline.reached", Some(Stop::Deadline))
+        );
         assert!(begin.elapsed() < Duration::from_secs(20));
     }
     // on a busy machine even this run can reach its own deadline
@@ -144,7 +175,10 @@ fn a_deadline_applies_to_each_run() {
 #[test]
 fn an_interrupt_from_another_thread_ends_loops_and_sleeps() {
     let (sender, begun) = std::sync::mpsc::channel();
-    let host = Host::builder().output(move |_| sender.send(()).unwrap()).build().unwrap();
+    let host = Host::builder()
+        .output(move |_| sender.send(()).unwrap())
+        .build()
+        .unwrap();
     let handle = host.interrupt_handle();
     let interrupter = std::thread::spawn(move || {
         for () in begun {
@@ -157,7 +191,10 @@ fn an_interrupt_from_another_thread_ends_loops_and_sleeps() {
         "print(1); loop { try { sleep(600); } catch {} }",
     ] {
         let error = script_error(host.eval(code));
-        assert_eq!((error.kind.as_str(), error.stop), ("run.interrupted", Some(Stop::Interrupted)));
+        assert_eq!(
+            (error.kind.as_str(), error.stop),
+            ("run.interrupted", Some(Stop::Interrupted))
+        );
     }
     assert_eq!(
         host.eval("2").unwrap().to_json().unwrap(),
@@ -175,8 +212,13 @@ fn s8_hosts_in_one_process_are_isolated() {
     std::thread::scope(|scope| {
         for host in [&first, &second] {
             scope.spawn(|| {
-                let script = "let name = env::args()[0]; log::set_level(\"agency=debug\"); for i in 0..100 { print(name); }";
-                let name = if std::ptr::eq(host, &raw const first) { "first" } else { "second" };
+                let script =
+                    "let name = env::args()[0]; log::set_level(\"agency=debug\"); for i in 0..100 { print(name); }";
+                let name = if std::ptr::eq(host, &raw const first) {
+                    "first"
+                } else {
+                    "second"
+                };
                 host.run_str("a", script, &[name]).unwrap();
             });
         }
@@ -184,7 +226,12 @@ fn s8_hosts_in_one_process_are_isolated() {
     assert_eq!(*first_printed.lock().unwrap(), "first\n".repeat(100));
     assert_eq!(*second_printed.lock().unwrap(), "second\n".repeat(100));
     first.eval("time::set_deadline(1000)").unwrap();
-    let left = second.eval("time::deadline_remaining()").unwrap().value.as_float().unwrap();
+    let left = second
+        .eval("time::deadline_remaining()")
+        .unwrap()
+        .value
+        .as_float()
+        .unwrap();
     assert!(left <= 60.0);
 }
 
@@ -196,7 +243,9 @@ fn the_log_sink_gets_lines_by_level() {
         .log_level("agency=trace")
         .unwrap()
         .log_sink(move |record| {
-            sink.lock().unwrap().push(format!("{}: {}", record.topic, record.message));
+            sink.lock()
+                .unwrap()
+                .push(format!("{}: {}", record.topic, record.message));
         })
         .build()
         .unwrap();
@@ -216,7 +265,12 @@ fn a_changed_module_file_is_reloaded() {
     assert_eq!((value(), value()), (1, 1));
     std::fs::write(&module, "fn n() { 2 }").unwrap();
     let later = std::time::SystemTime::now() + Duration::from_secs(5);
-    std::fs::File::options().write(true).open(&module).unwrap().set_modified(later).unwrap();
+    std::fs::File::options()
+        .write(true)
+        .open(&module)
+        .unwrap()
+        .set_modified(later)
+        .unwrap();
     assert_eq!(value(), 2);
 }
 
@@ -227,7 +281,10 @@ fn closures_of_modules_can_be_called_anywhere() {
     let modules = [
         ("inner", "private fn next(n) { n + 1 } fn adder(n) { || next(n) }"),
         ("outer", "import \"inner\" as inner; fn adder(n) { inner::adder(n) }"),
-        ("caller", "fn result(f) { f.call() } fn result_within(map) { map.f.call() }"),
+        (
+            "caller",
+            "fn result(f) { f.call() } fn result_within(map) { map.f.call() }",
+        ),
     ];
     for (name, text) in modules {
         std::fs::write(folder.path().join(format!("{name}.rhai")), text).unwrap();
@@ -299,7 +356,11 @@ fn s1_process_exit_ends_a_run_like_exit() {
         ("[1].map(|x| process::exit(5)); process::exit(6)", 5),
     ] {
         let outcome = host.eval(script).unwrap();
-        assert_eq!((outcome.exit_code, outcome.value.is_unit()), (Some(code), true), "{script}");
+        assert_eq!(
+            (outcome.exit_code, outcome.value.is_unit()),
+            (Some(code), true),
+            "{script}"
+        );
     }
     let error = script_error(host.eval("process::exit(\"x\")"));
     assert_eq!(error.error_num, Some(10));
@@ -309,10 +370,16 @@ fn s1_process_exit_ends_a_run_like_exit() {
 #[test]
 fn p18_starting_programs_needs_a_permission() {
     let error = script_error(Host::builder().build().unwrap().eval("process::run(\"true\", [])"));
-    assert_eq!((error.kind.as_str(), error.error_num), ("permission.processes", Some(11)));
+    assert_eq!(
+        (error.kind.as_str(), error.error_num),
+        ("permission.processes", Some(11))
+    );
     let allowed = Permissions::none().allow(Permission::Processes);
     let host = Host::builder().permissions(allowed).build().unwrap();
-    assert_eq!(host.eval("process::run(\"true\", []).exit").unwrap().value.as_int(), Ok(0));
+    assert_eq!(
+        host.eval("process::run(\"true\", []).exit").unwrap().value.as_int(),
+        Ok(0)
+    );
 }
 
 #[test]
@@ -336,7 +403,10 @@ fn the_effect_of_an_interrupt_is_set_per_run() {
 #[test]
 fn children_are_known_to_later_runs() {
     let host = Host::builder().permissions(Permissions::all()).build().unwrap();
-    let pid = host.eval("process::start(\"cat\", [], #{ stdin: \"pipe\" }).pid").unwrap().value;
+    let pid = host
+        .eval("process::start(\"cat\", [], #{ stdin: \"pipe\" }).pid")
+        .unwrap()
+        .value;
     let end = host.eval(&format!("process::kill({pid}).signal")).unwrap().value;
     assert_eq!(end.as_int(), Ok(15));
 }

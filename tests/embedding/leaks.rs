@@ -23,7 +23,11 @@ impl Resources {
             line.split_whitespace().next().unwrap().parse().unwrap()
         };
         let files = std::fs::read_dir("/proc/self/fd").unwrap().count();
-        Self { threads: number("Threads:"), files, memory: number("RssAnon:") }
+        Self {
+            threads: number("Threads:"),
+            files,
+            memory: number("RssAnon:"),
+        }
     }
 }
 
@@ -56,7 +60,11 @@ fn dropped_hosts_leak_nothing() {
     if std::env::var_os(IS_MEASURING).is_none() {
         let own_name = "leaks::dropped_hosts_leak_nothing";
         let mut process = std::process::Command::new(std::env::current_exe().unwrap());
-        let output = process.args([own_name, "--exact"]).env(IS_MEASURING, "1").output().unwrap();
+        let output = process
+            .args([own_name, "--exact"])
+            .env(IS_MEASURING, "1")
+            .output()
+            .unwrap();
         let result = String::from_utf8_lossy(&output.stdout);
         assert!(output.status.success() && result.contains("1 passed"), "{result}");
         return;
@@ -69,15 +77,15 @@ fn dropped_hosts_leak_nothing() {
     assert_no_leak(300, 10_000, 1, evaluates);
     let fails = || {
         let host = Host::builder().build().unwrap();
-        host.eval("import \"assert\" as assert; assert::equal(1, 2)").unwrap_err();
+        host.eval("import \"assert\" as assert; assert::equal(1, 2)")
+            .unwrap_err();
     };
     assert_no_leak(20, 100, 16, fails);
     #[cfg(feature = "emulator")]
     for target in [Target::embedded(1), Target::simulated(1, 0, 0)] {
         assert_no_leak(10, 20, 256, || {
             let host = Host::builder().target(target.clone()).build().unwrap();
-            let value =
-                host.eval("agency::current().set(\"/a\", 7); agency::current().get(\"/a\")");
+            let value = host.eval("agency::current().set(\"/a\", 7); agency::current().get(\"/a\")");
             assert_eq!(value.unwrap().value.as_int(), Ok(7));
         });
     }

@@ -48,5 +48,8 @@ impl CapturedLines {
 }
 
 fn eval_json(host: &Host, code: &str) -> serde_json::Value {
-    host.eval(code).unwrap_or_else(|error| panic!("{}", error.report())).to_json().unwrap()
+    host.eval(code)
+        .unwrap_or_else(|error| panic!("{}", error.report()))
+        .to_json()
+        .unwrap()
 }

@@ -19,16 +19,18 @@ fn a_function_shares_state_with_the_program_and_has_the_context_of_the_run() {
     let sum = Arc::clone(&total);
     module.set_native_fn("add", move |number: i64| Ok(sum.fetch_add(number, Ordering::SeqCst)));
     module.set_native_fn("script", |call: NativeCallContext| {
-        let run = NativeContext::of(&call)
-            .map_err(|error| error.into_engine_error(call.call_position()))?;
+        let run = NativeContext::of(&call).map_err(|error| error.into_engine_error(call.call_position()))?;
         run.write("seen\n");
         let script = run.invocation().script.unwrap_or_default();
         Ok(script.to_string_lossy().into_owned())
     });
     let printed = CapturedLines::default();
     let sink = printed.clone();
-    let host =
-        Host::builder().module("own", module).output(move |text| sink.take(text)).build().unwrap();
+    let host = Host::builder()
+        .module("own", module)
+        .output(move |text| sink.take(text))
+        .build()
+        .unwrap();
     assert_eq!(eval_json(&host, "own::add(2); own::add(3)"), 2);
     assert_eq!(total.load(Ordering::SeqCst), 5);
     let outcome = host.run_script("a/b.rhai", "own::script()", &[] as &[&str]).unwrap();
@@ -65,7 +67,11 @@ fn a_run_whose_last_function_exceeds_the_deadline_fails() {
         Ok(1_i64)
     });
     let deadline = Duration::from_millis(200);
-    let host = Host::builder().deadline(deadline).module("own", module).build().unwrap();
+    let host = Host::builder()
+        .deadline(deadline)
+        .module("own", module)
+        .build()
+        .unwrap();
     assert!(host.eval("own::work()").unwrap_err().is_deadline());
 }
 
@@ -119,7 +125,10 @@ fn module_sources_can_be_imported_by_scripts_and_other_sources() {
         .unwrap();
     assert_eq!(eval_json(&host, "import \"twice\" as twice; twice::of(21)"), 42);
 
-    let faulty = Host::builder().module_source("faulty", "fn f() {\n  nothing\n}").build().unwrap();
+    let faulty = Host::builder()
+        .module_source("faulty", "fn f() {\n  nothing\n}")
+        .build()
+        .unwrap();
     let error = faulty.eval("import \"faulty\" as faulty; faulty::f()").unwrap_err();
     assert_eq!((error.file(), error.line()), (Some("<faulty>"), Some(2)));
 }
@@ -131,7 +140,10 @@ fn a_module_source_takes_precedence_over_a_file() {
     let builder = || Host::builder().module_folder(folder.path());
     let code = "import \"m\" as m; m::where_from()";
     assert_eq!(eval_json(&builder().build().unwrap(), code), "file");
-    let host = builder().module_source("m", "fn where_from() { \"source\" }").build().unwrap();
+    let host = builder()
+        .module_source("m", "fn where_from() { \"source\" }")
+        .build()
+        .unwrap();
     assert_eq!(eval_json(&host, code), "source");
 }
 

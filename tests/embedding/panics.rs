@@ -41,7 +41,10 @@ fn with_native() -> HostBuilder {
 #[test]
 fn a_panicking_function_ends_the_run_and_the_host_stays_usable() {
     let host = with_native().build().unwrap();
-    assert_eq!(panic_message(|| host.eval("try { own::fail() } catch { }")), "the native");
+    assert_eq!(
+        panic_message(|| host.eval("try { own::fail() } catch { }")),
+        "the native"
+    );
     assert_eq!(eval_json(&host, "1 + 1"), 2);
 }
 
@@ -49,7 +52,9 @@ fn a_panicking_function_ends_the_run_and_the_host_stays_usable() {
 fn a_panicking_function_fails_only_its_test() {
     let host = with_native().build().unwrap();
     let run = run_tests(&host, "fn test_a() { own::fail() }\nfn test_b() { }").unwrap();
-    let [failed, passed] = &run.files[0].tests[..] else { panic!("{run:?}") };
+    let [failed, passed] = &run.files[0].tests[..] else {
+        panic!("{run:?}")
+    };
     assert_eq!((failed.verdict, passed.verdict), (Verdict::Failed, Verdict::Passed));
     let error = &failed.failures[0].error;
     assert_eq!(error.kind, "test.panicked");

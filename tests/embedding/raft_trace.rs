@@ -33,7 +33,10 @@ impl LoggingHost {
             assert_eq!(std::thread::current().id(), caller);
             sink.lock().unwrap().push(record.clone());
         });
-        Self { host: builder.build().unwrap(), records }
+        Self {
+            host: builder.build().unwrap(),
+            records,
+        }
     }
 
     fn simulated(level: &str) -> Self {
@@ -50,8 +53,9 @@ impl LoggingHost {
 
 #[track_caller]
 fn assert_logged(records: &[LogRecord], level: LogLevel, part: &str) {
-    let is_logged =
-        records.iter().any(|record| record.level == level && record.message.contains(part));
+    let is_logged = records
+        .iter()
+        .any(|record| record.level == level && record.message.contains(part));
     assert!(
         is_logged,
         "no '{part}' in {:#?}",
@@ -104,7 +108,10 @@ fn trace_follows_an_entry_in_simulated_time_without_its_contents() {
     let duration = records.last().unwrap().time.duration_since(records[0].time).unwrap();
     assert!(duration >= Duration::from_secs(600), "{duration:?}");
     for LogRecord { message, .. } in &records {
-        assert!(!message.contains("password") && !message.contains("hunter2"), "{message}");
+        assert!(
+            !message.contains("password") && !message.contains("hunter2"),
+            "{message}"
+        );
     }
 }
 
@@ -114,12 +121,15 @@ fn debug_shows_compactions_and_snapshots() {
     use agencysh::deadline::Deadline;
     use agencysh::emulator::agent::{AgentConfig, CompactionRule};
 
-    let configure_agent = Arc::new(|config: &mut AgentConfig| {
-        config.compaction = CompactionRule { step: 10, keep: 5 }
-    });
-    let settings = EmulatorSettings { configure_agent, ..EmulatorSettings::default() };
-    let options =
-        LaunchOptions { seed: Some(43), ..LaunchOptions::new(BackendKind::Simulated, 3, 0, 0) };
+    let configure_agent = Arc::new(|config: &mut AgentConfig| config.compaction = CompactionRule { step: 10, keep: 5 });
+    let settings = EmulatorSettings {
+        configure_agent,
+        ..EmulatorSettings::default()
+    };
+    let options = LaunchOptions {
+        seed: Some(43),
+        ..LaunchOptions::new(BackendKind::Simulated, 3, 0, 0)
+    };
     let deadline = Deadline::in_environment(options.environment().unwrap());
     let cluster = agencysh::Cluster::prepare(options, settings, deadline).unwrap();
 
@@ -153,7 +163,10 @@ fn debug_shows_compactions_and_snapshots() {
 fn the_trace_is_switched_while_running_by_the_script_or_on_an_agent() {
     let test = LoggingHost::simulated("info");
     let write_after = |code: &str| {
-        eval_json(&test.host, &format!(r#"{code}; agency::current().set("x", 1); time::sleep(1)"#));
+        eval_json(
+            &test.host,
+            &format!(r#"{code}; agency::current().set("x", 1); time::sleep(1)"#),
+        );
         test.take()
     };
 
@@ -172,22 +185,16 @@ fn the_trace_is_switched_while_running_by_the_script_or_on_an_agent() {
     assert_logged(&records, LogLevel::Trace, "agent2 commits");
     assert!(records.iter().all(|record| record.message.starts_with("agent2")));
 
-    let script = format!(
-        r#"{agent2}, path: "/_admin/log/entries?upto=trace" }}).body.messages.map(|m| m.message)"#
-    );
+    let script = format!(r#"{agent2}, path: "/_admin/log/entries?upto=trace" }}).body.messages.map(|m| m.message)"#);
     let lines: Vec<&str> = records.iter().map(|record| record.message.as_str()).collect();
     assert_eq!(eval_json(&test.host, &script), serde_json::json!(lines));
 
-    assert!(
-        write_after(r#"cluster::current().set_log_level("agent", "agency", "info")"#).is_empty()
-    );
+    assert!(write_after(r#"cluster::current().set_log_level("agent", "agency", "info")"#).is_empty());
 }
 
 #[test]
 fn the_trace_does_not_change_the_schedule() {
-    let script = format!(
-        "let result = {{ {FAILOVER} }}; [result, time::now(), agency::current().state().log]"
-    );
+    let script = format!("let result = {{ {FAILOVER} }}; [result, time::now(), agency::current().state().log]");
     let run = |level| eval_json(&LoggingHost::new(Target::simulated(3, 2, 1), level).host, &script);
     assert_eq!(run("agency=trace"), run("agency=info"));
 }

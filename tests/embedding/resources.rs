@@ -53,13 +53,22 @@ fn the_host_takes_resources_in_reviewed_places_only() {
         let code = code.filter(|line| !line.trim_start().starts_with("//"));
         let count = code.filter(|line| CALLS.iter().any(|call| line.contains(call))).count();
         if count > 0 {
-            let name = folders.iter().find_map(|folder| path.strip_prefix(folder).ok()).unwrap();
+            let name = folders
+                .iter()
+                .find_map(|folder| path.strip_prefix(folder).ok())
+                .unwrap();
             found.insert(name.display().to_string(), count);
         }
     }
 
-    let reviewed = REVIEWED.iter().map(|(file, count, _)| ((*file).to_owned(), *count)).collect();
-    assert_eq!(found, reviewed, "check the permissions of the run, then update REVIEWED");
+    let reviewed = REVIEWED
+        .iter()
+        .map(|(file, count, _)| ((*file).to_owned(), *count))
+        .collect();
+    assert_eq!(
+        found, reviewed,
+        "check the permissions of the run, then update REVIEWED"
+    );
 }
 
 #[test]
@@ -68,8 +77,9 @@ fn the_crates_that_serve_scripts_keep_the_lints_of_the_workspace() {
     let workspace = read(".clippy.toml");
     for name in ["runtime", "natives", "js"] {
         let own = read(&format!("crates/{name}/clippy.toml"));
-        for line in
-            workspace.lines().filter(|line| !line.starts_with('#') && !line.contains("pyo3"))
+        for line in workspace
+            .lines()
+            .filter(|line| !line.starts_with('#') && !line.contains("pyo3"))
         {
             assert!(own.contains(line), "{name} lacks {line}");
         }

@@ -27,8 +27,15 @@ fn a_file_gets_arguments_and_its_functions_can_be_called() {
     let host = Host::builder().build().unwrap();
     assert_eq!(host.run_file(&script, &["21"]).unwrap().to_json().unwrap(), 42);
     assert_eq!(host.call("twice", json!([1.5])).unwrap(), 3.0);
-    assert_eq!(host.call("twice", json!(4)).unwrap(), 8, "a single value is the only argument");
-    assert_eq!(host.call("twice", json!([])).unwrap_err().kind(), "script.unknown_function");
+    assert_eq!(
+        host.call("twice", json!(4)).unwrap(),
+        8,
+        "a single value is the only argument"
+    );
+    assert_eq!(
+        host.call("twice", json!([])).unwrap_err().kind(),
+        "script.unknown_function"
+    );
     let missing = host.run_file(folder.path().join("b.rhai"), &[] as &[&str]).unwrap_err();
     assert!(missing.message().contains("b.rhai"), "{missing}");
 }
@@ -40,7 +47,11 @@ fn hosts_with_the_same_seed_have_the_same_random_numbers() {
     let numbers = eval_json(&one, NUMBERS);
     assert_eq!(numbers, eval_json(&other, NUMBERS));
     assert_ne!(numbers, eval_json(&third, NUMBERS));
-    assert_ne!(numbers, eval_json(&one, NUMBERS), "the sequence continues in the next run");
+    assert_ne!(
+        numbers,
+        eval_json(&one, NUMBERS),
+        "the sequence continues in the next run"
+    );
     let unseeded = || Host::builder().build().unwrap();
     assert_ne!(eval_json(&unseeded(), NUMBERS), eval_json(&unseeded(), NUMBERS));
 }
@@ -64,8 +75,11 @@ fn a_sleep_of_a_simulated_host_takes_no_real_time() {
 
 #[test]
 fn output_notes_and_log_lines_go_to_their_sinks() {
-    let (printed, noted, logged) =
-        (CapturedLines::default(), CapturedLines::default(), CapturedLines::default());
+    let (printed, noted, logged) = (
+        CapturedLines::default(),
+        CapturedLines::default(),
+        CapturedLines::default(),
+    );
     let (print, note, log) = (printed.clone(), noted.clone(), logged.clone());
     let host = Host::builder()
         .output(move |text| print.take(text))
@@ -91,7 +105,10 @@ fn a_deadline_has_its_own_error_and_applies_to_each_run() {
     }
     let own = Host::builder().build().unwrap();
     let error = own.eval("time::set_deadline(0.01); loop { sleep(0.01) }").unwrap_err();
-    assert!(error.is_deadline(), "the same for a deadline set by the script: {error}");
+    assert!(
+        error.is_deadline(),
+        "the same for a deadline set by the script: {error}"
+    );
     assert_eq!(error.stop(), None);
 }
 

@@ -35,7 +35,10 @@ fn all_kinds_of_targets_are_supported() {
     let embedded = host(json!({"embedded": 1}));
     assert_eq!(eval_json(&embedded, "agency::current().agents().len()"), 1);
     let launched = host(json!({"launch": {"agents": 1, "dbservers": 1, "backend": "embedded"}}));
-    assert_eq!(eval_json(&launched, "cluster::current().instances(\"dbserver\").len()"), 1);
+    assert_eq!(
+        eval_json(&launched, "cluster::current().instances(\"dbserver\").len()"),
+        1
+    );
 
     let folder = tempfile::tempdir().unwrap();
     let options = json!({
@@ -57,7 +60,10 @@ fn a_coordinator_is_the_server_of_the_arango_namespace() {
     let coordinator = cluster.find("coordinator1").unwrap();
     let agents = cluster.agency().unwrap().endpoints();
     let host = host(json!({"endpoints": agents, "coordinator": coordinator.endpoint}));
-    assert_eq!(eval_json(&host, "arango::endpoint()"), format!("http+{}", coordinator.endpoint));
+    assert_eq!(
+        eval_json(&host, "arango::endpoint()"),
+        format!("http+{}", coordinator.endpoint)
+    );
 }
 
 #[test]
@@ -80,7 +86,9 @@ fn only_correct_secrets_are_accepted() {
     ] {
         let mut settings = access.clone();
         settings["endpoints"] = json!(agents);
-        host(settings).eval(read).unwrap_or_else(|error| panic!("{access}: {}", error.report()));
+        host(settings)
+            .eval(read)
+            .unwrap_or_else(|error| panic!("{access}: {}", error.report()));
     }
     for access in [
         json!({}),
@@ -133,7 +141,10 @@ fn arguments_seeds_modules_and_folders_are_applied() {
     let sum = "import \"mine\" as mine; import \"filed\" as filed; mine::n() + filed::n()";
     assert_eq!(eval_json(&host, sum), 3);
     let made = eval_json(&host, "fs::temp_file()");
-    assert!(made.as_str().unwrap().starts_with(temporary.to_str().unwrap()), "{made}");
+    assert!(
+        made.as_str().unwrap().starts_with(temporary.to_str().unwrap()),
+        "{made}"
+    );
     let seeded = || self::host(json!({"seed": 7}));
     let number = "random::digits(12)";
     assert_eq!(eval_json(&seeded(), number), eval_json(&seeded(), number));
@@ -150,7 +161,8 @@ fn output_and_log_settings_are_applied() {
         .log_sink(move |record| log.take(&record.message))
         .build()
         .unwrap();
-    host.eval("print(#{ a: 1 }); log::trace(\"agency\", \"x\"); log::trace(\"y\")").unwrap();
+    host.eval("print(#{ a: 1 }); log::trace(\"agency\", \"x\"); log::trace(\"y\")")
+        .unwrap();
     assert!(printed.all().concat().trim().lines().count() > 1, "{:?}", printed.all());
     assert_eq!(logged.all(), ["x"]);
     let (kind, report) = rejected(json!({"log_levels": ["agency=loud"]}));
@@ -172,7 +184,11 @@ fn permissions_can_be_all_none_or_selected() {
     assert_eq!(may(json!({}), exists).unwrap_err(), denied("files"));
     assert!(may(json!({"files": true}), exists).is_ok());
     assert!(may(json!({"files": ["/etc"]}), exists).is_ok());
-    assert!(may(json!({"files": ["/usr"]}), exists).unwrap_err().starts_with("permission."));
+    assert!(
+        may(json!({"files": ["/usr"]}), exists)
+            .unwrap_err()
+            .starts_with("permission.")
+    );
     let ports = "net::port_free(1)";
     assert_eq!(may(json!({"files": true}), ports).unwrap_err(), denied("ports"));
     assert!(may(json!({"ports": true}), ports).is_ok());
@@ -202,9 +218,21 @@ fn permissions_can_be_all_none_or_selected() {
 fn limits_are_enforced() {
     for (limits, code, kind) in [
         (json!({"operations": 1000}), "loop { }", "limit.operations"),
-        (json!({"string_size": 10}), "let s = \"0123456789\"; s + s", "limit.size"),
-        (json!({"array_size": 2}), "let a = [1]; a.push(2); a.push(3); a", "limit.size"),
-        (json!({"map_size": 1}), "let m = #{ a: 1 }; m += #{ b: 2 }; m", "limit.size"),
+        (
+            json!({"string_size": 10}),
+            "let s = \"0123456789\"; s + s",
+            "limit.size",
+        ),
+        (
+            json!({"array_size": 2}),
+            "let a = [1]; a.push(2); a.push(3); a",
+            "limit.size",
+        ),
+        (
+            json!({"map_size": 1}),
+            "let m = #{ a: 1 }; m += #{ b: 2 }; m",
+            "limit.size",
+        ),
         (
             json!({"call_depth": 4}),
             "fn f(n) { if n > 0 { f(n - 1) } } f(9)",
@@ -231,25 +259,43 @@ fn invalid_settings_are_reported_by_name() {
             json!({"embedded": 1, "endpoints": ["tcp://h:1"]}),
             &["embedded", "endpoints", "cannot be used"],
         ),
-        (json!({"launch": {}, "topology": "t"}), &["launch", "topology", "cannot be used"]),
+        (
+            json!({"launch": {}, "topology": "t"}),
+            &["launch", "topology", "cannot be used"],
+        ),
         (
             json!({"endpoints": ["tcp://h:1"], "jwt_secret": "a", "jwt_token": "b"}),
             &["jwt_secret", "jwt_token"],
         ),
-        (json!({"endpoints": ["tcp://h:1"], "password": "x"}), &["password", "username"]),
+        (
+            json!({"endpoints": ["tcp://h:1"], "password": "x"}),
+            &["password", "username"],
+        ),
         (json!({"coordinator": "tcp://h:1"}), &["coordinator", "endpoints"]),
         (json!({"endpoints": ["gopher://h"]}), &["endpoints"]),
-        (json!({"endpoints": ["tcp://h:1"], "coordinator": "x://"}), &["coordinator"]),
-        (json!({"endpoints": ["ssl://h:1"], "ca_file": "/no/such"}), &["ca_file", "/no/such"]),
+        (
+            json!({"endpoints": ["tcp://h:1"], "coordinator": "x://"}),
+            &["coordinator"],
+        ),
+        (
+            json!({"endpoints": ["ssl://h:1"], "ca_file": "/no/such"}),
+            &["ca_file", "/no/such"],
+        ),
         (
             json!({"endpoints": ["tcp://h:1"], "jwt_secret_file": "/no/such"}),
             &["secret", "/no/such"],
         ),
-        (json!({"endpoints": ["tcp://h:1"], "jwt_secret": "\n"}), &["secret is empty"]),
+        (
+            json!({"endpoints": ["tcp://h:1"], "jwt_secret": "\n"}),
+            &["secret is empty"],
+        ),
         (json!({"launch": {"agent": 1}}), &["launch", "agent"]),
         (json!({"topology": "/no/such"}), &["topology", "/no/such"]),
         (json!({"jwt_secret": "x"}), &["jwt_secret", "endpoints"]),
-        (json!({"embedded": 1, "connect_timeout": 1}), &["connect_timeout", "endpoints"]),
+        (
+            json!({"embedded": 1, "connect_timeout": 1}),
+            &["connect_timeout", "endpoints"],
+        ),
         (json!({"insecure": true}), &["insecure", "topology"]),
     ] {
         let (kind, report) = rejected(settings.clone());
@@ -268,8 +314,7 @@ fn invalid_settings_are_reported_by_name() {
 
 #[test]
 fn the_database_of_the_arango_namespace_can_be_set() {
-    let settings =
-        json!({"endpoints": ["tcp://127.0.0.1:1"], "database": "shop", "insecure": true});
+    let settings = json!({"endpoints": ["tcp://127.0.0.1:1"], "database": "shop", "insecure": true});
     assert_eq!(eval_json(&host(settings), "arango::database()"), "shop");
 }
 
@@ -287,18 +332,39 @@ fn invalid_values_are_reported_with_path_and_expected_type() {
             json!({"permissions": "some"}),
             &["'permissions'", "\"some\"", "\"all\", \"none\" or an object"],
         ),
-        (json!({"permissions": true}), &["'permissions'", "\"all\", \"none\" or an object"]),
-        (json!({"permissions": []}), &["'permissions'", "\"all\", \"none\" or an object"]),
-        (json!({"permissions": {"ports": true, "file": true}}), &["'permissions.file'", "`files`"]),
-        (json!({"permissions": {"ports": []}}), &["'permissions.ports'", "boolean"]),
+        (
+            json!({"permissions": true}),
+            &["'permissions'", "\"all\", \"none\" or an object"],
+        ),
+        (
+            json!({"permissions": []}),
+            &["'permissions'", "\"all\", \"none\" or an object"],
+        ),
+        (
+            json!({"permissions": {"ports": true, "file": true}}),
+            &["'permissions.file'", "`files`"],
+        ),
+        (
+            json!({"permissions": {"ports": []}}),
+            &["'permissions.ports'", "boolean"],
+        ),
         (
             json!({"permissions": {"files": "/tmp"}}),
             &["'permissions.files'", "true, false or an array of strings"],
         ),
-        (json!({"permissions": {"network": [7]}}), &["'permissions.network'", "string"]),
-        (json!({"permissions": {"environment": ["A=B"]}}), &["permissions", "A=B"]),
+        (
+            json!({"permissions": {"network": [7]}}),
+            &["'permissions.network'", "string"],
+        ),
+        (
+            json!({"permissions": {"environment": ["A=B"]}}),
+            &["permissions", "A=B"],
+        ),
         (json!({"limits": {"depth": 1}}), &["'limits.depth'", "`call_depth`"]),
-        (json!({"limits": {"output": 1, "operations": -5}}), &["'limits.operations'", "-5"]),
+        (
+            json!({"limits": {"output": 1, "operations": -5}}),
+            &["'limits.operations'", "-5"],
+        ),
         (json!({"limits": 7}), &["'limits'"]),
         (json!({"limits": [1, 2]}), &["'limits'", "an object"]),
     ] {

@@ -35,7 +35,8 @@ fn a_deadline_of_one_host_does_not_affect_the_others() {
     let patient = host(&cluster);
     std::thread::scope(|scope| {
         let waiting = scope.spawn(|| {
-            let code = "let a = agency::current(); a.wait_until(\"Test/Ready\", |v| v == true, 60); a.get(\"Test/Ready\")";
+            let code =
+                "let a = agency::current(); a.wait_until(\"Test/Ready\", |v| v == true, 60); a.get(\"Test/Ready\")";
             eval_json(&patient, code)
         });
         let wait = "agency::current().wait_until(\"Test/Never\", |v| v == true, 60)";
@@ -74,9 +75,15 @@ fn scripts_and_the_program_control_the_same_servers() {
     cluster.kill(&leader).unwrap();
     let states = "cluster::current().instances().map(|one| one.state)";
     let states = eval_json(&host, states);
-    let stopped = states.as_array().unwrap().iter().filter(|state| *state == "stopped").count();
+    let stopped = states
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|state| *state == "stopped")
+        .count();
     assert_eq!(stopped, 1, "{states}");
-    host.eval(&format!("cluster::current().find(\"{leader}\").restart()")).unwrap();
+    host.eval(&format!("cluster::current().find(\"{leader}\").restart()"))
+        .unwrap();
     let facts = host.cluster().unwrap().servers().unwrap();
     assert!(facts.iter().all(|one| one.state == State::Running), "{facts:?}");
 }
@@ -86,11 +93,12 @@ fn tests_can_use_a_shared_cluster() {
     let cluster = Cluster::embedded(1).unwrap();
     cluster.agency().unwrap().set("Test/Number", json!(7)).unwrap();
     let folder = tempfile::tempdir().unwrap();
-    let script =
-        "fn test_number() { if agency::current().get(\"Test/Number\") != 7 { throw \"no\" } }";
+    let script = "fn test_number() { if agency::current().get(\"Test/Number\") != 7 { throw \"no\" } }";
     std::fs::write(folder.path().join("a_test.rhai"), script).unwrap();
     let paths = [folder.path().to_owned()];
-    let run = host(&cluster).tests(&paths, Default::default(), &Default::default(), &()).unwrap();
+    let run = host(&cluster)
+        .tests(&paths, Default::default(), &Default::default(), &())
+        .unwrap();
     assert!(run.succeeded(), "{}", run.to_json());
     assert_eq!(run.tests(), 1);
 }

@@ -4,9 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
-use agencysh::host::testing::{
-    Event, Glob, Observer, Selection, StopReason, TestRun, TestSettings, Verdict,
-};
+use agencysh::host::testing::{Event, Glob, Observer, Selection, StopReason, TestRun, TestSettings, Verdict};
 use agencysh::http::Endpoint;
 use agencysh::{Host, Target};
 
@@ -34,7 +32,8 @@ fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
 
 fn run(host: &Host, path: &Path) -> TestRun {
     let paths = [path.to_owned()];
-    host.tests(&paths, TestSettings::default(), &Selection::default(), &()).unwrap()
+    host.tests(&paths, TestSettings::default(), &Selection::default(), &())
+        .unwrap()
 }
 
 fn verdicts(run: &TestRun) -> Vec<(String, Verdict)> {
@@ -89,7 +88,10 @@ fn results_have_failures_with_location_and_output() {
 fn a_selection_filters_tests() {
     let folder = folder(&[("a_test.rhai", SCRIPT)]);
     let host = Host::builder().build().unwrap();
-    let selection = Selection { filters: vec![Glob::parse("*_passes")], ..Selection::default() };
+    let selection = Selection {
+        filters: vec![Glob::parse("*_passes")],
+        ..Selection::default()
+    };
     let paths = [folder.path().to_owned()];
     let run = host.tests(&paths, TestSettings::default(), &selection, &()).unwrap();
     assert_eq!(verdicts(&run), [("test_passes".to_owned(), Verdict::Passed)]);
@@ -100,7 +102,9 @@ fn a_selection_filters_tests() {
 fn a_missing_folder_is_an_error_and_an_empty_one_is_not() {
     let host = Host::builder().build().unwrap();
     let none = [PathBuf::from("/no/such")];
-    let error = host.tests(&none, TestSettings::default(), &Selection::default(), &()).unwrap_err();
+    let error = host
+        .tests(&none, TestSettings::default(), &Selection::default(), &())
+        .unwrap_err();
     assert_eq!(error.kind(), "test.not_found");
     let empty = run(&host, folder(&[]).path());
     assert_eq!((empty.tests(), empty.succeeded()), (0, true));
@@ -159,12 +163,7 @@ fn several_hosts_run_tests_in_parallel() {
             scope.spawn(|| {
                 let run = run(&Host::builder().build().unwrap(), folder.path());
                 let counts = [Verdict::Passed, Verdict::Failed, Verdict::Skipped];
-                assert_eq!(
-                    counts.map(|verdict| run.count(verdict)),
-                    [2, 2, 2],
-                    "{}",
-                    run.to_json()
-                );
+                assert_eq!(counts.map(|verdict| run.count(verdict)), [2, 2, 2], "{}", run.to_json());
             });
         }
     });

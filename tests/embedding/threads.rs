@@ -40,8 +40,10 @@ fn interrupts_and_deadlines_affect_one_host() {
         .map(|builder| builder.build().unwrap())
         .collect();
     std::thread::scope(|scope| {
-        let runs: Vec<_> =
-            hosts.iter().map(|host| scope.spawn(|| host.eval("sleep(600)"))).collect();
+        let runs: Vec<_> = hosts
+            .iter()
+            .map(|host| scope.spawn(|| host.eval("sleep(600)")))
+            .collect();
         wait_until("the deadline of the second host", || runs[1].is_finished());
         while !runs[0].is_finished() {
             hosts[0].interrupt_handle().interrupt();
@@ -75,13 +77,21 @@ fn runs_of_one_host_from_several_threads_are_serialized() {
 
 #[test]
 fn a_client_is_usable_after_the_deadline_of_a_run() {
-    let host = Host::builder().target(Target::embedded(1)).deadline(TIMEOUT).build().unwrap();
+    let host = Host::builder()
+        .target(Target::embedded(1))
+        .deadline(TIMEOUT)
+        .build()
+        .unwrap();
     host.eval("agency::current().set(\"Test/Number\", 1)").unwrap();
     let limited = host.eval("time::set_deadline(0.001); loop { sleep(1) }").unwrap_err();
     assert!(limited.is_deadline());
     let agency = host.agency().unwrap();
     assert_eq!(agency.get("Test/Number").unwrap(), Some(json!(1)));
-    assert_eq!(agency.deadline().remaining(), None, "it does not have the deadline of the run");
+    assert_eq!(
+        agency.deadline().remaining(),
+        None,
+        "it does not have the deadline of the run"
+    );
 }
 
 #[test]
@@ -90,7 +100,11 @@ fn a_client_created_after_a_deadline_is_usable() {
     let agents = agent.agency().unwrap().endpoints();
     let endpoints = agents.iter().map(|text| agencysh::http::Endpoint::parse(text).unwrap());
     let target = Target::agency(endpoints.collect(), Default::default());
-    let host = Host::builder().target(target).deadline(Duration::from_millis(30)).build().unwrap();
+    let host = Host::builder()
+        .target(target)
+        .deadline(Duration::from_millis(30))
+        .build()
+        .unwrap();
     assert!(host.eval("loop { }").unwrap_err().is_deadline());
     let agency = host.agency().unwrap();
     std::thread::sleep(Duration::from_millis(40));

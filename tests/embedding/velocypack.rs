@@ -47,7 +47,10 @@ struct Message {
 impl Message {
     fn new(headers: &HeaderMap, body: &[u8]) -> Self {
         let content_type = headers.get("content-type").map_or("", |value| value.to_str().unwrap());
-        Self { content_type: content_type.to_owned(), body: body.to_vec() }
+        Self {
+            content_type: content_type.to_owned(),
+            body: body.to_vec(),
+        }
     }
 }
 
@@ -89,7 +92,10 @@ impl Simulation for Wiretap {
         let response = self.simulation.send(request, timeout, deadline)?;
 
         let received = Message::new(response.headers(), response.body());
-        self.messages.lock().unwrap().extend([(path.clone(), sent), (path, received)]);
+        self.messages
+            .lock()
+            .unwrap()
+            .extend([(path.clone(), sent), (path, received)]);
         Ok(response)
     }
 }
@@ -102,9 +108,15 @@ fn run(client: &str) -> (Value, Vec<(String, Message)>) {
     cluster.servers().unwrap();
 
     let simulation = Arc::clone(cluster.deadline().environment().simulation().unwrap());
-    let tap = Arc::new(Wiretap { simulation, messages: Mutex::default() });
+    let tap = Arc::new(Wiretap {
+        simulation,
+        messages: Mutex::default(),
+    });
     let deadline = Deadline::in_environment(Environment::simulated(tap.clone()));
-    let host = builder().target(Target::Shared(cluster.with_deadline(deadline))).build().unwrap();
+    let host = builder()
+        .target(Target::Shared(cluster.with_deadline(deadline)))
+        .build()
+        .unwrap();
     let results = eval_json(&host, &format!("let a = {client}; {OPERATIONS}"));
 
     let mut messages = std::mem::take(&mut *tap.messages.lock().unwrap());
@@ -116,9 +128,14 @@ fn run(client: &str) -> (Value, Vec<(String, Message)>) {
 fn all_operations_speak_velocypack_and_give_the_same_results() {
     let (expected, messages) = run("agency::current()");
     assert!(
-        messages.iter().all(|(_, message)| message.content_type.starts_with("application/json"))
+        messages
+            .iter()
+            .all(|(_, message)| message.content_type.starts_with("application/json"))
     );
-    assert_eq!((&expected["inquired"], &expected["failed"]), (&json!(true), &json!(412)));
+    assert_eq!(
+        (&expected["inquired"], &expected["failed"]),
+        (&json!(true), &json!(412))
+    );
 
     for client in [
         "agency::current().with_velocypack(true)",
@@ -131,8 +148,16 @@ fn all_operations_speak_velocypack_and_give_the_same_results() {
             assert_eq!(content_type, VELOCYPACK, "{path}");
             assert!(vpack::decode_with_max_depth(500, body).is_ok(), "{path}");
         }
-        for name in ["read", "write", "transact", "transient", "inquire", "poll", "config", "state"]
-        {
+        for name in [
+            "read",
+            "write",
+            "transact",
+            "transient",
+            "inquire",
+            "poll",
+            "config",
+            "state",
+        ] {
             let expected_path = format!("/_api/agency/{name}");
             assert!(messages.iter().any(|(path, _)| *path == expected_path), "{name}");
         }

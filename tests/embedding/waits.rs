@@ -15,8 +15,7 @@ use crate::TIMEOUT;
 fn a_hook_can_end_a_waiting_run() {
     let handle: Arc<OnceLock<InterruptHandle>> = Arc::default();
     let (calls, threads) = (Arc::new(AtomicUsize::new(0)), Arc::<Mutex<Vec<ThreadId>>>::default());
-    let (shared, count, thread_ids) =
-        (Arc::clone(&handle), Arc::clone(&calls), Arc::clone(&threads));
+    let (shared, count, thread_ids) = (Arc::clone(&handle), Arc::clone(&calls), Arc::clone(&threads));
     let host = Host::builder()
         .while_waiting(move || {
             thread_ids.lock().unwrap().push(std::thread::current().id());
@@ -32,7 +31,10 @@ fn a_hook_can_end_a_waiting_run() {
         threads.lock().unwrap().clear();
         assert!(host.eval(code).unwrap_err().is_interrupted(), "{code}");
         let own = std::thread::current().id();
-        assert!(threads.lock().unwrap().contains(&own), "{code}: called on the thread of the run");
+        assert!(
+            threads.lock().unwrap().contains(&own),
+            "{code}: called on the thread of the run"
+        );
     }
 }
 
@@ -69,7 +71,9 @@ fn a_hook_is_called_during_tests() {
         .build()
         .unwrap();
     let paths = [folder.path().to_owned()];
-    let run = host.tests(&paths, Default::default(), &Default::default(), &()).unwrap();
+    let run = host
+        .tests(&paths, Default::default(), &Default::default(), &())
+        .unwrap();
     assert!(run.succeeded());
     assert!(calls.load(Ordering::SeqCst) >= 3, "{calls:?}");
 }

@@ -17,8 +17,15 @@ fn run(folders: &[&str], backend: Option<BackendKind>) {
     let folders: Vec<PathBuf> = folders.into_iter().filter(|folder| folder.is_dir()).collect();
     let files = find_files(&folders).unwrap();
     let program = Some(env!("CARGO_BIN_EXE_agencysh").into());
-    let launched = LaunchOverrides { backend, program, ..LaunchOverrides::default() };
-    let settings = TestSettings { jobs: 6, ..TestSettings::default() };
+    let launched = LaunchOverrides {
+        backend,
+        program,
+        ..LaunchOverrides::default()
+    };
+    let settings = TestSettings {
+        jobs: 6,
+        ..TestSettings::default()
+    };
     let mut options = serde_json::Map::new();
     // scripts that start scripts need the program, as this test has other arguments
     options.insert("program".to_owned(), env!("CARGO_BIN_EXE_agencysh").into());

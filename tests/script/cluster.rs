@@ -10,8 +10,12 @@ fn run_in(folder: &Path, script: &str) -> Host {
 }
 
 fn run_on(target: Target, folder: &Path, script: &str) -> Host {
-    let host =
-        Host::builder().permissions(Permissions::all()).target(target).seed(1).build().unwrap();
+    let host = Host::builder()
+        .permissions(Permissions::all())
+        .target(target)
+        .seed(1)
+        .build()
+        .unwrap();
     let script = format!(
         "import \"assert\" as assert;\nimport \"instance_manager\" as im;\nimport \"wait\" as wait;\n\
          let folder = {:?};\nlet program = {:?};\n{script}",

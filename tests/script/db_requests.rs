@@ -307,7 +307,14 @@ fn a_write_waits_twenty_minutes_and_is_not_repeated() {
     let script = r#"assert::throws(|| db._remove("orders/a"), "arango.timeout");"#;
     run(&network, &server, script);
 
-    assert_eq!(server.requests().iter().filter(|request| request.method == "DELETE").count(), 1);
+    assert_eq!(
+        server
+            .requests()
+            .iter()
+            .filter(|request| request.method == "DELETE")
+            .count(),
+        1
+    );
     assert_eq!(network.elapsed(), Duration::from_secs(1200));
 }
 
@@ -318,12 +325,17 @@ fn a_name_that_is_no_collection_may_be_a_view() {
         if request.target.ends_with("/_api/view/search") {
             return json(200, r#"{"name": "search", "type": "arangosearch"}"#);
         }
-        json(404, r#"{"error": true, "code": 404, "errorNum": 1203, "errorMessage": "not found"}"#)
+        json(
+            404,
+            r#"{"error": true, "code": 404, "errorNum": 1203, "errorMessage": "not found"}"#,
+        )
     });
 
-    let script =
-        r#"[db.search.type(), db.other == (), db._view("other"), db._dropView("other") == ()]"#;
-    assert_eq!(run(&network, &server, script), value!(["arangosearch", true, null, true]));
+    let script = r#"[db.search.type(), db.other == (), db._view("other"), db._dropView("other") == ()]"#;
+    assert_eq!(
+        run(&network, &server, script),
+        value!(["arangosearch", true, null, true])
+    );
 }
 
 /// `graphs/named-graphs/`

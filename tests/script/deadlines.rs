@@ -39,9 +39,7 @@ fn silent(reads: bool) -> String {
 
 fn run(host: &Host, script: &str) -> Stop {
     match host.eval(script) {
-        Err(HostError::Script(error)) => {
-            error.stop.clone().unwrap_or_else(|| panic!("{script}: {error}"))
-        }
+        Err(HostError::Script(error)) => error.stop.clone().unwrap_or_else(|| panic!("{script}: {error}")),
         other => panic!("{script}: {other:?}"),
     }
 }
@@ -119,7 +117,10 @@ fn h24_a_server_that_never_completes_its_handshake() {
 
 #[test]
 fn h24_a_server_that_sends_a_byte_at_a_time() {
-    for head in ["HTTP/1.1 200 OK\r\nX: ", "HTTP/1.1 200 OK\r\nContent-Length: 99999\r\n\r\n"] {
+    for head in [
+        "HTTP/1.1 200 OK\r\nX: ",
+        "HTTP/1.1 200 OK\r\nContent-Length: 99999\r\n\r\n",
+    ] {
         let server = MockServer::start(move |_| MockResponse::Trickle(head.as_bytes().to_vec()));
         let url = &server.url;
         assert_stops("get", &format!("http::get(\"{url}/\", #{{ timeout: 20 }})"));
@@ -154,8 +155,11 @@ fn h24_a_server_that_accepts_no_connection() {
 fn d4_agents_without_a_leader() {
     let server = MockServer::start(|_| json(503, r#"{"message":"No leader"}"#));
     let agency = format!("agency::connect(#{{ endpoints: \"{}\" }})", server.url);
-    for call in ["set(\"x\", 1)", "wait_until(\"x\", |v| false, 20)", "watch(\"x\", |v| true, 20)"]
-    {
+    for call in [
+        "set(\"x\", 1)",
+        "wait_until(\"x\", |v| false, 20)",
+        "watch(\"x\", |v| true, 20)",
+    ] {
         assert_stops(call, &format!("{agency}.{call}"));
     }
 }
@@ -178,7 +182,13 @@ fn a_pipe_without_another_end() {
 
 #[test]
 fn infinite_loops() {
-    for empty in ["loop {}", "while y {}", "do {} while y;", "while m.a { y; }", "loop { y; }"] {
+    for empty in [
+        "loop {}",
+        "while y {}",
+        "do {} while y;",
+        "while m.a { y; }",
+        "loop { y; }",
+    ] {
         assert_stops("a loop", &format!("let y = true; let m = #{{ a: true }}; {empty}"));
     }
     assert_stops("pbkdf2", "crypto::pbkdf2(\"s\", \"p\", 1000000000, 20)");
@@ -237,7 +247,10 @@ fn p17_pipes_without_a_reader_or_writer() {
     let programs = BlockedPrograms::new();
     for (what, call) in [
         ("read", "process::read_pipe(child.pid)"),
-        ("write", "let text = \"\"; text.pad(300000, 'x'); process::write_pipe(child.pid, text)"),
+        (
+            "write",
+            "let text = \"\"; text.pad(300000, 'x'); process::write_pipe(child.pid, text)",
+        ),
     ] {
         let options = "#{ stdin: \"pipe\", stdout: \"pipe\" }";
         let start = format!("let child = process::start({}, {options});", programs.command());
@@ -252,7 +265,9 @@ struct BlockedPrograms {
 
 impl BlockedPrograms {
     fn new() -> Self {
-        let programs = Self { folder: tempfile::tempdir().unwrap() };
+        let programs = Self {
+            folder: tempfile::tempdir().unwrap(),
+        };
         nix::unistd::mkfifo(&programs.pipe(), nix::sys::stat::Mode::S_IRWXU).unwrap();
         programs
     }

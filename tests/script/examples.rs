@@ -19,14 +19,21 @@ fn start_fixture_server() -> String {
     listener.set_nonblocking(true).unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     std::thread::spawn(move || {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .unwrap();
         runtime.block_on(async {
-            let app =
-                Router::new().route("/echo", any(echo)).route("/status/{code}", any(status)).route(
+            let app = Router::new()
+                .route("/echo", any(echo))
+                .route("/status/{code}", any(status))
+                .route(
                     "/json",
                     get(|| async { json_response(&serde_json::json!({"answer": 42})) }),
                 );
-            axum::serve(tokio::net::TcpListener::from_std(listener).unwrap(), app).await.unwrap();
+            axum::serve(tokio::net::TcpListener::from_std(listener).unwrap(), app)
+                .await
+                .unwrap();
         });
     });
     url
@@ -43,7 +50,10 @@ async fn echo(request: Request) -> impl IntoResponse {
         .headers
         .iter()
         .map(|(name, value)| {
-            (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into_owned().into())
+            (
+                name.to_string(),
+                String::from_utf8_lossy(value.as_bytes()).into_owned().into(),
+            )
         })
         .collect();
     json_response(&serde_json::json!({
@@ -56,13 +66,22 @@ async fn echo(request: Request) -> impl IntoResponse {
 }
 
 async fn status(Path(code): Path<u16>) -> impl IntoResponse {
-    (StatusCode::from_u16(code).unwrap_or(StatusCode::BAD_REQUEST), format!("status {code}"))
+    (
+        StatusCode::from_u16(code).unwrap_or(StatusCode::BAD_REQUEST),
+        format!("status {code}"),
+    )
 }
 
 /// Returns whether an example uses the ports or processes of the system, which a simulated run cannot.
 fn needs_real_time(doc: &NativeDoc) -> bool {
-    let signs =
-        ["fixture_url", "process::", "net::", "http::", "127.0.0.1", "backend: \"embedded\""];
+    let signs = [
+        "fixture_url",
+        "process::",
+        "net::",
+        "http::",
+        "127.0.0.1",
+        "backend: \"embedded\"",
+    ];
     uses_client_tools(doc) || signs.iter().any(|sign| doc.example.contains(sign))
 }
 
@@ -91,12 +110,20 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
         _ => (1, 0, 0),
     };
     let target = match needs_real_time(doc) {
-        true => Target::Embedded { agents, dbservers, coordinators },
+        true => Target::Embedded {
+            agents,
+            dbservers,
+            coordinators,
+        },
         false => Target::simulated(agents, dbservers, coordinators),
     };
 
-    let host =
-        Host::builder().permissions(Permissions::all()).target(target).seed(1).build().unwrap();
+    let host = Host::builder()
+        .permissions(Permissions::all())
+        .target(target)
+        .seed(1)
+        .build()
+        .unwrap();
     let tools = uses_client_tools(doc).then(|| replace_client_tools(directory.path()));
     let tools = tools.unwrap_or_default();
     let script = format!(
@@ -141,10 +168,8 @@ fn every_declared_option_is_described() {
         let Some(options) = doc.options else { continue };
 
         // shared options are described once: "Options as for `http::request`"
-        let is_mentioned =
-            |other: &&NativeDoc| doc.description.contains(&format!("`{}`", other.full_name()));
-        let described: Vec<&NativeDoc> =
-            reference().iter().filter(is_mentioned).chain([doc]).collect();
+        let is_mentioned = |other: &&NativeDoc| doc.description.contains(&format!("`{}`", other.full_name()));
+        let described: Vec<&NativeDoc> = reference().iter().filter(is_mentioned).chain([doc]).collect();
         for key in options.keys() {
             let quoted = format!("`{key}`");
             let is_described = described.iter().any(|doc| doc.description.contains(&quoted));
@@ -160,9 +185,15 @@ fn every_option_map_in_a_signature_is_declared() {
 
     for doc in reference().iter().filter(|doc| !open_maps.contains(&&*doc.full_name())) {
         let parameters = doc.signature.split_once('(').map_or("", |(_, parameters)| parameters);
-        let position =
-            parameters.split(", ").position(|parameter| parameter.starts_with("options"));
-        assert_eq!(doc.options.map(|options| options.argument), position, "{}", doc.signature);
+        let position = parameters
+            .split(", ")
+            .position(|parameter| parameter.starts_with("options"));
+        assert_eq!(
+            doc.options.map(|options| options.argument),
+            position,
+            "{}",
+            doc.signature
+        );
     }
 }
 
@@ -208,7 +239,12 @@ fn every_example_runs() {
     let mut docs = everything();
     docs.retain(|doc| !doc.example.is_empty());
     let modules = stdlib::module_names();
-    docs.extend(modules.iter().filter(|name| is_thin_module(name)).map(|name| head_of(name)));
+    docs.extend(
+        modules
+            .iter()
+            .filter(|name| is_thin_module(name))
+            .map(|name| head_of(name)),
+    );
     // those that wait in real time first
     docs.sort_by_key(|doc| !needs_real_time(doc));
     let failures = Mutex::new(Vec::new());
@@ -230,8 +266,12 @@ fn every_example_runs() {
 #[test]
 fn functions_are_found_by_their_arangosh_name() {
     let docs = reference();
-    let names =
-        |text: &str| find(docs, text).into_iter().map(NativeDoc::full_name).collect::<Vec<_>>();
+    let names = |text: &str| {
+        find(docs, text)
+            .into_iter()
+            .map(NativeDoc::full_name)
+            .collect::<Vec<_>>()
+    };
     assert_eq!(names("SYS_RAND"), ["random::int32"]);
     assert_eq!(names("random::digits"), ["random::digits"]);
     assert!(names("no such thing").is_empty());

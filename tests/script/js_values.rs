@@ -14,7 +14,10 @@ fn run(main: &str, lib: &str) -> (RunResult, String) {
     let output = Arc::new(Mutex::new(String::new()));
     let sink = Arc::clone(&output);
     let builder = Host::builder().permissions(Permissions::all());
-    let host = builder.output(move |text| sink.lock().unwrap().push_str(text)).build().unwrap();
+    let host = builder
+        .output(move |text| sink.lock().unwrap().push_str(text))
+        .build()
+        .unwrap();
     let result = host.run_file(folder.path().join("main.rhai"), &[] as &[&str]);
     (result, output.lock().unwrap().clone())
 }
@@ -66,7 +69,9 @@ fn no_catch_gets_the_error_of_a_missing_translation() {
     ] {
         let (result, output) = run(&format!("import `./lib` as lib; {action}"), lib);
 
-        let Err(HostError::Script(error)) = result else { panic!("{action}: {result:?}") };
+        let Err(HostError::Script(error)) = result else {
+            panic!("{action}: {result:?}")
+        };
         let location = error.location.clone().unwrap();
         assert_eq!(
             (&*error.kind, &*error.message, &*output),
@@ -82,10 +87,12 @@ fn no_catch_gets_the_error_of_a_missing_translation() {
 
 #[test]
 fn other_namespaces_get_null_and_no_undefined_members() {
-    let script =
-        "json::parse(json::stringify(js::object(#{ a: (), b: js::NULL, c: [(), js::NULL] })))";
+    let script = "json::parse(json::stringify(js::object(#{ a: (), b: js::NULL, c: [(), js::NULL] })))";
     let (result, _) = run(script, "");
-    assert_eq!(result.unwrap().to_json().unwrap(), json!({"b": null, "c": [null, null]}));
+    assert_eq!(
+        result.unwrap().to_json().unwrap(),
+        json!({"b": null, "c": [null, null]})
+    );
 }
 
 #[test]
@@ -97,7 +104,10 @@ fn console_fills_in_placeholders() {
         ("`100%%`", "100%%"),
         ("1, `%s`, js::NULL", "1 %s null"),
     ] {
-        assert_eq!(output(&format!("js::console_log({arguments})"), ""), format!("{line}\n"));
+        assert_eq!(
+            output(&format!("js::console_log({arguments})"), ""),
+            format!("{line}\n")
+        );
     }
 }
 
@@ -105,6 +115,11 @@ fn console_fills_in_placeholders() {
 fn a_method_that_a_module_of_arangosh_lacks_is_reported_at_its_call() {
     let (result, _) = run("let fs = js::require(`arangosh/fs`);\nfs.noSuchMethod();", "");
 
-    let Err(HostError::Script(error)) = result else { panic!("{result:?}") };
-    assert_eq!((&*error.kind, error.location.as_ref().unwrap().line), ("port.unsupported", 2));
+    let Err(HostError::Script(error)) = result else {
+        panic!("{result:?}")
+    };
+    assert_eq!(
+        (&*error.kind, error.location.as_ref().unwrap().line),
+        ("port.unsupported", 2)
+    );
 }

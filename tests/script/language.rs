@@ -56,7 +56,10 @@ fn programs_give_the_result_of_a_plain_engine() {
         "// js::list\nlet a = [1]; let b = a; b.push(2); a",
     ] {
         let expected = Engine::new().eval::<rhai::Dynamic>(program).unwrap();
-        let found = host.eval(program).unwrap_or_else(|error| panic!("{program}: {error}")).value;
+        let found = host
+            .eval(program)
+            .unwrap_or_else(|error| panic!("{program}: {error}"))
+            .value;
         assert_eq!(format!("{found:?}"), format!("{expected:?}"), "{program}");
     }
 }
@@ -83,8 +86,9 @@ fn rhai_still_has_the_faults_that_we_describe() {
     for example in examples(include_str!("../../docs/upstream.md")) {
         let mut engine = Engine::new();
         let first_line = example.lines().next().unwrap();
-        if let Some(name) =
-            first_line.strip_prefix("// ").and_then(|name| name.strip_suffix(".rhai"))
+        if let Some(name) = first_line
+            .strip_prefix("// ")
+            .and_then(|name| name.strip_suffix(".rhai"))
         {
             let ast = engine.compile(example).unwrap();
             modules.insert(name, Module::eval_ast_as_new(Scope::new(), &ast, &engine).unwrap());
@@ -113,7 +117,10 @@ fn our_workarounds_give_the_expected_results() {
         (r#"let l = ["clear"]; l.index_of("clear"); print(l);"#, r#"[ "clear" ]"#),
         ("for byte in blob(1, 7) { print(byte + 1); }", "8"),
         (r#"let text = "a"; text.pad(2, ""); print(text);"#, "a"),
-        (r#"const job = "constant"; for job in ["variable"] { print(job); }"#, "variable"),
+        (
+            r#"const job = "constant"; for job in ["variable"] { print(job); }"#,
+            "variable",
+        ),
         (
             r#"const job = "constant"; try { throw "thrown"; } catch (job) { print(job); }"#,
             "thrown",
@@ -153,8 +160,7 @@ fn reading_functions_do_not_change_a_string() {
         "trimmed()",
         "pad_end(20)",
     ] {
-        let script =
-            format!("let map = #{{ text: \"key=value\" }}; map.text.{call}; print(map.text);");
+        let script = format!("let map = #{{ text: \"key=value\" }}; map.text.{call}; print(map.text);");
         assert_eq!(printed(&script).unwrap(), "key=value\n", "{call}");
     }
 }
@@ -177,7 +183,9 @@ fn an_endless_recursion_is_an_error() {
         "fn down(n) { down(n + 1) } down(1)",
         "fn one() { [1].for_each(|| other()) } fn other() { one() } one()",
     ] {
-        let Err(HostError::Script(error)) = printed(script) else { panic!("{script}") };
+        let Err(HostError::Script(error)) = printed(script) else {
+            panic!("{script}")
+        };
         assert_eq!(error.kind, "script.stack_overflow", "{script}");
     }
 

@@ -36,7 +36,11 @@ fn m20_a_redirect_keeps_method_body_and_token_and_the_leader_is_remembered() {
     assert_eq!(at_the_leader[0].method, "POST");
     assert_eq!(first[0].body, at_the_leader[0].body);
     for request in [&first[0], &at_the_leader[0]] {
-        let token = request.header("authorization").unwrap().strip_prefix("bearer ").unwrap();
+        let token = request
+            .header("authorization")
+            .unwrap()
+            .strip_prefix("bearer ")
+            .unwrap();
         assert!(verify(token, std::slice::from_ref(&secret)).is_ok());
     }
 }
@@ -46,10 +50,10 @@ fn m21_a_port_with_a_known_port_as_prefix_is_another_server() {
     let leader = MockServer::start(leader_response);
     // the port of a known endpoint without its last digit
     let shorter = leader.url[..leader.url.len() - 1].to_owned();
-    let redirecting =
-        MockServer::start(move |request| redirect(307, &format!("{shorter}{}", request.target)));
-    let client =
-        client_with(&[&redirecting.url, &leader.url], |options| options.learn_leaders = false);
+    let redirecting = MockServer::start(move |request| redirect(307, &format!("{shorter}{}", request.target)));
+    let client = client_with(&[&redirecting.url, &leader.url], |options| {
+        options.learn_leaders = false
+    });
     assert_eq!(client.get("x").unwrap_err().kind(), "agency.redirect_unknown");
     assert!(leader.requests().is_empty(), "no request was sent to it");
 }
@@ -60,13 +64,14 @@ fn m22_a_redirect_loop_has_delays_between_its_rounds() {
     let urls = Arc::new(OnceLock::<[String; 2]>::new());
     let servers = [1, 0].map(|other: usize| {
         let urls = Arc::clone(&urls);
-        network.serve(move |request| {
-            redirect(307, &format!("{}{}", urls.get().unwrap()[other], request.target))
-        })
+        network.serve(move |request| redirect(307, &format!("{}{}", urls.get().unwrap()[other], request.target)))
     });
     urls.set(servers.clone().map(|server| server.url)).unwrap();
 
-    let error = network.client(&[&servers[0].url, &servers[1].url], TIMEOUT).get("x").unwrap_err();
+    let error = network
+        .client(&[&servers[0].url, &servers[1].url], TIMEOUT)
+        .get("x")
+        .unwrap_err();
     assert_eq!((error.kind(), network.elapsed()), ("agency.redirect_loop", TIMEOUT));
 
     // a round has five requests, that is four redirects; delays grow from at least 5 ms to at least 125 ms
@@ -76,7 +81,10 @@ fn m22_a_redirect_loop_has_delays_between_its_rounds() {
     assert!(rounds.iter().all(|round| round.len() == 5), "{rounds:?}");
     let delays: Vec<_> = rounds.windows(2).map(|pair| pair[1][0] - pair[0][0]).collect();
     assert!(delays[0] >= Duration::from_millis(5), "{delays:?}");
-    assert!(delays[8..].iter().all(|delay| *delay >= Duration::from_millis(125)), "{delays:?}");
+    assert!(
+        delays[8..].iter().all(|delay| *delay >= Duration::from_millis(125)),
+        "{delays:?}"
+    );
 }
 
 #[test]
@@ -87,7 +95,10 @@ fn m23_an_unknown_leader_is_reported_by_url_and_a_missing_one_as_a_bad_response(
     let error = client.set("x", value!(1)).unwrap_err();
     assert_eq!(error.kind(), "agency.redirect_unknown");
     let text = error.to_string();
-    assert!(text.contains(&unknown_leader.url) && text.contains(&follower.url), "{text}");
+    assert!(
+        text.contains(&unknown_leader.url) && text.contains(&follower.url),
+        "{text}"
+    );
     assert!(unknown_leader.requests().is_empty());
 
     let network = MockNetwork::new();
@@ -124,7 +135,10 @@ fn m25_an_election_is_awaited_up_to_the_timeout() {
         true => json(503, NO_LEADER),
         false => leader_response(request),
     });
-    assert_eq!(network.client(&[&electing.url], TIMEOUT).set("x", value!(1)).unwrap(), 7);
+    assert_eq!(
+        network.client(&[&electing.url], TIMEOUT).set("x", value!(1)).unwrap(),
+        7
+    );
     let late = electing.request_times().into_iter().filter(|time| *time >= ELECTION);
     assert_eq!(late.collect::<Vec<_>>(), [network.elapsed()]);
 
@@ -139,7 +153,11 @@ fn m27_a_request_to_one_agent_returns_its_redirect() {
     let leader = MockServer::start(leader_response);
     let follower = follower_of(&leader);
     let client = client(&[&leader.url]);
-    let request = AgencyRequest { method: "GET", target: "/_api/agency/state", body: None };
+    let request = AgencyRequest {
+        method: "GET",
+        target: "/_api/agency/state",
+        body: None,
+    };
     let response = client.send_to_agent(&follower.url, &request).unwrap();
     assert_eq!(response.status, 307);
     assert_eq!(response.endpoint.url(), follower.url);
@@ -152,7 +170,11 @@ fn m27_a_request_to_one_agent_returns_its_redirect() {
 #[test]
 fn m27_a_request_to_one_agent_is_not_retried() {
     let busy = MockServer::start(|_| json(503, NO_LEADER));
-    let request = AgencyRequest { method: "GET", target: "/_api/agency/config", body: None };
+    let request = AgencyRequest {
+        method: "GET",
+        target: "/_api/agency/config",
+        body: None,
+    };
     let response = client(&[&busy.url]).send_to_agent(&busy.url, &request).unwrap();
     assert_eq!((response.status, busy.requests().len()), (503, 1));
     for (url, kind) in [
@@ -174,7 +196,11 @@ fn m28_post_needs_a_body_and_get_has_none() {
     let client = client(&[&server.url]);
     let send = |method, body| {
         client
-            .send(&AgencyRequest { method, target: "/_api/agency/read", body })
+            .send(&AgencyRequest {
+                method,
+                target: "/_api/agency/read",
+                body,
+            })
             .map(|respond| respond.status)
     };
     assert_eq!(send("POST", None).unwrap_err().kind(), "argument.invalid");
@@ -271,11 +297,20 @@ fn m36_cas_add_starts_at_0_and_needs_an_integer() {
     let (counter, server) = Counter::start(None, false);
     assert_eq!(client(&[&server.url]).cas_add("Test/counter", 5).unwrap(), 0);
     assert_eq!(*counter.value.lock().unwrap(), Some(value!(5)));
-    let sent =
-        server.requests().into_iter().find(|request| request.target.ends_with("/write")).unwrap();
+    let sent = server
+        .requests()
+        .into_iter()
+        .find(|request| request.target.ends_with("/write"))
+        .unwrap();
     assert_eq!(body(&sent)[0][1], value!({"/arango/Test/counter": {"oldEmpty": true}}));
-    for other in [value!("5"), value!(null), value!(1.5), value!([5]), value!({}), value!(u64::MAX)]
-    {
+    for other in [
+        value!("5"),
+        value!(null),
+        value!(1.5),
+        value!([5]),
+        value!({}),
+        value!(u64::MAX),
+    ] {
         let (counter, server) = Counter::start(Some(other.clone()), false);
         let error = client(&[&server.url]).cas_add("Test/counter", 1).unwrap_err();
         assert_eq!(error.kind(), "agency.type_error", "{other}");
@@ -311,9 +346,11 @@ fn m38_a_write_with_a_lost_response_is_applied_once() {
     assert_eq!(client.cas_add("Test/counter", 1).unwrap(), 3);
     assert_eq!(*counter.value.lock().unwrap(), Some(value!(4)));
     assert_eq!(counter.applied.lock().unwrap().len(), 1);
-    let targets: Vec<String> =
-        server.requests().into_iter().map(|request| request.target).collect();
-    assert_eq!(targets, ["/_api/agency/read", "/_api/agency/write", "/_api/agency/inquire"]);
+    let targets: Vec<String> = server.requests().into_iter().map(|request| request.target).collect();
+    assert_eq!(
+        targets,
+        ["/_api/agency/read", "/_api/agency/write", "/_api/agency/inquire"]
+    );
 }
 
 #[test]
@@ -329,8 +366,11 @@ fn d48_additions_with_permanent_conflicts_fail() {
     assert!(error.to_string().contains("'/arango/x'"), "{error}");
 
     // delays grow to at least 125 ms
-    let writes =
-        server.requests().iter().filter(|request| request.target.ends_with("/write")).count();
+    let writes = server
+        .requests()
+        .iter()
+        .filter(|request| request.target.ends_with("/write"))
+        .count();
     let most = 38 + usize::try_from(TIMEOUT.as_millis() / 125).unwrap();
     assert!((2..most).contains(&writes), "{writes} writes");
 }
@@ -338,7 +378,10 @@ fn d48_additions_with_permanent_conflicts_fail() {
 #[test]
 fn m39_rejected_credentials_are_not_retried() {
     let server = MockServer::start(|_| json(401, "{}"));
-    assert_eq!(client(&[&server.url]).cas_add("x", 1).unwrap_err().kind(), "agency.unauthorized");
+    assert_eq!(
+        client(&[&server.url]).cas_add("x", 1).unwrap_err().kind(),
+        "agency.unauthorized"
+    );
     assert_eq!(server.requests().len(), 1);
 }
 
@@ -349,6 +392,12 @@ fn m39_ids_keep_64_bits() {
         true => json(200, &value!([{"arango": {"Sync": {"LatestID": latest}}}]).to_string()),
         false => json(200, r#"{"results":[7]}"#),
     });
-    assert_eq!(client(&[&server.url]).unique_id(7).unwrap(), u64::try_from(latest).unwrap());
-    assert_eq!(body(&server.requests()[1])[0][0]["/arango/Sync/LatestID"]["new"], latest + 7);
+    assert_eq!(
+        client(&[&server.url]).unique_id(7).unwrap(),
+        u64::try_from(latest).unwrap()
+    );
+    assert_eq!(
+        body(&server.requests()[1])[0][0]["/arango/Sync/LatestID"]["new"],
+        latest + 7
+    );
 }

@@ -44,7 +44,12 @@ pub(crate) struct VirtualServer {
 impl VirtualServer {
     /// All requests so far.
     pub(crate) fn requests(&self) -> Vec<ReceivedRequest> {
-        self.requests.lock().unwrap().iter().map(|(_, request)| request.clone()).collect()
+        self.requests
+            .lock()
+            .unwrap()
+            .iter()
+            .map(|(_, request)| request.clone())
+            .collect()
     }
 
     /// The times of [`Self::requests`].
@@ -56,7 +61,12 @@ impl VirtualServer {
 impl MockNetwork {
     pub(crate) fn new() -> Self {
         let random = Arc::new(Mutex::new(StdRng::seed_from_u64(1)));
-        Self { start: Instant::now(), elapsed: Arc::default(), random, servers: Arc::default() }
+        Self {
+            start: Instant::now(),
+            elapsed: Arc::default(),
+            random,
+            servers: Arc::default(),
+        }
     }
 
     /// Adds a server.
@@ -66,7 +76,11 @@ impl MockNetwork {
     ) -> VirtualServer {
         let mut servers = self.servers.lock().unwrap();
         let url = format!("http://mock.invalid:{}", 1001 + servers.len());
-        let server = VirtualServer { url, handler: Arc::new(handler), requests: Arc::default() };
+        let server = VirtualServer {
+            url,
+            handler: Arc::new(handler),
+            requests: Arc::default(),
+        };
         servers.push(server.clone());
         server
     }
@@ -97,7 +111,9 @@ impl MockNetwork {
     /// A host with all permissions whose scripts run in this network.
     pub(crate) fn host(&self) -> HostBuilder {
         let cluster = Cluster::new(Arc::new(NoServers), self.deadline());
-        Host::builder().permissions(Permissions::all()).target(Target::Shared(cluster))
+        Host::builder()
+            .permissions(Permissions::all())
+            .target(Target::Shared(cluster))
     }
 }
 
@@ -130,7 +146,13 @@ impl Simulation for MockNetwork {
     ) -> Result<Response<Vec<u8>>, HttpError> {
         let authority = request.uri().authority().unwrap();
         let (url, endpoint) = (format!("http://{authority}"), format!("tcp://{authority}"));
-        let server = self.servers.lock().unwrap().iter().find(|server| server.url == url).cloned();
+        let server = self
+            .servers
+            .lock()
+            .unwrap()
+            .iter()
+            .find(|server| server.url == url)
+            .cloned();
         let Some(server) = server else {
             let source = ErrorKind::ConnectionRefused.into();
             return Err(HttpError::Unreachable { endpoint, source });
@@ -145,7 +167,11 @@ impl Simulation for MockNetwork {
             MockResponse::Raw(bytes) => Ok(parse_response(&bytes)),
             MockResponse::Hang => {
                 self.sleep(timeout, deadline);
-                Err(HttpError::Timeout { endpoint, after: timeout, phase: HttpPhase::Read })
+                Err(HttpError::Timeout {
+                    endpoint,
+                    after: timeout,
+                    phase: HttpPhase::Read,
+                })
             }
             _ => panic!("this response needs a socket"),
         }
@@ -195,7 +221,10 @@ impl Backend for NoServers {
     }
 
     fn act(&self, server: &str, _: &Action, _: &Deadline) -> Result<(), ClusterError> {
-        Err(ClusterError::UnknownServer { name: server.to_owned(), known: Vec::new() })
+        Err(ClusterError::UnknownServer {
+            name: server.to_owned(),
+            known: Vec::new(),
+        })
     }
 
     fn shutdown(&self, _: Duration, _: &Deadline) -> Result<(), ClusterError> {

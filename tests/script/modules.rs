@@ -53,7 +53,12 @@ fn builder() -> HostBuilder {
 }
 
 fn result(code: &str) -> Result<String, HostError> {
-    Ok(builder().build().unwrap().eval(&format!("{SCRIPT}{code}"))?.value.to_string())
+    Ok(builder()
+        .build()
+        .unwrap()
+        .eval(&format!("{SCRIPT}{code}"))?
+        .value
+        .to_string())
 }
 
 fn assert_results(cases: &[(&str, &str)]) {
@@ -129,7 +134,10 @@ fn equal_closures_of_two_files_stay_apart() {
 fn closures_of_a_module_outlive_the_function_that_imported_it() {
     assert_results(&[
         (r#"fn load() { import "one" as one; one::make() } load().call()"#, "1"),
-        (r#"let made = [0].map(|x| { import "two" as two; two::make() }); made[0].call()"#, "2"),
+        (
+            r#"let made = [0].map(|x| { import "two" as two; two::make() }); made[0].call()"#,
+            "2",
+        ),
     ]);
 }
 
@@ -167,9 +175,7 @@ fn many_layers_of_modules_load() {
     let mut builder = Host::builder().module_source("m0", "fn depth() { 0 }");
     for layer in 1..=40 {
         let below = layer - 1;
-        let text = format!(
-            r#"import "m{below}" as a; import "m{below}" as b; fn depth() {{ b::depth() + 1 }}"#
-        );
+        let text = format!(r#"import "m{below}" as a; import "m{below}" as b; fn depth() {{ b::depth() + 1 }}"#);
         builder = builder.module_source(format!("m{layer}"), text);
     }
 
@@ -180,7 +186,9 @@ fn many_layers_of_modules_load() {
 
 #[test]
 fn errors_have_their_place_and_one_frame_for_each_call() {
-    let Err(HostError::Script(error)) = result("pool::run(|| pool::fail())") else { panic!() };
+    let Err(HostError::Script(error)) = result("pool::run(|| pool::fail())") else {
+        panic!()
+    };
 
     let location = error.location.unwrap();
     assert_eq!(location.text.unwrap().trim(), "fn fail() { [1][7] }");
@@ -194,7 +202,9 @@ fn a_call_across_files_counts_once_for_the_depth() {
 
     // three calls for each level, of 256
     assert_eq!(result(&format!("{down} down(80)")).unwrap(), "done");
-    let Err(HostError::Script(error)) = result(&format!("{down} down(90)")) else { panic!() };
+    let Err(HostError::Script(error)) = result(&format!("{down} down(90)")) else {
+        panic!()
+    };
     assert_eq!(error.kind, "script.stack_overflow");
 }
 
@@ -202,9 +212,7 @@ fn a_call_across_files_counts_once_for_the_depth() {
 fn a_later_script_replaces_the_former_one() {
     let host = builder().build().unwrap();
     for name in ["first", "second"] {
-        let script = format!(
-            r#"import "pool" as pool; fn f() {{ "{name}" }} fn g() {{ pool::run(f) }} g(); g(); g()"#
-        );
+        let script = format!(r#"import "pool" as pool; fn f() {{ "{name}" }} fn g() {{ pool::run(f) }} g(); g(); g()"#);
         assert_eq!(host.eval_as::<String>(&script).unwrap(), name);
         assert_eq!(host.call_as::<String>("g", ()).unwrap(), name);
     }
@@ -213,7 +221,11 @@ fn a_later_script_replaces_the_former_one() {
 #[test]
 fn the_inputs_of_a_session_are_one_script() {
     let mut session = Session::new(builder().build().unwrap());
-    for input in [SCRIPT, r#"import "mine" as json;"#, "let f = || `${mine()} ${json::name()}`;"] {
+    for input in [
+        SCRIPT,
+        r#"import "mine" as json;"#,
+        "let f = || `${mine()} ${json::name()}`;",
+    ] {
         session.eval(input).unwrap();
     }
 

@@ -27,7 +27,9 @@ fn examples() -> Vec<(usize, String)> {
 
 /// Appends calls of all tests if the example is a test file.
 fn with_its_tests(text: &str) -> String {
-    let tests = text.lines().filter_map(|line| line.strip_prefix("fn test_")?.split('(').next());
+    let tests = text
+        .lines()
+        .filter_map(|line| line.strip_prefix("fn test_")?.split('(').next());
     let calls = tests.map(|name| format!("set_up(\"test_{name}\"); test_{name}();\n"));
     format!("{text}{}", calls.collect::<String>())
 }
@@ -35,8 +37,12 @@ fn with_its_tests(text: &str) -> String {
 #[test]
 fn every_example_runs() {
     let target = Target::simulated(1, 3, 1);
-    let host =
-        Host::builder().permissions(Permissions::all()).target(target).seed(1).build().unwrap();
+    let host = Host::builder()
+        .permissions(Permissions::all())
+        .target(target)
+        .seed(1)
+        .build()
+        .unwrap();
     let database = r#"arango::post("/_api/database", #{ name: "shop", options: #{ replicationVersion: "2" } }); ()"#;
     assert!(host.eval(database).is_ok());
     let examples = examples();
@@ -54,12 +60,13 @@ fn named(separator: &str) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for line in PAGE.lines().filter(|line| line.starts_with('|')) {
         // the last column has our names
-        let Some(column) = line.rsplit(" | ").next() else { continue };
+        let Some(column) = line.rsplit(" | ").next() else {
+            continue;
+        };
         for code in column.split('`').skip(1).step_by(2) {
             let called = code.split('(').next().unwrap();
             let is_name = |part: &str| {
-                !part.is_empty()
-                    && part.chars().all(|letter| letter.is_ascii_lowercase() || letter == '_')
+                !part.is_empty() && part.chars().all(|letter| letter.is_ascii_lowercase() || letter == '_')
             };
             let parts: Vec<&str> = called.split(separator).collect();
             if let [namespace, name] = parts[..]
@@ -88,10 +95,12 @@ fn all_functions_in_the_tables_exist() {
         .filter(|doc| doc.is_method)
         .filter_map(|doc| Some(doc.signature.split('(').next()?.to_owned()))
         .collect();
-    let of_clusters =
-        |name: &&String| name.starts_with("cluster.") || name.starts_with("instance.");
+    let of_clusters = |name: &&String| name.starts_with("cluster.") || name.starts_with("instance.");
     let named_methods = named(".");
-    let unknown: Vec<_> =
-        named_methods.iter().filter(of_clusters).filter(|name| !methods.contains(*name)).collect();
+    let unknown: Vec<_> = named_methods
+        .iter()
+        .filter(of_clusters)
+        .filter(|name| !methods.contains(*name))
+        .collect();
     assert!(unknown.is_empty(), "unknown methods {unknown:?}");
 }

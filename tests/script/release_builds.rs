@@ -35,7 +35,11 @@ fn start_server() -> MockServer {
 fn failure_points_can_be_cleared_but_not_set() {
     let server = start_server();
     let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], ClientAuth::default());
-    let host = Host::builder().permissions(Permissions::all()).target(target).build().unwrap();
+    let host = Host::builder()
+        .permissions(Permissions::all())
+        .target(target)
+        .build()
+        .unwrap();
 
     let script = r#"
         import "arangosh/instance_manager" as instanceManager;

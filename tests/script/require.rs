@@ -40,7 +40,12 @@ fn folder(files: &[(&str, &str)]) -> TempDir {
 fn run(folder: &TempDir, script: &str) -> Result<String, HostError> {
     let path = folder.path().join("main.rhai");
     std::fs::write(&path, script).unwrap();
-    Ok(Host::builder().build().unwrap().run_file(path, &[] as &[&str])?.value.to_string())
+    Ok(Host::builder()
+        .build()
+        .unwrap()
+        .run_file(path, &[] as &[&str])?
+        .value
+        .to_string())
 }
 
 #[track_caller]
@@ -64,7 +69,10 @@ fn the_object_has_the_exports_in_their_order() {
             ),
             ("SHAPES.units.names.concat(1).join()", "cm,1"),
             ("SHAPES.late", "last"),
-            ("let shapes = SHAPES; shapes.sides = 5; js::apply_method(SHAPES, \"call\", [])", "5"),
+            (
+                "let shapes = SHAPES; shapes.sides = 5; js::apply_method(SHAPES, \"call\", [])",
+                "5",
+            ),
         ],
     );
 }
@@ -113,7 +121,10 @@ fn functions_can_be_called_in_the_expression_that_loads_them() {
 
 #[test]
 fn a_module_runs_once_however_it_is_named() {
-    let files = [("lib/index.rhai", r#"export const shapes = js::require("../lib/shapes.js");"#)];
+    let files = [(
+        "lib/index.rhai",
+        r#"export const shapes = js::require("../lib/shapes.js");"#,
+    )];
     assert_results(
         &files,
         &[
@@ -137,9 +148,12 @@ fn thrown_values_arrive_unchanged() {
         "shapes::raise(value)",
         "shapes::run(|| js::list([1]).forEach(|| SHAPES.raise(value)))",
     ];
-    for value in
-        ["7", r#""text""#, r#"js::error("x")"#, r#"js::object(#{ kind: "a", message: "b" })"#]
-    {
+    for value in [
+        "7",
+        r#""text""#,
+        r#"js::error("x")"#,
+        r#"js::object(#{ kind: "a", message: "b" })"#,
+    ] {
         for action in actions {
             let script = format!(
                 r#"import "lib/shapes" as shapes; let value = {value}; let globals = js::globals();
@@ -173,10 +187,16 @@ fn errors_keep_their_file_and_line() {
     let folder = folder(&[("broken.rhai", "\n[1][7];")]);
     let cases = [
         (r#"js::require("./broken")"#, "broken.rhai", "[1][7];"),
-        (r#"js::require("./lib/shapes").fail()"#, "shapes.rhai", "fn fail() { [1][7] }"),
+        (
+            r#"js::require("./lib/shapes").fail()"#,
+            "shapes.rhai",
+            "fn fail() { [1][7] }",
+        ),
     ];
     for (script, file, line) in cases {
-        let Err(HostError::Script(error)) = run(&folder, script) else { panic!("{script}") };
+        let Err(HostError::Script(error)) = run(&folder, script) else {
+            panic!("{script}")
+        };
         let location = error.location.unwrap();
         assert!(location.source.ends_with(file), "{location}");
         assert_eq!(location.text.unwrap().trim(), line);
@@ -212,7 +232,10 @@ fn a_cycle_gets_the_object_that_is_filled_later() {
                 r#"fn name() { "main" } let c = js::require("./c"); export const x = 1; c.seen + c.main.x"#,
                 "main1",
             ),
-            (r#"try { js::require("./d"); } catch (e) { return e.kind; }"#, "import.cycle"),
+            (
+                r#"try { js::require("./d"); } catch (e) { return e.kind; }"#,
+                "import.cycle",
+            ),
         ],
     );
 }
@@ -240,7 +263,10 @@ fn exports_of_the_module_object_take_the_place_of_the_declared_ones() {
 #[test]
 fn a_cycle_may_begin_before_the_module_object_is_used() {
     let files = [
-        ("a.rhai", r#"js::require("./b"); const own = js::current_module(); own.exports.n = 1;"#),
+        (
+            "a.rhai",
+            r#"js::require("./b"); const own = js::current_module(); own.exports.n = 1;"#,
+        ),
         ("b.rhai", r#"export const a = js::require("./a");"#),
     ];
     assert_results(&files, &[(r#"js::require("./a"); js::require("./b").a.n"#, "1")]);
@@ -251,22 +277,29 @@ fn paths_are_those_of_the_file_with_the_call() {
     let folder = folder(&[]);
     let lib = folder.path().canonicalize().unwrap().join("lib").display().to_string();
     let script = r#"js::invoke(js::require("./lib/../lib/shapes").place()).join()"#;
-    assert_eq!(run(&folder, script).unwrap(), format!("{lib}/shapes.rhai,{lib},{lib}/shapes.rhai"));
+    assert_eq!(
+        run(&folder, script).unwrap(),
+        format!("{lib}/shapes.rhai,{lib},{lib}/shapes.rhai")
+    );
 }
 
 #[test]
 fn require_reads_only_what_import_may_read() {
     let folder = folder(&[("inner/main.rhai", r#"js::require("../lib/shapes")"#)]);
-    let host = Host::builder().permissions(agencysh::natives::Permissions::none()).build().unwrap();
+    let host = Host::builder()
+        .permissions(agencysh::natives::Permissions::none())
+        .build()
+        .unwrap();
     let result = host.run_file(folder.path().join("inner/main.rhai"), &[] as &[&str]);
-    let Err(HostError::Script(error)) = result else { panic!("{result:?}") };
+    let Err(HostError::Script(error)) = result else {
+        panic!("{result:?}")
+    };
     assert!(error.kind.starts_with("permission."), "{error:?}");
 }
 
 #[test]
 fn state_belongs_to_the_host_and_lasts_for_a_session() {
-    let new_session =
-        || Session::new(Host::builder().module_source("shapes", SHAPES).build().unwrap());
+    let new_session = || Session::new(Host::builder().module_source("shapes", SHAPES).build().unwrap());
     for mut session in [new_session(), new_session()] {
         session
             .eval(r#"let shapes = js::require("shapes"); let own = js::current_module();"#)
@@ -316,7 +349,10 @@ fn an_import_hides_a_namespace_only_in_its_file() {
         &files,
         &[
             (r#"import "own" as json; json::stringify(true)"#, "own true"),
-            (r#"import "own" as json; SHAPES.run(|| json::stringify(true))"#, "own true"),
+            (
+                r#"import "own" as json; SHAPES.run(|| json::stringify(true))"#,
+                "own true",
+            ),
         ],
     );
 }
@@ -338,8 +374,14 @@ fn modules_of_arangosh_have_getters_other_members_and_rest_parameters() {
             (r#"js::require("arangosh/path").join("a", "b", "c")"#, "a/b/c"),
             (r#"js::invoke(js::require("arangosh/path").join, "a", "b")"#, "a/b"),
             (r#"js::typeof(js::require("arangosh/internal").ARGUMENTS)"#, "object"),
-            (r#"js::typeof(js::require("arangosh/internal").get_ARGUMENTS)"#, "undefined"),
-            (r#"js::require("arangosh/internal").db == js::require("arangosh/db")"#, "true"),
+            (
+                r#"js::typeof(js::require("arangosh/internal").get_ARGUMENTS)"#,
+                "undefined",
+            ),
+            (
+                r#"js::require("arangosh/internal").db == js::require("arangosh/db")"#,
+                "true",
+            ),
             (r#"js::require("arangosh/arangodb").ERROR_ARANGO_CONFLICT"#, "1200"),
             (r#"js::typeof(js::require("arangosh/arangodb").member)"#, "undefined"),
             (
@@ -379,10 +421,8 @@ fn a_method_that_a_module_of_arangosh_lacks_ends_the_run() {
     let folder = folder(&[]);
     let path = r#"js::require("arangosh/path")"#;
     // other objects of `js` have `remove`
-    for (receiver, method) in [(path.to_owned(), "none"), (format!("js::create({path})"), "remove")]
-    {
-        let error =
-            run(&folder, &format!("try {{ {receiver}.{method}(1); }} catch {{}} 1")).unwrap_err();
+    for (receiver, method) in [(path.to_owned(), "none"), (format!("js::create({path})"), "remove")] {
+        let error = run(&folder, &format!("try {{ {receiver}.{method}(1); }} catch {{}} 1")).unwrap_err();
         assert!(
             error.to_string().contains(&format!("path.{method} has no translation")),
             "{error}"

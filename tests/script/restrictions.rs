@@ -7,9 +7,7 @@ use agencysh::Cluster;
 use agencysh::client::ClientAuth;
 #[cfg(feature = "emulator")]
 use agencysh::cluster::{BackendKind, LaunchOptions};
-use agencysh::host::{
-    Host, HostBuilder, HostError, Limits, Permission, Permissions, ScriptError, Target,
-};
+use agencysh::host::{Host, HostBuilder, HostError, Limits, Permission, Permissions, ScriptError, Target};
 use agencysh::http::Endpoint;
 #[cfg(feature = "emulator")]
 use agencysh::natives::{
@@ -30,8 +28,16 @@ fn failure(builder: HostBuilder, script: &str) -> Box<ScriptError> {
 
 fn assert_denied(builder: HostBuilder, script: &str, kind: &str) {
     let error = failure(builder, script);
-    assert_eq!((error.kind.as_str(), error.error_num), (kind, Some(11)), "{script}: {error}");
-    assert!(error.message.contains("`permissions` of the host"), "no remedy: {}", error.message);
+    assert_eq!(
+        (error.kind.as_str(), error.error_num),
+        (kind, Some(11)),
+        "{script}: {error}"
+    );
+    assert!(
+        error.message.contains("`permissions` of the host"),
+        "no remedy: {}",
+        error.message
+    );
 }
 
 fn eval_json(builder: HostBuilder, script: &str) -> serde_json::Value {
@@ -46,7 +52,10 @@ fn the_library_grants_access_to_the_target_only() {
         ("net::can_connect(\"127.0.0.1:1\")", "permission.network"),
         ("net::port_free(8529)", "permission.ports"),
         ("env::get(\"PATH\")", "permission.environment"),
-        ("agency::connect(#{ endpoints: \"tcp://127.0.0.1:1\" })", "permission.network"),
+        (
+            "agency::connect(#{ endpoints: \"tcp://127.0.0.1:1\" })",
+            "permission.network",
+        ),
     ] {
         assert_denied(Host::builder(), script, kind);
     }
@@ -66,12 +75,14 @@ fn a_read_only_run_rejects_all_writes() {
     let builder = || host(Permissions::all().read_only()).target(Target::embedded(1));
     assert_eq!(eval_json(builder(), "agency::current().get(\"Plan/Version\")"), 1);
     assert_eq!(
-        eval_json(builder(), "agency::current().transact([[\"/arango/Plan/Version\"]]).code"),
+        eval_json(
+            builder(),
+            "agency::current().transact([[\"/arango/Plan/Version\"]]).code"
+        ),
         200,
         "a transaction that only reads is one"
     );
-    let read =
-        "arango::post(\"/_api/agency/read\", [[\"/arango/Plan/Version\"]])[0].arango.Plan.Version";
+    let read = "arango::post(\"/_api/agency/read\", [[\"/arango/Plan/Version\"]])[0].arango.Plan.Version";
     assert_eq!(eval_json(builder(), read), 1);
     for script in [
         "agency::current().set(\"Test/x\", 1)",
@@ -104,8 +115,7 @@ fn a_read_only_run_rejects_all_writes() {
 #[cfg(feature = "emulator")]
 #[test]
 fn without_process_control_no_request_can_stop_a_server() {
-    let builder =
-        || host(Permissions::all().deny(Permission::Processes)).target(Target::embedded(1));
+    let builder = || host(Permissions::all().deny(Permission::Processes)).target(Target::embedded(1));
     for script in [
         "arango::delete(\"/_admin/shutdown\")",
         "http::delete(\"http://127.0.0.1:1/_admin/shutdown\")",
@@ -164,7 +174,11 @@ fn without_network_the_target_redirects_only_to_its_own_endpoints() {
     let read = "agency::current().read(\"/\")";
     let target = |endpoints| Target::agency(endpoints, ClientAuth::None);
     let no_net = || host(Permissions::all().deny(Permission::Network));
-    assert_denied(no_net().target(target(vec![endpoint(&server)])), read, "permission.network");
+    assert_denied(
+        no_net().target(target(vec![endpoint(&server)])),
+        read,
+        "permission.network",
+    );
     assert!(other.requests().is_empty(), "a request was sent");
     let both = vec![endpoint(&server), endpoint(&other)];
     assert_eq!(eval_json(no_net().target(target(both)), read), serde_json::json!({}));
@@ -178,9 +192,7 @@ fn a_unix_socket_needs_its_own_permission() {
     let path = path.to_str().unwrap();
     let script = |timeout: std::time::Duration| {
         let seconds = timeout.as_secs_f64();
-        format!(
-            "agency::connect(#{{ endpoints: \"unix://{path}\", timeout: {seconds} }}).read(\"/\")"
-        )
+        format!("agency::connect(#{{ endpoints: \"unix://{path}\", timeout: {seconds} }}).read(\"/\")")
     };
     assert_denied(
         host(Permissions::all().host("127.0.0.1").unwrap()),
@@ -200,8 +212,7 @@ fn only_permitted_variables_are_visible() {
     let builder = || host(Permissions::all().variable("HOME").variable("AGENCYSH_TEST_*"));
     assert_denied(builder(), "env::get(\"PATH\")", "permission.environment");
     assert_denied(builder(), "env::set(\"PATH\", \"x\")", "permission.environment");
-    let script =
-        "env::set(\"AGENCYSH_TEST_A\", 1); [env::get(\"AGENCYSH_TEST_A\"), \"PATH\" in env::all()]";
+    let script = "env::set(\"AGENCYSH_TEST_A\", 1); [env::get(\"AGENCYSH_TEST_A\"), \"PATH\" in env::all()]";
     assert_eq!(eval_json(builder(), script), serde_json::json!(["1", false]));
 }
 
@@ -257,9 +268,7 @@ fn adopted_clusters_have_the_restrictions_of_the_run() {
     let (root, secret) = (folder.path().join("root"), folder.path().join("secret"));
     std::fs::create_dir(&root).unwrap();
     std::fs::write(&secret, "hidden").unwrap();
-    let adopt = |options: &str| {
-        format!("cluster::adopt(#{{ agents: [\"http://127.0.0.1:1\"]{options} }}).agency()")
-    };
+    let adopt = |options: &str| format!("cluster::adopt(#{{ agents: [\"http://127.0.0.1:1\"]{options} }}).agency()");
     let hosts = Permissions::all().host("allowed.test").unwrap();
     assert_denied(host(hosts), &adopt(""), "permission.network");
     for option in ["jwt_secret_file", "ca_file"] {
@@ -278,8 +287,7 @@ fn launched_servers_get_only_the_permitted_variables() {
     std::fs::write(&program, script).unwrap();
     let executable = std::os::unix::fs::PermissionsExt::from_mode(0o700);
     std::fs::set_permissions(&program, executable).unwrap();
-    let script =
-        format!("cluster::launch(#{{ agents: 1, backend: \"processes\", arangod: {program:?} }})");
+    let script = format!("cluster::launch(#{{ agents: 1, backend: \"processes\", arangod: {program:?} }})");
     failure(host(Permissions::all().variable("HOME")), &script);
     let seen = std::fs::read_to_string(seen).unwrap();
     assert!(seen.contains("\nTMPDIR=") || seen.starts_with("TMPDIR="), "{seen}");
@@ -302,7 +310,9 @@ struct RestrictedFolder {
 
 impl RestrictedFolder {
     fn new() -> Self {
-        let folder = Self { folder: tempfile::tempdir().unwrap() };
+        let folder = Self {
+            folder: tempfile::tempdir().unwrap(),
+        };
         std::fs::create_dir_all(folder.path("root/sub")).unwrap();
         std::fs::create_dir(folder.path("outside")).unwrap();
         std::fs::write(folder.path("outside/secret"), "secret").unwrap();
@@ -328,7 +338,11 @@ impl RestrictedFolder {
 
     /// Returns a script with `r` for the permitted folder and `o` for the one outside.
     fn script(&self, code: &str) -> String {
-        format!("let r = {:?}; let o = {:?}; {code}", self.path("root"), self.path("outside"))
+        format!(
+            "let r = {:?}; let o = {:?}; {code}",
+            self.path("root"),
+            self.path("outside")
+        )
     }
 }
 
@@ -341,8 +355,14 @@ fn files_can_be_used_below_a_permitted_folder() {
          let t = fs::temp_file(); fs::write(t, \"temporary\"); fs::remove_file(t); \
          [fs::read(r + \"/sub/../sub/b\"), fs::read(r + \"/copy/file\"), fs::is_symlink(r + \"/to-new\")]",
     );
-    assert_eq!(eval_json(folder.host(), &script), serde_json::json!(["1", "file", true]));
-    assert!(folder.path("outside/secret").exists(), "the link was removed, not its target");
+    assert_eq!(
+        eval_json(folder.host(), &script),
+        serde_json::json!(["1", "file", true])
+    );
+    assert!(
+        folder.path("outside/secret").exists(),
+        "the link was removed, not its target"
+    );
 }
 
 #[test]
@@ -412,8 +432,16 @@ fn a_link_that_replaces_the_temporary_folder_is_not_followed_outside() {
     let folder = RestrictedFolder::new();
     let builder = || folder.host().temp_dir(folder.path("root/temporary"));
     let moved = "fs::symlink(o, r + \"/temporary\");";
-    for code in ["fs::read(o + \"/secret\")", "fs::temp_dir()", "fs::temp_file(\"\", true)"] {
-        assert_denied(builder(), &folder.script(&format!("{moved} {code}")), "permission.files");
+    for code in [
+        "fs::read(o + \"/secret\")",
+        "fs::temp_dir()",
+        "fs::temp_file(\"\", true)",
+    ] {
+        assert_denied(
+            builder(),
+            &folder.script(&format!("{moved} {code}")),
+            "permission.files",
+        );
         std::fs::remove_file(folder.path("root/temporary")).unwrap();
     }
     let script = folder.script(
@@ -449,9 +477,11 @@ fn spelling_and_redirects_do_not_hide_a_write() {
     });
     let url = &server.url;
     let builder = || host(Permissions::all().read_only());
-    for path in
-        ["/x/../_api/agency/write?a b", "/_api/agency\\\\write?a b", "/_api/agency/wr\\tite"]
-    {
+    for path in [
+        "/x/../_api/agency/write?a b",
+        "/_api/agency\\\\write?a b",
+        "/_api/agency/wr\\tite",
+    ] {
         let script = format!("http::post(\"{url}{path}\", \"[]\")");
         assert_denied(builder(), &script, "permission.agency_writes");
     }
@@ -459,16 +489,14 @@ fn spelling_and_redirects_do_not_hide_a_write() {
     for builder in [builder(), host(Permissions::all().deny(Permission::Processes))] {
         assert_eq!(eval_json(builder, &script), 307, "the redirect is returned");
     }
-    let seen: Vec<String> =
-        server.requests().iter().map(|request| request.target.clone()).collect();
+    let seen: Vec<String> = server.requests().iter().map(|request| request.target.clone()).collect();
     assert_eq!(seen, ["/redirects", "/redirects"]);
 }
 
 #[test]
 fn programs_get_only_the_permitted_variables() {
     let builder = host(Permissions::all().variable("AGENCYSH_TEST_*"));
-    let script =
-        "env::set(\"AGENCYSH_TEST_A\", 7); process::run(\"env\", [], #{ capture: true }).stdout";
+    let script = "env::set(\"AGENCYSH_TEST_A\", 7); process::run(\"env\", [], #{ capture: true }).stdout";
     assert_eq!(eval_json(builder, script), "AGENCYSH_TEST_A=7\n");
 }
 
@@ -510,10 +538,9 @@ fn call_of(doc: &NativeDoc) -> String {
             ("url", _) => "\"http://127.0.0.1:1/\"",
             ("address" | "endpoint", _) => "\"127.0.0.1:1\"",
             ("timeout" | "seconds", _) => "0",
-            (
-                "path" | "file" | "from" | "to" | "archive" | "link" | "base_dir" | "out_dir",
-                "string",
-            ) => "f + \"/\" + s",
+            ("path" | "file" | "from" | "to" | "archive" | "link" | "base_dir" | "out_dir", "string") => {
+                "f + \"/\" + s"
+            }
             ("options", _) if doc.namespace == "dump" => "#{ output: f }",
             ("options", _) if doc.name.starts_with("wait_") => "#{ timeout: 0.1 }",
             (_, "string") => "s",
@@ -565,8 +592,11 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
             mismatches.push(format!("{name} is not in the table of permissions"));
             continue;
         };
-        let script =
-            format!("let f = {:?}; let s = \"{permission:?}\"; {}", folder.path(), call_of(doc));
+        let script = format!(
+            "let f = {:?}; let s = \"{permission:?}\"; {}",
+            folder.path(),
+            call_of(doc)
+        );
         let assert_denied = match host.eval(&script) {
             Err(HostError::Script(error)) if error.kind.starts_with("permission.") => {
                 assert_eq!(error.error_num, Some(11), "{script}: {error}");
@@ -584,8 +614,9 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
             None => !needs.always.iter().any(|permission| denied.contains(permission)),
         };
         if !fits {
-            mismatches
-                .push(format!("{permission:?} denied, {script}: {assert_denied:?}, but {needs:?}"));
+            mismatches.push(format!(
+                "{permission:?} denied, {script}: {assert_denied:?}, but {needs:?}"
+            ));
         }
     }
     if permission == Permission::Files {
@@ -620,8 +651,11 @@ fn all_functions_match_the_table_of_permissions() {
         before,
         "a function without the permission controls servers"
     );
-    let written =
-        cluster.agency().unwrap().get(&format!("{:?}", Permission::AgencyWrites)).unwrap();
+    let written = cluster
+        .agency()
+        .unwrap()
+        .get(&format!("{:?}", Permission::AgencyWrites))
+        .unwrap();
     assert_eq!(written, None, "a function without the permission writes to the agency");
 }
 
@@ -629,7 +663,9 @@ fn limited(change: impl FnOnce(&mut Limits)) -> HostBuilder {
     let mut limits = Limits::default();
     change(&mut limits);
     // so that a failing test does not hang
-    Host::builder().limits(limits).deadline(std::time::Duration::from_secs(120))
+    Host::builder()
+        .limits(limits)
+        .deadline(std::time::Duration::from_secs(120))
 }
 
 #[test]
@@ -730,6 +766,7 @@ fn the_output_limit_ends_a_run_even_inside_try() {
 fn the_output_limit_applies_to_each_run() {
     let host = limited(|limits| limits.output = Some(100)).build().unwrap();
     for _ in 0..3 {
-        host.eval("print(\"0123456789012345678901234567890123456789\")").unwrap();
+        host.eval("print(\"0123456789012345678901234567890123456789\")")
+            .unwrap();
     }
 }

@@ -10,13 +10,19 @@ use crate::files::file_names;
 use crate::server::{MockServer, respond};
 
 fn builder(seed: u64) -> HostBuilder {
-    Host::builder().permissions(Permissions::all()).target(Target::simulated(3, 1, 1)).seed(seed)
+    Host::builder()
+        .permissions(Permissions::all())
+        .target(Target::simulated(3, 1, 1))
+        .seed(seed)
 }
 
 fn run_with_seed(seed: u64, script: &str) -> Value {
     let script = format!("import \"assert\" as assert; {script}");
     let outcome = builder(seed).build().unwrap().eval(&script);
-    outcome.unwrap_or_else(|error| panic!("{}", error.report())).to_json().unwrap()
+    outcome
+        .unwrap_or_else(|error| panic!("{}", error.report()))
+        .to_json()
+        .unwrap()
 }
 
 fn run(script: &str) -> Value {
@@ -77,9 +83,12 @@ fn run_javascript(seed: u64, script: &str) -> String {
     std::fs::write(&file, script).unwrap();
 
     let (sender, printed) = std::sync::mpsc::channel();
-    let host =
-        builder(seed).output(move |text| sender.send(text.to_owned()).unwrap()).build().unwrap();
-    host.run_file(&file, &[] as &[&str]).unwrap_or_else(|error| panic!("{}", error.report()));
+    let host = builder(seed)
+        .output(move |text| sender.send(text.to_owned()).unwrap())
+        .build()
+        .unwrap();
+    host.run_file(&file, &[] as &[&str])
+        .unwrap_or_else(|error| panic!("{}", error.report()));
     printed.try_iter().collect()
 }
 
@@ -190,7 +199,11 @@ fn the_deadline_of_a_run_ends_a_script_that_hangs_in_real_time() {
     let host = builder(1).deadline(Duration::from_millis(100)).build().unwrap();
 
     for script in ["loop {}".to_owned(), format!("fs::read({pipe:?})")] {
-        assert_eq!(host.eval(&script).unwrap_err().stop(), Some(&Stop::Deadline), "{script}");
+        assert_eq!(
+            host.eval(&script).unwrap_err().stop(),
+            Some(&Stop::Deadline),
+            "{script}"
+        );
     }
 }
 
@@ -209,7 +222,13 @@ fn an_interrupt_ends_an_endless_sleep() {
             host.interrupt_handle().interrupt();
             assert_eq!(run.join().unwrap().unwrap_err().stop(), Some(&Stop::Interrupted));
         });
-        assert_eq!(host.eval("agency::current().agents().len()").unwrap().to_json().unwrap(), 3);
+        assert_eq!(
+            host.eval("agency::current().agents().len()")
+                .unwrap()
+                .to_json()
+                .unwrap(),
+            3
+        );
     }
 }
 
@@ -222,7 +241,10 @@ fn a_dump_has_the_data_of_the_simulated_agents() {
         [taken.errors, taken.files.len(), dump::open(taken.archive).tree().arango.Test.Number]
     "#;
 
-    assert_eq!(run(&format!("let dir = {:?}; {script}", folder.path())), json!([[], 10, 17]));
+    assert_eq!(
+        run(&format!("let dir = {:?}; {script}", folder.path())),
+        json!([[], 10, 17])
+    );
     assert_eq!(file_names(folder.path()).len(), 1);
 }
 

@@ -38,13 +38,14 @@ fn d35_each_redirect_is_logged_at_debug_level() {
     assert!(silent.is_empty(), "{silent:?}");
     let (found, records) = run(
         &network,
-        &format!(
-            "log::set_level(\"agency=debug\"); let m = {connect}; [am::get_at(m, \"x\"), am::get_at(m, \"x\")]"
-        ),
+        &format!("log::set_level(\"agency=debug\"); let m = {connect}; [am::get_at(m, \"x\"), am::get_at(m, \"x\")]"),
     );
     assert_eq!(found, value!([1, 1]));
     assert_eq!(records.len(), 1, "the leader is remembered: {records:?}");
-    assert_eq!((records[0].level, records[0].topic.as_str()), (LogLevel::Debug, "agency"));
+    assert_eq!(
+        (records[0].level, records[0].topic.as_str()),
+        (LogLevel::Debug, "agency")
+    );
     for part in [follower.url.as_str(), lead.url.as_str(), "/_api/agency/read"] {
         assert!(records[0].message.contains(part), "{}", records[0].message);
     }
@@ -117,7 +118,8 @@ fn agency(
         })
         .collect();
     let urls: Vec<&str> = servers.iter().map(|server| server.url.as_str()).collect();
-    pool.set(value!({ "AGNT-0": urls[0], "AGNT-1": urls[1], "AGNT-2": urls[2] })).unwrap();
+    pool.set(value!({ "AGNT-0": urls[0], "AGNT-1": urls[1], "AGNT-2": urls[2] }))
+        .unwrap();
     let manager = format!("am::connect({urls:?})");
     (servers, manager)
 }
@@ -133,8 +135,7 @@ fn d85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
          #{{ message: e.message, failures: e.context.failures, previous: e.context.previous }}"
         ),
     );
-    let called =
-        |server: &VirtualServer| server.requests().iter().any(|request| request.method == "PUT");
+    let called = |server: &VirtualServer| server.requests().iter().any(|request| request.method == "PUT");
     assert!(servers.iter().all(called));
     let failures = error["failures"].as_object().unwrap();
     assert_eq!(failures.len(), 2);
@@ -147,17 +148,11 @@ fn d85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
 }
 
 /// Starts a mock agent that rejects the first `conflicts` writes with status 412.
-fn contended(
-    network: &MockNetwork,
-    tree: &'static str,
-    conflicts: usize,
-) -> (VirtualServer, Arc<AtomicUsize>) {
+fn contended(network: &MockNetwork, tree: &'static str, conflicts: usize) -> (VirtualServer, Arc<AtomicUsize>) {
     let writes = Arc::new(AtomicUsize::new(0));
     let sink = Arc::clone(&writes);
     let server = network.serve(move |request| match request.target.as_str() {
-        "/_api/agency/write" if sink.fetch_add(1, Ordering::SeqCst) < conflicts => {
-            json(412, r#"{"results":[0]}"#)
-        }
+        "/_api/agency/write" if sink.fetch_add(1, Ordering::SeqCst) < conflicts => json(412, r#"{"results":[0]}"#),
         "/_api/agency/write" => json(200, r#"{"results":[7]}"#),
         _ => json(200, tree),
     });

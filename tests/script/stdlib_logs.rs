@@ -18,7 +18,9 @@ fn run(host: &Host, manager: &str, code: &str) -> Result<rhai::Dynamic, String> 
         .map(|module| format!("import \"{module}\" as {module}; "))
         .concat();
     let script = format!("{imports} let m = {manager}; {code}");
-    host.eval(&script).map(|outcome| outcome.value).map_err(|error| error.to_string())
+    host.eval(&script)
+        .map(|outcome| outcome.value)
+        .map_err(|error| error.to_string())
 }
 
 fn of_endpoints(endpoints: &[String]) -> String {
@@ -88,9 +90,7 @@ fn removal(
     });
     let url = &coordinator.url;
     let cluster = format!("cluster::adopt(#{{ agents: [\"{url}\"], coordinators: [\"{url}\"] }})");
-    let manager = format!(
-        "#{{ agency: agency::connect(#{{ endpoints: [\"{url}\"] }}), cluster: {cluster} }}"
-    );
+    let manager = format!("#{{ agency: agency::connect(#{{ endpoints: [\"{url}\"] }}), cluster: {cluster} }}");
     let result = run(&network.host().build().unwrap(), &manager, code);
     let removals = coordinator.requests().into_iter().filter(|one| one.target == REMOVAL);
     (removals.collect(), result)
@@ -99,8 +99,10 @@ fn removal(
 #[test]
 fn m64_a_removal_is_complete_with_200_and_404() {
     for (status, expected) in [(200, "removed"), (404, "already_gone")] {
-        let (requests, result) =
-            removal(move |_| respond(status, &[], ""), "recovery::remove_server(m, \"PRMR-a\")");
+        let (requests, result) = removal(
+            move |_| respond(status, &[], ""),
+            "recovery::remove_server(m, \"PRMR-a\")",
+        );
         assert_eq!(result.unwrap().into_string().unwrap(), expected);
         assert_eq!(requests.len(), 1);
         assert_eq!(
@@ -143,8 +145,7 @@ fn m64_a_forbidden_removal_is_not_retried() {
         (400, "agency.bad_response"),
         (500, "recovery.removal_failed"),
     ] {
-        let code =
-            format!("assert::throws(|| recovery::remove_server(m, \"PRMR-a\"), \"{kind}\").code");
+        let code = format!("assert::throws(|| recovery::remove_server(m, \"PRMR-a\"), \"{kind}\").code");
         let (requests, result) = removal(move |_| json(status, "{}"), &code);
         assert_eq!(result.unwrap().as_int(), Ok(i64::from(status)));
         assert_eq!(requests.len(), 1);

@@ -10,8 +10,9 @@ const JSON: &str = r#"`{"a": {"list": [3, 1, 2.5], "name": " x ", "none": null},
 fn result(parse: &str, code: &str) -> Result<String, HostError> {
     let output = Arc::new(Mutex::new(String::new()));
     let printed = Arc::clone(&output);
-    let host =
-        Host::builder().output(move |text| printed.lock().unwrap().push_str(text)).build()?;
+    let host = Host::builder()
+        .output(move |text| printed.lock().unwrap().push_str(text))
+        .build()?;
     host.eval(&format!("let t = json::{parse}({JSON}); print({{ {code} }});"))?;
     Ok(output.lock().unwrap().clone())
 }
@@ -52,7 +53,10 @@ fn reading_gives_what_it_gives_for_maps_and_arrays() {
 
 #[test]
 fn a_loop_over_a_map_visits_its_keys() {
-    let keys = result("tree", "let keys = []; for key in t.a { keys.push(key); } keys.join(\" \")");
+    let keys = result(
+        "tree",
+        "let keys = []; for key in t.a { keys.push(key); } keys.join(\" \")",
+    );
     assert_eq!(keys.unwrap(), "list name none\n");
 }
 
@@ -72,9 +76,14 @@ fn a_change_is_an_error_that_names_the_remedy() {
         "t += #{ b: 1 }",
         "for row in t.rows { row.n = 0; }",
     ] {
-        let Err(HostError::Script(error)) = result("tree", code) else { panic!("{code}") };
+        let Err(HostError::Script(error)) = result("tree", code) else {
+            panic!("{code}")
+        };
         assert_eq!(error.kind, "tree.read_only", "{code}: {error}");
-        assert!(error.message.contains("to_map()") && error.location.is_some(), "{code}: {error}");
+        assert!(
+            error.message.contains("to_map()") && error.location.is_some(),
+            "{code}: {error}"
+        );
     }
 }
 
@@ -104,14 +113,17 @@ fn a_large_get_mentions_tree_once() {
         .build()
         .unwrap();
 
-    host.eval(
-        r#"let a = agency::current(); a.set("big", "x".repeat(5000000)); a.set("small", 1);"#,
-    )
-    .unwrap();
-    host.eval(r#"let a = agency::current(); a.get("small"); a.tree("big");"#).unwrap();
+    host.eval(r#"let a = agency::current(); a.set("big", "x".repeat(5000000)); a.set("small", 1);"#)
+        .unwrap();
+    host.eval(r#"let a = agency::current(); a.get("small"); a.tree("big");"#)
+        .unwrap();
     assert_eq!(*lines.lock().unwrap(), [] as [String; 0]);
 
-    host.eval(r#"let a = agency::current(); a.get("big"); a.get("big");"#).unwrap();
+    host.eval(r#"let a = agency::current(); a.get("big"); a.get("big");"#)
+        .unwrap();
     let lines = lines.lock().unwrap();
-    assert!(matches!(&lines[..], [line] if line.contains("agency.tree")), "{lines:?}");
+    assert!(
+        matches!(&lines[..], [line] if line.contains("agency.tree")),
+        "{lines:?}"
+    );
 }

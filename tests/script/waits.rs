@@ -38,8 +38,12 @@ fn m1_m2_retry_delays_follow_the_schedule_and_none_follows_the_last_attempt() {
     );
     assert_eq!(value["kind"], "wait.timeout");
     assert_eq!(value["tries"], 240);
-    let times: Vec<f64> =
-        value["times"].as_array().unwrap().iter().map(|time| time.as_f64().unwrap()).collect();
+    let times: Vec<f64> = value["times"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|time| time.as_f64().unwrap())
+        .collect();
     assert_eq!(times.len(), 240);
     assert_eq!(times[0], 0.0, "the first attempt is immediate");
     let delays: Vec<f64> = times.windows(2).map(|pair| pair[1] - pair[0]).collect();
@@ -66,8 +70,7 @@ fn d15_the_timeout_also_limits_a_wait_and_the_last_attempt_is_at_its_end() {
 #[test]
 fn m5_attempts_10_20_and_30_are_logged() {
     let (host, lines) = host();
-    let code =
-        "try { wait::wait_for(|| \"no luck\", #{ max_tries: 35, label: \"luck\" }); } catch (e) {}";
+    let code = "try { wait::wait_for(|| \"no luck\", #{ max_tries: 35, label: \"luck\" }); } catch (e) {}";
     host.eval(&format!("{IMPORTS}{code}")).unwrap();
     let lines = lines.lock().unwrap();
     assert_eq!(lines.len(), 3, "{lines:?}");
@@ -103,15 +106,13 @@ fn m8_the_deadline_of_the_run_ends_a_wait() {
 
 #[test]
 fn m9_an_inner_deadline_ends_with_its_function_and_never_extends_the_outer_one() {
-    let value = run(
-        "time::set_deadline(10);
+    let value = run("time::set_deadline(10);
          let inside = wait::with_deadline(60, || wait::remaining());
          let after = wait::remaining();
          let kind = ();
          try { wait::with_deadline(2, || { time::sleep(3); wait::wait_for(|| false) }); } catch (e) { kind = e.kind; }
          let deep = wait::with_deadline(3, || wait::with_deadline(5, || wait::remaining()));
-         #{ inside: inside, after: after, kind: kind, after_error: wait::remaining(), deep: deep }",
-    );
+         #{ inside: inside, after: after, kind: kind, after_error: wait::remaining(), deep: deep }");
     let of = |name: &str| value[name].as_f64().unwrap();
     assert!((of("inside") - 10.0).abs() < 1e-6);
     assert!((of("after") - 10.0).abs() < 1e-6);
@@ -128,20 +129,26 @@ fn d24_retry_delays_increase_and_end_at_the_timeout() {
          catch (e) { return #{ kind: e.kind, tries: e.context.tries, times: times }; }",
     );
     assert_eq!(value["kind"], "agency.no_leader");
-    let times: Vec<f64> =
-        value["times"].as_array().unwrap().iter().map(|time| time.as_f64().unwrap()).collect();
+    let times: Vec<f64> = value["times"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|time| time.as_f64().unwrap())
+        .collect();
     assert_eq!(value["tries"], times.len());
-    assert!((times[1] - times[0]) <= 0.012 && (times[2] - times[1]) <= 0.024, "{times:?}");
+    assert!(
+        (times[1] - times[0]) <= 0.012 && (times[2] - times[1]) <= 0.024,
+        "{times:?}"
+    );
     let longest = times.windows(2).map(|pair| pair[1] - pair[0]).fold(0.0, f64::max);
     assert!((1.6..=2.4).contains(&longest), "{longest}");
-    assert!((times[times.len() - 1] - 30.0).abs() < 1e-6, "the last attempt is at the end");
+    assert!(
+        (times[times.len() - 1] - 30.0).abs() < 1e-6,
+        "the last attempt is at the end"
+    );
 }
 
-fn wait_ready(
-    network: &MockNetwork,
-    servers: &[VirtualServer],
-    options: &str,
-) -> serde_json::Value {
+fn wait_ready(network: &MockNetwork, servers: &[VirtualServer], options: &str) -> serde_json::Value {
     let urls: Vec<&str> = servers.iter().map(|server| server.url.as_str()).collect();
     let host = network.host().build().unwrap();
     let code = format!(
@@ -163,7 +170,10 @@ fn m74_unresponsive_agents_are_not_ready_after_the_timeout() {
         // an attempt that begins just before the timeout gives each agent 50 ms
         let latest = 30.0 + 0.05 * size as f64;
         let elapsed = network.elapsed().as_secs_f64();
-        assert!((30.0 - 1e-6..latest + 1e-6).contains(&elapsed), "{size} agents: {elapsed} s");
+        assert!(
+            (30.0 - 1e-6..latest + 1e-6).contains(&elapsed),
+            "{size} agents: {elapsed} s"
+        );
 
         let reported = outcome["context"]["agents"].as_array().unwrap();
         assert_eq!(reported.len(), size);
@@ -181,14 +191,15 @@ fn m74_agents_with_different_leaders_or_invalid_responses_are_not_ready() {
             let acks = if acked { r#""lastAcked":{},"# } else { "" };
             json(
                 200,
-                &format!(
-                    r#"{{"leaderId":"{leader}",{acks}"term":1,"configuration":{{"id":"{id}"}}}}"#
-                ),
+                &format!(r#"{{"leaderId":"{leader}",{acks}"term":1,"configuration":{{"id":"{id}"}}}}"#),
             )
         })
     };
     let ready = [agent("A", "A", true), agent("B", "A", false), agent("C", "A", false)];
-    assert_eq!(wait_ready(&network, &ready, "#{ timeout: 60 }")["kind"], serde_json::Value::Null);
+    assert_eq!(
+        wait_ready(&network, &ready, "#{ timeout: 60 }")["kind"],
+        serde_json::Value::Null
+    );
     let cases = [
         vec![agent("A", "A", true), agent("B", "B", false), agent("C", "A", false)],
         vec![agent("A", "", false), agent("B", "", false), agent("C", "", false)],
@@ -199,7 +210,11 @@ fn m74_agents_with_different_leaders_or_invalid_responses_are_not_ready() {
             agent("B", "A", false),
             network.serve(|_| json(200, "invalid")),
         ],
-        vec![agent("A", "A", true), agent("B", "A", false), network.serve(|_| json(503, "{}"))],
+        vec![
+            agent("A", "A", true),
+            agent("B", "A", false),
+            network.serve(|_| json(503, "{}")),
+        ],
     ];
     for (index, case) in cases.iter().enumerate() {
         assert_eq!(

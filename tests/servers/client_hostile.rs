@@ -8,9 +8,7 @@ use std::time::{Duration, Instant};
 
 use crate::agents::{NO_LEADER, client_with};
 use crate::mocks::{LATENCY, MockAgent, Mocks, default_timeout};
-use crate::server::{
-    FullBacklog, MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond,
-};
+use crate::server::{FullBacklog, MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond};
 use crate::wait::TIMEOUT;
 use agencysh::client::{AgencyClient, ClientError, ClientOptions, Outcome, Transaction};
 use agencysh::deadline::{Deadline, Stop};
@@ -26,9 +24,7 @@ fn client(server: &MockServer) -> AgencyClient {
 }
 
 /// Returns the responses in order, then repeats the last one.
-fn in_order(
-    responses: Vec<fn() -> MockResponse>,
-) -> impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync {
+fn in_order(responses: Vec<fn() -> MockResponse>) -> impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync {
     let requests = AtomicUsize::new(0);
     move |_| responses[requests.fetch_add(1, Ordering::SeqCst).min(responses.len() - 1)]()
 }
@@ -47,7 +43,11 @@ fn body(request: &ReceivedRequest) -> Value {
 fn returns_after<T>(limit: Duration, operation: impl FnOnce() -> T) -> T {
     let begin = Instant::now();
     let result = operation();
-    assert!((limit..TIMEOUT / 2).contains(&begin.elapsed()), "{:?} for {limit:?}", begin.elapsed());
+    assert!(
+        (limit..TIMEOUT / 2).contains(&begin.elapsed()),
+        "{:?} for {limit:?}",
+        begin.elapsed()
+    );
     result
 }
 
@@ -63,8 +63,7 @@ fn not_applied() -> MockResponse {
 
 #[test]
 fn operations_end_at_their_timeout_whatever_the_agent_does() {
-    let stalls: [fn() -> MockResponse; 3] =
-        [|| MockResponse::Hang, || json(503, NO_LEADER), broken];
+    let stalls: [fn() -> MockResponse; 3] = [|| MockResponse::Hang, || json(503, NO_LEADER), broken];
     for stall in stalls {
         let (mocks, limit) = (Mocks::new(), default_timeout());
         let client = mocks.client(&[&mocks.agent(move |_| stall()).url]);
@@ -80,9 +79,8 @@ fn operations_end_at_their_timeout_whatever_the_agent_does() {
 #[test]
 fn operations_end_at_their_timeout_while_a_response_trickles_in() {
     for start in ["Content-Length: 100000\r\n\r\n[", "X-Header:", "\r\n["] {
-        let server = MockServer::start(move |_| {
-            MockResponse::Trickle(format!("HTTP/1.1 200 OK\r\n{start}").into_bytes())
-        });
+        let server =
+            MockServer::start(move |_| MockResponse::Trickle(format!("HTTP/1.1 200 OK\r\n{start}").into_bytes()));
         let (client, limit) = (client_within(&[&server.url], 100), Duration::from_millis(100));
 
         returns_after(limit, || client.get("x").unwrap_err());
@@ -92,9 +90,8 @@ fn operations_end_at_their_timeout_while_a_response_trickles_in() {
 
 #[test]
 fn a_deadline_ends_a_read_with_a_slow_response() {
-    let server = MockServer::start(|_| {
-        MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nContent-Length: 100000\r\n\r\n[".to_vec())
-    });
+    let server =
+        MockServer::start(|_| MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nContent-Length: 100000\r\n\r\n[".to_vec()));
     let options = ClientOptions {
         endpoints: vec![Endpoint::parse(&server.url).unwrap()],
         ..ClientOptions::default()
@@ -150,8 +147,14 @@ fn the_number_of_followed_redirects_is_limited() {
 
 #[test]
 fn invalid_redirects_are_skipped_for_the_next_agent() {
-    for location in ["", "garbage", "/_api/agency/read", "ftp://h/x", "http://", "http://h:99999/"]
-    {
+    for location in [
+        "",
+        "garbage",
+        "/_api/agency/read",
+        "ftp://h/x",
+        "http://",
+        "http://h:99999/",
+    ] {
         let redirecting = MockServer::start(move |_| redirect(307, location));
         let leader = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
         let client = client_within(&[&redirecting.url, &leader.url], 60_000);
@@ -167,7 +170,10 @@ fn only_status_307_is_followed() {
     let proxy = MockServer::start(move |_| redirect(302, &to));
     let error = client(&proxy).get("x").unwrap_err();
     assert_eq!(error.kind(), "agency.bad_response");
-    assert!(error.to_string().contains("302") && error.to_string().contains(&login.url), "{error}");
+    assert!(
+        error.to_string().contains("302") && error.to_string().contains(&login.url),
+        "{error}"
+    );
     assert!(login.requests().is_empty());
 }
 
@@ -208,8 +214,13 @@ fn redirects_keep_method_and_body() {
 
 #[test]
 fn a_write_with_an_invalid_response_is_inquired() {
-    for invalid in ["<html>hello</html>", "", "[1]", r#"{"results":[1,2]}"#, r#"{"results":[-1]}"#]
-    {
+    for invalid in [
+        "<html>hello</html>",
+        "",
+        "[1]",
+        r#"{"results":[1,2]}"#,
+        r#"{"results":[-1]}"#,
+    ] {
         let server = MockServer::start(move |request| match request.target.ends_with("/write") {
             true => respond(200, &[], invalid),
             false => json(200, r#"{"results":[5],"inquired":true}"#),
@@ -249,14 +260,13 @@ fn an_inquiry_follows_redirects_and_waits_for_a_leader() {
     let leader = MockServer::start(|_| json(200, r#"{"results":[42],"inquired":true}"#));
     let to = leader.url.clone();
     let request_count = AtomicUsize::new(0);
-    let old =
-        MockServer::start(move |request| match request_count.fetch_add(1, Ordering::SeqCst) {
-            0 => broken(),
-            1 => json(503, NO_LEADER),
-            2 => json(408, ""),
-            3 => broken(),
-            _ => redirect(307, &format!("{to}{}", request.target)),
-        });
+    let old = MockServer::start(move |request| match request_count.fetch_add(1, Ordering::SeqCst) {
+        0 => broken(),
+        1 => json(503, NO_LEADER),
+        2 => json(408, ""),
+        3 => broken(),
+        _ => redirect(307, &format!("{to}{}", request.target)),
+    });
     assert_eq!(client(&old).set("x", value!(1)).unwrap(), 42);
     assert_eq!(targets(&old), ["write", "inquire", "inquire", "inquire", "inquire"]);
     assert_eq!(targets(&leader), ["inquire"]);
@@ -264,10 +274,9 @@ fn an_inquiry_follows_redirects_and_waits_for_a_leader() {
 
 #[test]
 fn a_write_that_reached_no_leader_is_not_inquired() {
-    let server =
-        MockServer::start(in_order(vec![|| json(503, NO_LEADER), || json(503, NO_LEADER), || {
-            json(200, r#"{"results":[7]}"#)
-        }]));
+    let server = MockServer::start(in_order(vec![|| json(503, NO_LEADER), || json(503, NO_LEADER), || {
+        json(200, r#"{"results":[7]}"#)
+    }]));
     let client = client_within(&[&closed_port(), &server.url], 60_000);
     assert_eq!(client.set("x", value!(1)).unwrap(), 7);
     assert_eq!(targets(&server), ["write", "write", "write"]);
@@ -277,15 +286,18 @@ fn a_write_that_reached_no_leader_is_not_inquired() {
 fn a_partially_applied_write_has_an_unknown_outcome_after_the_timeout() {
     let mocks = Mocks::new();
     let server = mocks.agent(|request| match request.target.ends_with("/inquire") {
-        true if body(request).as_array().unwrap().len() == 2 => {
-            json(404, r#"{"results":[3,0],"inquired":true}"#)
-        }
+        true if body(request).as_array().unwrap().len() == 2 => json(404, r#"{"results":[3,0],"inquired":true}"#),
         true => not_applied(),
         false => broken(),
     });
-    let two = [Transaction::single("/a", value!(1)), Transaction::single("/b", value!(2))];
+    let two = [
+        Transaction::single("/a", value!(1)),
+        Transaction::single("/b", value!(2)),
+    ];
     let error = mocks.client(&[&server.url]).write(&two).unwrap_err();
-    let ClientError::UnknownOutcome { client_ids, .. } = &error else { panic!("{error:?}") };
+    let ClientError::UnknownOutcome { client_ids, .. } = &error else {
+        panic!("{error:?}")
+    };
     assert_eq!(client_ids.len(), 2);
 }
 
@@ -299,7 +311,9 @@ fn i3_transactions_with_the_same_id_have_an_unknown_outcome() {
         true => json(200, r#"{"results":[3,3],"inquired":true}"#),
         false => broken(),
     });
-    let error = client(&server).write(&[with_id("/a", "same"), with_id("/b", "same")]).unwrap_err();
+    let error = client(&server)
+        .write(&[with_id("/a", "same"), with_id("/b", "same")])
+        .unwrap_err();
     assert!(matches!(error, ClientError::UnknownOutcome { .. }), "{error:?}");
 }
 
@@ -310,10 +324,14 @@ fn empty_client_ids_are_replaced() {
         false => json(200, r#"{"results":[7]}"#),
     });
     let client = client(&server);
-    let transaction =
-        Transaction { client_id: Some(String::new()), ..Transaction::single("/a", value!(1)) };
+    let transaction = Transaction {
+        client_id: Some(String::new()),
+        ..Transaction::single("/a", value!(1))
+    };
     client.write(&[transaction]).unwrap();
-    client.transact(&[value!([{"/a": 1}, {}, ""]), value!([{"/a": 1}, {}, 7])]).unwrap();
+    client
+        .transact(&[value!([{"/a": 1}, {}, ""]), value!([{"/a": 1}, {}, 7])])
+        .unwrap();
     for request in server.requests() {
         for element in body(&request).as_array().unwrap() {
             assert!(element[2].as_str().is_some_and(|id| id.len() > 30), "{element}");
@@ -329,7 +347,10 @@ fn zeros_in_results_are_outcomes_for_every_status() {
         (403, Outcome::Forbidden),
     ] {
         let server = MockServer::start(move |_| json(status, r#"{"results":[9,0]}"#));
-        let two = [Transaction::single("/a", value!(1)), Transaction::single("/b", value!(1))];
+        let two = [
+            Transaction::single("/a", value!(1)),
+            Transaction::single("/b", value!(1)),
+        ];
         let response = client(&server).write(&two).unwrap();
         assert_eq!(response.outcome(0), Outcome::Applied { index: 9 });
         assert_eq!(response.outcome(1), outcome);
@@ -341,7 +362,10 @@ fn zeros_in_results_are_outcomes_for_every_status() {
 fn an_error_object_is_not_a_result() {
     for status in [200, 403, 412] {
         let server = MockServer::start(move |_| {
-            json(status, r#"{"error":true,"code":412,"errorNum":21004,"errorMessage":"too late"}"#)
+            json(
+                status,
+                r#"{"error":true,"code":412,"errorNum":21004,"errorMessage":"too late"}"#,
+            )
         });
         let calls: [fn(&AgencyClient) -> ClientError; 5] = [
             |one| one.set("x", value!(1)).unwrap_err(),
@@ -352,7 +376,13 @@ fn an_error_object_is_not_a_result() {
         ];
         for call in calls {
             let error = call(&client(&server));
-            let rejected = matches!(error, ClientError::Rejected { error_num: Some(21004), .. });
+            let rejected = matches!(
+                error,
+                ClientError::Rejected {
+                    error_num: Some(21004),
+                    ..
+                }
+            );
             assert!(rejected, "{status}: {error:?}");
         }
     }
@@ -362,8 +392,7 @@ fn an_error_object_is_not_a_result() {
 fn a_503_of_a_proxy_is_reported_with_its_body() {
     let mocks = Mocks::new();
     let server = mocks.agent(|_| respond(503, &[], "<html>Bad gateway, try later</html>"));
-    let error =
-        mocks.takes(default_timeout(), || mocks.client(&[&server.url]).get("x").unwrap_err());
+    let error = mocks.takes(default_timeout(), || mocks.client(&[&server.url]).get("x").unwrap_err());
     assert!(error.to_string().contains("Bad gateway"), "{error}");
 }
 
@@ -376,8 +405,7 @@ fn read_only_transacts_and_transients_are_retried_without_inquiry() {
         |one| one.transient(&[value!([{"/a": 1}])]).unwrap().len(),
     ];
     for again in again {
-        let server =
-            MockServer::start(in_order(vec![broken, || json(500, ""), || json(200, "[true]")]));
+        let server = MockServer::start(in_order(vec![broken, || json(500, ""), || json(200, "[true]")]));
         assert_eq!(again(&client(&server)), 1);
         assert_eq!(server.requests().len(), 3);
         assert!(!targets(&server).contains(&"inquire".to_owned()));
@@ -423,7 +451,10 @@ fn a_large_response_is_read_completely() {
     let text = "x".repeat(30 << 20);
     let body = format!(r#"[{{"arango":{{"x":"{text}"}}}}]"#);
     let server = MockServer::start(move |_| json(200, &body));
-    assert_eq!(client(&server).get("x").unwrap().unwrap().as_str().unwrap().len(), text.len());
+    assert_eq!(
+        client(&server).get("x").unwrap().unwrap().as_str().unwrap().len(),
+        text.len()
+    );
 }
 
 #[test]
@@ -465,12 +496,11 @@ fn watched(mocks: &Mocks, polls: Vec<&'static str>) -> MockAgent {
             json(200, &format!(r#"[{{"arango":{{"x":{reads}}}}}]"#))
         }
         _ => match polls.get(request_count.fetch_add(1, Ordering::SeqCst)) {
-            Some(&"503") => {
-                json(503, r#"{"error":true,"code":503,"errorNum":503,"errorMessage":"No leader"}"#)
-            }
-            Some(result) => {
-                json(200, &format!(r#"{{"error":false,"code":200,"result":{result}}}"#))
-            }
+            Some(&"503") => json(
+                503,
+                r#"{"error":true,"code":503,"errorNum":503,"errorMessage":"No leader"}"#,
+            ),
+            Some(result) => json(200, &format!(r#"{{"error":false,"code":200,"result":{result}}}"#)),
             None => MockResponse::Hang,
         },
     })
@@ -494,9 +524,7 @@ fn changes_are_noticed_in_all_forms_of_poll_responses() {
     for (description, polls) in [
         (
             "an entry",
-            vec![
-                r#"{"commitIndex":11,"firstIndex":11,"log":[{"index":11,"query":{"/arango/x":1}}]}"#,
-            ],
+            vec![r#"{"commitIndex":11,"firstIndex":11,"log":[{"index":11,"query":{"/arango/x":1}}]}"#],
         ),
         ("a snapshot", vec![r#"{"commitIndex":50,"firstIndex":0,"readDB":{}}"#]),
         (
@@ -511,13 +539,17 @@ fn changes_are_noticed_in_all_forms_of_poll_responses() {
         ),
         (
             "an entry above",
-            vec![
-                r#"{"commitIndex":11,"firstIndex":11,"log":[{"index":11,"query":{"arango/":1}}]}"#,
-            ],
+            vec![r#"{"commitIndex":11,"firstIndex":11,"log":[{"index":11,"query":{"arango/":1}}]}"#],
         ),
         ("an index that went back", vec![r#"{"commitIndex":2,"log":[]}"#]),
-        ("an index beyond all", vec![r#"{"commitIndex":18446744073709551615,"firstIndex":0}"#]),
-        ("after a resignation", vec!["503", r#"{"commitIndex":50,"firstIndex":0,"readDB":{}}"#]),
+        (
+            "an index beyond all",
+            vec![r#"{"commitIndex":18446744073709551615,"firstIndex":0}"#],
+        ),
+        (
+            "after a resignation",
+            vec!["503", r#"{"commitIndex":50,"firstIndex":0,"readDB":{}}"#],
+        ),
     ] {
         assert!(waits_for(TIMEOUT, polls).0, "{description}");
     }
@@ -566,8 +598,10 @@ fn a_retried_poll_uses_the_remaining_timeout() {
 
     mocks.client(&[&server.url]).poll(10, Duration::from_secs(30)).unwrap();
     let requests = server.requests();
-    let timeouts: Vec<_> =
-        requests.iter().map(|request| request.target.rsplit_once("timeout=").unwrap().1).collect();
+    let timeouts: Vec<_> = requests
+        .iter()
+        .map(|request| request.target.rsplit_once("timeout=").unwrap().1)
+        .collect();
     assert_eq!(timeouts, ["30", "17.989"]);
 }
 
@@ -575,11 +609,17 @@ fn a_retried_poll_uses_the_remaining_timeout() {
 fn a_wait_without_timeout_checks_once() {
     let mocks = Mocks::new();
     let server = watched(&mocks, Vec::new());
-    let is = |expected: usize| {
-        move |value: Option<&Value>| Ok::<_, ClientError>(value == Some(&value!(expected)))
-    };
-    assert!(mocks.client(&[&server.url]).wait_until("x", Duration::ZERO, is(0)).is_ok());
-    let error = mocks.client(&[&server.url]).wait_until("x", Duration::ZERO, is(7)).unwrap_err();
+    let is = |expected: usize| move |value: Option<&Value>| Ok::<_, ClientError>(value == Some(&value!(expected)));
+    assert!(
+        mocks
+            .client(&[&server.url])
+            .wait_until("x", Duration::ZERO, is(0))
+            .is_ok()
+    );
+    let error = mocks
+        .client(&[&server.url])
+        .wait_until("x", Duration::ZERO, is(7))
+        .unwrap_err();
     assert_eq!(error.kind(), "agency.wait_timeout");
 }
 

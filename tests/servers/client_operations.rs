@@ -77,9 +77,7 @@ impl Agency {
         let mut leader = self.leader.lock().unwrap();
         let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
         match path {
-            "/_api/agency/read" => {
-                respond_json(200, &json!([leader.read(body[0][0].as_str().unwrap())]).to_string())
-            }
+            "/_api/agency/read" => respond_json(200, &json!([leader.read(body[0][0].as_str().unwrap())]).to_string()),
             "/_api/agency/write" => {
                 let index = leader.write(&body[0]);
                 respond_json(
@@ -97,7 +95,8 @@ impl Agency {
                 let wait = Duration::from_secs_f64(parameters.next().unwrap().parse().unwrap());
                 if leader.log.len() < from {
                     let write = leader.later.pop_front();
-                    self.clock.advance(if write.is_some() { Duration::from_secs(1) } else { wait });
+                    self.clock
+                        .advance(if write.is_some() { Duration::from_secs(1) } else { wait });
                     if let Some((path, value)) = write {
                         leader.write(&json!([{ path: { "op": "set", "new": value } }, {}]));
                     }
@@ -111,10 +110,7 @@ impl Agency {
                 if commit >= from {
                     result["firstIndex"] = from.into();
                 }
-                respond_json(
-                    200,
-                    &json!({"error": false, "code": 200, "result": result}).to_string(),
-                )
+                respond_json(200, &json!({"error": false, "code": 200, "result": result}).to_string())
             }
             other => panic!("unexpected {other}"),
         }
@@ -124,8 +120,14 @@ impl Agency {
 /// A client in virtual time; see [`Leader::later`].
 fn start_mocked(later: &[(&'static str, Value)]) -> (Arc<Mocks>, AgencyClient) {
     let mocks = Mocks::new();
-    let leader = Leader { later: later.iter().cloned().collect(), ..Leader::default() };
-    let agency = Agency { leader: Mutex::new(leader), clock: mocks.clock.clone() };
+    let leader = Leader {
+        later: later.iter().cloned().collect(),
+        ..Leader::default()
+    };
+    let agency = Agency {
+        leader: Mutex::new(leader),
+        clock: mocks.clock.clone(),
+    };
 
     let server = mocks.agent(move |request| agency.respond(request));
     let client = mocks.client_with(&[&server.url], ClientOptions::default());
@@ -172,9 +174,7 @@ fn concurrent_updates_lose_nothing() {
             std::thread::spawn(move || {
                 for _ in 0..10 {
                     let plus_one = |old: Option<&Value>| {
-                        Ok::<_, ClientError>(Some(json!(
-                            old.and_then(Value::as_i64).unwrap_or(0) + 1
-                        )))
+                        Ok::<_, ClientError>(Some(json!(old.and_then(Value::as_i64).unwrap_or(0) + 1)))
                     };
                     client.update("sum", plus_one).unwrap();
                 }
@@ -196,7 +196,10 @@ fn an_update_with_permanent_conflicts_fails() {
     };
 
     let error = mocks.takes(default_timeout(), || client.update("x", conflict).unwrap_err());
-    assert!(matches!(error, ClientError::CasExhausted { tries: 2.., .. }), "{error:?}");
+    assert!(
+        matches!(error, ClientError::CasExhausted { tries: 2.., .. }),
+        "{error:?}"
+    );
 }
 
 #[test]
@@ -205,13 +208,10 @@ fn s2_unique_ids_are_never_returned_twice() {
     let drawers: Vec<_> = (0..3)
         .map(|_| {
             let client = client.clone();
-            std::thread::spawn(move || {
-                (0..5).map(|_| client.unique_id(3).unwrap()).collect::<Vec<_>>()
-            })
+            std::thread::spawn(move || (0..5).map(|_| client.unique_id(3).unwrap()).collect::<Vec<_>>())
         })
         .collect();
-    let mut firsts: Vec<u64> =
-        drawers.into_iter().flat_map(|drawer| drawer.join().unwrap()).collect();
+    let mut firsts: Vec<u64> = drawers.into_iter().flat_map(|drawer| drawer.join().unwrap()).collect();
     firsts.sort_unstable();
     assert_eq!(firsts, (0..15).map(|at| 1 + 3 * at).collect::<Vec<u64>>());
     assert!(client.unique_id(0).is_err());
@@ -227,8 +227,9 @@ fn wait_until_returns_when_the_change_is_committed() {
     let is_two = |value: Option<&Value>| Ok::<_, ClientError>(value == Some(&json!(2)));
 
     // one request for the commit index, three polls, and a read at first and after each change of the value
-    let value = mocks
-        .takes(Duration::from_secs(3) + 7 * LATENCY, || client.wait_until("x", TIMEOUT, is_two));
+    let value = mocks.takes(Duration::from_secs(3) + 7 * LATENCY, || {
+        client.wait_until("x", TIMEOUT, is_two)
+    });
     assert_eq!(value.unwrap(), Some(json!(2)));
 }
 
@@ -239,8 +240,9 @@ fn wait_until_fails_after_its_timeout() {
 
     // it takes several polls; the last one is on its way for a moment, and then waits for the remaining time
     let timeout = Duration::from_secs(200);
-    let error =
-        mocks.takes(timeout + LATENCY, || client.wait_until("x", timeout, never).unwrap_err());
+    let error = mocks.takes(timeout + LATENCY, || {
+        client.wait_until("x", timeout, never).unwrap_err()
+    });
     assert_eq!(error.kind(), "agency.wait_timeout");
 }
 
@@ -269,7 +271,10 @@ fn scripts_access_the_agency_with_methods() {
     let client = start();
     let target = AgencyTarget::lazy(Arc::new(move |_| Ok(client.clone())));
     let mut engine = Engine::new();
-    register(&mut engine, NativeContext::builder().extension(Arc::new(target)).build());
+    register(
+        &mut engine,
+        NativeContext::builder().extension(Arc::new(target)).build(),
+    );
     let script = r#"
         let a = agency::current();
         a.set("x", #{ "new": 1 });

@@ -6,9 +6,7 @@ use std::time::{Duration, Instant};
 
 use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
 use crate::mocks::{CLOSED_PORT, LATENCY, Mocks, default_timeout};
-use crate::server::{
-    MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond,
-};
+use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond};
 use agencysh::auth::{JwtSecret, verify};
 use agencysh::client::{ClientAuth, ClientError, Outcome, Transaction};
 use agencysh::deadline::Stop;
@@ -26,7 +24,11 @@ fn a_redirect_is_followed_and_the_leader_is_remembered() {
     let client = client(&[&follower.url]);
     assert_eq!(client.set("x", value!(1)).unwrap(), 7);
     assert_eq!(client.get("x").unwrap(), Some(value!(1)));
-    assert_eq!(follower.requests().len(), 1, "the second request goes directly to the leader");
+    assert_eq!(
+        follower.requests().len(),
+        1,
+        "the second request goes directly to the leader"
+    );
     let requests = leader.requests();
     assert_eq!(
         (requests[0].method.as_str(), requests[0].target.as_str()),
@@ -47,7 +49,10 @@ fn a_redirected_poll_keeps_its_parameters() {
     let to = leader.url.clone();
     let follower = mocks.agent(move |_| redirect(307, &format!("{to}/_api/agency/poll")));
     let poll = mocks.client(&[&follower.url]).poll(9, Duration::from_secs(30)).unwrap();
-    assert_eq!((poll.commit_index, poll.first_index, poll.log[0].index), (9, Some(9), 9));
+    assert_eq!(
+        (poll.commit_index, poll.first_index, poll.log[0].index),
+        (9, Some(9), 9)
+    );
     assert_eq!(leader.requests()[0].target, "/_api/agency/poll?index=9&timeout=29.999");
 }
 
@@ -81,8 +86,7 @@ fn no_leader_before_the_timeout_is_an_error_with_the_endpoints() {
 #[test]
 fn an_unreachable_leader_is_reported_as_such() {
     let mocks = Mocks::new();
-    let follower =
-        mocks.agent(|request| redirect(307, &format!("{CLOSED_PORT}{}", request.target)));
+    let follower = mocks.agent(|request| redirect(307, &format!("{CLOSED_PORT}{}", request.target)));
     let error = mocks.read_error_at_timeout(&[&follower.url], "agency.no_leader");
     let source = std::error::Error::source(&error).unwrap().to_string();
     assert!(source.contains("mock.invalid:1"), "{source}");
@@ -101,8 +105,9 @@ fn an_unreachable_agency_is_reported_after_the_connect_timeout() {
     let mocks = Mocks::new();
 
     // the first attempt after 5 s is the last one
-    let error = mocks
-        .takes(Duration::from_millis(5085), || mocks.client(&[CLOSED_PORT]).get("x").unwrap_err());
+    let error = mocks.takes(Duration::from_millis(5085), || {
+        mocks.client(&[CLOSED_PORT]).get("x").unwrap_err()
+    });
     assert!(matches!(error, ClientError::Unreachable { .. }), "{error:?}");
 }
 
@@ -155,7 +160,10 @@ fn a_write_is_inquired_twice_after_a_timeout() {
 
     assert_eq!(mocks.client(&[&server.url]).set("x", value!(1)).unwrap(), 42);
     let targets: Vec<_> = server.requests().iter().map(|request| request.target.clone()).collect();
-    assert_eq!(targets, ["/_api/agency/write", "/_api/agency/inquire", "/_api/agency/inquire"]);
+    assert_eq!(
+        targets,
+        ["/_api/agency/write", "/_api/agency/inquire", "/_api/agency/inquire"]
+    );
     assert_eq!(
         server.request_times(),
         [0, 10_000, 10_011],
@@ -171,9 +179,12 @@ fn a_write_has_an_unknown_outcome_when_the_inquiry_fails() {
         _ => json(503, NO_LEADER),
     });
 
-    let error = mocks
-        .takes(default_timeout(), || mocks.client(&[&server.url]).set("x", value!(1)).unwrap_err());
-    let ClientError::UnknownOutcome { client_ids, .. } = &error else { panic!("{error:?}") };
+    let error = mocks.takes(default_timeout(), || {
+        mocks.client(&[&server.url]).set("x", value!(1)).unwrap_err()
+    });
+    let ClientError::UnknownOutcome { client_ids, .. } = &error else {
+        panic!("{error:?}")
+    };
     assert_eq!(*client_ids, [id_of(&server.requests()[0])]);
 }
 
@@ -184,10 +195,18 @@ fn a_failed_precondition_is_an_outcome_and_a_failed_operation_an_error() {
         _ => json(200, r#"{"results":[0]}"#),
     });
     let client = client(&[&server.url]);
-    let transaction =
-        Transaction { client_id: Some("p".to_owned()), ..Transaction::single("/a", value!(1)) };
-    assert_eq!(client.write(&[transaction]).unwrap().outcome(0), Outcome::PreconditionFailed);
-    assert!(matches!(client.set("x", value!(1)), Err(ClientError::OperationFailed { .. })));
+    let transaction = Transaction {
+        client_id: Some("p".to_owned()),
+        ..Transaction::single("/a", value!(1))
+    };
+    assert_eq!(
+        client.write(&[transaction]).unwrap().outcome(0),
+        Outcome::PreconditionFailed
+    );
+    assert!(matches!(
+        client.set("x", value!(1)),
+        Err(ClientError::OperationFailed { .. })
+    ));
 }
 
 #[test]
@@ -199,14 +218,22 @@ fn a_412_with_an_error_object_is_not_a_failed_precondition() {
         )
     });
     let error = client(&[&server.url]).cas("x", None, value!(1)).unwrap_err();
-    assert!(matches!(error, ClientError::Rejected { error_num: Some(21004), .. }), "{error:?}");
+    assert!(
+        matches!(
+            error,
+            ClientError::Rejected {
+                error_num: Some(21004),
+                ..
+            }
+        ),
+        "{error:?}"
+    );
 }
 
 #[test]
 fn an_html_response_is_reported_immediately() {
     let mocks = Mocks::new();
-    let server =
-        mocks.agent(|_| respond(200, &[("Content-Type", "text/html")], "<html>welcome</html>"));
+    let server = mocks.agent(|_| respond(200, &[("Content-Type", "text/html")], "<html>welcome</html>"));
     let error = mocks.takes(LATENCY, || mocks.client(&[&server.url]).get("x").unwrap_err());
     assert!(matches!(error, ClientError::InvalidResponse { .. }), "{error:?}");
     assert!(error.to_string().contains("<html>welcome"), "{error}");
@@ -283,7 +310,9 @@ fn a1_requests_carry_a_token_signed_with_the_secret() {
     let server = MockServer::start(leader_response);
     let secret = JwtSecret::new(b"s3cret").unwrap();
     let signing = ClientAuth::secret(secret.clone());
-    client_with(&[&server.url], |options| options.auth = signing).get("x").unwrap();
+    client_with(&[&server.url], |options| options.auth = signing)
+        .get("x")
+        .unwrap();
     let header = server.requests()[0].header("authorization").unwrap().to_owned();
     assert!(verify(header.strip_prefix("bearer ").unwrap(), &[secret]).is_ok());
 }

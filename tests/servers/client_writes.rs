@@ -32,24 +32,29 @@ impl Agent {
     }
 
     fn start(self) -> (MockAgent, AgencyClient) {
-        let Self { term, writes, inquiries, has_compacted } = self;
+        let Self {
+            term,
+            writes,
+            inquiries,
+            has_compacted,
+        } = self;
         let (writes, inquired) = (Mutex::new(writes.into_iter()), AtomicUsize::new(0));
 
         let mocks = Mocks::new();
         let server = mocks.agent(move |request| match request.target.rsplit('/').next().unwrap() {
             "config" => json(200, r#"{"term":1,"commitIndex":40}"#),
             "read" => json(200, &value!([{ ".agency": { "term": term } }]).to_string()),
-            "write" => {
-                writes.lock().unwrap().next().unwrap_or_else(|| json(200, r#"{"results":[50]}"#))
-            }
+            "write" => writes
+                .lock()
+                .unwrap()
+                .next()
+                .unwrap_or_else(|| json(200, r#"{"results":[50]}"#)),
             "transact" => writes.lock().unwrap().next().unwrap_or_else(|| json(200, "[50,{}]")),
             "inquire" => {
                 let turn = inquired.fetch_add(1, Ordering::SeqCst).min(inquiries.len() - 1);
                 json(200, &format!(r#"{{"results":{}}}"#, inquiries[turn]))
             }
-            _ if has_compacted => {
-                json(200, r#"{"result":{"commitIndex":45,"firstIndex":0,"readDB":{}}}"#)
-            }
+            _ if has_compacted => json(200, r#"{"result":{"commitIndex":45,"firstIndex":0,"readDB":{}}}"#),
             _ => json(
                 200,
                 r#"{"result":{"commitIndex":45,"firstIndex":40,"log":[{"index":40,"query":{}}]}}"#,
@@ -63,14 +68,18 @@ impl Agent {
 /// The bodies of all requests that write.
 fn sent(server: &MockAgent) -> Vec<Value> {
     let mut requests = server.requests();
-    requests.retain(|request| {
-        request.target.ends_with("/write") || request.target.ends_with("/transact")
-    });
-    requests.iter().map(|request| serde_json::from_str(&request.body).unwrap()).collect()
+    requests.retain(|request| request.target.ends_with("/write") || request.target.ends_with("/transact"));
+    requests
+        .iter()
+        .map(|request| serde_json::from_str(&request.body).unwrap())
+        .collect()
 }
 
 fn two_writes() -> [Transaction; 2] {
-    [Transaction::single("/a", value!(1)), Transaction::single("/b", value!(2))]
+    [
+        Transaction::single("/a", value!(1)),
+        Transaction::single("/b", value!(2)),
+    ]
 }
 
 #[track_caller]
@@ -87,8 +96,11 @@ fn a_write_that_may_only_be_late_is_not_sent_again() {
         || json(503, r#"{"message":"upstream timed out"}"#),
     ];
     for response in responses {
-        let (server, client) =
-            Agent { writes: vec![response()], ..Agent::losing(1, &["[0]"]) }.start();
+        let (server, client) = Agent {
+            writes: vec![response()],
+            ..Agent::losing(1, &["[0]"])
+        }
+        .start();
         let environment = client.deadline().environment();
         let begin = environment.now();
 
@@ -122,13 +134,21 @@ fn a_write_that_the_agent_itself_has_turned_down_is_sent_again() {
         503,
         r#"{"error":true,"code":503,"errorNum":21003,"errorMessage":"queue full"}"#,
     )];
-    let (_server, client) = Agent { writes, ..Agent::losing(1, &["[0]"]) }.start();
+    let (_server, client) = Agent {
+        writes,
+        ..Agent::losing(1, &["[0]"])
+    }
+    .start();
     assert_eq!(client.set("x", value!(1)).unwrap(), 50);
 }
 
 #[test]
 fn a_leader_that_may_have_forgotten_the_write_is_not_believed() {
-    let (server, client) = Agent { has_compacted: true, ..Agent::losing(2, &["[0]"]) }.start();
+    let (server, client) = Agent {
+        has_compacted: true,
+        ..Agent::losing(2, &["[0]"])
+    }
+    .start();
     assert_unknown(client.set("x", value!(1)));
     assert_eq!(sent(&server).len(), 1);
 }
@@ -153,7 +173,11 @@ fn only_the_transactions_after_the_last_applied_one_are_sent_again() {
 fn a_failed_precondition_is_the_callers_only_if_the_term_is_the_same() {
     for (term, expected) in [(1, (412, vec![0])), (2, (200, vec![50]))] {
         let writes = vec![json(412, r#"{"results":[0]}"#)];
-        let (_server, client) = Agent { writes, ..Agent::losing(term, &[]) }.start();
+        let (_server, client) = Agent {
+            writes,
+            ..Agent::losing(term, &[])
+        }
+        .start();
         let outcome = client.write(&two_writes()[..1]).unwrap();
         assert_eq!((outcome.status, outcome.results), expected);
     }

@@ -8,7 +8,11 @@ use agencysh::deadline::{Deadline, Stop};
 use agencysh::http::{Auth, HttpClient, HttpError, HttpOptions, HttpPhase, Request, Response};
 
 fn client() -> HttpClient {
-    HttpClient::new(HttpOptions { timeout: TIMEOUT, ..HttpOptions::default() }).unwrap()
+    HttpClient::new(HttpOptions {
+        timeout: TIMEOUT,
+        ..HttpOptions::default()
+    })
+    .unwrap()
 }
 
 fn send(request: Request) -> Result<Response, HttpError> {
@@ -19,7 +23,13 @@ fn send(request: Request) -> Result<Response, HttpError> {
 const SHORT_TIMEOUT: Duration = Duration::from_millis(300);
 
 fn is_read_timeout(error: &HttpError) -> bool {
-    matches!(error, HttpError::Timeout { phase: HttpPhase::Read, .. })
+    matches!(
+        error,
+        HttpError::Timeout {
+            phase: HttpPhase::Read,
+            ..
+        }
+    )
 }
 
 #[test]
@@ -41,7 +51,9 @@ fn h2_status_404_is_a_response() {
 #[test]
 fn h4_a_closed_port_is_unreachable_and_the_request_was_not_sent() {
     let error = send(Request::new("GET", closed_port())).unwrap_err();
-    let HttpError::Unreachable { source, .. } = &error else { panic!("{error:?}") };
+    let HttpError::Unreachable { source, .. } = &error else {
+        panic!("{error:?}")
+    };
     assert_eq!(source.raw_os_error(), Some(nix::errno::Errno::ECONNREFUSED as i32));
     assert!(!error.may_have_arrived());
     assert_eq!(error.kind(), "http.unreachable");
@@ -54,7 +66,10 @@ fn h5_a_server_that_never_responds_is_a_timeout() {
         let begin = Instant::now();
         let error = send(Request::new("POST", &server.url).timeout(timeout).body("x")).unwrap_err();
         let elapsed = begin.elapsed();
-        assert!(elapsed >= timeout && elapsed < timeout + Duration::from_secs(10), "{elapsed:?}");
+        assert!(
+            elapsed >= timeout && elapsed < timeout + Duration::from_secs(10),
+            "{elapsed:?}"
+        );
         error
     };
     let error = with_doubled_timeout(SHORT_TIMEOUT.as_millis() as u64, attempt, is_read_timeout);
@@ -74,9 +89,10 @@ fn h6_a_closed_connection_is_not_retried() {
 
 #[test]
 fn a_partial_response_is_truncated() {
-    for bytes in
-        ["HTTP/1.1 200 OK\r\nContent-Le", "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf"]
-    {
+    for bytes in [
+        "HTTP/1.1 200 OK\r\nContent-Le",
+        "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf",
+    ] {
         let server = MockServer::start(move |_| MockResponse::RawClose(bytes.as_bytes().to_vec()));
         let error = send(Request::new("GET", &server.url)).unwrap_err();
         assert!(matches!(error, HttpError::Truncated { .. }), "{error:?}");
@@ -85,9 +101,8 @@ fn a_partial_response_is_truncated() {
 
 #[test]
 fn h7_a_truncated_response_is_reported_as_such() {
-    let server = MockServer::start(|_| {
-        MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n[{".to_vec())
-    });
+    let server =
+        MockServer::start(|_| MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n[{".to_vec()));
     let error = send(Request::new("GET", &server.url)).unwrap_err();
     assert!(error.to_string().contains("before the end of its response"), "{error}");
 }
@@ -96,7 +111,9 @@ fn h7_a_truncated_response_is_reported_as_such() {
 fn h7_a_connection_reset_has_the_system_error() {
     let server = MockServer::start(|_| MockResponse::Reset);
     let error = send(Request::new("GET", &server.url)).unwrap_err();
-    let HttpError::Broken { source, .. } = &error else { panic!("{error:?}") };
+    let HttpError::Broken { source, .. } = &error else {
+        panic!("{error:?}")
+    };
     assert!(source.to_string().contains("Connection reset by peer"));
 }
 
@@ -115,15 +132,22 @@ fn h9_301_302_and_307_keep_method_and_body() {
             "/a" => redirect(status, "/b"),
             _ => json(200, "{}"),
         });
-        let request =
-            Request::new("POST", format!("{}/a", server.url)).body("data").max_redirects(5);
+        let request = Request::new("POST", format!("{}/a", server.url))
+            .body("data")
+            .max_redirects(5);
         assert_eq!(send(request).unwrap().url, format!("{}/b", server.url));
         let requests = server.requests();
-        assert_eq!((requests[1].method.as_str(), requests[1].body.as_str()), ("POST", "data"));
+        assert_eq!(
+            (requests[1].method.as_str(), requests[1].body.as_str()),
+            ("POST", "data")
+        );
     }
     for status in [303, 308] {
         let server = MockServer::start(move |_| redirect(status, "/b"));
-        assert_eq!(send(Request::new("GET", server.url).max_redirects(5)).unwrap().status, status);
+        assert_eq!(
+            send(Request::new("GET", server.url).max_redirects(5)).unwrap().status,
+            status
+        );
     }
 }
 
@@ -131,7 +155,10 @@ fn h9_301_302_and_307_keep_method_and_body() {
 fn h10_without_redirects_the_307_is_returned() {
     let server = MockServer::start(|_| redirect(307, "http://elsewhere/"));
     let response = send(Request::new("GET", server.url)).unwrap();
-    assert_eq!((response.status, response.header("location")), (307, Some("http://elsewhere/")));
+    assert_eq!(
+        (response.status, response.header("location")),
+        (307, Some("http://elsewhere/"))
+    );
 }
 
 #[test]
@@ -158,7 +185,10 @@ fn h11_redirects_drop_headers_but_not_credentials() {
 fn h12_a_redirect_loop_ends_at_the_limit() {
     let server = MockServer::start(|_| redirect(307, "/again"));
     let error = send(Request::new("GET", &server.url).max_redirects(2)).unwrap_err();
-    assert!(matches!(error, HttpError::TooManyRedirects { limit: 2, .. }), "{error:?}");
+    assert!(
+        matches!(error, HttpError::TooManyRedirects { limit: 2, .. }),
+        "{error:?}"
+    );
     assert_eq!(server.requests().len(), 3);
 }
 
@@ -183,7 +213,10 @@ fn h15_content_length_is_sent_with_post_and_not_with_get() {
 #[test]
 fn h16_basic_credentials_are_encoded() {
     let server = MockServer::start(|_| json(200, "{}"));
-    let auth = Auth::Basic { username: "root".to_owned(), password: "pw".to_owned() };
+    let auth = Auth::Basic {
+        username: "root".to_owned(),
+        password: "pw".to_owned(),
+    };
     send(Request::new("DELETE", &server.url).auth(Some(auth)).body("x")).unwrap();
     assert_eq!(server.requests()[0].header("authorization"), Some("Basic cm9vdDpwdw=="));
     assert_eq!(server.requests()[0].body, "x");
@@ -196,9 +229,7 @@ fn h17_gzip_and_deflate_are_decoded() {
     gzip.write_all(b"packed").unwrap();
     let mut zlib = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
     zlib.write_all(b"packed").unwrap();
-    for (encoding, packed) in
-        [("gzip", gzip.finish().unwrap()), ("deflate", zlib.finish().unwrap())]
-    {
+    for (encoding, packed) in [("gzip", gzip.finish().unwrap()), ("deflate", zlib.finish().unwrap())] {
         let server = MockServer::start(move |_| {
             let head = format!(
                 "HTTP/1.1 200 OK\r\nContent-Encoding: {encoding}\r\nContent-Length: {}\r\n\r\n",
@@ -208,14 +239,22 @@ fn h17_gzip_and_deflate_are_decoded() {
         });
         let response = send(Request::new("GET", &server.url)).unwrap();
         assert_eq!(response.body, b"packed", "{encoding}");
-        assert!(server.requests()[0].header("user-agent").unwrap().starts_with("agencysh"));
+        assert!(
+            server.requests()[0]
+                .header("user-agent")
+                .unwrap()
+                .starts_with("agencysh")
+        );
     }
 }
 
 #[test]
 fn h20_other_schemes_and_wildcard_addresses_are_bad_urls() {
     for url in ["ftp://x", "http://0.0.0.0:1/", "http://", "http://h:99999/"] {
-        assert!(matches!(send(Request::new("GET", url)), Err(HttpError::BadUrl { .. })), "{url}");
+        assert!(
+            matches!(send(Request::new("GET", url)), Err(HttpError::BadUrl { .. })),
+            "{url}"
+        );
     }
 }
 
@@ -243,12 +282,15 @@ fn h25_chunked_close_delimited_and_head_responses_are_read() {
             "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n2\r\nde\r\n0\r\n\r\n",
             "abcde",
         ),
-        ("GET", "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nto the end", "to the end"),
+        (
+            "GET",
+            "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nto the end",
+            "to the end",
+        ),
         ("HEAD", "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n", ""),
     ];
     for (method, response, body) in cases {
-        let server =
-            MockServer::start(move |_| MockResponse::RawClose(response.as_bytes().to_vec()));
+        let server = MockServer::start(move |_| MockResponse::RawClose(response.as_bytes().to_vec()));
         assert_eq!(send(Request::new(method, &server.url)).unwrap().body, body.as_bytes());
     }
     let server = MockServer::start(|_| respond(200, &[], "0123456789"));
@@ -295,7 +337,9 @@ fn connections_are_reused_until_the_server_closes_them() {
     for path in ["/", "/", "/last"] {
         get(path);
     }
-    wait_until("the server closes the connection", || server.has_closed_last_connection());
+    wait_until("the server closes the connection", || {
+        server.has_closed_last_connection()
+    });
     get("/");
     let connections: Vec<_> = server.requests().iter().map(|request| request.connection).collect();
     assert_eq!(connections, [0, 0, 0, 1]);
@@ -320,7 +364,9 @@ fn unix_sockets_are_supported() {
         let mut buffer = [0; 4096];
         let amount = stream.read(&mut buffer).unwrap();
         assert!(buffer[..amount].starts_with(b"GET /x HTTP/1.1\r\n"));
-        stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi").unwrap();
+        stream
+            .write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi")
+            .unwrap();
     });
     let endpoint = agencysh::http::Endpoint::parse(&format!("unix://{}", path.display())).unwrap();
     let response = send(Request::new("GET", format!("{}/x", endpoint.url()))).unwrap();

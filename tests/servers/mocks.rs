@@ -49,12 +49,22 @@ pub(crate) struct MockAgent {
 impl MockAgent {
     /// Returns all requests received so far.
     pub(crate) fn requests(&self) -> Vec<ReceivedRequest> {
-        self.requests.lock().unwrap().iter().map(|(_, request)| request.clone()).collect()
+        self.requests
+            .lock()
+            .unwrap()
+            .iter()
+            .map(|(_, request)| request.clone())
+            .collect()
     }
 
     /// Returns the milliseconds at which these requests were sent.
     pub(crate) fn request_times(&self) -> Vec<u128> {
-        self.requests.lock().unwrap().iter().map(|(time, _)| time.as_millis()).collect()
+        self.requests
+            .lock()
+            .unwrap()
+            .iter()
+            .map(|(time, _)| time.as_millis())
+            .collect()
     }
 }
 
@@ -69,7 +79,12 @@ pub(crate) struct Mocks {
 impl Mocks {
     pub(crate) fn new() -> Arc<Self> {
         let (clock, random, agents) = Default::default();
-        Arc::new(Self { clock, start: Instant::now(), random, agents })
+        Arc::new(Self {
+            clock,
+            start: Instant::now(),
+            random,
+            agents,
+        })
     }
 
     /// Adds an agent on the next port, whatever the host. Without a response, it refuses the connection.
@@ -79,7 +94,11 @@ impl Mocks {
     ) -> MockAgent {
         let url = self.next_url();
         let handler = Arc::new(move |request: &ReceivedRequest| handler(request).into());
-        let agent = MockAgent { url, handler, requests: Arc::default() };
+        let agent = MockAgent {
+            url,
+            handler,
+            requests: Arc::default(),
+        };
         self.agents.lock().unwrap().push(agent.clone());
         agent
     }
@@ -92,14 +111,16 @@ impl Mocks {
     /// A client with the default timeouts.
     pub(crate) fn client(self: &Arc<Self>, urls: &[&str]) -> AgencyClient {
         // most mock agents know no terms
-        self.client_with(urls, ClientOptions { fence_writes: false, ..ClientOptions::default() })
+        self.client_with(
+            urls,
+            ClientOptions {
+                fence_writes: false,
+                ..ClientOptions::default()
+            },
+        )
     }
 
-    pub(crate) fn client_with(
-        self: &Arc<Self>,
-        urls: &[&str],
-        options: ClientOptions,
-    ) -> AgencyClient {
+    pub(crate) fn client_with(self: &Arc<Self>, urls: &[&str], options: ClientOptions) -> AgencyClient {
         let endpoints = urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
         let deadline = Deadline::in_environment(Environment::simulated(Arc::<Self>::clone(self)));
         AgencyClient::new(ClientOptions { endpoints, ..options }, deadline).unwrap()
@@ -116,11 +137,7 @@ impl Mocks {
 
     /// Checks that a read ends at its timeout with this kind of error, and returns the error.
     #[track_caller]
-    pub(crate) fn read_error_at_timeout(
-        self: &Arc<Self>,
-        urls: &[&str],
-        kind: &str,
-    ) -> ClientError {
+    pub(crate) fn read_error_at_timeout(self: &Arc<Self>, urls: &[&str], kind: &str) -> ClientError {
         let error = self.takes(default_timeout(), || self.client(urls).get("x").unwrap_err());
         assert_eq!(error.kind(), kind, "{error}");
         error
@@ -133,8 +150,7 @@ impl Mocks {
 
         let (head, bytes) = request.into_parts();
         let headers = head.headers.iter();
-        let headers =
-            headers.map(|(name, value)| (name.to_string(), value.to_str().unwrap().to_owned()));
+        let headers = headers.map(|(name, value)| (name.to_string(), value.to_str().unwrap().to_owned()));
         let request = ReceivedRequest {
             method: head.method.to_string(),
             target: head.uri.path_and_query()?.to_string(),
@@ -176,12 +192,7 @@ impl Simulation for Mocks {
         self.clock.advance(duration);
     }
 
-    fn send(
-        &self,
-        request: Request<Vec<u8>>,
-        timeout: Duration,
-        _: &Deadline,
-    ) -> Result<Response<Vec<u8>>, HttpError> {
+    fn send(&self, request: Request<Vec<u8>>, timeout: Duration, _: &Deadline) -> Result<Response<Vec<u8>>, HttpError> {
         let endpoint = format!("tcp://{}", request.uri().authority().unwrap());
         let sent = self.clock.elapsed();
         self.clock.advance(LATENCY);
@@ -189,7 +200,11 @@ impl Simulation for Mocks {
         let response = self.deliver(request, sent);
         if matches!(response, Some(MockResponse::Hang)) || self.clock.elapsed() > sent + timeout {
             *self.clock.0.lock().unwrap() = sent + timeout;
-            return Err(HttpError::Timeout { endpoint, after: timeout, phase: HttpPhase::Read });
+            return Err(HttpError::Timeout {
+                endpoint,
+                after: timeout,
+                phase: HttpPhase::Read,
+            });
         }
 
         match response {
@@ -197,12 +212,8 @@ impl Simulation for Mocks {
                 endpoint,
                 source: ErrorKind::ConnectionRefused.into(),
             }),
-            Some(MockResponse::Raw(bytes)) => {
-                Ok(parse_response(&String::from_utf8(bytes).unwrap()))
-            }
-            Some(MockResponse::RawClose(bytes)) if bytes.is_empty() => {
-                Err(HttpError::Closed { endpoint })
-            }
+            Some(MockResponse::Raw(bytes)) => Ok(parse_response(&String::from_utf8(bytes).unwrap())),
+            Some(MockResponse::RawClose(bytes)) if bytes.is_empty() => Err(HttpError::Closed { endpoint }),
             Some(_) => panic!("this response needs a socket"),
         }
     }

@@ -33,7 +33,10 @@ fn current() -> Option<Arc<Simulation>> {
 /// Options of a simulated cluster with the seed of most tests.
 pub(crate) fn options(agents: usize, dbservers: usize, coordinators: usize) -> LaunchOptions {
     let options = LaunchOptions::new(BackendKind::Simulated, agents, dbservers, coordinators);
-    LaunchOptions { seed: Some(1), ..options }
+    LaunchOptions {
+        seed: Some(1),
+        ..options
+    }
 }
 
 /// Starts a cluster in the simulation of this test, or in a new one.
@@ -67,15 +70,15 @@ pub(crate) fn timed<T>(work: impl FnOnce() -> T) -> (T, Duration) {
 #[track_caller]
 pub(crate) fn responds_after<T>(expected: Duration, request: impl FnOnce() -> T) -> T {
     let (response, taken) = timed(request);
-    assert!((expected..=expected + ROUND_TRIP).contains(&taken), "{taken:?} for {expected:?}");
+    assert!(
+        (expected..=expected + ROUND_TRIP).contains(&taken),
+        "{taken:?} for {expected:?}"
+    );
     response
 }
 
 /// Polls in virtual time until the closure returns a value; `None` after the timeout.
-pub(crate) fn try_wait_for<T>(
-    interval: Duration,
-    mut poll: impl FnMut() -> Option<T>,
-) -> Option<T> {
+pub(crate) fn try_wait_for<T>(interval: Duration, mut poll: impl FnMut() -> Option<T>) -> Option<T> {
     let environment = deadline().environment().clone();
     let begin = environment.now();
     while environment.since(begin) < TIMEOUT {
@@ -122,7 +125,10 @@ impl<T: Send + 'static> Task<T> {
 
     #[track_caller]
     pub(crate) fn assert_pending(&self) {
-        assert!(matches!(self.0.try_recv(), Err(TryRecvError::Empty)), "the task has ended");
+        assert!(
+            matches!(self.0.try_recv(), Err(TryRecvError::Empty)),
+            "the task has ended"
+        );
     }
 
     /// Waits for the result.

@@ -29,10 +29,7 @@ pub(crate) fn follower_of(leader: &MockServer) -> MockServer {
     MockServer::start(move |request| redirect(307, &format!("{url}{}", request.target)))
 }
 
-pub(crate) fn client_with(
-    urls: &[&str],
-    configure: impl FnOnce(&mut ClientOptions),
-) -> AgencyClient {
+pub(crate) fn client_with(urls: &[&str], configure: impl FnOnce(&mut ClientOptions)) -> AgencyClient {
     let mut options = ClientOptions {
         endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
         timeout: Duration::from_secs(20),

@@ -18,18 +18,22 @@ impl TestEngine {
         Self::with(|builder| builder)
     }
 
-    pub(crate) fn with(
-        configure: impl FnOnce(NativeContextBuilder) -> NativeContextBuilder,
-    ) -> Self {
+    pub(crate) fn with(configure: impl FnOnce(NativeContextBuilder) -> NativeContextBuilder) -> Self {
         let output = Arc::new(Mutex::new(String::new()));
         let buffer = Arc::clone(&output);
         let sink = Arc::new(move |text: &str| buffer.lock().unwrap().push_str(text));
-        let builder =
-            NativeContextBuilder { output: Some(sink), ..NativeContextBuilder::default() };
+        let builder = NativeContextBuilder {
+            output: Some(sink),
+            ..NativeContextBuilder::default()
+        };
         let mut rhai = Engine::new();
         rhai.set_optimization_level(rhai::OptimizationLevel::None);
         register(&mut rhai, configure(builder).build());
-        Self { rhai, directory: tempfile::tempdir().unwrap(), output }
+        Self {
+            rhai,
+            directory: tempfile::tempdir().unwrap(),
+            output,
+        }
     }
 
     pub(crate) fn try_eval(&self, script: &str) -> Result<Dynamic, Box<EvalAltResult>> {
@@ -39,7 +43,8 @@ impl TestEngine {
     }
 
     pub(crate) fn eval(&self, script: &str) -> Dynamic {
-        self.try_eval(script).unwrap_or_else(|error| panic!("{script}: {error}"))
+        self.try_eval(script)
+            .unwrap_or_else(|error| panic!("{script}: {error}"))
     }
 
     /// Runs a script and ignores its value.

@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 /// Returns the sorted names of all files in a folder.
 pub(crate) fn file_names(folder: &Path) -> Vec<String> {
     let entries = std::fs::read_dir(folder).unwrap();
-    let mut names: Vec<String> =
-        entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+    let mut names: Vec<String> = entries
+        .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+        .collect();
     names.sort();
     names
 }
@@ -16,7 +17,9 @@ pub(crate) fn file_names(folder: &Path) -> Vec<String> {
 #[allow(clippy::print_stderr, reason = "a skipped test is reported")]
 pub(crate) fn recorded(name: &str) -> Option<PathBuf> {
     let default = || PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../shared/data"));
-    let path = std::env::var_os("AGENCYSH_DATA").map_or_else(default, PathBuf::from).join(name);
+    let path = std::env::var_os("AGENCYSH_DATA")
+        .map_or_else(default, PathBuf::from)
+        .join(name);
     if path.exists() {
         return Some(path);
     }

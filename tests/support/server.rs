@@ -29,7 +29,10 @@ pub struct ReceivedRequest {
 
 impl ReceivedRequest {
     pub fn header(&self, name: &str) -> Option<&str> {
-        self.headers.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str())
+        self.headers
+            .iter()
+            .find(|(found, _)| found == name)
+            .map(|(_, value)| value.as_str())
     }
 }
 
@@ -78,17 +81,12 @@ pub struct MockServer {
 }
 
 impl MockServer {
-    pub fn start(
-        handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync + 'static,
-    ) -> Self {
+    pub fn start(handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync + 'static) -> Self {
         Self::start_on("127.0.0.1", handler)
     }
 
     /// Listens on a free port of this address.
-    pub fn start_on(
-        address: &str,
-        handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync + 'static,
-    ) -> Self {
+    pub fn start_on(address: &str, handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind((address, 0)).unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let requests = Arc::new(Mutex::new(Vec::new()));
@@ -173,7 +171,10 @@ impl FullBacklog {
             pending.push(stream);
             assert!(pending.len() < 100, "the backlog is unlimited");
         }
-        Self { address: address.to_string(), _sockets: (listener, pending) }
+        Self {
+            address: address.to_string(),
+            _sockets: (listener, pending),
+        }
     }
 }
 
@@ -219,7 +220,10 @@ fn serve(
             MockResponse::Reset => {
                 // with a linger time of 0, closing the socket sends a reset
                 let socket = nix::sys::socket::sockopt::Linger;
-                let linger = nix::libc::linger { l_onoff: 1, l_linger: 0 };
+                let linger = nix::libc::linger {
+                    l_onoff: 1,
+                    l_linger: 0,
+                };
                 nix::sys::socket::setsockopt(&writer, socket, &linger).unwrap();
                 return;
             }

@@ -21,8 +21,12 @@ pub(crate) enum StopCause {
 }
 
 impl StopCause {
-    pub(crate) const ALL: [Self; 4] =
-        [Self::RunDeadline, Self::ScriptDeadline, Self::Interrupt, Self::InterruptAsDeadline];
+    pub(crate) const ALL: [Self; 4] = [
+        Self::RunDeadline,
+        Self::ScriptDeadline,
+        Self::Interrupt,
+        Self::InterruptAsDeadline,
+    ];
 
     /// Checks that `call`, which blocks, returns at most 50 ms after the deadline or interrupt, and not before.
     #[track_caller]

@@ -9,9 +9,7 @@ use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use crate::server::{MockResponse, ReceivedRequest, read_request};
 
 /// Starts the server and returns its URL; `handler` must return [`MockResponse::Raw`].
-pub(crate) fn start_tls(
-    handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + 'static,
-) -> String {
+pub(crate) fn start_tls(handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + 'static) -> String {
     let made = rcgen::generate_simple_self_signed(vec!["127.0.0.1".to_owned()]).unwrap();
     let key = rustls::pki_types::PrivateKeyDer::try_from(made.signing_key.serialize_der()).unwrap();
     let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -28,7 +26,9 @@ pub(crate) fn start_tls(
         for (number, stream) in listener.incoming().flatten().enumerate() {
             let connection = ServerConnection::new(Arc::clone(&config)).unwrap();
             let mut tls = BufReader::new(StreamOwned::new(connection, stream));
-            let Some(request) = read_request(&mut tls, number) else { continue };
+            let Some(request) = read_request(&mut tls, number) else {
+                continue;
+            };
             let MockResponse::Raw(bytes) = handler(&request) else {
                 panic!("not MockResponse::Raw")
             };

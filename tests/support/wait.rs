@@ -36,8 +36,13 @@ pub(crate) fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
 pub(crate) fn wait_closed(mut connection: TcpStream) {
     // a running server closes it after 15 s
     let timeout = connection.set_read_timeout(Some(Duration::from_secs(10)));
-    let read = timeout.and_then(|()| connection.read(&mut [0])).map_err(|error| error.kind());
-    assert!(matches!(read, Ok(0) | Err(ErrorKind::ConnectionReset)), "the server runs: {read:?}");
+    let read = timeout
+        .and_then(|()| connection.read(&mut [0]))
+        .map_err(|error| error.kind());
+    assert!(
+        matches!(read, Ok(0) | Err(ErrorKind::ConnectionReset)),
+        "the server runs: {read:?}"
+    );
 }
 
 /// Runs an attempt that needs something to happen before a short timeout, which a busy machine may prevent. Repeats it

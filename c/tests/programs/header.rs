@@ -7,7 +7,9 @@ fn generated() -> String {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let config = cbindgen::Config::from_file(package.join("cbindgen.toml")).unwrap();
     let root = std::fs::read_to_string(package.join("src/lib.rs")).unwrap();
-    let modules = root.lines().filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';'));
+    let modules = root
+        .lines()
+        .filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';'));
     let source = |module: &str| package.join("src").join(module).with_extension("rs");
     let sources: Vec<PathBuf> = modules.map(source).collect();
     assert!(sources.len() > 5, "lib.rs lists the public modules: {sources:?}");

@@ -52,17 +52,23 @@ fn library() -> &'static Library {
         assert!(built.status.success(), "{cargo:?}: {errors}");
         let files = files(&String::from_utf8(built.stdout).unwrap());
         let file = |extension: &str| {
-            let found =
-                files.iter().find(|file| file.extension().is_some_and(|is| is == extension));
+            let found = files
+                .iter()
+                .find(|file| file.extension().is_some_and(|is| is == extension));
             found.unwrap_or_else(|| panic!("no {extension} in {files:?}")).clone()
         };
-        Library { shared: file(std::env::consts::DLL_EXTENSION), archive: file("a") }
+        Library {
+            shared: file(std::env::consts::DLL_EXTENSION),
+            archive: file("a"),
+        }
     })
 }
 
 /// The library files in the JSON messages of cargo.
 fn files(messages: &str) -> Vec<PathBuf> {
-    let messages = messages.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let messages = messages
+        .lines()
+        .map(|line| serde_json::from_str::<Value>(line).unwrap());
     let is_ours = |message: &Value| {
         message["reason"] == "compiler-artifact"
             && message["target"]["crate_types"]
@@ -70,8 +76,9 @@ fn files(messages: &str) -> Vec<PathBuf> {
                 .is_some_and(|types| types.contains(&"cdylib".into()))
             && message["target"]["name"] == "agencysh"
     };
-    let names =
-        messages.filter(is_ours).flat_map(|mut message| match message["filenames"].take() {
+    let names = messages
+        .filter(is_ours)
+        .flat_map(|mut message| match message["filenames"].take() {
             Value::Array(names) => names,
             other => panic!("file names: {other}"),
         });
@@ -163,6 +170,10 @@ pub(crate) fn succeed(command: &mut Command) -> String {
     let output = command.output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{command:?}: {}\n{text}\n{errors}", output.status);
+    assert!(
+        output.status.success(),
+        "{command:?}: {}\n{text}\n{errors}",
+        output.status
+    );
     text
 }

@@ -55,8 +55,7 @@ fn another_thread_interrupts_runs_and_may_outlive_the_host() {
 #[test]
 fn tests_of_scripts_give_results_as_json() {
     let program = Program::of("tests");
-    let script =
-        "fn test_right() { print(\"hello\"); }\nfn test_wrong() { throw \"1 is not 2\"; }\n";
+    let script = "fn test_right() { print(\"hello\"); }\nfn test_wrong() { throw \"1 is not 2\"; }\n";
     let file = program.file("some_test.rhai", script);
     succeed(program.command().arg(Path::new(&file).parent().unwrap()));
 }
@@ -79,7 +78,10 @@ fn hosts_leave_no_thread_and_no_file_behind() {
 #[test]
 fn the_programs_of_the_readme_run_and_the_first_one_with_both_libraries() {
     let readme = std::fs::read_to_string(programs().join("../../README.md")).unwrap();
-    assert!(readme.contains(SYSTEM_LIBRARIES), "what a static program is linked with");
+    assert!(
+        readme.contains(SYSTEM_LIBRARIES),
+        "what a static program is linked with"
+    );
     let texts = blocks(&readme);
     assert_eq!(texts.len(), 2);
     assert_prints(texts[0], Link::Shared, "x is 42\n");
@@ -97,7 +99,10 @@ fn the_program_of_the_page_on_embedding_runs() {
 
 /// The C code blocks of a page.
 fn blocks(page: &str) -> Vec<&str> {
-    page.split("```c\n").skip(1).map(|text| text.split("```").next().unwrap()).collect()
+    page.split("```c\n")
+        .skip(1)
+        .map(|text| text.split("```").next().unwrap())
+        .collect()
 }
 
 fn assert_prints(text: &str, link: Link, expected: &str) {
@@ -115,7 +120,14 @@ fn the_header_is_for_cpp_as_well() {
         eprintln!("skipped: c++ is not installed");
         return;
     }
-    let options = ["-std=c++11", "-Wall", "-Wextra", "-Werror", "-pedantic", "-fsyntax-only"];
+    let options = [
+        "-std=c++11",
+        "-Wall",
+        "-Wextra",
+        "-Werror",
+        "-pedantic",
+        "-fsyntax-only",
+    ];
     succeed(Command::new("c++").args(options).args(["-x", "c++"]).arg(header));
 }
 

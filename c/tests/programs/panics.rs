@@ -31,8 +31,11 @@ fn error_of(body: impl FnOnce()) -> (String, String) {
     assert!(!handle.is_null());
     // SAFETY: the handle is valid and has NUL-terminated strings
     let texts = unsafe {
-        [error::agencysh_error_kind(handle), error::agencysh_error_message(handle)]
-            .map(|text| CStr::from_ptr(text).to_str().unwrap().to_owned())
+        [
+            error::agencysh_error_kind(handle),
+            error::agencysh_error_message(handle),
+        ]
+        .map(|text| CStr::from_ptr(text).to_str().unwrap().to_owned())
     };
     // SAFETY: it has not been freed yet
     unsafe { error::agencysh_error_free(handle) };
@@ -56,5 +59,8 @@ fn an_error_from_before_is_overwritten_by_success() {
     assert_eq!(unsafe { guarded(&raw mut handle, 0, || Ok(1)) }, 1);
     assert!(handle.is_null());
     // SAFETY: NULL is allowed
-    assert_eq!(unsafe { guarded(null_mut(), 0, || Err(error::invalid("x".to_owned()))) }, 0);
+    assert_eq!(
+        unsafe { guarded(null_mut(), 0, || Err(error::invalid("x".to_owned()))) },
+        0
+    );
 }

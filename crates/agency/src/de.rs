@@ -14,9 +14,7 @@ pub type DeserializeError = Error;
 ///
 /// # Errors
 /// The value does not match the type.
-pub fn from_value<'de, T: serde::Deserialize<'de>>(
-    value: &'de Value,
-) -> Result<T, DeserializeError> {
+pub fn from_value<'de, T: serde::Deserialize<'de>>(value: &'de Value) -> Result<T, DeserializeError> {
     T::deserialize(value)
 }
 
@@ -34,9 +32,7 @@ fn as_unsigned(value: &Value) -> Option<u64> {
         Value::Int(int) => u64::try_from(*int).ok(),
         Value::UInt(uint) => Some(*uint),
         // exact up to 2^53, like all numbers of JavaScript
-        Value::Double(double) if double.fract() == 0.0 && (0.0..9e15).contains(double) => {
-            Some(*double as u64)
-        }
+        Value::Double(double) if double.fract() == 0.0 && (0.0..9e15).contains(double) => Some(*double as u64),
         _ => None,
     }
 }
@@ -52,9 +48,7 @@ impl<'de> Deserializer<'de> for &'de Value {
             Value::UInt(uint) => visitor.visit_u64(*uint),
             Value::Double(double) => visitor.visit_f64(*double),
             Value::String(text) => visitor.visit_borrowed_str(text),
-            Value::Array(elements) => {
-                SeqDeserializer::new(elements.iter()).deserialize_any(visitor)
-            }
+            Value::Array(elements) => SeqDeserializer::new(elements.iter()).deserialize_any(visitor),
             Value::Object(object) => {
                 let members = object.iter().map(|(key, value)| (&**key, value));
                 MapDeserializer::new(members).deserialize_any(visitor)
@@ -76,11 +70,7 @@ impl<'de> Deserializer<'de> for &'de Value {
         }
     }
 
-    fn deserialize_newtype_struct<V: Visitor<'de>>(
-        self,
-        _name: &'static str,
-        visitor: V,
-    ) -> Result<V::Value, Error> {
+    fn deserialize_newtype_struct<V: Visitor<'de>>(self, _name: &'static str, visitor: V) -> Result<V::Value, Error> {
         visitor.visit_newtype_struct(self)
     }
 
@@ -134,9 +124,16 @@ mod tests {
         let read = |json: serde_json::Value| from_value::<Shape>(&Value::from(json)).ok();
         assert_eq!(read(json!("Point")), Some(Shape::Point));
         assert_eq!(read(json!({"Circle": 2})), Some(Shape::Circle(2)));
-        assert_eq!(read(json!({"Box": {"sides": [1, 2]}})), Some(Shape::Box { sides: vec![1, 2] }));
-        for wrong in [json!({}), json!({"Circle": "x"}), json!({"Circle": 1, "Point": 1}), json!(1)]
-        {
+        assert_eq!(
+            read(json!({"Box": {"sides": [1, 2]}})),
+            Some(Shape::Box { sides: vec![1, 2] })
+        );
+        for wrong in [
+            json!({}),
+            json!({"Circle": "x"}),
+            json!({"Circle": 1, "Point": 1}),
+            json!(1),
+        ] {
             assert_eq!(read(wrong), None);
         }
     }
@@ -163,7 +160,16 @@ mod tests {
         }));
         let members = BTreeMap::from([(Arc::from("a"), vec![true])]);
         let other = Value::from(json!({"x": [1]}));
-        assert_eq!(thing, Ok(Thing { id: 3, kind: Kind::Two, name: None, members, other }));
+        assert_eq!(
+            thing,
+            Ok(Thing {
+                id: 3,
+                kind: Kind::Two,
+                name: None,
+                members,
+                other
+            })
+        );
     }
 
     #[test]

@@ -20,7 +20,11 @@ static ERROR_CODES: LazyLock<Vec<ErrorCode>> = LazyLock::new(|| {
     let lines = ERROR_CODES_TSV.lines().skip(1).filter_map(|line| {
         let mut fields = line.split('\t');
         let number = fields.next()?.parse().ok()?;
-        Some(ErrorCode { number, name: fields.next()?, message: fields.next()? })
+        Some(ErrorCode {
+            number,
+            name: fields.next()?,
+            message: fields.next()?,
+        })
     });
     lines.collect()
 });

@@ -28,8 +28,12 @@ const MAX_WHOLE_DOUBLE: f64 = 9_007_199_254_740_992.0;
 /// Invalid JSON or UTF-8, trailing characters, duplicate keys, more than 200 levels of nesting, a number beyond the range
 /// of doubles.
 pub fn parse(text: &[u8]) -> serde_json::Result<Value> {
-    let visitor =
-        ValueVisitor { max_depth: MAX_DEPTH, unique_keys: true, cancel: None, recent: None };
+    let visitor = ValueVisitor {
+        max_depth: MAX_DEPTH,
+        unique_keys: true,
+        cancel: None,
+        recent: None,
+    };
     deserialize(text, visitor)
 }
 
@@ -38,10 +42,7 @@ pub fn parse(text: &[u8]) -> serde_json::Result<Value> {
 ///
 /// # Errors
 /// Invalid JSON, trailing characters, and errors of `seed`.
-pub fn deserialize<'de, S: DeserializeSeed<'de>>(
-    text: &'de [u8],
-    seed: S,
-) -> serde_json::Result<S::Value> {
+pub fn deserialize<'de, S: DeserializeSeed<'de>>(text: &'de [u8], seed: S) -> serde_json::Result<S::Value> {
     let text = text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text);
     let mut deserializer = serde_json::Deserializer::from_slice(text);
     deserializer.disable_recursion_limit();
@@ -170,11 +171,7 @@ impl Formatter for AgencyFormatter {
         }
     }
 
-    fn write_string_fragment<W: ?Sized + io::Write>(
-        &mut self,
-        writer: &mut W,
-        fragment: &str,
-    ) -> io::Result<()> {
+    fn write_string_fragment<W: ?Sized + io::Write>(&mut self, writer: &mut W, fragment: &str) -> io::Result<()> {
         if fragment.is_ascii() {
             return writer.write_all(fragment.as_bytes());
         }
@@ -204,7 +201,11 @@ mod tests {
             ("-9223372036854775808", Value::Int(i64::MIN), "-9223372036854775808"),
             ("0.1", Value::Double(0.1), "0.1"),
             ("1e300", Value::Double(1e300), "1e+300"),
-            ("9007199254740991.0", Value::Double(9_007_199_254_740_991.0), "9007199254740991"),
+            (
+                "9007199254740991.0",
+                Value::Double(9_007_199_254_740_991.0),
+                "9007199254740991",
+            ),
         ] {
             assert_eq!(parsed(text), value, "{text}");
             let actual = to_string(&value);
@@ -214,8 +215,14 @@ mod tests {
 
     #[test]
     fn w31_integers_beyond_64_bits_become_doubles() {
-        assert_eq!(parsed("18446744073709551616"), Value::Double(18_446_744_073_709_551_616.0));
-        assert_eq!(parsed("-9223372036854775809"), Value::Double(-9_223_372_036_854_775_808.0));
+        assert_eq!(
+            parsed("18446744073709551616"),
+            Value::Double(18_446_744_073_709_551_616.0)
+        );
+        assert_eq!(
+            parsed("-9223372036854775809"),
+            Value::Double(-9_223_372_036_854_775_808.0)
+        );
     }
 
     #[test]
@@ -233,14 +240,20 @@ mod tests {
 
     #[test]
     fn strings_are_written_in_ascii() {
-        assert_eq!(to_string(&"é😀\n\"\\/\u{1}".into()), r#""\u00E9\uD83D\uDE00\n\"\\/\u0001""#);
+        assert_eq!(
+            to_string(&"é😀\n\"\\/\u{1}".into()),
+            r#""\u00E9\uD83D\uDE00\n\"\\/\u0001""#
+        );
         assert_eq!(parsed(r#""\u00e9\ud83d\ude00""#), "é😀".into());
     }
 
     #[test]
     fn v4_a_duplicate_key_is_rejected() {
-        for text in [r#"{"a":1,"a":2}"#, r#"[{"x":{"a":1,"b":0,"a":2}}]"#, r#"{"a":1,"\u0061":2}"#]
-        {
+        for text in [
+            r#"{"a":1,"a":2}"#,
+            r#"[{"x":{"a":1,"b":0,"a":2}}]"#,
+            r#"{"a":1,"\u0061":2}"#,
+        ] {
             let error = parse(text.as_bytes()).unwrap_err().to_string();
             assert!(error.contains("Duplicate attribute name"), "{error}");
         }
@@ -271,8 +284,17 @@ mod tests {
         assert_eq!(parse(b"\xef\xbb\xbf[]").unwrap(), Value::from(vec![]));
         assert_eq!(utf16_to_utf8(b"\xff\xfe[\0\xfc\0]\0".to_vec()), "[ü]".as_bytes());
         assert_eq!(utf16_to_utf8(b"\xfe\xff\0[\0]".to_vec()), b"[]");
-        for text in [&b""[..], b" ", b"{", b"[1,]", b"[1] 2", b"\"\xff\"", b"nul", b"1e999", b"'a'"]
-        {
+        for text in [
+            &b""[..],
+            b" ",
+            b"{",
+            b"[1,]",
+            b"[1] 2",
+            b"\"\xff\"",
+            b"nul",
+            b"1e999",
+            b"'a'",
+        ] {
             assert!(parse(text).is_err(), "{text:?}");
         }
     }

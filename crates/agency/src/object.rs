@@ -103,9 +103,7 @@ impl Object {
         }
         match &mut self.0 {
             ObjectStorage::Vector(children) => match find(children, &key) {
-                Ok(position) => {
-                    Some(std::mem::replace(&mut Arc::make_mut(children)[position].1, value))
-                }
+                Ok(position) => Some(std::mem::replace(&mut Arc::make_mut(children)[position].1, value)),
                 Err(position) => {
                     Arc::make_mut(children).insert(position, (key, value));
                     None
@@ -155,9 +153,7 @@ impl Object {
             DiffItem::Remove(key, old) => (key, Some(old), None),
         };
         let (tree, merged) = match (&self.0, &newer.0) {
-            (ObjectStorage::Tree(a), ObjectStorage::Tree(b)) => {
-                (Some(a.diff(b).map(changed)), None)
-            }
+            (ObjectStorage::Tree(a), ObjectStorage::Tree(b)) => (Some(a.diff(b).map(changed)), None),
             _ if self.ptr_eq(newer) => (None, None),
             _ => (None, Some(merge(self.iter(), newer.iter()))),
         };
@@ -246,7 +242,9 @@ mod tests {
     use super::*;
 
     fn wide(keys: usize) -> Object {
-        (0..keys).map(|i| (Arc::from(format!("k{i:04}")), Value::Int(i as i64))).collect()
+        (0..keys)
+            .map(|i| (Arc::from(format!("k{i:04}")), Value::Int(i as i64)))
+            .collect()
     }
 
     #[test]
@@ -271,8 +269,7 @@ mod tests {
     #[test]
     fn keys_are_in_byte_order_and_the_last_duplicate_counts() {
         let pairs = [("b", 1), ("a/", 2), ("a-", 3), ("b", 4), ("é", 5)];
-        let object: Object =
-            pairs.into_iter().map(|(k, v)| (Arc::from(k), Value::Int(v))).collect();
+        let object: Object = pairs.into_iter().map(|(k, v)| (Arc::from(k), Value::Int(v))).collect();
         let keys: Vec<&str> = object.keys().map(|k| &**k).collect();
         assert_eq!(keys, ["a-", "a/", "b", "é"]);
         assert_eq!(object.get("b"), Some(&Value::Int(4)));

@@ -8,12 +8,14 @@ use time::{Date, OffsetDateTime, PrimitiveDateTime};
 /// since 1970. The default time zone is UTC.
 pub fn parse_millis(text: &str) -> Option<i64> {
     let text = text.trim();
-    let utc =
-        text.strip_suffix("UTC").or_else(|| text.strip_suffix('Z')).unwrap_or(text).trim_end();
+    let utc = text
+        .strip_suffix("UTC")
+        .or_else(|| text.strip_suffix('Z'))
+        .unwrap_or(text)
+        .trim_end();
     let utc = utc.replacen('T', " ", 1);
-    let time = format_description!(
-        "[year]-[month]-[day] [hour]:[minute][optional [:[second][optional [.[subsecond]]]]]"
-    );
+    let time =
+        format_description!("[year]-[month]-[day] [hour]:[minute][optional [:[second][optional [.[subsecond]]]]]");
     let at = OffsetDateTime::parse(&text.replacen(' ', "T", 1), &Rfc3339)
         .or_else(|_| PrimitiveDateTime::parse(&utc, time).map(PrimitiveDateTime::assume_utc))
         .or_else(|_| {
@@ -26,8 +28,7 @@ pub fn parse_millis(text: &str) -> Option<i64> {
 
 /// Formats milliseconds since 1970 in UTC, such as `2026-11-28 11:43:12.500`.
 pub fn format_utc_millis(millis: i64) -> Option<String> {
-    let format =
-        format_description!("[year]-[month]-[day] [hour]:[minute]:[second].[subsecond digits:3]");
+    let format = format_description!("[year]-[month]-[day] [hour]:[minute]:[second].[subsecond digits:3]");
     let at = OffsetDateTime::from_unix_timestamp_nanos(i128::from(millis) * 1_000_000).ok()?;
     at.format(&format).ok()
 }

@@ -173,8 +173,13 @@ impl Serialize for Value {
 
 impl<'de> Deserialize<'de> for Value {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        ValueVisitor { max_depth: usize::MAX, unique_keys: false, cancel: None, recent: None }
-            .deserialize(deserializer)
+        ValueVisitor {
+            max_depth: usize::MAX,
+            unique_keys: false,
+            cancel: None,
+            recent: None,
+        }
+        .deserialize(deserializer)
     }
 }
 
@@ -361,8 +366,7 @@ mod tests {
     #[test]
     fn equal_containers_of_a_recorded_text_share_their_memory() {
         let text = r#"{"a": {"servers": ["x", "y"]}, "b": {"servers": ["x", "y"]}, "c": {"servers": ["y", "x"]}}"#;
-        let value =
-            crate::json::parse_lenient(text.as_bytes(), &|| ControlFlow::Continue(())).unwrap();
+        let value = crate::json::parse_lenient(text.as_bytes(), &|| ControlFlow::Continue(())).unwrap();
         assert_eq!(
             serde_json::Value::from(&value),
             serde_json::from_str::<serde_json::Value>(text).unwrap()

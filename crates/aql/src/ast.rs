@@ -175,7 +175,9 @@ impl Expression {
     /// The bounds, if this is `from..to`.
     pub(crate) fn as_range(&self) -> Option<(&Self, &Self)> {
         let Self::Binary(from, rest) = self else { return None };
-        let [(BinaryOperator::Range, to)] = &rest[..] else { return None };
+        let [(BinaryOperator::Range, to)] = &rest[..] else {
+            return None;
+        };
         Some((from, to))
     }
 }

@@ -60,9 +60,9 @@ impl Budget {
 
         match value {
             Value::String(text) => self.charge_bytes(text.len()),
-            Value::Array(elements) => {
-                elements.iter().try_for_each(|element| self.charge_nested(element, depth + 1))
-            }
+            Value::Array(elements) => elements
+                .iter()
+                .try_for_each(|element| self.charge_nested(element, depth + 1)),
             Value::Object(object) => object.iter().try_for_each(|(name, member)| {
                 self.charge_bytes(name.len())?;
                 self.charge_nested(member, depth + 1)

@@ -106,7 +106,11 @@ impl QueryError {
         let before = &query[..offset];
         let line = before.matches('\n').count() + 1;
         let column = before.chars().rev().take_while(|&character| character != '\n').count() + 1;
-        Self::Syntax { problem: problem.into(), line, column }
+        Self::Syntax {
+            problem: problem.into(),
+            line,
+            column,
+        }
     }
 }
 

@@ -9,8 +9,8 @@ use crate::ast::{Accessor, BinaryOperator, Expression};
 use crate::budget::{Budget, check_row_count};
 use crate::error::{QueryError, Result};
 use crate::values::{
-    append_text, apply_unary, as_double, compare, element, from_count, from_double, is_true,
-    length, to_double, to_integer,
+    append_text, apply_unary, as_double, compare, element, from_count, from_double, is_true, length, to_double,
+    to_integer,
 };
 
 /// Further warnings are dropped, as by arangod.
@@ -31,7 +31,12 @@ pub(crate) struct Evaluator {
 
 impl Evaluator {
     pub(crate) fn new(collections: Arc<Collections>, random: Random) -> Self {
-        Self { collections, budget: Budget::default(), warnings: Vec::new(), random }
+        Self {
+            collections,
+            budget: Budget::default(),
+            warnings: Vec::new(),
+            random,
+        }
     }
 
     pub(crate) fn evaluate(&mut self, expression: &Expression, row: &[Value]) -> Result<Value> {
@@ -41,9 +46,7 @@ impl Evaluator {
             Expression::Array(elements) => self.array(elements, row),
             Expression::Object(members) => self.object(members, row),
             Expression::Access(base, accessors) => self.access(base, accessors, row),
-            Expression::Unary(operator, operand) => {
-                Ok(apply_unary(*operator, &self.visit(operand, row)?))
-            }
+            Expression::Unary(operator, operand) => Ok(apply_unary(*operator, &self.visit(operand, row)?)),
             Expression::Binary(first, rest) => {
                 let first = self.evaluate(first, row)?;
                 rest.iter().try_fold(first, |left, (operator, right)| {
@@ -56,9 +59,7 @@ impl Evaluator {
                 self.evaluate(if is_true(&condition) { if_true } else { if_false }, row)
             }
             Expression::Length(operand) => Ok(from_count(length(&self.visit(operand, row)?))),
-            Expression::CollectionLength(name) => {
-                Ok(from_count(self.collections.get(name).map_or(0, Vec::len)))
-            }
+            Expression::CollectionLength(name) => Ok(from_count(self.collections.get(name).map_or(0, Vec::len))),
             Expression::Concat(arguments) => self.concat(arguments, row),
             Expression::Random => Ok(Value::Double((self.random)())),
         }
@@ -80,8 +81,9 @@ impl Evaluator {
     }
 
     fn object(&mut self, members: &[(Arc<str>, Expression)], row: &[Value]) -> Result<Value> {
-        let members =
-            members.iter().map(|(name, value)| Ok((Arc::clone(name), self.evaluate(value, row)?)));
+        let members = members
+            .iter()
+            .map(|(name, value)| Ok((Arc::clone(name), self.evaluate(value, row)?)));
         let object = Value::Object(members.collect::<Result<Object>>()?);
 
         self.budget.charge(&object)?;
@@ -118,13 +120,7 @@ impl Evaluator {
     }
 
     /// The right operand is evaluated only if it is needed.
-    fn binary(
-        &mut self,
-        left: Value,
-        operator: BinaryOperator,
-        right: &Expression,
-        row: &[Value],
-    ) -> Result<Value> {
+    fn binary(&mut self, left: Value, operator: BinaryOperator, right: &Expression, row: &[Value]) -> Result<Value> {
         use BinaryOperator as Operator;
 
         self.budget.charge_visit(&left)?;
@@ -175,7 +171,9 @@ impl Evaluator {
     }
 
     fn range(&mut self, from: i64, to: i64) -> Result<Value> {
-        let length = usize::try_from(from.abs_diff(to)).unwrap_or(usize::MAX).saturating_add(1);
+        let length = usize::try_from(from.abs_diff(to))
+            .unwrap_or(usize::MAX)
+            .saturating_add(1);
         check_row_count(length)?;
         self.budget.charge_slots(length)?;
 

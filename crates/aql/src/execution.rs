@@ -6,9 +6,7 @@ use std::sync::Arc;
 
 use agencysh_agency::{Object, Value};
 
-use crate::ast::{
-    Expression, Operation, Projection, Query, SortKey, Write, WriteKind, WriteOptions,
-};
+use crate::ast::{Expression, Operation, Projection, Query, SortKey, Write, WriteKind, WriteOptions};
 use crate::budget::check_row_count;
 use crate::error::{QueryError, Result};
 use crate::evaluator::{Collections, Evaluator, Random};
@@ -92,11 +90,7 @@ impl Query {
     ///
     /// # Errors
     /// An operation gets a value of the wrong type, or a limit is exceeded.
-    pub fn execute(
-        self: Arc<Self>,
-        collections: Arc<Collections>,
-        random: Random,
-    ) -> Result<Progress> {
+    pub fn execute(self: Arc<Self>, collections: Arc<Collections>, random: Random) -> Result<Progress> {
         if let Some(name) = &self.collection_operand {
             return Err(QueryError::CollectionAsOperand(name.clone()));
         }
@@ -142,7 +136,11 @@ impl Execution {
             None => Vec::new(),
         };
         let (warnings, statistics) = (self.evaluator.warnings, self.statistics);
-        Ok(Progress::Done(QueryResult { rows, warnings, statistics }))
+        Ok(Progress::Done(QueryResult {
+            rows,
+            warnings,
+            statistics,
+        }))
     }
 
     fn loop_over_collection(&mut self, name: &str) -> Result<()> {
@@ -166,9 +164,12 @@ impl Execution {
     /// Appends a copy of `row` for each value of a loop's variable.
     fn append_rows(&mut self, row: &[Value], values: &[Value]) -> Result<()> {
         check_row_count(self.rows.len() + values.len())?;
-        self.evaluator.budget.charge_slots(values.len().saturating_mul(row.len() + 1))?;
+        self.evaluator
+            .budget
+            .charge_slots(values.len().saturating_mul(row.len() + 1))?;
 
-        self.rows.extend(values.iter().map(|value| [row, std::slice::from_ref(value)].concat()));
+        self.rows
+            .extend(values.iter().map(|value| [row, std::slice::from_ref(value)].concat()));
         Ok(())
     }
 
@@ -193,7 +194,9 @@ impl Execution {
     }
 
     fn sort(&mut self, keys: &[SortKey]) -> Result<()> {
-        self.evaluator.budget.charge_slots(self.rows.len().saturating_mul(keys.len()))?;
+        self.evaluator
+            .budget
+            .charge_slots(self.rows.len().saturating_mul(keys.len()))?;
 
         // Each key is evaluated once: that is quicker, and `RAND()` would give no order otherwise.
         let mut keyed_rows = Vec::with_capacity(self.rows.len());
@@ -220,7 +223,11 @@ impl Execution {
             self.evaluator.budget.charge(&value)?;
             values.push(value);
         }
-        Ok(if projection.is_distinct { distinct(values) } else { values })
+        Ok(if projection.is_distinct {
+            distinct(values)
+        } else {
+            values
+        })
     }
 
     /// Computes what to write, and keeps the rows that have an element.
@@ -257,7 +264,11 @@ fn compare_keys(keys: &[SortKey], left: &[Value], right: &[Value]) -> Ordering {
     for (position, key) in keys.iter().enumerate() {
         let ordering = compare(&left[position], &right[position]);
         if ordering.is_ne() {
-            return if key.is_descending { ordering.reverse() } else { ordering };
+            return if key.is_descending {
+                ordering.reverse()
+            } else {
+                ordering
+            };
         }
     }
     Ordering::Equal

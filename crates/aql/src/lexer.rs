@@ -19,8 +19,8 @@ const KEYWORDS: &[&str] = &[
 
 /// A symbol precedes those that it begins with.
 const SYMBOLS: &[&str] = &[
-    "...", "..", "::", "==", "!=", "<=", ">=", "&&", "||", "=~", "!~", ".", ",", ":", "?", "=",
-    "!", "<", ">", "+", "-", "*", "/", "%", "(", ")", "[", "]", "{", "}",
+    "...", "..", "::", "==", "!=", "<=", ">=", "&&", "||", "=~", "!~", ".", ",", ":", "?", "=", "!", "<", ">", "+",
+    "-", "*", "/", "%", "(", ")", "[", "]", "{", "}",
 ];
 
 #[derive(Clone, Debug, PartialEq)]
@@ -54,7 +54,11 @@ impl fmt::Display for Token {
 
 /// The tokens with their byte offsets, without [`Token::End`].
 pub(crate) fn tokenize(query: &str) -> Result<Vec<(Token, usize)>> {
-    let mut lexer = Lexer { query, rest: query, token_offset: 0 };
+    let mut lexer = Lexer {
+        query,
+        rest: query,
+        token_offset: 0,
+    };
     let mut tokens = Vec::new();
     while let Some(token) = lexer.next_token()? {
         if tokens.len() == MAX_TOKENS {
@@ -76,7 +80,9 @@ struct Lexer<'a> {
 impl<'a> Lexer<'a> {
     fn next_token(&mut self) -> Result<Option<Token>> {
         self.skip_whitespace_and_comments()?;
-        let Some(first) = self.rest.chars().next() else { return Ok(None) };
+        let Some(first) = self.rest.chars().next() else {
+            return Ok(None);
+        };
 
         let token = match first {
             '"' | '\'' => Token::String(self.quoted(first)?),
@@ -128,7 +134,11 @@ impl<'a> Lexer<'a> {
         }
 
         let key = self.token_text()[1..].to_owned();
-        Ok(if is_collection { Token::CollectionParameter(key) } else { Token::Parameter(key) })
+        Ok(if is_collection {
+            Token::CollectionParameter(key)
+        } else {
+            Token::Parameter(key)
+        })
     }
 
     fn number(&mut self) -> Result<Token> {
@@ -149,7 +159,10 @@ impl<'a> Lexer<'a> {
             self.accept(".");
             self.take_while(is_digit);
         }
-        if ["e+", "e-", "e", "E+", "E-", "E"].iter().any(|exponent| self.accept(exponent)) {
+        if ["e+", "e-", "e", "E+", "E-", "E"]
+            .iter()
+            .any(|exponent| self.accept(exponent))
+        {
             self.take_while(is_digit);
         }
 
@@ -193,7 +206,9 @@ impl<'a> Lexer<'a> {
             'n' => '\n',
             'r' => '\r',
             't' => '\t',
-            'u' => self.unicode_escape().ok_or_else(|| self.error("invalid Unicode escape"))?,
+            'u' => self
+                .unicode_escape()
+                .ok_or_else(|| self.error("invalid Unicode escape"))?,
             other => other,
         })
     }
@@ -204,24 +219,35 @@ impl<'a> Lexer<'a> {
             return Some(character);
         }
 
-        let second = if self.accept("\\u") { self.code_unit()? } else { return None };
+        let second = if self.accept("\\u") {
+            self.code_unit()?
+        } else {
+            return None;
+        };
         char::decode_utf16([first, second]).next()?.ok()
     }
 
     fn code_unit(&mut self) -> Option<u16> {
         let (digits, rest) = self.rest.split_at_checked(4)?;
         self.rest = rest;
-        u16::from_str_radix(digits, 16).ok().filter(|_| !digits.starts_with('+'))
+        u16::from_str_radix(digits, 16)
+            .ok()
+            .filter(|_| !digits.starts_with('+'))
     }
 
     fn accept(&mut self, prefix: &str) -> bool {
-        let Some(rest) = self.rest.strip_prefix(prefix) else { return false };
+        let Some(rest) = self.rest.strip_prefix(prefix) else {
+            return false;
+        };
         self.rest = rest;
         true
     }
 
     fn take_while(&mut self, matches: impl Fn(char) -> bool) -> &'a str {
-        let length = self.rest.find(|character| !matches(character)).unwrap_or(self.rest.len());
+        let length = self
+            .rest
+            .find(|character| !matches(character))
+            .unwrap_or(self.rest.len());
         let (taken, rest) = self.rest.split_at(length);
         self.rest = rest;
         taken

@@ -25,13 +25,17 @@ fn start(text: &str, parameters: Json) -> Result<Progress> {
 
 #[track_caller]
 fn done(progress: Result<Progress>) -> QueryResult {
-    let Progress::Done(result) = progress.unwrap() else { panic!("the query writes") };
+    let Progress::Done(result) = progress.unwrap() else {
+        panic!("the query writes")
+    };
     result
 }
 
 #[track_caller]
 fn pending(text: &str) -> PendingWrite {
-    let Progress::Write(write) = start(text, json!({})).unwrap() else { panic!("no write") };
+    let Progress::Write(write) = start(text, json!({})).unwrap() else {
+        panic!("no write")
+    };
     *write
 }
 
@@ -51,7 +55,9 @@ fn rows(text: &str) -> Json {
 
 #[track_caller]
 fn error_with(text: &str, parameters: Json) -> QueryError {
-    let Err(error) = start(text, parameters) else { panic!("no error: {text}") };
+    let Err(error) = start(text, parameters) else {
+        panic!("no error: {text}")
+    };
     assert!(error_code(error.number()).is_some());
     error
 }
@@ -73,8 +79,12 @@ fn assert_values(cases: &[(&str, &str)]) {
 #[test]
 fn ds24_statistics_count_scanned_filtered_and_limited_rows() {
     let text = "FOR i IN 1..2 FOR d IN c FILTER d.n > 1 LIMIT 3 LIMIT 1 RETURN d";
-    let expected =
-        Statistics { scanned: 6, filtered: 2, full_count: Some(3), ..Default::default() };
+    let expected = Statistics {
+        scanned: 6,
+        filtered: 2,
+        full_count: Some(3),
+        ..Default::default()
+    };
     assert_eq!(done(start(text, json!({}))).statistics, expected);
 }
 
@@ -82,9 +92,18 @@ fn ds24_statistics_count_scanned_filtered_and_limited_rows() {
 fn ds25_operations_map_rows_to_rows() {
     for (text, expected) in [
         ("FOR d IN c FILTER d.n > 1 SORT d.n RETURN d._key", json!(["c", "a"])),
-        ("for `for` in ´c´ /* x */ sort `for`.n desc // y\n return `for`.n", json!([3, 2, 1])),
-        ("FOR a IN 1..2 FOR b IN a..2 RETURN [a, b]", json!([[1, 1], [1, 2], [2, 2]])),
-        ("LET c = [7], $d = c[0] + 1 FOR x IN c RETURN {x, $d}", json!([{"x": 7, "$d": 8}])),
+        (
+            "for `for` in ´c´ /* x */ sort `for`.n desc // y\n return `for`.n",
+            json!([3, 2, 1]),
+        ),
+        (
+            "FOR a IN 1..2 FOR b IN a..2 RETURN [a, b]",
+            json!([[1, 1], [1, 2], [2, 2]]),
+        ),
+        (
+            "LET c = [7], $d = c[0] + 1 FOR x IN c RETURN {x, $d}",
+            json!([{"x": 7, "$d": 8}]),
+        ),
         ("FOR i IN 1..4 SORT i % 2 ASC, i DESC RETURN i", json!([4, 2, 3, 1])),
         ("FOR i IN 1..9 LIMIT 2, 3 RETURN i", json!([3, 4, 5])),
         ("FOR i IN 1..3 LIMIT 1, null RETURN i", json!([2, 3])),
@@ -92,7 +111,10 @@ fn ds25_operations_map_rows_to_rows() {
         ("FOR d IN c SORT RAND() LIMIT 1 RETURN d._key", json!(["c"])),
         ("FOR d IN c COLLECT WITH COUNT INTO count RETURN count", json!([3])),
         ("FOR d IN [] COLLECT WITH count INTO d RETURN d", json!([0])),
-        ("FOR x IN [2, 1, 2.0, '2', {}, {a: null}] RETURN DISTINCT x", json!([2, 1, "2", {}])),
+        (
+            "FOR x IN [2, 1, 2.0, '2', {}, {a: null}] RETURN DISTINCT x",
+            json!([2, 1, "2", {}]),
+        ),
         ("RETURN length(c)", json!([3])),
     ] {
         assert_eq!(rows(text), expected, "{text}");
@@ -156,7 +178,10 @@ fn ds26_precedence_and_associativity() {
         ("1 || 0 && 0", "1"),
         ("0 OR 0 ? 1 : 2 ? 3 : 4", "3"),
         ("[0 ?: 5, 4 ? : 5]", "[5, 4]"),
-        ("[2 IN 3..1, 2.5 IN 1..3, '2' IN 1..3, 4 IN 1..3]", "[true, false, false, false]"),
+        (
+            "[2 IN 3..1, 2.5 IN 1..3, '2' IN 1..3, 4 IN 1..3]",
+            "[true, false, false, false]",
+        ),
         ("[5 IN 1..1e15, 1 IN 1, 1 NOT IN null]", "[true, false, true]"),
     ]);
 }
@@ -165,12 +190,21 @@ fn ds26_precedence_and_associativity() {
 fn ds26_accessors_and_functions() {
     assert_values(&[
         ("{a: {b: [1, 2]}}.a['b'][-1]", "2"),
-        ("[[1][1], [1][-2], [1][null], {}.a.b, 'ab'[0], [1].a]", "[null,null,null,null,null,null]"),
+        (
+            "[[1][1], [1][-2], [1][null], {}.a.b, 'ab'[0], [1].a]",
+            "[null,null,null,null,null,null]",
+        ),
         ("[[1, 2][1.5], [1, 2]['1'], {'1': 2}[1]]", "[2, 2, 2]"),
-        ("[LENGTH('äb'), LENGTH([1]), LENGTH({}), LENGTH(-1.5), LENGTH(null)]", "[2, 1, 0, 4, 0]"),
+        (
+            "[LENGTH('äb'), LENGTH([1]), LENGTH({}), LENGTH(-1.5), LENGTH(null)]",
+            "[2, 1, 0, 4, 0]",
+        ),
         ("CONCAT('a', null, 1.0, true, 0.0000002)", r#""a1true2e-7""#),
         ("CONCAT(['a', null, [1]])", r#""a[1]""#),
-        ("CONCAT(['ä', null], {a: 1, b: 2})", r#""[\"ä\",null]{\"a\":1,\"b\":2}""#),
+        (
+            "CONCAT(['ä', null], {a: 1, b: 2})",
+            r#""[\"ä\",null]{\"a\":1,\"b\":2}""#,
+        ),
         ("RAND()", "0.5"),
     ]);
 }
@@ -205,7 +239,10 @@ fn ds28_logic_and_arithmetic_convert() {
         ),
         ("[null && 1, 1 && 'a', '' || [], 2 || 3]", r#"[null, "a", [], 2]"#),
         ("['1' + ' 2 ', 'a' + 'b', 'inf' + 1, true + null]", "[3, 0, 1, 1]"),
-        ("[['2'] * 2, [1, 2] + {}, +'5', -[8], 1 / 2, 1e308 * 10]", "[4, 0, 5, -8, 0.5, null]"),
+        (
+            "[['2'] * 2, [1, 2] + {}, +'5', -[8], 1 / 2, 1e308 * 10]",
+            "[4, 0, 5, -8, 0.5, null]",
+        ),
     ]);
 }
 
@@ -213,7 +250,10 @@ fn ds28_logic_and_arithmetic_convert() {
 fn ds28_division_by_zero_warns_unless_it_is_skipped() {
     let result = done(start("RETURN [1 / 0, 1 % 'a', 0 && 1 / 0, 1 ? 2 : 1 / 0]", json!({})));
     assert_eq!(to_json(result.rows), json!([[null, null, 0, 2]]));
-    assert_eq!(result.warnings, [QueryError::DivisionByZero, QueryError::DivisionByZero]);
+    assert_eq!(
+        result.warnings,
+        [QueryError::DivisionByZero, QueryError::DivisionByZero]
+    );
 
     assert_eq!(done(start("FOR i IN 1..99 RETURN i / 0", json!({}))).warnings.len(), 10);
 }
@@ -221,8 +261,14 @@ fn ds28_division_by_zero_warns_unless_it_is_skipped() {
 #[test]
 fn ds29_bind_parameters_are_values_attributes_and_collections() {
     let text = "FOR d IN @@c FILTER d.@name >= @0 SORT d.@name LIMIT @0, @0 RETURN {@name: d.n}";
-    assert_eq!(rows_with(text, json!({"@c": "c", "name": "n", "0": 1})), json!([{"n": 2}]));
-    assert_eq!(rows_with("RETURN {a: {b: 1}}.@path", json!({"path": ["a", "b"]})), json!([1]));
+    assert_eq!(
+        rows_with(text, json!({"@c": "c", "name": "n", "0": 1})),
+        json!([{"n": 2}])
+    );
+    assert_eq!(
+        rows_with("RETURN {a: {b: 1}}.@path", json!({"path": ["a", "b"]})),
+        json!([1])
+    );
     assert_eq!(rows_with("RETURN {'a.b': 1}.@name", json!({"name": "a.b"})), json!([1]));
 
     for (text, parameters, number) in [
@@ -245,13 +291,19 @@ fn ds30_a_write_has_an_element_for_each_row() {
             "FOR i IN 1..2 INSERT {i, in_: i IN [1]} IN c",
             json!([{"i": 1, "in_": true}, {"i": 2, "in_": false}]),
         ),
-        ("UPDATE 'a' WITH {_key: 'b', _rev: 'r', n: 1} IN c", json!([{"_key": "a", "n": 1}])),
+        (
+            "UPDATE 'a' WITH {_key: 'b', _rev: 'r', n: 1} IN c",
+            json!([{"_key": "a", "n": 1}]),
+        ),
         (
             "REPLACE {_key: 'a', _rev: 'r', n: 1} WITH {} INTO c",
             json!([{"_key": "a", "_rev": "r"}]),
         ),
         ("UPDATE {_key: 'a', n: 1} IN c", json!([{"_key": "a", "n": 1}])),
-        ("FOR d IN c LIMIT 1 REMOVE 0 ? 'x' : null || d IN c", json!([{"_key": "a"}])),
+        (
+            "FOR d IN c LIMIT 1 REMOVE 0 ? 'x' : null || d IN c",
+            json!([{"_key": "a"}]),
+        ),
     ] {
         let write = pending(text);
         assert!(!write.needs_documents);
@@ -265,16 +317,27 @@ fn ds30_results_of_a_write_become_old_and_new() {
         "FOR k IN ['a', 1, 'x', 'b'] UPDATE k WITH {} IN c OPTIONS {ignoreErrors: true, keepNull: false, other: 1} \
          RETURN [k, OLD, NEW]",
     );
-    let options = WriteOptions { ignore_errors: true, keep_null: false, ..Default::default() };
+    let options = WriteOptions {
+        ignore_errors: true,
+        keep_null: false,
+        ..Default::default()
+    };
     assert_eq!(
         (write.kind, write.options, write.needs_documents),
         (WriteKind::Update, options, true)
     );
 
-    let results = [Some(json!({"old": 1, "new": 2})), None, Some(json!({"old": 3, "new": 4}))];
+    let results = [
+        Some(json!({"old": 1, "new": 2})),
+        None,
+        Some(json!({"old": 3, "new": 4})),
+    ];
     let result = done(write.resume(results.map(|result| result.map(Value::from)).to_vec()));
     assert_eq!(to_json(result.rows), json!([["a", 1, 2], ["b", 3, 4]]));
-    assert_eq!((result.statistics.writes_executed, result.statistics.writes_ignored), (2, 2));
+    assert_eq!(
+        (result.statistics.writes_executed, result.statistics.writes_ignored),
+        (2, 2)
+    );
 }
 
 #[test]
@@ -305,15 +368,24 @@ fn ds31_valid_aql_outside_the_subset_is_named() {
         ("FOR d IN c COLLECT n = d.n RETURN n", "COLLECT"),
         ("FOR d IN c COLLECT AGGREGATE n = MAX(d.n) RETURN n", "COLLECT"),
         ("FOR d IN c COLLECT WITH COUNT INTO n OPTIONS {} RETURN n", "OPTIONS"),
-        ("LET a = 1 FOR d IN c COLLECT WITH COUNT INTO n RETURN a", "outer variable"),
+        (
+            "LET a = 1 FOR d IN c COLLECT WITH COUNT INTO n RETURN a",
+            "outer variable",
+        ),
         ("UPSERT {} INSERT {} UPDATE {} IN c", "UPSERT"),
-        ("FOR d IN c WINDOW {preceding: 1} AGGREGATE n = SUM(1) RETURN n", "WINDOW"),
+        (
+            "FOR d IN c WINDOW {preceding: 1} AGGREGATE n = SUM(1) RETURN n",
+            "WINDOW",
+        ),
         ("WITH c RETURN 1", "WITH"),
         ("FOR d IN v SEARCH d.n == 1 RETURN d", "SEARCH"),
         ("FOR d IN c OPTIONS {indexHint: 'i'} RETURN d", "OPTIONS"),
         ("FOR v IN OUTBOUND 'c/a' e RETURN v", "traversals"),
         ("FOR v IN 1..2 ANY 'c/a' GRAPH 'g' RETURN v", "traversals"),
-        ("FOR v, e IN INBOUND SHORTEST_PATH 'c/a' TO 'c/b' e RETURN v", "traversals"),
+        (
+            "FOR v, e IN INBOUND SHORTEST_PATH 'c/a' TO 'c/b' e RETURN v",
+            "traversals",
+        ),
         ("RETURN 'a' NOT LIKE 'b'", "LIKE"),
         ("RETURN 1 + 'a' =~ 'b'", "=~"),
         ("RETURN [1] ANY == 1", "ANY"),
@@ -331,7 +403,10 @@ fn ds31_valid_aql_outside_the_subset_is_named() {
         ("INSERT {} INTO c RETURN MERGE(NEW, {})", "MERGE()"),
     ] {
         let error = Query::parse(text, &Object::new()).unwrap_err();
-        assert!(error.number() == 9 && error.to_string().contains(construct), "{text}: {error}");
+        assert!(
+            error.number() == 9 && error.to_string().contains(construct),
+            "{text}: {error}"
+        );
     }
 }
 
@@ -348,9 +423,8 @@ fn no_part_of_a_query_causes_a_panic() {
 
 /// `LET v0 = first`, and `count` more variables, in whose `value` the previous one is called `V`.
 fn chain_of_variables(first: &str, value: &str, count: usize) -> String {
-    let assignments = (0..count).map(|number| {
-        format!("LET v{} = {} ", number + 1, value.replace('V', &format!("v{number}")))
-    });
+    let assignments =
+        (0..count).map(|number| format!("LET v{} = {} ", number + 1, value.replace('V', &format!("v{number}"))));
     format!("LET v0 = {first} {} RETURN 1", assignments.collect::<String>())
 }
 
@@ -400,7 +474,12 @@ fn nesting_is_limited_and_chains_are_not() {
         assert_eq!(rows(&format!("RETURN {{}}{}", ".a".repeat(20_000))), json!([null]));
     };
     // half the stack of tokio's threads
-    std::thread::Builder::new().stack_size(1 << 20).spawn(checks).unwrap().join().unwrap();
+    std::thread::Builder::new()
+        .stack_size(1 << 20)
+        .spawn(checks)
+        .unwrap()
+        .join()
+        .unwrap();
 }
 
 #[test]

@@ -39,9 +39,7 @@ fn compare_objects(left: &Object, right: &Object) -> Ordering {
 }
 
 /// Compares pairs until one differs; what is missing counts as null.
-fn first_difference<'a>(
-    pairs: impl Iterator<Item = (Option<&'a Value>, Option<&'a Value>)>,
-) -> Ordering {
+fn first_difference<'a>(pairs: impl Iterator<Item = (Option<&'a Value>, Option<&'a Value>)>) -> Ordering {
     pairs
         .map(|(left, right)| compare(left.unwrap_or(&Value::Null), right.unwrap_or(&Value::Null)))
         .find(|ordering| ordering.is_ne())
@@ -119,8 +117,9 @@ pub(crate) fn apply_unary(operator: UnaryOperator, operand: &Value) -> Value {
         UnaryOperator::Plus if is_integer => operand.clone(),
         UnaryOperator::Plus => from_double(to_double(operand)),
         // Negative literals keep all their 64 bits.
-        UnaryOperator::Minus if is_integer => i64::try_from(-to_integer(operand))
-            .map_or_else(|_| from_double(-to_double(operand)), Value::Int),
+        UnaryOperator::Minus if is_integer => {
+            i64::try_from(-to_integer(operand)).map_or_else(|_| from_double(-to_double(operand)), Value::Int)
+        }
         UnaryOperator::Minus => from_double(-to_double(operand)),
     }
 }
@@ -129,15 +128,17 @@ pub(crate) fn apply_unary(operator: UnaryOperator, operand: &Value) -> Value {
 pub(crate) fn element<'a>(base: &'a Value, index: &Value) -> Option<&'a Value> {
     match (base, index) {
         (Value::Object(object), Value::String(name)) => object.get(name),
-        (Value::Object(object), _) => {
-            as_double(index).and_then(|_| object.get(&to_integer(index).to_string()))
-        }
+        (Value::Object(object), _) => as_double(index).and_then(|_| object.get(&to_integer(index).to_string())),
         (Value::Array(elements), _) => {
             let index: i64 = match index {
                 Value::String(digits) => digits.parse().ok()?,
                 _ => as_double(index)? as i64,
             };
-            let position = if index < 0 { index + elements.len() as i64 } else { index };
+            let position = if index < 0 {
+                index + elements.len() as i64
+            } else {
+                index
+            };
             elements.get(usize::try_from(position).ok()?)
         }
         _ => None,

@@ -144,7 +144,12 @@ impl Deadline {
 
     /// No deadline yet; waits and requests take place in `environment`.
     pub fn in_environment(environment: Environment) -> Self {
-        Self { inner: Arc::new(DeadlineInner { environment, ..DeadlineInner::default() }) }
+        Self {
+            inner: Arc::new(DeadlineInner {
+                environment,
+                ..DeadlineInner::default()
+            }),
+        }
     }
 
     /// Sets a hook that every waiting thread calls at least once per [`WAIT_HOOK_INTERVAL`], so that it can interrupt
@@ -158,7 +163,11 @@ impl Deadline {
     pub fn independent(&self) -> Self {
         let (environment, wait_hook) = (self.environment().clone(), self.inner.wait_hook.clone());
         Self {
-            inner: Arc::new(DeadlineInner { environment, wait_hook, ..DeadlineInner::default() }),
+            inner: Arc::new(DeadlineInner {
+                environment,
+                wait_hook,
+                ..DeadlineInner::default()
+            }),
         }
     }
 
@@ -236,15 +245,21 @@ impl Deadline {
     /// also ends after that much real time, because virtual time stands still while the script hangs.
     pub fn start_run(&self, timeout: Option<Duration>) {
         let run_end = self.deadline_after(timeout);
-        let real_end =
-            self.environment().simulation().and_then(|_| Instant::now().checked_add(timeout?));
+        let real_end = self
+            .environment()
+            .simulation()
+            .and_then(|_| Instant::now().checked_add(timeout?));
         let real_end = earlier(real_end, self.inner.real_limit.get().copied());
         self.inner.operations.store(0, Ordering::Relaxed);
         if let Some(memory) = self.inner.memory.get() {
             memory.start_run();
         }
         self.update(|state| {
-            *state = DeadlineState { run_end, real_end, ..DeadlineState::default() };
+            *state = DeadlineState {
+                run_end,
+                real_end,
+                ..DeadlineState::default()
+            };
         });
     }
 
@@ -359,7 +374,9 @@ impl Deadline {
     /// Time until the run's deadline, regardless of the script's own.
     pub fn run_remaining(&self) -> Option<Duration> {
         let now = self.now();
-        lock(&self.inner.state).run_end.map(|end| end.saturating_duration_since(now))
+        lock(&self.inner.state)
+            .run_end
+            .map(|end| end.saturating_duration_since(now))
     }
 
     /// The shorter of `timeout` and the remaining time.
@@ -412,10 +429,7 @@ impl Deadline {
     ///
     /// # Errors
     /// The reason for detaching it.
-    pub fn run_detached<T: Send + 'static>(
-        &self,
-        work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, Stop> {
+    pub fn run_detached<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Stop> {
         self.check()?;
         let remaining = || self.check().map(|()| POLL_INTERVAL);
         let deadline = self.clone();
@@ -494,13 +508,19 @@ mod tests {
         deadline.with_script_timeout(Duration::from_secs(60), || deadline.interrupt());
         assert_eq!(
             deadline.check(),
-            Err(Stop::ScriptDeadline { reason: INTERRUPT_REASON.to_owned() })
+            Err(Stop::ScriptDeadline {
+                reason: INTERRUPT_REASON.to_owned()
+            })
         );
     }
 
     #[test]
     fn m9_a_deadline_that_was_ended_below_inner_ones_stays_passed_with_its_reason() {
-        let passed = |reason: &str| Err(Stop::ScriptDeadline { reason: reason.to_owned() });
+        let passed = |reason: &str| {
+            Err(Stop::ScriptDeadline {
+                reason: reason.to_owned(),
+            })
+        };
         for outer in [None, Some(Duration::from_secs(600))] {
             let deadline = Deadline::in_environment(Environment::virtual_time());
             deadline.set_script_timeout(outer);
@@ -535,7 +555,10 @@ mod tests {
         let deadline = Deadline::in_environment(Environment::virtual_time());
         deadline.set_script_timeout(Some(Duration::from_millis(30)));
         assert_eq!(deadline.sleep(Duration::from_secs(60)), Ok(()));
-        assert!(matches!(deadline.sleep(Duration::ZERO), Err(Stop::ScriptDeadline { .. })));
+        assert!(matches!(
+            deadline.sleep(Duration::ZERO),
+            Err(Stop::ScriptDeadline { .. })
+        ));
         assert!(deadline.set_script_timeout(None), "the previous deadline had passed");
         assert_eq!(deadline.check(), Ok(()));
     }
@@ -563,7 +586,9 @@ mod tests {
         drop(sleeper.join().expect("sleeper does not panic"));
         assert_eq!(
             deadline.check(),
-            Err(Stop::ScriptDeadline { reason: "process crashed - 7".to_owned() })
+            Err(Stop::ScriptDeadline {
+                reason: "process crashed - 7".to_owned()
+            })
         );
         deadline.set_script_timeout(None);
         assert_eq!(deadline.reason(), TIMEOUT_REASON);

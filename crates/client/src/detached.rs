@@ -20,10 +20,7 @@ pub fn spawn_detached(name: &str, work: impl FnOnce() + Send + 'static) -> io::R
 ///
 /// # Errors
 /// The thread cannot be started.
-pub fn spawn_detached_with(
-    thread: Builder,
-    work: impl FnOnce() + Send + 'static,
-) -> io::Result<ThreadId> {
+pub fn spawn_detached_with(thread: Builder, work: impl FnOnce() + Send + 'static) -> io::Result<ThreadId> {
     let (detaching, detached) = sync_channel::<()>(0);
     let handle = thread.spawn(move || {
         // returns when `detaching` is dropped

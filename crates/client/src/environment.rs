@@ -63,7 +63,8 @@ impl Environment {
 
     /// Monotonic time.
     pub fn now(&self) -> Instant {
-        self.simulation().map_or_else(Instant::now, |simulation| simulation.now())
+        self.simulation()
+            .map_or_else(Instant::now, |simulation| simulation.now())
     }
 
     /// Time that has passed since an earlier [`Self::now`].
@@ -73,12 +74,14 @@ impl Environment {
 
     /// Wall-clock time.
     pub fn system_now(&self) -> SystemTime {
-        self.simulation().map_or_else(SystemTime::now, |simulation| simulation.system_now())
+        self.simulation()
+            .map_or_else(SystemTime::now, |simulation| simulation.system_now())
     }
 
     /// A random number; in a simulation, it follows from the seed.
     pub fn random(&self) -> u64 {
-        self.simulation().map_or_else(rand::random, |simulation| simulation.random())
+        self.simulation()
+            .map_or_else(rand::random, |simulation| simulation.random())
     }
 
     /// Calls `work` for all items, each on its own thread; in a simulation one after the other, because the order of
@@ -93,10 +96,11 @@ impl Environment {
         }
 
         std::thread::scope(|scope| {
-            let threads: Vec<_> =
-                items.into_iter().map(|item| scope.spawn(|| work(item))).collect();
+            let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(|| work(item))).collect();
             let results = threads.into_iter().map(|thread| thread.join());
-            results.map(|result| result.unwrap_or_else(|panic| resume_unwind(panic))).collect()
+            results
+                .map(|result| result.unwrap_or_else(|panic| resume_unwind(panic)))
+                .collect()
         })
     }
 }
@@ -134,7 +138,9 @@ impl Environment {
                 _: Duration,
                 _: &Deadline,
             ) -> Result<http::Response<Vec<u8>>, HttpError> {
-                Err(HttpError::OutsideSimulation { endpoint: request.uri().to_string() })
+                Err(HttpError::OutsideSimulation {
+                    endpoint: request.uri().to_string(),
+                })
             }
         }
 

@@ -52,9 +52,7 @@ impl FromStr for LogLevel {
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum LogLevelError {
     /// Unknown level.
-    #[error(
-        "unknown log level '{level}', expected fatal, error, warning, info, debug, trace or default"
-    )]
+    #[error("unknown log level '{level}', expected fatal, error, warning, info, debug, trace or default")]
     Level { level: String },
     /// Unknown topic.
     #[error("unknown log topic '{topic}', expected one of all, {}", topic_names())]
@@ -94,7 +92,10 @@ impl Default for TopicLevels {
         let topics = TOPICS
             .into_iter()
             .flat_map(|(level, topics)| topics.split_whitespace().map(move |topic| (topic, level)));
-        Self { global: LogLevel::Info, topics: topics.collect() }
+        Self {
+            global: LogLevel::Info,
+            topics: topics.collect(),
+        }
     }
 }
 
@@ -132,7 +133,11 @@ impl TopicLevels {
     }
 
     fn set_global(&mut self, level: LogLevel) {
-        self.global = if level == LogLevel::Default { LogLevel::Info } else { level };
+        self.global = if level == LogLevel::Default {
+            LogLevel::Info
+        } else {
+            level
+        };
     }
 
     /// The effective level of a topic, case-insensitive.

@@ -40,8 +40,15 @@ impl MemoryMeter {
         let page_bytes = sysconf(SysconfVar::PAGE_SIZE).ok().flatten();
         let page_bytes = page_bytes.map_or(4096, |bytes| bytes as u64);
         let last = Reading::now(page_bytes).unwrap_or_default();
-        let account = MemoryAccount { limit, page_bytes, last, ..MemoryAccount::default() };
-        Self { account: Mutex::new(account) }
+        let account = MemoryAccount {
+            limit,
+            page_bytes,
+            last,
+            ..MemoryAccount::default()
+        };
+        Self {
+            account: Mutex::new(account),
+        }
     }
 
     /// Starts a run on this thread; the thread's earlier work is not the script's.
@@ -72,7 +79,11 @@ impl MemoryMeter {
 
     pub(crate) fn in_use(&self) -> u64 {
         let account = lock(&self.account);
-        if account.has_unreported_excess { account.held.max(account.limit) } else { account.held }
+        if account.has_unreported_excess {
+            account.held.max(account.limit)
+        } else {
+            account.held
+        }
     }
 
     pub(crate) fn take_excess(&self) -> bool {
@@ -103,7 +114,10 @@ impl Reading {
         let text = std::fs::read_to_string("/proc/self/statm").ok()?;
         let pages = |index| text.split(' ').nth(index)?.parse::<u64>().ok();
         let resident = pages(1)?.saturating_sub(pages(2)?) * page_bytes;
-        Some(Self { faults: page_faults(UsageWho::RUSAGE_SELF), resident })
+        Some(Self {
+            faults: page_faults(UsageWho::RUSAGE_SELF),
+            resident,
+        })
     }
 }
 
@@ -129,8 +143,21 @@ struct MemoryAccount {
 
 impl MemoryAccount {
     fn start_run(&mut self) {
-        let Self { limit, page_bytes, last, held, .. } = *self;
-        *self = Self { limit, page_bytes, last, held, held_before_run: held, ..Self::default() };
+        let Self {
+            limit,
+            page_bytes,
+            last,
+            held,
+            ..
+        } = *self;
+        *self = Self {
+            limit,
+            page_bytes,
+            last,
+            held,
+            held_before_run: held,
+            ..Self::default()
+        };
     }
 
     /// Fails with the limit if the run has gone on growing after it exceeded the limit.
@@ -145,7 +172,10 @@ impl MemoryAccount {
         let own = (u128::from(taken) * u128::from(own_faults) / u128::from(faults)) as u64;
 
         // before the first reading of a run, the process may have grown for other reasons
-        let growth = self.growth.map_or(own, |growth| growth + taken).saturating_sub(returned);
+        let growth = self
+            .growth
+            .map_or(own, |growth| growth + taken)
+            .saturating_sub(returned);
         self.growth = Some(growth);
         self.held = (self.held + own).saturating_sub(returned);
         self.held_before_run = self.held_before_run.min(self.held);
@@ -167,8 +197,7 @@ impl MemoryAccount {
 
     fn is_exceeded(&self, growth: u64) -> bool {
         // the allocator may keep memory that an earlier run has freed, which must not fail a modest run
-        let is_over_limit =
-            self.held > self.limit && self.held - self.held_before_run > self.limit / 4;
+        let is_over_limit = self.held > self.limit && self.held - self.held_before_run > self.limit / 4;
         // several runs grow at once, or the memory that others return hides the growth of this one
         let fills_process = growth / 2 > self.limit && self.touched > self.limit / 4;
         is_over_limit || fills_process
@@ -181,7 +210,12 @@ mod tests {
 
     /// An account with a limit of 100 pages of one byte.
     fn account() -> MemoryAccount {
-        MemoryAccount { limit: 100, page_bytes: 1, growth: Some(0), ..MemoryAccount::default() }
+        MemoryAccount {
+            limit: 100,
+            page_bytes: 1,
+            growth: Some(0),
+            ..MemoryAccount::default()
+        }
     }
 
     /// Returns whether the script gets an error that it can catch; fails if the run ends.
@@ -189,7 +223,10 @@ mod tests {
         let Reading { faults, resident } = account.last;
         account.new_faults = own;
         let taken = own + others;
-        account.add(Reading { faults: faults + taken, resident: resident + taken - freed })?;
+        account.add(Reading {
+            faults: faults + taken,
+            resident: resident + taken - freed,
+        })?;
         Ok(std::mem::take(&mut account.has_unreported_excess))
     }
 
@@ -230,8 +267,17 @@ mod tests {
 
     #[test]
     fn huge_pages_count_with_their_size() {
-        let mut account = MemoryAccount { new_faults: 2, ..account() };
-        assert_eq!(account.add(Reading { faults: 2, resident: 120 }), Ok(()));
+        let mut account = MemoryAccount {
+            new_faults: 2,
+            ..account()
+        };
+        assert_eq!(
+            account.add(Reading {
+                faults: 2,
+                resident: 120
+            }),
+            Ok(())
+        );
         assert!(account.has_unreported_excess);
     }
 

@@ -7,9 +7,7 @@ pub struct OwnerProcess(u32);
 
 /// An object of the parent was used in a forked child.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "this belongs to process {owner}, from which this process was forked: create a new one here"
-)]
+#[error("this belongs to process {owner}, from which this process was forked: create a new one here")]
 pub struct ForkedError {
     /// Process id of the owner.
     pub owner: u32,
@@ -29,7 +27,11 @@ impl Default for OwnerProcess {
 impl OwnerProcess {
     /// Fails in every other process than the owner.
     pub fn check(self) -> Result<(), ForkedError> {
-        if self.is_current() { Ok(()) } else { Err(ForkedError { owner: self.0 }) }
+        if self.is_current() {
+            Ok(())
+        } else {
+            Err(ForkedError { owner: self.0 })
+        }
     }
 
     /// Returns whether this is the owner.

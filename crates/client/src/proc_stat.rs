@@ -73,10 +73,12 @@ mod tests {
 
     #[test]
     fn the_name_of_a_process_may_contain_any_byte() {
-        let line =
-            b"7 (a) R \xff) T 1 7 7 0 -1 4194304 11 0 2 0 0 0 0 0 20 0 3 0 4711 8192 0 1 1\n";
+        let line = b"7 (a) R \xff) T 1 7 7 0 -1 4194304 11 0 2 0 0 0 0 0 20 0 3 0 4711 8192 0 1 1\n";
         let stat = ProcessStat::parse(line).unwrap();
-        assert_eq!((stat.state, stat.minor_page_faults, stat.major_page_faults), ('T', 11, 2));
+        assert_eq!(
+            (stat.state, stat.minor_page_faults, stat.major_page_faults),
+            ('T', 11, 2)
+        );
         assert_eq!((stat.threads, stat.start_time, stat.virtual_size), (3, 4711, 8192));
         assert_eq!(ProcessStat::parse(b"7 (a) T 1"), None);
     }
@@ -85,6 +87,9 @@ mod tests {
     #[cfg(target_os = "linux")]
     fn this_process_uses_a_part_of_the_memory() {
         let resident_size = ProcessStat::current().unwrap().resident_size;
-        assert!((1 << 20..physical_memory().unwrap()).contains(&resident_size), "{resident_size}");
+        assert!(
+            (1 << 20..physical_memory().unwrap()).contains(&resident_size),
+            "{resident_size}"
+        );
     }
 }

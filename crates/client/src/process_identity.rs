@@ -23,6 +23,8 @@ fn pid_namespace() -> Option<String> {
 /// Returns whether the process with this identity has ended. Processes of other PID namespaces are unknown, and count as running.
 pub fn has_ended(process: &str) -> bool {
     let mut parts = process.split('-');
-    let Some(pid) = parts.next().and_then(|pid| pid.parse().ok()) else { return false };
+    let Some(pid) = parts.next().and_then(|pid| pid.parse().ok()) else {
+        return false;
+    };
     parts.next().map(str::to_owned) == pid_namespace() && identity(pid).as_deref() != Some(process)
 }

@@ -78,7 +78,11 @@ impl ServerLog {
 
         if let Some(first) = lines.front().filter(|_| dropped > 0) {
             let text = format!("{dropped} earlier log lines of the agents were dropped");
-            lines.push_front(ServerLogLine { time: first.time, level: LogLevel::Warning, text });
+            lines.push_front(ServerLogLine {
+                time: first.time,
+                level: LogLevel::Warning,
+                text,
+            });
         }
         lines
     }
@@ -93,7 +97,11 @@ mod tests {
         let log = ServerLog::default();
         for number in 0..MAX_LINES + 2 {
             let (time, text) = (SystemTime::UNIX_EPOCH, number.to_string());
-            log.push(ServerLogLine { time, level: LogLevel::Trace, text });
+            log.push(ServerLogLine {
+                time,
+                level: LogLevel::Trace,
+                text,
+            });
         }
 
         let lines = log.take();

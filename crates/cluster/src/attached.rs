@@ -10,9 +10,7 @@ use serde_json::{Map, Value};
 
 use crate::backend::agent_urls;
 use crate::processes::{ControlRequest, ServerStatus, Topology, log_tail, send_request};
-use crate::{
-    Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess,
-};
+use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess};
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_client::{ClientAuth, Deadline, JwtSecret};
 
@@ -48,18 +46,32 @@ struct ClusterDescription {
 #[serde(untagged)]
 enum ServerDescription {
     Endpoint(String),
-    Server { endpoint: String, id: Option<String>, name: Option<String>, pid: Option<i64> },
+    Server {
+        endpoint: String,
+        id: Option<String>,
+        name: Option<String>,
+        pid: Option<i64>,
+    },
 }
 
 impl ServerDescription {
     fn into_server(self, role: Role, number: usize) -> Result<Server> {
         let (endpoint, id, name, pid) = match self {
             Self::Endpoint(endpoint) => (endpoint, None, None, None),
-            Self::Server { endpoint, id, name, pid } => (endpoint, id, name, pid),
+            Self::Server {
+                endpoint,
+                id,
+                name,
+                pid,
+            } => (endpoint, id, name, pid),
         };
         let name = name.unwrap_or_else(|| format!("{role}{number}"));
         let known = Server::new(name, role, Endpoint::parse(&endpoint)?.url());
-        Ok(Server { id: id.filter(|id| !id.is_empty()), pid, ..known })
+        Ok(Server {
+            id: id.filter(|id| !id.is_empty()),
+            pid,
+            ..known
+        })
     }
 }
 
@@ -77,7 +89,10 @@ impl Attachment {
                 .collect(),
             topology: topology.control.map(|_| path.to_owned()),
             jwt_secret_file: topology.jwt_secret_file,
-            tls: TlsOptions { insecure: false, ca_file: topology.ca_file },
+            tls: TlsOptions {
+                insecure: false,
+                ca_file: topology.ca_file,
+            },
         })
     }
 
@@ -93,8 +108,7 @@ impl Attachment {
             jwt_secret_file,
             ca_file,
             insecure,
-        } = serde_json::from_value(description.clone().into())
-            .map_err(ClusterError::Description)?;
+        } = serde_json::from_value(description.clone().into()).map_err(ClusterError::Description)?;
         if agents.is_empty() {
             return Err(ClusterError::InvalidArgument(
                 "a cluster has at least one agent".to_owned(),
@@ -107,7 +121,12 @@ impl Attachment {
                 servers.push(server.into_server(role, number)?);
             }
         }
-        Ok(Self { servers, jwt_secret_file, tls: TlsOptions { insecure, ca_file }, topology: None })
+        Ok(Self {
+            servers,
+            jwt_secret_file,
+            tls: TlsOptions { insecure, ca_file },
+            topology: None,
+        })
     }
 
     /// Creates the cluster, without any request to its servers. They continue to run when it is dropped.
@@ -140,9 +159,7 @@ struct Attached {
 impl Attached {
     fn control_file(&self) -> Result<&Path> {
         self.topology.as_deref().ok_or_else(|| {
-            ClusterError::NotOurs(
-                "these servers cannot be controlled: only their endpoints are known".to_owned(),
-            )
+            ClusterError::NotOurs("these servers cannot be controlled: only their endpoints are known".to_owned())
         })
     }
 
@@ -175,7 +192,11 @@ impl Backend for Attached {
         if self.topology.is_none() {
             return Ok(self.servers.clone());
         }
-        Ok(self.send(&ControlRequest::Status)?.into_iter().map(Server::from).collect())
+        Ok(self
+            .send(&ControlRequest::Status)?
+            .into_iter()
+            .map(Server::from)
+            .collect())
     }
 
     /// The agents may have outlived their `cluster up`.
@@ -195,8 +216,11 @@ impl Backend for Attached {
                 "`cluster up` supports only signal 9, and restarts without arguments",
             ));
         }
-        self.send(&ControlRequest::Act { server: server.to_owned(), action: action.clone() })
-            .map(drop)
+        self.send(&ControlRequest::Act {
+            server: server.to_owned(),
+            action: action.clone(),
+        })
+        .map(drop)
     }
 
     fn crashes(&self) -> Vec<Crash> {

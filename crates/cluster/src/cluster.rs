@@ -7,9 +7,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use crate::backend::no_faults;
-use crate::{
-    Action, Backend, BackendKind, ClusterError, Crash, Fault, Result, Role, Server, State,
-};
+use crate::{Action, Backend, BackendKind, ClusterError, Crash, Fault, Result, Role, Server, State};
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, Request, Response};
 use agencysh_client::{AgencyClient, ClientOptions, Deadline, OwnerProcess, lock};
 
@@ -22,9 +20,10 @@ const SHORT_NAMES: &str = "Target/MapUniqueToShortID";
 /// Returns whether a name has the form of `DBServer0001` or `Coordinator0001`.
 fn is_short_name(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
-    let number = name.strip_prefix("dbserver").or_else(|| name.strip_prefix("coordinator"));
-    number
-        .is_some_and(|number| number.len() >= 4 && number.bytes().all(|byte| byte.is_ascii_digit()))
+    let number = name
+        .strip_prefix("dbserver")
+        .or_else(|| name.strip_prefix("coordinator"));
+    number.is_some_and(|number| number.len() >= 4 && number.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
 /// Looks a server up in the value of [`SHORT_NAMES`].
@@ -89,7 +88,15 @@ impl Cluster {
 
     pub(crate) fn numbered(backend: Arc<dyn Backend>, deadline: Deadline, number: i64) -> Self {
         let (owner, agency) = (OwnerProcess::default(), Arc::default());
-        Self { backend, number, owner, deadline, operation_timeout: None, hosts: None, agency }
+        Self {
+            backend,
+            number,
+            owner,
+            deadline,
+            operation_timeout: None,
+            hosts: None,
+            agency,
+        }
     }
 
     /// The same cluster with another deadline, which must have the same environment as [`Self::deadline`]. It has an agency
@@ -161,8 +168,13 @@ impl Cluster {
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
         let (access, defaults) = (self.backend.access()?, ClientOptions::default());
         let timeout = self.operation_timeout.unwrap_or(defaults.timeout);
-        let options =
-            ClientOptions { endpoints, timeout, auth: access.auth, tls: access.tls, ..defaults };
+        let options = ClientOptions {
+            endpoints,
+            timeout,
+            auth: access.auth,
+            tls: access.tls,
+            ..defaults
+        };
 
         let mut client = AgencyClient::new(options, self.deadline.clone())?;
         if let Some(hosts) = &self.hosts {
@@ -194,7 +206,11 @@ impl Cluster {
     /// # Errors
     /// The servers do not start.
     pub fn servers_with(&self, role: Role) -> Result<Vec<Server>> {
-        Ok(self.servers()?.into_iter().filter(|server| server.role == role).collect())
+        Ok(self
+            .servers()?
+            .into_iter()
+            .filter(|server| server.role == role)
+            .collect())
     }
 
     /// Finds a server by its name (`dbserver1`), id (`PRMR-…`), short name (`DBServer0001`), URL or endpoint. The case of
@@ -212,12 +228,12 @@ impl Cluster {
         });
 
         let found = match found {
-            None if is_short_name(name)
-                && servers.iter().any(|server| server.role != Role::Agent) =>
-            {
+            None if is_short_name(name) && servers.iter().any(|server| server.role != Role::Agent) => {
                 let names = self.agency()?.get(SHORT_NAMES)?.unwrap_or_default();
                 let has_name = |short: &str| short.eq_ignore_ascii_case(name);
-                servers.iter().position(|server| short_name(&names, server).is_some_and(has_name))
+                servers
+                    .iter()
+                    .position(|server| short_name(&names, server).is_some_and(has_name))
             }
             found => found,
         };
@@ -356,8 +372,7 @@ impl Cluster {
     /// # Errors
     /// As [`Self::inject`].
     pub fn partition<G: AsRef<[S]>, S: AsRef<str>>(&self, groups: &[G]) -> Result<()> {
-        let names =
-            |group: &G| group.as_ref().iter().map(|name| name.as_ref().to_owned()).collect();
+        let names = |group: &G| group.as_ref().iter().map(|name| name.as_ref().to_owned()).collect();
         self.inject(Fault::Partition(groups.iter().map(names).collect()))
     }
 
@@ -394,13 +409,21 @@ impl Cluster {
         let url = format!("{}/{}", server.url, path.trim_start_matches('/'));
         let mut request = Request::new(method, url).auth(access.auth.header()?);
         if let Some(body) = body {
-            request = request.header("content-type", "application/json").body(body.to_string());
+            request = request
+                .header("content-type", "application/json")
+                .body(body.to_string());
         }
 
-        let http =
-            HttpClient::new(HttpOptions { timeout, tls: access.tls, ..HttpOptions::default() });
+        let http = HttpClient::new(HttpOptions {
+            timeout,
+            tls: access.tls,
+            ..HttpOptions::default()
+        });
         let response = http.and_then(|http| http.send(request, &self.deadline));
-        response.map_err(|source| ClusterError::Request { server: server.name, source })
+        response.map_err(|source| ClusterError::Request {
+            server: server.name,
+            source,
+        })
     }
 
     /// Ends the faults of the network, and returns whether another run can use the cluster: all its servers run, and it is not

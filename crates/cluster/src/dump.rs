@@ -15,8 +15,14 @@ impl Cluster {
     pub fn dump(&self, folder: impl Into<PathBuf>) -> Result<PathBuf> {
         let number = u64::try_from(self.number()).ok();
         let stem = cluster_dump_stem(number.unwrap_or(1));
-        let destination = DumpDestination::Folder { folder: folder.into(), stem };
-        let options = DumpOptions { number, ..DumpOptions::new(destination) };
+        let destination = DumpDestination::Folder {
+            folder: folder.into(),
+            stem,
+        };
+        let options = DumpOptions {
+            number,
+            ..DumpOptions::new(destination)
+        };
 
         let (client, agents) = (self.agency()?, self.dump_targets()?);
         let check = || self.deadline().check();
@@ -28,7 +34,11 @@ impl Cluster {
     /// # Errors
     /// The servers do not start.
     pub fn dump_targets(&self) -> Result<Vec<DumpTarget>> {
-        Ok(self.servers_with(Role::Agent)?.into_iter().map(DumpTarget::from).collect())
+        Ok(self
+            .servers_with(Role::Agent)?
+            .into_iter()
+            .map(DumpTarget::from)
+            .collect())
     }
 }
 
@@ -37,11 +47,17 @@ impl From<Server> for DumpTarget {
         let state = match server.state {
             State::Running => AgentProcessState::Alive,
             State::Suspended => AgentProcessState::Suspended,
-            State::Stopped | State::Crashed => {
-                AgentProcessState::Dead { end: describe_end(&server) }
-            }
+            State::Stopped | State::Crashed => AgentProcessState::Dead {
+                end: describe_end(&server),
+            },
         };
-        Self { pid: server.process_id(), name: server.name, id: server.id, url: server.url, state }
+        Self {
+            pid: server.process_id(),
+            name: server.name,
+            id: server.id,
+            url: server.url,
+            state,
+        }
     }
 }
 
@@ -52,5 +68,9 @@ fn describe_end(server: &Server) -> String {
         (None, Some(code)) => format!("exit code {code}"),
         (None, None) => server.state.to_string(),
     };
-    if server.state == State::Crashed { format!("{how} (crashed)") } else { how }
+    if server.state == State::Crashed {
+        format!("{how} (crashed)")
+    } else {
+        how
+    }
 }

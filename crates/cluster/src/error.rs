@@ -17,7 +17,11 @@ pub enum ClusterError {
     UnknownServer { name: String, known: Vec<String> },
     /// The action, a past participle, is impossible in the server's state.
     #[error("{name} cannot be {action}: it is {state}")]
-    WrongState { name: String, action: &'static str, state: State },
+    WrongState {
+        name: String,
+        action: &'static str,
+        state: State,
+    },
     /// The servers have been stopped.
     #[error("the cluster has been shut down")]
     ShutDown,

@@ -9,8 +9,8 @@ use serde_json::{Map, Value};
 use crate::readiness::member_problem;
 use crate::server::FIRST_PSEUDO_PID;
 use crate::{
-    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, Fault, LaunchOptions,
-    Result, Role, Server, ServerAccess, State,
+    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, Fault, LaunchOptions, Result, Role, Server,
+    ServerAccess, State,
 };
 use agencysh_client::http::Endpoint;
 use agencysh_client::server_log::ServerLog;
@@ -19,9 +19,7 @@ use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment, Simulation};
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig};
 use agencysh_emulator::web::to_url;
-use agencysh_emulator::{
-    BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor,
-};
+use agencysh_emulator::{BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor};
 
 /// Election timeouts: short, but long enough to prevent elections on a busy machine.
 const MIN_PING: Duration = Duration::from_millis(400);
@@ -31,10 +29,19 @@ const MAX_PING: Duration = Duration::from_millis(1200);
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 const READY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-const GRACEFUL_EXIT: Exit = Exit { code: Some(0), signal: None };
+const GRACEFUL_EXIT: Exit = Exit {
+    code: Some(0),
+    signal: None,
+};
 /// As that of a Rust program.
-const PANIC_EXIT: Exit = Exit { code: Some(101), signal: None };
-const SIGKILL_EXIT: Exit = Exit { code: None, signal: Some(9) };
+const PANIC_EXIT: Exit = Exit {
+    code: Some(101),
+    signal: None,
+};
+const SIGKILL_EXIT: Exit = Exit {
+    code: None,
+    signal: Some(9),
+};
 
 /// Time for the agents to release their data directories at the end.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -117,15 +124,25 @@ impl Slot {
         let crash = self.crash().map(|(exit, _)| exit);
         let (state, exit) = match (self.server.has_ended(), self.signal) {
             _ if crash.is_some() => (State::Crashed, crash),
-            (true, Some(signal)) => {
-                (State::Stopped, Some(Exit { code: None, signal: Some(signal) }))
-            }
+            (true, Some(signal)) => (
+                State::Stopped,
+                Some(Exit {
+                    code: None,
+                    signal: Some(signal),
+                }),
+            ),
             (true, None) => (State::Stopped, Some(GRACEFUL_EXIT)),
             (false, _) if self.server.is_suspended() => (State::Suspended, None),
             (false, _) => (State::Running, None),
         };
         let known = Server::new(format!("{role}{number}"), role, to_url(self.address.endpoint()));
-        Server { id: Some(self.server.id().to_owned()), pid: Some(self.pid), state, exit, ..known }
+        Server {
+            id: Some(self.server.id().to_owned()),
+            pid: Some(self.pid),
+            state,
+            exit,
+            ..known
+        }
     }
 }
 
@@ -136,8 +153,13 @@ impl Running {
 
     fn slot(&self, name: &str) -> Result<((Role, usize), Slot)> {
         let slots = lock(&self.slots);
-        let found = slots.iter().find(|((role, number), _)| format!("{role}{number}") == name);
-        let unknown = || ClusterError::UnknownServer { name: name.to_owned(), known: Vec::new() };
+        let found = slots
+            .iter()
+            .find(|((role, number), _)| format!("{role}{number}") == name);
+        let unknown = || ClusterError::UnknownServer {
+            name: name.to_owned(),
+            known: Vec::new(),
+        };
         found.map(|(key, slot)| (*key, slot.clone())).ok_or_else(unknown)
     }
 
@@ -151,18 +173,19 @@ impl Running {
     }
 
     fn reserve_address(&self) -> Result<Address> {
-        self.driver.environment().reserve_address().map_err(ClusterError::Resources)
+        self.driver
+            .environment()
+            .reserve_address()
+            .map_err(ClusterError::Resources)
     }
 
     /// Starts servers at the same time; each replaces an earlier one with its role and number.
-    fn start(
-        &self,
-        servers: Vec<((Role, usize), Address, ServerConfig)>,
-        deadline: &Deadline,
-    ) -> Result<()> {
+    fn start(&self, servers: Vec<((Role, usize), Address, ServerConfig)>, deadline: &Deadline) -> Result<()> {
         let environment = self.driver.environment().clone();
-        let wanted =
-            servers.iter().map(|(_, address, config)| (address.clone(), config.clone())).collect();
+        let wanted = servers
+            .iter()
+            .map(|(_, address, config)| (address.clone(), config.clone()))
+            .collect();
 
         // after an interrupt nobody would record the servers, so their start ends with this call
         let (_waiting, abandoned) = tokio::sync::oneshot::channel::<()>();
@@ -181,9 +204,21 @@ impl Running {
         for ((key, address, config), server) in servers.into_iter().zip(started) {
             match server {
                 Ok(server) => {
-                    let pid =
-                        slots.values().map(|slot| slot.pid + 1).max().unwrap_or(FIRST_PSEUDO_PID);
-                    slots.insert(key, Slot { address, config, server, pid, signal: None });
+                    let pid = slots
+                        .values()
+                        .map(|slot| slot.pid + 1)
+                        .max()
+                        .unwrap_or(FIRST_PSEUDO_PID);
+                    slots.insert(
+                        key,
+                        Slot {
+                            address,
+                            config,
+                            server,
+                            pid,
+                            signal: None,
+                        },
+                    );
                 }
                 Err(error) => result = Err(error.into()),
             }
@@ -192,15 +227,14 @@ impl Running {
     }
 
     /// Waits until `problem` finds none.
-    fn wait_ready(
-        &self,
-        deadline: &Deadline,
-        problem: impl Fn(&AgencyClient) -> Option<String>,
-    ) -> Result<()> {
+    fn wait_ready(&self, deadline: &Deadline, problem: impl Fn(&AgencyClient) -> Option<String>) -> Result<()> {
         let urls = crate::backend::agent_urls(&self.servers());
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
         let agency = AgencyClient::new(
-            ClientOptions { endpoints, ..ClientOptions::default() },
+            ClientOptions {
+                endpoints,
+                ..ClientOptions::default()
+            },
             deadline.clone(),
         )?;
 
@@ -208,7 +242,10 @@ impl Running {
         while let Some(problem) = problem(&agency) {
             deadline.sleep(READY_POLL_INTERVAL)?;
             if deadline.environment().since(start) >= READY_TIMEOUT {
-                return Err(ClusterError::NotReady { seconds: READY_TIMEOUT.as_secs(), problem });
+                return Err(ClusterError::NotReady {
+                    seconds: READY_TIMEOUT.as_secs(),
+                    problem,
+                });
             }
         }
         Ok(())
@@ -232,11 +269,7 @@ impl Drop for Running {
 }
 
 impl InProcess {
-    pub(crate) fn new(
-        options: LaunchOptions,
-        settings: EmulatorSettings,
-        simulation: Option<Arc<Simulation>>,
-    ) -> Self {
+    pub(crate) fn new(options: LaunchOptions, settings: EmulatorSettings, simulation: Option<Arc<Simulation>>) -> Self {
         Self {
             options,
             settings,
@@ -249,7 +282,9 @@ impl InProcess {
 
     /// Records the servers that have crashed, before a restart or the shutdown forgets them.
     fn record_crashes(&self) {
-        let Phase::Running(running) = &*lock(&self.phase) else { return };
+        let Phase::Running(running) = &*lock(&self.phase) else {
+            return;
+        };
         let mut crashes = lock(&self.crashes);
 
         for (key, slot) in lock(&running.slots).iter() {
@@ -258,7 +293,14 @@ impl InProcess {
             {
                 let server = slot.status(*key).name;
                 let (files, program) = (Vec::new(), None);
-                crashes.push(Crash { server, pid: slot.pid, exit, log, files, program });
+                crashes.push(Crash {
+                    server,
+                    pid: slot.pid,
+                    exit,
+                    log,
+                    files,
+                    program,
+                });
             }
         }
     }
@@ -287,13 +329,22 @@ impl InProcess {
             None => Environment::embedded().map_err(ClusterError::Resources)?,
         };
         let unlimited = Deadline::in_environment(deadline.environment().clone());
-        let running = Running { driver, slots: Mutex::default(), unlimited };
+        let running = Running {
+            driver,
+            slots: Mutex::default(),
+            unlimited,
+        };
 
         self.start_agency(&running, deadline)?;
-        let LaunchOptions { dbservers, coordinators, .. } = self.options;
+        let LaunchOptions {
+            dbservers,
+            coordinators,
+            ..
+        } = self.options;
         let members = (1..=dbservers).map(|number| (Role::DbServer, number));
-        let members: Vec<_> =
-            members.chain((1..=coordinators).map(|number| (Role::Coordinator, number))).collect();
+        let members: Vec<_> = members
+            .chain((1..=coordinators).map(|number| (Role::Coordinator, number)))
+            .collect();
         self.start_members(&running, &members, deadline)?;
 
         // only now, so that its first round finds the heartbeats of all members
@@ -301,8 +352,7 @@ impl InProcess {
         self.wait_good(&running, &members, deadline)?;
         if dbservers > 0 && coordinators > 0 {
             running.wait_ready(deadline, |agency| match agency.read(&BOOTSTRAP_PATHS) {
-                Ok(tree) => (!is_bootstrapped(&tree.into()))
-                    .then(|| "the system collections do not exist".to_owned()),
+                Ok(tree) => (!is_bootstrapped(&tree.into())).then(|| "the system collections do not exist".to_owned()),
                 Err(error) => Some(error.to_string()),
             })?;
         }
@@ -312,11 +362,13 @@ impl InProcess {
     /// Returns when the agency has a leader and its initial contents.
     fn start_agency(&self, running: &Running, deadline: &Deadline) -> Result<()> {
         let count = self.options.agents;
-        let ids = running
-            .driver
-            .run(async move { (0..count).map(|_| new_agent_id()).collect::<Vec<_>>() }, deadline)?;
-        let addresses =
-            (0..count).map(|_| running.reserve_address()).collect::<Result<Vec<_>>>()?;
+        let ids = running.driver.run(
+            async move { (0..count).map(|_| new_agent_id()).collect::<Vec<_>>() },
+            deadline,
+        )?;
+        let addresses = (0..count)
+            .map(|_| running.reserve_address())
+            .collect::<Result<Vec<_>>>()?;
         let pool: Vec<_> = ids
             .into_iter()
             .zip(addresses.iter().map(|address| address.endpoint().to_owned()))
@@ -360,29 +412,24 @@ impl InProcess {
         let has_initial_tree = !self.options.empty_agency;
         let initialize = async move {
             let mut tree = agencysh_emulator::initial_tree();
-            tree["Sync"]["HeartbeatIntervalMs"] =
-                u64::try_from(heartbeat.as_millis()).unwrap_or(u64::MAX).into();
-            let initializing =
-                InProcessServer::initialize_agency(&agents, has_initial_tree.then_some(&tree));
+            tree["Sync"]["HeartbeatIntervalMs"] = u64::try_from(heartbeat.as_millis()).unwrap_or(u64::MAX).into();
+            let initializing = InProcessServer::initialize_agency(&agents, has_initial_tree.then_some(&tree));
             tokio::time::timeout(READY_TIMEOUT, initializing).await
         };
-        running.driver.run(initialize, deadline)?.map_err(|_| ClusterError::NotReady {
-            seconds: READY_TIMEOUT.as_secs(),
-            problem: "the agents have elected no leader".to_owned(),
-        })
+        running
+            .driver
+            .run(initialize, deadline)?
+            .map_err(|_| ClusterError::NotReady {
+                seconds: READY_TIMEOUT.as_secs(),
+                problem: "the agents have elected no leader".to_owned(),
+            })
     }
 
-    fn start_members(
-        &self,
-        running: &Running,
-        members: &[(Role, usize)],
-        deadline: &Deadline,
-    ) -> Result<()> {
+    fn start_members(&self, running: &Running, members: &[(Role, usize)], deadline: &Deadline) -> Result<()> {
         let agents = crate::backend::agent_urls(&running.servers());
         let mut servers = Vec::new();
         for &(role, number) in members {
-            let (Some(member_role), address) = (role.member_role(), running.reserve_address()?)
-            else {
+            let (Some(member_role), address) = (role.member_role(), running.reserve_address()?) else {
                 continue;
             };
             let config = MemberConfig {
@@ -396,12 +443,7 @@ impl InProcess {
         running.start(servers, deadline)
     }
 
-    fn wait_good(
-        &self,
-        running: &Running,
-        members: &[(Role, usize)],
-        deadline: &Deadline,
-    ) -> Result<()> {
+    fn wait_good(&self, running: &Running, members: &[(Role, usize)], deadline: &Deadline) -> Result<()> {
         for (role, number) in members {
             let name = format!("{role}{number}");
             let server = running.slot(&name)?.1.server;
@@ -458,7 +500,15 @@ impl Backend for InProcess {
 
     fn act(&self, name: &str, action: &Action, deadline: &Deadline) -> Result<()> {
         let running = self.running(deadline)?;
-        let (key, Slot { address, config, server, .. }) = running.slot(name)?;
+        let (
+            key,
+            Slot {
+                address,
+                config,
+                server,
+                ..
+            },
+        ) = running.slot(name)?;
         let signal = match action {
             Action::Restart(arguments) if !arguments.is_empty() => {
                 return Err(ClusterError::Unsupported(
@@ -469,7 +519,9 @@ impl Backend for InProcess {
             Action::PowerOff => Some(9),
             _ => None,
         };
-        lock(&running.slots).entry(key).and_modify(|slot| slot.signal = signal.or(slot.signal));
+        lock(&running.slots)
+            .entry(key)
+            .and_modify(|slot| slot.signal = signal.or(slot.signal));
 
         let own_action = action.clone();
         let acting = async move {
@@ -523,8 +575,12 @@ impl Backend for InProcess {
 
     fn add_dbserver(&self, deadline: &Deadline) -> Result<String> {
         let running = self.running(deadline)?;
-        let number =
-            running.servers().iter().filter(|server| server.role == Role::DbServer).count() + 1;
+        let number = running
+            .servers()
+            .iter()
+            .filter(|server| server.role == Role::DbServer)
+            .count()
+            + 1;
         let new = [(Role::DbServer, number)];
         self.start_members(&running, &new, deadline)?;
         self.wait_good(&running, &new, deadline)?;

@@ -5,10 +5,7 @@ use std::sync::Arc;
 
 use crate::in_process::InProcess;
 use crate::processes::Processes;
-use crate::{
-    Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions,
-    Result,
-};
+use crate::{Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Result};
 use agencysh_client::environment::random_seed;
 use agencysh_client::{Deadline, Environment};
 use agencysh_emulator::environment::Simulation;
@@ -23,7 +20,9 @@ impl LaunchOptions {
             return Ok(Environment::default());
         }
         let seed = self.seed.unwrap_or_else(random_seed);
-        Ok(Environment::simulated(Simulation::start(seed).map_err(ClusterError::Resources)?))
+        Ok(Environment::simulated(
+            Simulation::start(seed).map_err(ClusterError::Resources)?,
+        ))
     }
 }
 
@@ -62,29 +61,22 @@ impl Cluster {
     ///
     /// # Errors
     /// As [`Self::launch`].
-    pub fn simulated(
-        agents: usize,
-        dbservers: usize,
-        coordinators: usize,
-        seed: u64,
-    ) -> Result<Self> {
+    pub fn simulated(agents: usize, dbservers: usize, coordinators: usize, seed: u64) -> Result<Self> {
         let options = LaunchOptions::new(BackendKind::Simulated, agents, dbservers, coordinators);
-        Self::launch(LaunchOptions { seed: Some(seed), ..options })
+        Self::launch(LaunchOptions {
+            seed: Some(seed),
+            ..options
+        })
     }
 
     /// Creates a cluster in the environment of `deadline`; its servers are started on first use.
     ///
     /// # Errors
     /// The options are invalid, or only one of backend and environment is simulated.
-    pub fn prepare(
-        options: LaunchOptions,
-        settings: EmulatorSettings,
-        deadline: Deadline,
-    ) -> Result<Self> {
+    pub fn prepare(options: LaunchOptions, settings: EmulatorSettings, deadline: Deadline) -> Result<Self> {
         options.check()?;
         let backend: Arc<dyn Backend> = match (options.backend, Simulation::of(&deadline)) {
-            (BackendKind::Simulated, simulation @ Some(_))
-            | (BackendKind::Embedded, simulation @ None) => {
+            (BackendKind::Simulated, simulation @ Some(_)) | (BackendKind::Embedded, simulation @ None) => {
                 Arc::new(InProcess::new(options, settings, simulation))
             }
             (BackendKind::Simulated, None) => {

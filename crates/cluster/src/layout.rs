@@ -28,12 +28,15 @@ pub(crate) fn find_program(program: &Path, search_path: Option<&OsStr>) -> Optio
 
     let folders = search_path.into_iter().flat_map(std::env::split_paths);
     let folders = folders.chain(SYSTEM_FOLDERS.map(PathBuf::from));
-    let found = folders.map(|folder| folder.join(program)).find(|path| is_executable(path))?;
+    let found = folders
+        .map(|folder| folder.join(program))
+        .find(|path| is_executable(path))?;
     std::path::absolute(found).ok()
 }
 
 pub(crate) fn is_executable(path: &Path) -> bool {
-    path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+    path.metadata()
+        .is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
 }
 
 /// Folder of a program. For a symbolic link, that of its target comes first.

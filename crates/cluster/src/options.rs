@@ -27,7 +27,9 @@ pub enum OnCrash {
 
 /// Value of the environment variable `AGENCYSH_PROGRAM`, the program of servers without the option `program`.
 pub fn program_from_environment() -> Option<PathBuf> {
-    std::env::var_os("AGENCYSH_PROGRAM").filter(|program| !program.is_empty()).map(PathBuf::from)
+    std::env::var_os("AGENCYSH_PROGRAM")
+        .filter(|program| !program.is_empty())
+        .map(PathBuf::from)
 }
 
 const MAX_AGENTS: usize = 99;
@@ -159,7 +161,14 @@ impl LaunchOptions {
     /// The default options with these numbers of servers; supervised only if there are DB-servers or coordinators.
     pub fn new(backend: BackendKind, agents: usize, dbservers: usize, coordinators: usize) -> Self {
         let supervision = dbservers + coordinators > 0;
-        Self { backend, agents, dbservers, coordinators, supervision, ..Self::default() }
+        Self {
+            backend,
+            agents,
+            dbservers,
+            coordinators,
+            supervision,
+            ..Self::default()
+        }
     }
 
     /// The options that are set, as scripts pass them.
@@ -203,18 +212,13 @@ impl LaunchOptions {
     /// # Errors
     /// An option has an invalid value.
     pub fn check(&self) -> Result<(), LaunchError> {
-        let wrong = |key: &str, problem: &str| {
-            Err(LaunchError::Invalid(format!("option '{key}' {problem}")))
-        };
+        let wrong = |key: &str, problem: &str| Err(LaunchError::Invalid(format!("option '{key}' {problem}")));
         if self.agents.is_multiple_of(2) || self.agents > MAX_AGENTS {
             return Err(LaunchError::AgencySize { agents: self.agents });
         }
         for (key, number) in [("dbservers", self.dbservers), ("coordinators", self.coordinators)] {
             if number > MAX_MEMBERS_PER_ROLE {
-                return wrong(
-                    key,
-                    &format!("must be at most {MAX_MEMBERS_PER_ROLE}, not {number}"),
-                );
+                return wrong(key, &format!("must be at most {MAX_MEMBERS_PER_ROLE}, not {number}"));
             }
         }
         for (key, seconds) in [
@@ -336,7 +340,9 @@ impl LaunchOptions {
 
 /// Replaces characters that are unusual in folder names, and appends `-`.
 fn folder_name(text: &str) -> String {
-    let replaced = text.chars().map(|one| if one.is_ascii_alphanumeric() { one } else { '_' });
+    let replaced = text
+        .chars()
+        .map(|one| if one.is_ascii_alphanumeric() { one } else { '_' });
     replaced.take(64).chain(['-']).collect()
 }
 

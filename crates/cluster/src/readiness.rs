@@ -7,12 +7,7 @@ use agencysh_client::AgencyClient;
 use agencysh_model::MAINTENANCE;
 
 /// Reason why a DB-server or coordinator is not registered and, if the cluster is `supervised`, GOOD; or `None`.
-pub(crate) fn member_problem(
-    agency: &AgencyClient,
-    role: Role,
-    id: &str,
-    supervised: bool,
-) -> Option<String> {
+pub(crate) fn member_problem(agency: &AgencyClient, role: Role, id: &str, supervised: bool) -> Option<String> {
     let list = role.member_role()?.agency_list_key();
     let current = format!("/arango/Current/{list}/{id}");
     let registered = format!("/arango/Current/ServersRegistered/{id}");
@@ -23,11 +18,7 @@ pub(crate) fn member_problem(
     }
 }
 
-fn registration_problem(
-    tree: &Value,
-    [current, registered, health]: [&str; 3],
-    supervised: bool,
-) -> Option<String> {
+fn registration_problem(tree: &Value, [current, registered, health]: [&str; 3], supervised: bool) -> Option<String> {
     if tree.pointer(registered).is_none() || tree.pointer(current).is_none() {
         return Some("is not registered".to_owned());
     }

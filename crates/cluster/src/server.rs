@@ -39,11 +39,12 @@ impl FromStr for Role {
     type Err = ClusterError;
 
     fn from_str(name: &str) -> Result<Self> {
-        Self::ALL.into_iter().find(|role| role.to_string() == name).ok_or_else(|| {
-            ClusterError::InvalidArgument(format!(
-                "a role must be agent, dbserver or coordinator, not '{name}'"
-            ))
-        })
+        Self::ALL
+            .into_iter()
+            .find(|role| role.to_string() == name)
+            .ok_or_else(|| {
+                ClusterError::InvalidArgument(format!("a role must be agent, dbserver or coordinator, not '{name}'"))
+            })
     }
 }
 
@@ -158,7 +159,9 @@ impl Server {
 
     /// The id of its process, unless it runs inside another one.
     pub fn process_id(&self) -> Option<u32> {
-        self.pid.filter(|pid| *pid < FIRST_PSEUDO_PID).and_then(|pid| u32::try_from(pid).ok())
+        self.pid
+            .filter(|pid| *pid < FIRST_PSEUDO_PID)
+            .and_then(|pid| u32::try_from(pid).ok())
     }
 }
 
@@ -196,7 +199,11 @@ impl Action {
         if is_possible {
             Ok(())
         } else {
-            Err(ClusterError::WrongState { name: name.to_owned(), action, state })
+            Err(ClusterError::WrongState {
+                name: name.to_owned(),
+                action,
+                state,
+            })
         }
     }
 }

@@ -11,9 +11,7 @@ use serde_json::{Map, Value};
 
 use crate::backend::no_faults;
 use crate::processes::parse_signal;
-use crate::{
-    Action, Backend, Capabilities, Cluster, ClusterError, Result, Role, Server, ServerAccess, State,
-};
+use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Result, Role, Server, ServerAccess, State};
 use agencysh_client::foreign_process::ForeignProcess;
 use agencysh_client::http::TlsOptions;
 use agencysh_client::{ClientAuth, Deadline, JwtSecret};
@@ -76,7 +74,10 @@ impl InstanceSnapshot {
     }
 
     fn status(&self) -> Server {
-        Server { state: self.state(), ..self.status.clone() }
+        Server {
+            state: self.state(),
+            ..self.status.clone()
+        }
     }
 }
 
@@ -96,19 +97,32 @@ impl Cluster {
         let auth = secret.transpose()?.map_or(ClientAuth::None, ClientAuth::secret);
 
         // a snapshot does not contain the certificate of the authority
-        let access = ServerAccess { auth, tls: TlsOptions { insecure: true, ca_file: None } };
+        let access = ServerAccess {
+            auth,
+            tls: TlsOptions {
+                insecure: true,
+                ca_file: None,
+            },
+        };
         let number = snapshot.instance_count;
-        Ok(Self::numbered(Arc::new(SnapshotCluster { snapshot, access }), deadline, number))
+        Ok(Self::numbered(
+            Arc::new(SnapshotCluster { snapshot, access }),
+            deadline,
+            number,
+        ))
     }
 }
 
 impl SnapshotCluster {
     fn process(&self, instance: &str) -> Result<Pid> {
         let instances = &self.snapshot.arangods;
-        let running =
-            instances.iter().find(|one| one.status.name == instance && one.up_and_running);
+        let running = instances
+            .iter()
+            .find(|one| one.status.name == instance && one.up_and_running);
         running.and_then(InstanceSnapshot::process).ok_or_else(|| {
-            not_ours(&format!("{instance} is not a running process, so it cannot get a signal"))
+            not_ours(&format!(
+                "{instance} is not a running process, so it cannot get a signal"
+            ))
         })
     }
 }
@@ -168,8 +182,7 @@ impl Backend for SnapshotCluster {
             }
         };
         let process = ForeignProcess::find(pid);
-        kill(pid, signal)
-            .map_err(|error| not_ours(&format!("{instance} cannot get a signal: {error}")))?;
+        kill(pid, signal).map_err(|error| not_ours(&format!("{instance} cannot get a signal: {error}")))?;
         let begin = Instant::now();
         while ends_process && process.is_some_and(|process| process.status().is_some()) {
             deadline.check()?;

@@ -58,9 +58,7 @@ pub enum ToolError {
     #[error("'{tool}' is no client tool; these are {}", TOOLS.map(|(name, _)| name).join(", "))]
     Unknown { tool: String },
     /// The tool is not installed.
-    #[error(
-        "'{tool}' is neither beside arangod nor on the PATH: install ArangoDB's client tools, or give the path"
-    )]
+    #[error("'{tool}' is neither beside arangod nor on the PATH: install ArangoDB's client tools, or give the path")]
     NotFound { tool: String },
     /// The system does not start the program.
     #[error("cannot start '{}': {error}", .program.display())]
@@ -78,14 +76,21 @@ impl Cluster {
     pub fn start_tool(&self, call: &ToolCall) -> Result<ToolProcess, ToolError> {
         let name = Path::new(&call.tool).file_name().unwrap_or_default();
         let Some((_, accepts_secret)) = TOOLS.into_iter().find(|(known, _)| name == *known) else {
-            return Err(ToolError::Unknown { tool: call.tool.clone() });
+            return Err(ToolError::Unknown {
+                tool: call.tool.clone(),
+            });
         };
         let server = self.tool_server(call)?;
-        let not_found = || ToolError::NotFound { tool: call.tool.clone() };
+        let not_found = || ToolError::NotFound {
+            tool: call.tool.clone(),
+        };
         let program = self.find_tool(call).ok_or_else(not_found)?;
 
         let mut command = Command::new(&program);
-        command.env_clear().envs(layout::data_variables(&program)).envs(&call.environment);
+        command
+            .env_clear()
+            .envs(layout::data_variables(&program))
+            .envs(&call.environment);
         if let Some(password) = &call.password {
             command.env(PASSWORD_VARIABLE, password);
         }
@@ -139,14 +144,12 @@ impl Cluster {
 
 impl ToolCall {
     fn has_argument(&self, option: &str) -> bool {
-        self.arguments.iter().any(|argument| argument.split('=').next() == Some(option))
+        self.arguments
+            .iter()
+            .any(|argument| argument.split('=').next() == Some(option))
     }
 
-    fn connection_options(
-        &self,
-        server: &Server,
-        secret_file: Option<PathBuf>,
-    ) -> Vec<(&'static str, OsString)> {
+    fn connection_options(&self, server: &Server, secret_file: Option<PathBuf>) -> Vec<(&'static str, OsString)> {
         let mut options = vec![("--server.endpoint", OsString::from(&server.endpoint))];
         if !self.has_argument("-c") {
             // the files of this machine may have the credentials of another deployment
@@ -154,9 +157,7 @@ impl ToolCall {
         }
 
         // the tools reject a user together with a secret or token
-        if self.has_argument("--server.jwt-secret-keyfile")
-            || self.has_argument("--server.jwt-token")
-        {
+        if self.has_argument("--server.jwt-secret-keyfile") || self.has_argument("--server.jwt-token") {
             return options;
         }
         let has_user = self.username.is_some()
@@ -194,7 +195,10 @@ pub struct ToolProcess {
 impl ToolProcess {
     pub(crate) fn start(mut command: Command) -> io::Result<Self> {
         let output = tempfile::tempfile()?;
-        command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output.try_clone()?);
+        command
+            .stdin(Stdio::null())
+            .stdout(output.try_clone()?)
+            .stderr(output.try_clone()?);
 
         let mut guard = Command::new("/bin/sh")
             .args(["-c", "read line; kill -s KILL 0"])
@@ -226,7 +230,10 @@ impl ToolProcess {
     /// Another part of this process has waited for the program.
     pub fn exit(&mut self) -> io::Result<Option<Exit>> {
         let status = self.child.try_wait()?;
-        Ok(status.map(|status| Exit { code: status.code(), signal: status.signal() }))
+        Ok(status.map(|status| Exit {
+            code: status.code(),
+            signal: status.signal(),
+        }))
     }
 
     /// Sends SIGTERM, unless the program has ended.

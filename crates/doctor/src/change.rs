@@ -46,7 +46,14 @@ pub struct Step {
 impl Step {
     pub(crate) fn new(verb: &'static str, object: impl Into<String>) -> Self {
         let (object, edits) = (object.into(), Transaction::new());
-        Self { verb, object, edits, warnings: Vec::new(), irreversible: None, job: None }
+        Self {
+            verb,
+            object,
+            edits,
+            warnings: Vec::new(),
+            irreversible: None,
+            job: None,
+        }
     }
 
     /// The step that removes a node.
@@ -61,11 +68,17 @@ impl Step {
     }
 
     pub(crate) fn set(self, node: &Node<'_>, value: impl Serialize) -> Self {
-        Self { edits: self.edits.set(node.path(), value), ..self }
+        Self {
+            edits: self.edits.set(node.path(), value),
+            ..self
+        }
     }
 
     pub(crate) fn delete(self, node: &Node<'_>) -> Self {
-        Self { edits: self.edits.delete(node.path()), ..self }
+        Self {
+            edits: self.edits.delete(node.path()),
+            ..self
+        }
     }
 
     /// Removes an element from an array.
@@ -79,7 +92,10 @@ impl Step {
 
     /// Adds 1 to a version or another counter. An undo raises it again, as others rely on its growth.
     pub(crate) fn raise(self, node: &Node<'_>) -> Self {
-        Self { edits: self.edits.increment(node.path()), ..self }
+        Self {
+            edits: self.edits.increment(node.path()),
+            ..self
+        }
     }
 
     pub(crate) fn warn(mut self, warning: impl Into<String>) -> Self {
@@ -88,7 +104,10 @@ impl Step {
     }
 
     pub(crate) fn irreversible(self, reason: &'static str) -> Self {
-        Self { irreversible: Some(reason), ..self }
+        Self {
+            irreversible: Some(reason),
+            ..self
+        }
     }
 
     /// Such as `remove the lock of s17`.
@@ -147,10 +166,7 @@ impl Change {
     ///
     /// # Errors
     /// As for [`Self::add`].
-    pub fn of(
-        snapshot: &Snapshot,
-        decide: impl FnOnce(&Snapshot) -> Result<Step, Refusal>,
-    ) -> Result<Self, Refusal> {
+    pub fn of(snapshot: &Snapshot, decide: impl FnOnce(&Snapshot) -> Result<Step, Refusal>) -> Result<Self, Refusal> {
         let mut change = Self::new(snapshot);
         change.add(decide)?;
         Ok(change)
@@ -160,11 +176,11 @@ impl Change {
     ///
     /// # Errors
     /// `decide` refuses, or needs a part of the tree that the snapshot lacks. The change stays as it was.
-    pub fn add(
-        &mut self,
-        decide: impl FnOnce(&Snapshot) -> Result<Step, Refusal>,
-    ) -> Result<(), Refusal> {
-        let recording = Snapshot { tree: self.after.tree.recording(), ..self.after.clone() };
+    pub fn add(&mut self, decide: impl FnOnce(&Snapshot) -> Result<Step, Refusal>) -> Result<(), Refusal> {
+        let recording = Snapshot {
+            tree: self.after.tree.recording(),
+            ..self.after.clone()
+        };
         let step = decide(&recording)?;
         recording.tree.get(CLUSTER_ID);
         let reads = recording.tree.take_reads();
@@ -251,10 +267,7 @@ impl Change {
     }
 
     /// Writes values, and raises the counters and the versions of the sections concerned.
-    fn operations<'a>(
-        &self,
-        values: impl Iterator<Item = (&'a str, Option<&'a Value>)>,
-    ) -> Transaction {
+    fn operations<'a>(&self, values: impl Iterator<Item = (&'a str, Option<&'a Value>)>) -> Transaction {
         let mut transaction = Transaction::new();
         let mut counters = self.counters.clone();
         for (path, value) in values {
@@ -267,10 +280,12 @@ impl Change {
         }
 
         counters.retain(|path, _| !self.written.contains(path) && !self.is_below_written(path));
-        counters.into_iter().fold(transaction, |transaction, (path, step)| match step {
-            1 => transaction.increment(path),
-            _ => transaction.operation(path, json!({ "op": "increment", "step": step })),
-        })
+        counters
+            .into_iter()
+            .fold(transaction, |transaction, (path, step)| match step {
+                1 => transaction.increment(path),
+                _ => transaction.operation(path, json!({ "op": "increment", "step": step })),
+            })
     }
 
     /// Requires that all that was read is as in `tree`.
@@ -298,5 +313,7 @@ impl Change {
 
 /// The paths above an absolute path, the nearest first, without the root.
 fn ancestors(path: &str) -> impl Iterator<Item = &str> {
-    path.rmatch_indices('/').map(|(end, _)| &path[..end]).filter(|parent| !parent.is_empty())
+    path.rmatch_indices('/')
+        .map(|(end, _)| &path[..end])
+        .filter(|parent| !parent.is_empty())
 }

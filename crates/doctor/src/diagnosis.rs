@@ -46,9 +46,16 @@ pub fn diagnose(snapshot: &Snapshot, only: &[&str]) -> Vec<Finding> {
     let mut positions = HashMap::new();
     let mut groups: BTreeMap<_, Vec<&Found>> = BTreeMap::new();
     for one in &found {
-        let Problem { impact, consequence, cause, .. } = &one.problem;
+        let Problem {
+            impact,
+            consequence,
+            cause,
+            ..
+        } = &one.problem;
         let next = positions.len();
-        let position = *positions.entry((one.check.id, impact, consequence, cause)).or_insert(next);
+        let position = *positions
+            .entry((one.check.id, impact, consequence, cause))
+            .or_insert(next);
         groups.entry((*impact, position)).or_default().push(one);
     }
 
@@ -81,9 +88,15 @@ pub fn fix(snapshot: &Snapshot, ids: &[&str]) -> Change {
 
 fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<Found> {
     // In an excerpt, a problem counts only if its check has found all that it looked for.
-    let tree =
-        if snapshot.tree.is_whole() { snapshot.tree.clone() } else { snapshot.tree.recording() };
-    let watched = Snapshot { tree, ..snapshot.clone() };
+    let tree = if snapshot.tree.is_whole() {
+        snapshot.tree.clone()
+    } else {
+        snapshot.tree.recording()
+    };
+    let watched = Snapshot {
+        tree,
+        ..snapshot.clone()
+    };
     let was_uncertain = || watched.tree.take_reads().is_uncertain;
 
     // There may be many thousand entries, so that each is looked up once for all checks of its scope.
@@ -98,12 +111,23 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<Found> {
     for (scope, checks) in by_scope {
         for keys in scope.keys(&snapshot.tree) {
             let subject = scope.subject(&watched.tree, &keys);
-            let (false, Some(subject)) = (was_uncertain(), subject) else { continue };
+            let (false, Some(subject)) = (was_uncertain(), subject) else {
+                continue;
+            };
 
             for &(rank, check) in &checks {
                 let problems = (check.examine)(&watched, &subject);
                 if !was_uncertain() {
-                    let one = |problem| (rank, Found { check, keys: keys.clone(), problem });
+                    let one = |problem| {
+                        (
+                            rank,
+                            Found {
+                                check,
+                                keys: keys.clone(),
+                                problem,
+                            },
+                        )
+                    };
                     found.extend(problems.into_iter().map(one));
                 }
             }
@@ -117,12 +141,14 @@ fn add_fixes<'a>(change: &mut Change, found: impl Iterator<Item = &'a Found>) {
     for Found { check, keys, problem } in found.filter(|one| one.problem.fix.is_some()) {
         // An earlier step may have solved this problem, too; then there is nothing to add.
         let _ = change.add(|snapshot| {
-            let is_same = |again: &Problem| {
-                again.consequence == problem.consequence && again.cause == problem.cause
-            };
+            let is_same = |again: &Problem| again.consequence == problem.consequence && again.cause == problem.cause;
             let subject = check.scope.subject(&snapshot.tree, keys);
             let problems = subject.map(|subject| (check.examine)(snapshot, &subject));
-            let fix = problems.into_iter().flatten().filter(is_same).find_map(|again| again.fix);
+            let fix = problems
+                .into_iter()
+                .flatten()
+                .filter(is_same)
+                .find_map(|again| again.fix);
             fix.ok_or_else(|| Refusal::WrongState("the problem is gone".to_owned()))
         });
     }

@@ -62,12 +62,7 @@ impl Impact {
     }
 
     /// A problem with this impact, whose evidence is at a node.
-    pub(crate) fn at(
-        self,
-        node: &Node<'_>,
-        consequence: impl Into<String>,
-        cause: impl Into<String>,
-    ) -> Problem {
+    pub(crate) fn at(self, node: &Node<'_>, consequence: impl Into<String>, cause: impl Into<String>) -> Problem {
         Problem {
             impact: self,
             path: node.short_path(),
@@ -128,7 +123,11 @@ pub struct Finding {
 #[derive(Clone, Debug)]
 pub(crate) enum Affected {
     /// A shard, or else the collection as a whole.
-    Collection { database: String, id: String, shard: Option<String> },
+    Collection {
+        database: String,
+        id: String,
+        shard: Option<String>,
+    },
     /// A replicated log.
     Log { database: String, id: String },
 }
@@ -162,7 +161,11 @@ pub(crate) struct Subject {
 impl Problem {
     pub(crate) fn about(self, name: impl Into<String>) -> Self {
         Self {
-            subject: Some(Subject { name: name.into(), is_system_collection: false, shard: None }),
+            subject: Some(Subject {
+                name: name.into(),
+                is_system_collection: false,
+                shard: None,
+            }),
             ..self
         }
     }
@@ -190,7 +193,9 @@ impl Problem {
 
     pub(crate) fn of_named_shard(self, collection: &Collection<'_>, shard: &str) -> Self {
         let shards = collection.plan.at("shards").unrecorded().value();
-        let total = shards.and_then(|shards| shards.as_object()).map_or(0, |shards| shards.len());
+        let total = shards
+            .and_then(|shards| shards.as_object())
+            .map_or(0, |shards| shards.len());
         let mut problem = self.of_collection(collection);
         if let Some(subject) = &mut problem.subject {
             subject.shard = Some((shard.to_owned(), total));
@@ -202,9 +207,15 @@ impl Problem {
     }
 
     pub(crate) fn of_log(self, log: &Log<'_>) -> Self {
-        let affected = Affected::Log { database: log.database.to_owned(), id: log.id.to_string() };
+        let affected = Affected::Log {
+            database: log.database.to_owned(),
+            id: log.id.to_string(),
+        };
         let problem = self.about(format!("replicated log {}/{}", log.database, log.id));
-        Self { affected: Some(affected), ..problem }
+        Self {
+            affected: Some(affected),
+            ..problem
+        }
     }
 
     pub(crate) fn servers<'a>(mut self, ids: impl IntoIterator<Item = &'a str>) -> Self {
@@ -214,12 +225,18 @@ impl Problem {
 
     /// Sets what to do if there is no fix.
     pub(crate) fn next(self, next_step: impl Into<String>) -> Self {
-        Self { next_step: Some(next_step.into()), ..self }
+        Self {
+            next_step: Some(next_step.into()),
+            ..self
+        }
     }
 
     /// Sets the fix. It must not lose data: where that cannot be avoided, a person decides, with a command of its own.
     pub(crate) fn fix(self, fix: impl Into<Option<Step>>) -> Self {
-        Self { fix: fix.into(), ..self }
+        Self {
+            fix: fix.into(),
+            ..self
+        }
     }
 }
 
@@ -232,8 +249,7 @@ impl Finding {
         problems: &[&Problem],
         transaction: Option<Json>,
     ) -> Self {
-        let subjects: Vec<&Subject> =
-            problems.iter().filter_map(|problem| problem.subject.as_ref()).collect();
+        let subjects: Vec<&Subject> = problems.iter().filter_map(|problem| problem.subject.as_ref()).collect();
         let consequence = match &subjects[..] {
             [] => first.consequence.clone(),
             _ => format!("{} {}", subject_phrase(&subjects), first.consequence),
@@ -248,12 +264,18 @@ impl Finding {
         let mut ids: Vec<String> = named
             .filter_map(|server| Some(format!("{} is {}", server.short_name()?, server.id)))
             .collect();
-        let shards: Vec<&str> =
-            subjects.iter().filter_map(|subject| Some(&*subject.shard.as_ref()?.0)).collect();
+        let shards: Vec<&str> = subjects
+            .iter()
+            .filter_map(|subject| Some(&*subject.shard.as_ref()?.0))
+            .collect();
         if !shards.is_empty() {
             ids.push(format!("{}: {}", count(shards.len(), "shard"), listed(shards)));
         }
-        let ids = if ids.is_empty() { String::new() } else { format!(" ({})", ids.join("; ")) };
+        let ids = if ids.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", ids.join("; "))
+        };
 
         Self {
             id,
@@ -283,7 +305,11 @@ pub(crate) fn subject_phrase(subjects: &[&Subject]) -> String {
             .extend(&subject.shard);
     }
     let system = by_name.keys().filter(|(is_system, _)| *is_system).count();
-    let counted_system = if by_name.len() > MAX_SUBJECTS && system > 1 { system } else { 0 };
+    let counted_system = if by_name.len() > MAX_SUBJECTS && system > 1 {
+        system
+    } else {
+        0
+    };
     let own = by_name.len() - counted_system;
 
     let describe = |((_, name), shards): (&(bool, &str), &Vec<&(String, usize)>)| match shards[..] {

@@ -23,8 +23,7 @@ pub use diagnosis::{diagnose, explain, finding_ids, fix};
 pub use events::{Event, EventFilter, EventKind, EventRecorder};
 pub use finding::{Finding, Impact, Severity};
 pub use overview::{
-    CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState,
-    ServerHealth, ShardHealth, Subtree, TreeSize, job_summaries, overview, server_health,
-    tree_size,
+    CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState, ServerHealth, ShardHealth,
+    Subtree, TreeSize, job_summaries, overview, server_health, tree_size,
 };
 pub use restart::{Obstacle, Verdict, can_restart};

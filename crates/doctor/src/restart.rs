@@ -54,7 +54,12 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) ->
     let subjects = queued
         .iter()
         .filter_map(|job| Some((job.string("shard").or_else(|| job.string("server"))?, &*job.id)));
-    let outage = Outage { snapshot, restarting, silent, queued_jobs: subjects.collect() };
+    let outage = Outage {
+        snapshot,
+        restarting,
+        silent,
+        queued_jobs: subjects.collect(),
+    };
     let is_agent = |id: &str| snapshot.agents.agents.iter().any(|agent| agent.id == id);
     let members: Vec<&str> = restarting.iter().copied().filter(|id| !is_agent(id)).collect();
 
@@ -66,7 +71,10 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) ->
             Verdict::No(obstacles)
         };
     }
-    if members.iter().any(|id| tree.server(id).role() == Some(Role::Coordinator)) {
+    if members
+        .iter()
+        .any(|id| tree.server(id).role() == Some(Role::Coordinator))
+    {
         obstacles.extend(outage.coordinator_obstacle());
     }
 
@@ -79,10 +87,8 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) ->
         if shard.collection.has_logs() {
             // A shard without its log is not covered below.
             let is_covered = shard.log().is_some() || shard.collection.is_building();
-            obstacles.extend(
-                (!is_covered)
-                    .then(|| shard_obstacle(&shard.group(), "its replicated log does not exist")),
-            );
+            obstacles
+                .extend((!is_covered).then(|| shard_obstacle(&shard.group(), "its replicated log does not exist")));
         } else if seen.insert(shard.prototype().name) {
             let group = shard.group();
             let reason = outage.reason_for_shards(&group, failover_obstacle.as_deref());
@@ -95,7 +101,11 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str], silent: &[&str]) ->
             explanation: format!("replicated log {}/{}: {reason}", log.database, log.id),
         }));
     }
-    if obstacles.is_empty() { Verdict::Yes } else { Verdict::No(obstacles) }
+    if obstacles.is_empty() {
+        Verdict::Yes
+    } else {
+        Verdict::No(obstacles)
+    }
 }
 
 fn shard_obstacle(group: &ShardGroup<'_>, reason: &str) -> Obstacle {
@@ -108,8 +118,11 @@ fn shard_obstacle(group: &ShardGroup<'_>, reason: &str) -> Obstacle {
 /// The reason why nothing can be said about DB-servers or coordinators.
 fn lack_of_data(snapshot: &Snapshot, members: &[&str]) -> Option<String> {
     let tree = &snapshot.tree;
-    let missing: Vec<_> =
-        tree.missing_parts().iter().filter(|part| !part.starts_with("Sync")).collect();
+    let missing: Vec<_> = tree
+        .missing_parts()
+        .iter()
+        .filter(|part| !part.starts_with("Sync"))
+        .collect();
     if members.is_empty() {
         None
     } else if !missing.is_empty() {
@@ -131,9 +144,7 @@ impl Outage<'_> {
 
     /// Returns whether a server keeps running.
     fn is_up(&self, id: &str) -> bool {
-        !self.restarting.contains(&id)
-            && !self.silent.contains(&id)
-            && self.snapshot.tree.server(id).is_serving()
+        !self.restarting.contains(&id) && !self.silent.contains(&id) && self.snapshot.tree.server(id).is_serving()
     }
 
     fn agency_obstacle(&self) -> Option<Obstacle> {
@@ -149,21 +160,27 @@ impl Outage<'_> {
         let explanation = if total > 0 && agents.leader_id.is_none() {
             "the agency has no leader: nothing fails over".to_owned()
         } else if is_affected && left < majority {
-            format!(
-                "{left} of {total} agents would be left, a majority is {majority}: the cluster could not change"
-            )
+            format!("{left} of {total} agents would be left, a majority is {majority}: the cluster could not change")
         } else {
             return None;
         };
-        Some(Obstacle { path: "/.agency".to_owned(), explanation })
+        Some(Obstacle {
+            path: "/.agency".to_owned(),
+            explanation,
+        })
     }
 
     fn coordinator_obstacle(&self) -> Option<Obstacle> {
-        let has_other =
-            self.snapshot.tree.planned_servers(Role::Coordinator).any(|other| self.is_up(other.id));
-        let explanation =
-            "no running coordinator would be left: clients could not connect".to_owned();
-        (!has_other).then(|| Obstacle { path: "Plan/Coordinators".to_owned(), explanation })
+        let has_other = self
+            .snapshot
+            .tree
+            .planned_servers(Role::Coordinator)
+            .any(|other| self.is_up(other.id));
+        let explanation = "no running coordinator would be left: clients could not connect".to_owned();
+        (!has_other).then(|| Obstacle {
+            path: "Plan/Coordinators".to_owned(),
+            explanation,
+        })
     }
 
     /// The reason why the supervision does nothing at all.
@@ -172,18 +189,18 @@ impl Outage<'_> {
         if agents.is_supervision_disabled() {
             return Some("the supervision is disabled".to_owned());
         }
-        let is_stopped =
-            tree.node("Supervision/State/Mode").string().is_some_and(|mode| mode != "Normal");
-        (is_stopped || tree.maintenance(*now).is_active())
-            .then(|| "the supervision is in maintenance".to_owned())
+        let is_stopped = tree
+            .node("Supervision/State/Mode")
+            .string()
+            .is_some_and(|mode| mode != "Normal");
+        (is_stopped || tree.maintenance(*now).is_active()).then(|| "the supervision is in maintenance".to_owned())
     }
 
     /// The reason why no job can replace a leader.
     fn failover_obstacle(&self) -> Option<String> {
         let blocking = || Job::all_open(&self.snapshot.tree).find(Job::blocks_all_jobs);
-        self.supervision_obstacle().or_else(|| {
-            blocking().map(|job| format!("the malformed job {} stops all jobs", job.id))
-        })
+        self.supervision_obstacle()
+            .or_else(|| blocking().map(|job| format!("the malformed job {} stops all jobs", job.id)))
     }
 
     /// The reason why the failure of a DB-server would start no failover.
@@ -191,7 +208,10 @@ impl Outage<'_> {
         let tree = &self.snapshot.tree;
         let (server, name) = (tree.server(id), tree.server(id).name());
         if server.has_maintenance(self.snapshot.now) {
-            Some(format!("{name} is in maintenance; first: agencysh server resign {}", word(name)))
+            Some(format!(
+                "{name} is in maintenance; first: agencysh server resign {}",
+                word(name)
+            ))
         } else if server.is_listed_as_failed() || !server.is_alive() || !server.is_planned() {
             Some(format!("{name} counts as failed already"))
         } else if !server.lock().holders().is_empty() {
@@ -205,11 +225,7 @@ impl Outage<'_> {
         }
     }
 
-    fn reason_for_shards(
-        &self,
-        group: &ShardGroup<'_>,
-        failover_obstacle: Option<&str>,
-    ) -> Option<String> {
+    fn reason_for_shards(&self, group: &ShardGroup<'_>, failover_obstacle: Option<&str>) -> Option<String> {
         if group.visible_shards().next().is_none() {
             return Some("it is being created, which would fail".to_owned());
         }
@@ -249,15 +265,9 @@ impl Outage<'_> {
                     && !self.snapshot.tree.server(id).has_maintenance(self.snapshot.now)
             };
             if !successors.iter().any(|id| is_ready(id)) {
-                return Some(
-                    "no running copy with all writes could take over: reads and writes would fail"
-                        .to_owned(),
-                );
+                return Some("no running copy with all writes could take over: reads and writes would fail".to_owned());
             }
-            let own = || {
-                (!group.has_failover())
-                    .then(|| "its replicationFactor or prototype allows none".to_owned())
-            };
+            let own = || (!group.has_failover()).then(|| "its replicationFactor or prototype allows none".to_owned());
             let obstacle = failover_obstacle
                 .map(str::to_owned)
                 .or_else(|| self.leader_obstacle(leader))
@@ -278,26 +288,24 @@ impl Outage<'_> {
         let required = shard.collection.write_concern();
         ((left.len() as u64) < required).then(|| {
             let (name, left) = (shard.collection.full_name(), count(left.len(), "replica"));
-            format!(
-                "{name} has writeConcern {required}, with {left} left in sync: writes would fail"
-            )
+            format!("{name} has writeConcern {required}, with {left} left in sync: writes would fail")
         })
     }
 
     fn reason_for_log(&self, log: &Log<'_>) -> Option<String> {
         let participants = log.participants();
-        let is_in_quorum =
-            |id: &&&str| self.is_up(id) && log.is_in_sync(id) && log.flags(id).allowed_in_quorum;
-        let (left, required) =
-            (participants.iter().filter(is_in_quorum).count() as u64, log.write_concern());
+        let is_in_quorum = |id: &&&str| self.is_up(id) && log.is_in_sync(id) && log.flags(id).allowed_in_quorum;
+        let (left, required) = (
+            participants.iter().filter(is_in_quorum).count() as u64,
+            log.write_concern(),
+        );
         if left < required {
             return Some(format!(
                 "writeConcern is {required}, with {} left: writes would fail",
                 count(left, "participant")
             ));
         }
-        if let Some(forced) = participants.iter().find(|id| log.flags(id).forced && !self.is_up(id))
-        {
+        if let Some(forced) = participants.iter().find(|id| log.flags(id).forced && !self.is_up(id)) {
             return Some(format!(
                 "each write needs {}: writes would fail",
                 names(self.snapshot, [*forced])
@@ -314,8 +322,10 @@ impl Outage<'_> {
                 "it would get no new leader or lower write concern, as {obstacle}"
             ));
         }
-        let (votes, needed) =
-            (log.voters().iter().filter(|id| self.is_up(id)).count() as u64, log.required_votes());
+        let (votes, needed) = (
+            log.voters().iter().filter(|id| self.is_up(id)).count() as u64,
+            log.required_votes(),
+        );
         (!keeps_leader && (votes < needed || needed == 0)).then(|| {
             format!(
                 "the election of another leader needs {}, and would get {votes}",

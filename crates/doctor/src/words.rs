@@ -15,8 +15,10 @@ const MAX_VALUE_CHARS: usize = 60;
 pub fn duration(duration: Duration) -> String {
     let seconds = duration.as_secs();
     let units = [(86_400, "days"), (3600, "h"), (60, "min")];
-    let (length, unit) =
-        units.into_iter().find(|(length, _)| seconds >= 2 * length).unwrap_or((1, "s"));
+    let (length, unit) = units
+        .into_iter()
+        .find(|(length, _)| seconds >= 2 * length)
+        .unwrap_or((1, "s"));
     format!("{} {unit}", seconds / length)
 }
 
@@ -53,7 +55,9 @@ pub fn shown(value: Option<&Value>) -> String {
 
 /// A string without quotes, any other value as by [`shown`].
 pub(crate) fn plain(value: Option<&Value>) -> String {
-    value.and_then(Value::as_str).map_or_else(|| shown(value), str::to_owned)
+    value
+        .and_then(Value::as_str)
+        .map_or_else(|| shown(value), str::to_owned)
 }
 
 /// A name from the tree as one word of a command, so that a suggested command can be pasted into a shell.
@@ -80,9 +84,7 @@ pub fn server_with_state(snapshot: &Snapshot, id: &str) -> String {
     let server = snapshot.tree.server(id);
     let since = snapshot.since(server.health().at("Timestamp").unrecorded().time());
     let state = match (server.status(), since) {
-        _ if server.is_removed(server.role().unwrap_or(Role::DbServer)) => {
-            "not in the cluster".to_owned()
-        }
+        _ if server.is_removed(server.role().unwrap_or(Role::DbServer)) => "not in the cluster".to_owned(),
         (None, _) => "no health record".to_owned(),
         (Some(status), Some(since)) if status != HealthStatus::Good => {
             format!("{status} for {}", duration(since))

@@ -7,7 +7,10 @@ use std::path::Path;
 
 /// Writes a file so that readers and later starts see either the old or the new content, never a part.
 pub fn write(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
-    let folder = path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
+    let folder = path
+        .parent()
+        .filter(|folder| *folder != Path::new(""))
+        .unwrap_or(Path::new("."));
     let permissions = Permissions::from_mode(mode);
     let mut file = tempfile::Builder::new();
     let mut file = file.suffix(".tmp").permissions(permissions).tempfile_in(folder)?;

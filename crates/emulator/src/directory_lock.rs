@@ -35,7 +35,11 @@ pub enum LockError {
     InUse { directory: PathBuf },
     /// A system call failed.
     #[error("cannot {action} '{}'", .path.display())]
-    Io { action: &'static str, path: PathBuf, source: io::Error },
+    Io {
+        action: &'static str,
+        path: PathBuf,
+        source: io::Error,
+    },
 }
 
 impl DirectoryLock {
@@ -45,14 +49,27 @@ impl DirectoryLock {
         let file = OpenOptions::new().write(true).create(true).truncate(false).open(&path);
         let file = match file {
             Ok(file) => file,
-            Err(source) => return Err(LockError::Io { action: "open", path, source }),
+            Err(source) => {
+                return Err(LockError::Io {
+                    action: "open",
+                    path,
+                    source,
+                });
+            }
         };
         match file.try_lock() {
-            Ok(()) => Ok(Self { file, owner: OwnerProcess::default() }),
-            Err(TryLockError::WouldBlock) => {
-                Err(LockError::InUse { directory: directory.to_owned() })
-            }
-            Err(TryLockError::Error(source)) => Err(LockError::Io { action: "lock", path, source }),
+            Ok(()) => Ok(Self {
+                file,
+                owner: OwnerProcess::default(),
+            }),
+            Err(TryLockError::WouldBlock) => Err(LockError::InUse {
+                directory: directory.to_owned(),
+            }),
+            Err(TryLockError::Error(source)) => Err(LockError::Io {
+                action: "lock",
+                path,
+                source,
+            }),
         }
     }
 }

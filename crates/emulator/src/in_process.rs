@@ -74,8 +74,9 @@ impl Handle {
 
         let member = member.map_err(|error| StartError::Member(Arc::new(error)))?;
         let serving = tokio::time::timeout(REGISTRATION_TIMEOUT, member.wait_serving()).await;
-        let serving =
-            serving.map_err(|_| StartError::NotRegistered { id: member.id().to_owned() })?;
+        let serving = serving.map_err(|_| StartError::NotRegistered {
+            id: member.id().to_owned(),
+        })?;
         serving.map(|()| Self::Member(member)).map_err(StartError::Member)
     }
 
@@ -115,14 +116,9 @@ impl InProcessServer {
     ///
     /// # Errors
     /// [`StartError`]; nothing of the server runs then, nor after this future is dropped.
-    pub async fn start(
-        environment: &Environment,
-        address: &Address,
-        config: ServerConfig,
-    ) -> Result<Self, StartError> {
+    pub async fn start(environment: &Environment, address: &Address, config: ServerConfig) -> Result<Self, StartError> {
         let listener = environment.listen(address).map_err(StartError::Port)?;
-        let (node, storage) =
-            (Node::new(environment.clone(), address.port()), config.storage().clone());
+        let (node, storage) = (Node::new(environment.clone(), address.port()), config.storage().clone());
         let mut starting = Starting(Some(Arc::clone(&node)));
         let started = node.spawn(Handle::start(listener, config)).await;
         starting.0 = None;
@@ -238,7 +234,9 @@ impl InProcessServer {
 
     async fn shut_down(&self, mode: ShutdownMode) {
         self.node.resume();
-        let Some(handle) = lock(&self.handle).take() else { return self.node.ended().await };
+        let Some(handle) = lock(&self.handle).take() else {
+            return self.node.ended().await;
+        };
         let stopping = self.node.spawn(async move {
             match handle {
                 Handle::Agent(agent) => agent.shutdown().await,
@@ -271,13 +269,12 @@ impl InProcessServer {
         loop {
             let mut elections = JoinSet::new();
             for agent in agents.iter().filter_map(Self::agent) {
-                environment::spawn_in(
-                    &mut elections,
-                    async move { agent.wait_for_leadership().await },
-                );
+                environment::spawn_in(&mut elections, async move { agent.wait_for_leadership().await });
             }
 
-            let Some(Ok(Some(leadership))) = elections.join_next().await else { return };
+            let Some(Ok(Some(leadership))) = elections.join_next().await else {
+                return;
+            };
             match tree {
                 Some(tree) if initial_tree::write(&leadership, tree).await.is_none() => {}
                 _ => return,
@@ -288,17 +285,14 @@ impl InProcessServer {
 
 /// Starts an agency of one agent with the initial tree.
 #[cfg(test)]
-pub(crate) async fn test_agency(
-    environment: &Environment,
-) -> (InProcessServer, agencysh_client::AsyncAgencyClient) {
+pub(crate) async fn test_agency(environment: &Environment) -> (InProcessServer, agencysh_client::AsyncAgencyClient) {
     let (id, address) = (agent::new_agent_id(), environment.reserve_address().unwrap());
     let endpoint = address.endpoint().to_owned();
     let config = AgentConfig::new(&id, &endpoint, vec![(id.clone(), endpoint.clone())]);
     let agent = InProcessServer::start(environment, &address, ServerConfig::Agent(config.into()))
         .await
         .unwrap();
-    InProcessServer::initialize_agency(std::slice::from_ref(&agent), Some(&crate::initial_tree()))
-        .await;
+    InProcessServer::initialize_agency(std::slice::from_ref(&agent), Some(&crate::initial_tree())).await;
 
     let config = MemberConfig::new(crate::MemberRole::DbServer, "", vec![endpoint]);
     (agent, member::connect(&config).await.unwrap())

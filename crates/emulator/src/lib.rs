@@ -19,13 +19,9 @@ mod tasks;
 pub mod temporary_folder;
 pub mod web;
 
-pub use coordinator::{
-    BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor,
-};
+pub use coordinator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor};
 pub use initial_tree::initial_tree;
-pub use member::{
-    CreationPolicy, MemberConfig, MemberError, MemberRole, MemberTiming, UnknownMemberRole,
-};
+pub use member::{CreationPolicy, MemberConfig, MemberError, MemberRole, MemberTiming, UnknownMemberRole};
 #[doc(hidden)]
 pub use supervision::InMemoryLogSupervision;
 

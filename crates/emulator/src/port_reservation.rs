@@ -39,7 +39,10 @@ impl PortReservation {
         socket.bind(loopback(port))?;
         socket.set_reuseaddr(true)?;
         let port = socket.local_addr()?.port();
-        Ok(Self { port, _socket: cfg!(target_os = "linux").then_some(socket) })
+        Ok(Self {
+            port,
+            _socket: cfg!(target_os = "linux").then_some(socket),
+        })
     }
 
     /// The port.
@@ -71,7 +74,11 @@ mod tests {
     fn a_reserved_port_refuses_connections_until_a_server_listens() {
         let reservation = PortReservation::any().unwrap();
         let port = reservation.port();
-        let connect = || TcpStream::connect(loopback(port)).map(drop).map_err(|error| error.kind());
+        let connect = || {
+            TcpStream::connect(loopback(port))
+                .map(drop)
+                .map_err(|error| error.kind())
+        };
         assert_eq!(PortReservation::unused(port).unwrap_err().kind(), ErrorKind::AddrInUse);
         assert_eq!(connect(), Err(ErrorKind::ConnectionRefused));
         let _listener = reservation.listen().unwrap();

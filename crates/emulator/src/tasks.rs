@@ -11,9 +11,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{environment, lock};
 
 /// Erases the type of a task. Tokio compiles several hundred functions for each type that is spawned.
-pub(crate) fn boxed<T>(
-    task: impl Future<Output = T> + Send + 'static,
-) -> Pin<Box<dyn Future<Output = T> + Send>> {
+pub(crate) fn boxed<T>(task: impl Future<Output = T> + Send + 'static) -> Pin<Box<dyn Future<Output = T> + Send>> {
     Box::pin(task)
 }
 
@@ -21,9 +19,7 @@ pub(crate) fn boxed<T>(
 ///
 /// # Errors
 /// `work` panics, or the runtime shuts down before it starts.
-pub(crate) async fn run_blocking<T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, JoinError> {
+pub(crate) async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, JoinError> {
     let work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send> = Box::new(|| Box::new(work()));
     let result = environment::spawn_blocking(work).await?;
     Ok(*result.downcast().expect("the task returns the result of `work`"))
@@ -47,10 +43,7 @@ impl BackgroundTasks {
     }
 
     /// Spawns a task that ends by itself after the start of the shutdown.
-    pub(crate) fn spawn_graceful(
-        &self,
-        task: impl Future<Output = ()> + Send + 'static,
-    ) -> AbortHandle {
+    pub(crate) fn spawn_graceful(&self, task: impl Future<Output = ()> + Send + 'static) -> AbortHandle {
         let mut tasks = lock(&self.tasks);
         // remove finished tasks
         while tasks.try_join_next().is_some() {}

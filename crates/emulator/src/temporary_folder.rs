@@ -21,7 +21,9 @@ const OWNER_FILE: &str = ".owner";
 pub fn create(name: &str) -> io::Result<TempDir> {
     static REMOVE_ABANDONED: Once = Once::new();
     REMOVE_ABANDONED.call_once(|| remove_abandoned(&std::env::temp_dir()));
-    let folder = tempfile::Builder::new().prefix(&format!("{FOLDER_PREFIX}{name}")).tempdir()?;
+    let folder = tempfile::Builder::new()
+        .prefix(&format!("{FOLDER_PREFIX}{name}"))
+        .tempdir()?;
     if let Some(owner) = own_identity() {
         fs::write(folder.path().join(OWNER_FILE), owner)?;
     }
@@ -38,9 +40,7 @@ pub fn keep(folder: TempDir) -> PathBuf {
 
 fn remove_abandoned(parent: &Path) {
     let entries = fs::read_dir(parent).into_iter().flatten().flatten();
-    for entry in
-        entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(FOLDER_PREFIX))
-    {
+    for entry in entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(FOLDER_PREFIX)) {
         let owner = fs::read_to_string(entry.path().join(OWNER_FILE));
         if owner.is_ok_and(|owner| has_ended(&owner)) {
             // it may belong to another user

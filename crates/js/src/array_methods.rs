@@ -3,9 +3,7 @@
 use agencysh_runtime::merge_sort;
 use rhai::Dynamic;
 
-use crate::coercion::{
-    clamped_index, join, relative_index, to_integer, to_number, to_string, truthy,
-};
+use crate::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string, truthy};
 use crate::collection::{concat, filter, find, iterate, map, reduce, visit};
 use crate::convert::{elements_of, from_index, from_len, is_function, to_js};
 use crate::equality::{is_strictly_equal, same_value_zero};
@@ -30,12 +28,17 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
     let position = |start: usize, is_equal: fn(&Dynamic, &Dynamic) -> bool| {
         array.with_elements(|elements| {
             let mut rest = elements.iter().skip(start);
-            rest.position(|element| is_equal(element, first)).map(|index| start + index)
+            rest.position(|element| is_equal(element, first))
+                .map(|index| start + index)
         })
     };
     Ok(Some(match name {
         "push" | "append" => {
-            let new = if name == "push" { new_elements() } else { iterate(ctx, first)? };
+            let new = if name == "push" {
+                new_elements()
+            } else {
+                iterate(ctx, first)?
+            };
             from_len(array.with_elements(|elements| {
                 elements.extend(new);
                 elements.len()
@@ -59,7 +62,9 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             new_array(array.with_elements(|elements| {
                 let start = start.min(elements.len());
                 let end = elements.len().min(start + count);
-                elements.splice(start..end, new_elements().into_iter().skip(2)).collect()
+                elements
+                    .splice(start..end, new_elements().into_iter().skip(2))
+                    .collect()
             }))
         }
         "slice" => {
@@ -108,20 +113,26 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
         "with" => {
             let mut elements = array.elements().unwrap_or_default();
             let is_inside = to_integer(ctx, first)?.unsigned_abs() <= length as u64;
-            let element =
-                elements.get_mut(relative_index(ctx, first, length, 0)?).filter(|_| is_inside);
-            *element.ok_or_else(|| error::range_error(ctx, "invalid index"))? =
-                to_js(second.clone());
+            let element = elements
+                .get_mut(relative_index(ctx, first, length, 0)?)
+                .filter(|_| is_inside);
+            *element.ok_or_else(|| error::range_error(ctx, "invalid index"))? = to_js(second.clone());
             new_array(elements)
         }
         "at" if to_integer(ctx, first)?.unsigned_abs() > length as u64 => Dynamic::UNIT,
-        "at" => array.element(relative_index(ctx, first, length, 0)?).unwrap_or_default(),
+        "at" => array
+            .element(relative_index(ctx, first, length, 0)?)
+            .unwrap_or_default(),
         "fill" => {
             let start = relative_index(ctx, second, length, 0)?;
             let end = relative_index(ctx, arg(args, 2), length, length)?;
             let value = to_js(first.clone());
             array.with_elements(|elements| {
-                elements.iter_mut().take(end).skip(start).for_each(|one| *one = value.clone());
+                elements
+                    .iter_mut()
+                    .take(end)
+                    .skip(start)
+                    .for_each(|one| *one = value.clone());
             });
             this()
         }
@@ -163,25 +174,24 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
     // also if there is no element to call it for
     if matches!(
         name,
-        "every"
-            | "filter"
-            | "find"
-            | "findIndex"
-            | "forEach"
-            | "map"
-            | "some"
-            | "flatMap"
-            | "reduce"
-            | "reduceRight"
+        "every" | "filter" | "find" | "findIndex" | "forEach" | "map" | "some" | "flatMap" | "reduce" | "reduceRight"
     ) && !is_function(&callback)
     {
-        return Err(error::type_error(ctx, &format!("the argument of {name} is not a function")));
+        return Err(error::type_error(
+            ctx,
+            &format!("the argument of {name} is not a function"),
+        ));
     }
 
     let by = Iteratee::Function(match args.get(1) {
         Some(this) if !name.starts_with("reduce") => {
             let (function, this) = (callback.clone(), this.clone());
-            Function::Bound { function, this, arguments: Vec::new() }.into_value()
+            Function::Bound {
+                function,
+                this,
+                arguments: Vec::new(),
+            }
+            .into_value()
         }
         _ => callback.clone(),
     });
@@ -205,9 +215,7 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
             Dynamic::UNIT
         }
         "find" => find(true)?.map(|visited| visited.value).unwrap_or_default(),
-        "findIndex" | "find_index" => {
-            find(true)?.map_or_else(|| Dynamic::from_int(-1), |visited| visited.key)
-        }
+        "findIndex" | "find_index" => find(true)?.map_or_else(|| Dynamic::from_int(-1), |visited| visited.key),
         "some" => find(true)?.is_some().into(),
         "every" | "all" => find(false)?.is_none().into(),
         "findLast" | "findLastIndex" => {
@@ -238,7 +246,9 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
 fn sort(ctx: &Call, elements: Vec<Dynamic>, order: &Dynamic) -> Result<Vec<Dynamic>> {
     let (missing, elements): (Vec<_>, Vec<_>) = elements.into_iter().partition(Dynamic::is_unit);
     let mut sorted: Vec<Dynamic> = if order.is_unit() {
-        let keyed = elements.into_iter().map(|element| Ok((to_string(ctx, &element)?, element)));
+        let keyed = elements
+            .into_iter()
+            .map(|element| Ok((to_string(ctx, &element)?, element)));
         let mut keyed = keyed.collect::<Result<Vec<_>>>()?;
         keyed.sort_by(|(a, _), (b, _)| a.as_str().cmp(b.as_str()));
         keyed.into_iter().map(|(_, element)| element).collect()

@@ -159,7 +159,13 @@ fn compare(
         "identical" => with_differences(&headline, [&actual, &expected], is_equal),
         _ => headline,
     };
-    Err(failure(ctx, name, message, &problem, &[("actual", &actual), ("expected", &expected)]))
+    Err(failure(
+        ctx,
+        name,
+        message,
+        &problem,
+        &[("actual", &actual), ("expected", &expected)],
+    ))
 }
 
 #[natives("js")]
@@ -176,15 +182,14 @@ pub mod natives {
     /// ```rhai
     /// js::assert_equal(#{ shards: 3 }, #{ shards: "3" });
     /// ```
-    fn assert_equal(
-        ctx: &Call,
-        expected: Optional,
-        actual: Optional,
-        message: Optional,
-    ) -> Result<()> {
-        compare(ctx, "equal", "is not the expected", [expected, actual, message], |a, b| {
-            is_flatly_equal(ctx, a, b)
-        })
+    fn assert_equal(ctx: &Call, expected: Optional, actual: Optional, message: Optional) -> Result<()> {
+        compare(
+            ctx,
+            "equal",
+            "is not the expected",
+            [expected, actual, message],
+            |a, b| is_flatly_equal(ctx, a, b),
+        )
     }
 
     /// Throws if two values are equal, as `js::assert_equal` compares them.
@@ -197,12 +202,7 @@ pub mod natives {
     /// ```rhai
     /// js::assert_not_equal(js::NULL, ());
     /// ```
-    fn assert_not_equal(
-        ctx: &Call,
-        expected: Optional,
-        actual: Optional,
-        message: Optional,
-    ) -> Result<()> {
+    fn assert_not_equal(ctx: &Call, expected: Optional, actual: Optional, message: Optional) -> Result<()> {
         compare(ctx, "not_equal", "is equal to", [expected, actual, message], |a, b| {
             Ok(!is_flatly_equal(ctx, a, b)?)
         })
@@ -218,15 +218,14 @@ pub mod natives {
     /// ```rhai
     /// js::assert_identical(2, 1 + 1);
     /// ```
-    fn assert_identical(
-        ctx: &Call,
-        expected: Optional,
-        actual: Optional,
-        message: Optional,
-    ) -> Result<()> {
-        compare(ctx, "identical", "is not identical to", [expected, actual, message], |a, b| {
-            Ok(is_strictly_equal(a, b))
-        })
+    fn assert_identical(ctx: &Call, expected: Optional, actual: Optional, message: Optional) -> Result<()> {
+        compare(
+            ctx,
+            "identical",
+            "is not identical to",
+            [expected, actual, message],
+            |a, b| Ok(is_strictly_equal(a, b)),
+        )
     }
 
     /// Throws if two values are strictly equal.
@@ -239,15 +238,14 @@ pub mod natives {
     /// ```rhai
     /// js::assert_not_identical(1, "1");
     /// ```
-    fn assert_not_identical(
-        ctx: &Call,
-        expected: Optional,
-        actual: Optional,
-        message: Optional,
-    ) -> Result<()> {
-        compare(ctx, "not_identical", "is identical to", [expected, actual, message], |a, b| {
-            Ok(!is_strictly_equal(a, b))
-        })
+    fn assert_not_identical(ctx: &Call, expected: Optional, actual: Optional, message: Optional) -> Result<()> {
+        compare(
+            ctx,
+            "not_identical",
+            "is identical to",
+            [expected, actual, message],
+            |a, b| Ok(!is_strictly_equal(a, b)),
+        )
     }
 
     /// Throws unless a value is truthy.
@@ -275,7 +273,9 @@ pub mod natives {
     /// js::assert_false(0);
     /// ```
     fn assert_false(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
-        check(ctx, "false", "is not false", [actual, message], |value| Ok(!truthy(value)))
+        check(ctx, "false", "is not false", [actual, message], |value| {
+            Ok(!truthy(value))
+        })
     }
 
     /// Throws unless a value is `js::NULL`.
@@ -289,7 +289,9 @@ pub mod natives {
     /// js::assert_null(js::parse("null"));
     /// ```
     fn assert_null(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
-        check(ctx, "null", "is not null", [actual, message], |value| Ok(is_null(value)))
+        check(ctx, "null", "is not null", [actual, message], |value| {
+            Ok(is_null(value))
+        })
     }
 
     /// Throws if a value is `js::NULL`.
@@ -303,7 +305,9 @@ pub mod natives {
     /// js::assert_not_null(());
     /// ```
     fn assert_not_null(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
-        check(ctx, "not_null", "was not expected", [actual, message], |value| Ok(!is_null(value)))
+        check(ctx, "not_null", "was not expected", [actual, message], |value| {
+            Ok(!is_null(value))
+        })
     }
 
     /// Throws unless a value is `()`.
@@ -317,7 +321,9 @@ pub mod natives {
     /// js::assert_undefined(js::object().missing);
     /// ```
     fn assert_undefined(ctx: &Call, actual: Optional, message: Optional) -> Result<()> {
-        check(ctx, "undefined", "is not undefined", [actual, message], |value| Ok(value.is_unit()))
+        check(ctx, "undefined", "is not undefined", [actual, message], |value| {
+            Ok(value.is_unit())
+        })
     }
 
     /// Throws if a value is `()`.
@@ -378,15 +384,14 @@ pub mod natives {
     /// ```rhai
     /// js::assert_match(js::regex("^a"), "abc");
     /// ```
-    fn assert_match(
-        ctx: &Call,
-        expected: Optional,
-        actual: Optional,
-        message: Optional,
-    ) -> Result<()> {
-        compare(ctx, "match", "does not match", [expected, actual, message], |pattern, text| {
-            is_match(ctx, pattern, text)
-        })
+    fn assert_match(ctx: &Call, expected: Optional, actual: Optional, message: Optional) -> Result<()> {
+        compare(
+            ctx,
+            "match",
+            "does not match",
+            [expected, actual, message],
+            |pattern, text| is_match(ctx, pattern, text),
+        )
     }
 
     /// Throws if a string matches a regular expression.
@@ -399,15 +404,14 @@ pub mod natives {
     /// ```rhai
     /// js::assert_not_match(js::regex("^b"), "abc");
     /// ```
-    fn assert_not_match(
-        ctx: &Call,
-        expected: Optional,
-        actual: Optional,
-        message: Optional,
-    ) -> Result<()> {
-        compare(ctx, "not_match", "matches", [expected, actual, message], |pattern, text| {
-            Ok(!is_match(ctx, pattern, text)?)
-        })
+    fn assert_not_match(ctx: &Call, expected: Optional, actual: Optional, message: Optional) -> Result<()> {
+        compare(
+            ctx,
+            "not_match",
+            "matches",
+            [expected, actual, message],
+            |pattern, text| Ok(!is_match(ctx, pattern, text)?),
+        )
     }
 
     /// Throws unless a value has a type.
@@ -421,15 +425,14 @@ pub mod natives {
     /// ```rhai
     /// js::assert_type_of("string", "abc");
     /// ```
-    fn assert_type_of(
-        ctx: &Call,
-        expected: Optional,
-        actual: Optional,
-        message: Optional,
-    ) -> Result<()> {
-        compare(ctx, "type_of", "is not of type", [expected, actual, message], |name, value| {
-            Ok(has_type(name, value))
-        })
+    fn assert_type_of(ctx: &Call, expected: Optional, actual: Optional, message: Optional) -> Result<()> {
+        compare(
+            ctx,
+            "type_of",
+            "is not of type",
+            [expected, actual, message],
+            |name, value| Ok(has_type(name, value)),
+        )
     }
 
     /// Throws if a value has a type.
@@ -443,15 +446,14 @@ pub mod natives {
     /// ```rhai
     /// js::assert_not_type_of("number", "1");
     /// ```
-    fn assert_not_type_of(
-        ctx: &Call,
-        expected: Optional,
-        actual: Optional,
-        message: Optional,
-    ) -> Result<()> {
-        compare(ctx, "not_type_of", "is of type", [expected, actual, message], |name, value| {
-            Ok(!has_type(name, value))
-        })
+    fn assert_not_type_of(ctx: &Call, expected: Optional, actual: Optional, message: Optional) -> Result<()> {
+        compare(
+            ctx,
+            "not_type_of",
+            "is of type",
+            [expected, actual, message],
+            |name, value| Ok(!has_type(name, value)),
+        )
     }
 
     /// Throws unless a value is an object of a class.
@@ -465,12 +467,7 @@ pub mod natives {
     /// ```rhai
     /// js::assert_instance_of("Error", js::error("x"));
     /// ```
-    fn assert_instance_of(
-        ctx: &Call,
-        expected: Optional,
-        actual: Optional,
-        message: Optional,
-    ) -> Result<()> {
+    fn assert_instance_of(ctx: &Call, expected: Optional, actual: Optional, message: Optional) -> Result<()> {
         compare(
             ctx,
             "instance_of",
@@ -491,12 +488,7 @@ pub mod natives {
     /// ```rhai
     /// js::assert_not_instance_of("Array", #{});
     /// ```
-    fn assert_not_instance_of(
-        ctx: &Call,
-        expected: Optional,
-        actual: Optional,
-        message: Optional,
-    ) -> Result<()> {
+    fn assert_not_instance_of(ctx: &Call, expected: Optional, actual: Optional, message: Optional) -> Result<()> {
         compare(
             ctx,
             "not_instance_of",
@@ -517,7 +509,10 @@ pub mod natives {
     /// js::assert_exception(|| { throw js::error("x"); });
     /// ```
     fn assert_exception(ctx: &Call, action: Optional, message: Optional) -> Result<()> {
-        match action.filter(is_function).map(|action| call(ctx, &action, None, Vec::new())) {
+        match action
+            .filter(is_function)
+            .map(|action| call(ctx, &action, None, Vec::new()))
+        {
             // the end of the run is no exception
             Some(Err(problem)) if !problem.unwrap_inner().is_catchable() => Err(problem),
             Some(Err(_)) => Ok(()),
@@ -537,8 +532,10 @@ pub mod natives {
     /// ```
     fn expectation_text(ctx: &Call, subject: Dynamic, claim: Dynamic, operands: Dynamic) -> Result {
         let claim = to_string(ctx, &claim)?;
-        let operands: Array =
-            own_entries(ctx, &to_js(operands))?.into_iter().map(|(_, value)| value).collect();
+        let operands: Array = own_entries(ctx, &to_js(operands))?
+            .into_iter()
+            .map(|(_, value)| value)
+            .collect();
 
         let mut words = vec!["expected".to_owned(), brief(&subject), claim.to_string()];
         words.extend(operands.iter().map(brief));

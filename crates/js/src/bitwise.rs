@@ -6,12 +6,7 @@ use rhai::{Dynamic, INT};
 use crate::coercion::to_int32;
 use crate::{Call, Result};
 
-fn combine<T: Into<INT>>(
-    ctx: &Call,
-    a: &Dynamic,
-    b: &Dynamic,
-    operation: fn(i32, i32) -> T,
-) -> Result<INT> {
+fn combine<T: Into<INT>>(ctx: &Call, a: &Dynamic, b: &Dynamic, operation: fn(i32, i32) -> T) -> Result<INT> {
     Ok(operation(to_int32(ctx, a)?, to_int32(ctx, b)?).into())
 }
 

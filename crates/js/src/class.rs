@@ -91,8 +91,7 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
     if parent_prototype.is_none() && !parent.is_unit() && !parent.is_string() {
         return Err(error::type_error(ctx, "a class can only extend a class"));
     }
-    let (mut methods, mut statics, mut fields) =
-        (Properties::default(), Properties::default(), Properties::default());
+    let (mut methods, mut statics, mut fields) = (Properties::default(), Properties::default(), Properties::default());
     let mut constructor = None;
     let body = JsObject::of(&from_literal(ctx, body)?);
     let body = body.map(|body| body.content().properties).unwrap_or_default();
@@ -112,8 +111,12 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
     // static properties are inherited, too
     let parent_object = JsObject::of(&parent);
     let hidden = methods.iter().map(|(name, _)| name.clone()).collect();
-    let prototype =
-        Content { properties: methods, prototype: parent_prototype, hidden, ..Content::default() };
+    let prototype = Content {
+        properties: methods,
+        prototype: parent_prototype,
+        hidden,
+        ..Content::default()
+    };
     let class = Class {
         name: to_string(ctx, name)?,
         constructor,
@@ -152,7 +155,11 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
         }
     }
     let result = run_constructor(ctx, &class, &instance.clone().into(), args)?;
-    Ok(if JsObject::of(&result).is_some() { result } else { instance.into() })
+    Ok(if JsObject::of(&result).is_some() {
+        result
+    } else {
+        instance.into()
+    })
 }
 
 /// Runs the constructor of a class, or the nearest inherited one.
@@ -170,9 +177,7 @@ fn run_constructor(ctx: &Call, class: &Arc<Class>, this: &Dynamic, args: Vec<Dyn
 fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynamic>) -> Result<()> {
     let first = args.first().cloned().unwrap_or_default();
     let kind = match name {
-        "Array" if args.len() == 1 && type_of(&first) == "number" => {
-            Kind::Array(array_of_length(ctx, &first)?)
-        }
+        "Array" if args.len() == 1 && type_of(&first) == "number" => Kind::Array(array_of_length(ctx, &first)?),
         "Array" => Kind::Array(args),
         "RegExp" => Kind::RegExp(new_regex(ctx, &first, arg(&args, 1))?),
         "Function" => {
@@ -190,7 +195,11 @@ fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynami
     if name == "ArangoError" {
         error::initialize_arango_error(ctx, this, &first)?;
     } else if is_error {
-        let message = if first.is_unit() { "".into() } else { to_string(ctx, &first)? };
+        let message = if first.is_unit() {
+            "".into()
+        } else {
+            to_string(ctx, &first)?
+        };
         error::initialize(ctx, this, name, &message);
     }
     Ok(())
@@ -200,9 +209,10 @@ fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynami
 pub(crate) fn call_built_in_class(ctx: &Call, name: &str, args: Vec<Dynamic>) -> Result {
     match name {
         "Date" => Ok(date::to_string(date::construct(ctx, &[])?).into()),
-        "Map" | "Set" => {
-            Err(error::type_error(ctx, &format!("class {name} cannot be called without new")))
-        }
+        "Map" | "Set" => Err(error::type_error(
+            ctx,
+            &format!("class {name} cannot be called without new"),
+        )),
         "Object" if !is_nil(arg(&args, 0)) => Ok(to_js(arg(&args, 0).clone())),
         _ => construct(ctx, &name.into(), args),
     }
@@ -234,9 +244,7 @@ fn is_built_in_instance(value: &Dynamic, class: &str) -> bool {
         return matches!(class, "Function" | "Object");
     }
     let Some(object) = to_object(value) else { return false };
-    class == "Object"
-        || class == object.class_name()
-        || error::name_of(&object).is_some_and(|name| name == class)
+    class == "Object" || class == object.class_name() || error::name_of(&object).is_some_and(|name| name == class)
 }
 
 /// `value instanceof class`
@@ -250,7 +258,10 @@ pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Resul
         if is_function(class) {
             return Ok(false);
         }
-        return Err(error::type_error(ctx, "the right-hand side of instanceof must be a class"));
+        return Err(error::type_error(
+            ctx,
+            "the right-hand side of instanceof must be a class",
+        ));
     };
     let prototype = class.prototype();
     let object = JsObject::of(value);
@@ -320,7 +331,11 @@ pub mod natives {
         if object.is_none() && !is_null(&prototype) {
             return Err(error::type_error(ctx, "a prototype must be an object or null"));
         }
-        Ok(JsObject::with_content(Content { prototype: object, ..Content::default() }).into())
+        Ok(JsObject::with_content(Content {
+            prototype: object,
+            ..Content::default()
+        })
+        .into())
     }
 
     /// Makes an object inherit the properties of another one, and returns it.
@@ -450,13 +465,7 @@ pub mod natives {
     /// let B = js::class("B", A, #{ sum: || js::apply_super(A, "sum", this, [1, 2]) });
     /// assert_eq(js::construct(B).sum(), 3);
     /// ```
-    fn apply_super(
-        ctx: &Call,
-        parent: Dynamic,
-        name: Dynamic,
-        this: Dynamic,
-        args: Dynamic,
-    ) -> Result {
+    fn apply_super(ctx: &Call, parent: Dynamic, name: Dynamic, this: Dynamic, args: Dynamic) -> Result {
         call_super(ctx, parent, name, this, Rest(elements_of(&args)))
     }
 

@@ -76,38 +76,33 @@ pub(crate) fn to_int32(ctx: &Call, value: &Dynamic) -> Result<i32> {
 }
 
 /// Converts a position to an index up to `length`; negative ones count from the end. `()` is `default`.
-pub(crate) fn relative_index(
-    ctx: &Call,
-    position: &Dynamic,
-    length: usize,
-    default: usize,
-) -> Result<usize> {
+pub(crate) fn relative_index(ctx: &Call, position: &Dynamic, length: usize, default: usize) -> Result<usize> {
     if position.is_unit() {
         return Ok(default);
     }
     let position = to_integer(ctx, position)?;
     let distance = usize::try_from(position.unsigned_abs()).unwrap_or(usize::MAX);
-    Ok(if position < 0 { length.saturating_sub(distance) } else { distance.min(length) })
+    Ok(if position < 0 {
+        length.saturating_sub(distance)
+    } else {
+        distance.min(length)
+    })
 }
 
 /// Converts a position to an index up to `length`; negative ones become 0. `()` is `default`.
-pub(crate) fn clamped_index(
-    ctx: &Call,
-    position: &Dynamic,
-    length: usize,
-    default: usize,
-) -> Result<usize> {
+pub(crate) fn clamped_index(ctx: &Call, position: &Dynamic, length: usize, default: usize) -> Result<usize> {
     if position.is_unit() {
         return Ok(default);
     }
-    Ok(usize::try_from(to_integer(ctx, position)?).unwrap_or_default().min(length))
+    Ok(usize::try_from(to_integer(ctx, position)?)
+        .unwrap_or_default()
+        .min(length))
 }
 
 /// Converts an object to a number or string, as operators need it; returns other values unchanged.
 pub(crate) fn to_primitive(ctx: &Call, value: &Dynamic) -> Result {
     let Some(object) = to_object(value) else {
-        let is_primitive =
-            is_nil(value) || value.is_bool() || value.is_string() || as_number(value).is_some();
+        let is_primitive = is_nil(value) || value.is_bool() || value.is_string() || as_number(value).is_some();
         return if is_primitive {
             Ok(value.clone())
         } else {
@@ -128,12 +123,10 @@ pub(crate) fn to_string(ctx: &Call, value: &Dynamic) -> Result<ImmutableString> 
     to_string_within(ctx, value, &mut Vec::new())
 }
 
-fn to_string_within(
-    ctx: &Call,
-    value: &Dynamic,
-    enclosing: &mut Vec<JsObject>,
-) -> Result<ImmutableString> {
-    let Some(object) = to_object(value) else { return Ok(primitive_to_string(value)) };
+fn to_string_within(ctx: &Call, value: &Dynamic, enclosing: &mut Vec<JsObject>) -> Result<ImmutableString> {
+    let Some(object) = to_object(value) else {
+        return Ok(primitive_to_string(value));
+    };
     if let Some(text) = invoke(ctx, &object, "toString", &[])? {
         if JsObject::of(&text).is_some() {
             return Err(error::type_error(ctx, "an object cannot be converted to a string"));
@@ -168,7 +161,11 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
 
 /// The name of a function; closures have none.
 pub(crate) fn function_name(function: &FnPtr) -> &str {
-    if function.is_anonymous() { "" } else { written_name(function.fn_name()) }
+    if function.is_anonymous() {
+        ""
+    } else {
+        written_name(function.fn_name())
+    }
 }
 
 /// The string of an object without its own `toString`, other than an array.

@@ -67,7 +67,9 @@ pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
     let (Some(object), Some(length)) = (object, length) else {
         return Err(not_iterable(ctx, value));
     };
-    (0..length).map(|index| get_property(ctx, &object, &index.to_string())).collect()
+    (0..length)
+        .map(|index| get_property(ctx, &object, &index.to_string()))
+        .collect()
 }
 
 /// The elements of a `Set` or `Map`, also those that are added during the iteration.
@@ -126,7 +128,9 @@ pub(crate) fn entries_of<'a>(
         return Box::new(entries.collect::<Vec<Result<_>>>().into_iter());
     }
     let collection = to_js(collection.clone());
-    let Some(object) = JsObject::of(&collection) else { return Box::new(std::iter::empty()) };
+    let Some(object) = JsObject::of(&collection) else {
+        return Box::new(std::iter::empty());
+    };
     if let Some(length) = object.array_len() {
         let entry = move |index: usize| Some(Ok((from_len(index), object.element(index)?)));
         return Box::new((0..length).map_while(entry));
@@ -139,7 +143,9 @@ pub(crate) fn entries_of<'a>(
 
 /// The values of an array, object or string; `()` has none.
 pub(crate) fn values_of(ctx: &Call, collection: &Dynamic) -> Result<Vec<Dynamic>> {
-    entries_of(ctx, collection).map(|entry| entry.map(|(_, value)| value)).collect()
+    entries_of(ctx, collection)
+        .map(|entry| entry.map(|(_, value)| value))
+        .collect()
 }
 
 /// An entry of a collection, and the result of the iteratee for it.
@@ -150,11 +156,7 @@ pub(crate) struct IterateeResult {
 }
 
 /// Calls the iteratee with value, key and collection, for one entry after the other.
-pub(crate) fn visit(
-    ctx: &Call,
-    collection: &Dynamic,
-    by: &Iteratee,
-) -> impl Iterator<Item = Result<IterateeResult>> {
+pub(crate) fn visit(ctx: &Call, collection: &Dynamic, by: &Iteratee) -> impl Iterator<Item = Result<IterateeResult>> {
     let collection = to_js(collection.clone());
     entries_of(ctx, &collection).map(move |entry| {
         let (key, value) = entry?;
@@ -177,17 +179,14 @@ pub(crate) fn filter(
     accepted: bool,
 ) -> impl Iterator<Item = Result<IterateeResult>> {
     visit(ctx, collection, by).filter(move |visited| {
-        visited.as_ref().map_or(true, |visited| truthy(&visited.result) == accepted)
+        visited
+            .as_ref()
+            .map_or(true, |visited| truthy(&visited.result) == accepted)
     })
 }
 
 /// The first entry for which the truthiness of the result is `accepted`.
-pub(crate) fn find(
-    ctx: &Call,
-    collection: &Dynamic,
-    by: &Iteratee,
-    accepted: bool,
-) -> Result<Option<IterateeResult>> {
+pub(crate) fn find(ctx: &Call, collection: &Dynamic, by: &Iteratee, accepted: bool) -> Result<Option<IterateeResult>> {
     filter(ctx, collection, by, accepted).next().transpose()
 }
 
@@ -260,7 +259,9 @@ pub(crate) fn own_entries(ctx: &Call, value: &Dynamic) -> Result<Vec<(ImmutableS
 /// [`own_entries`] as an array of pairs.
 pub(crate) fn own_pairs(ctx: &Call, value: &Dynamic) -> Result {
     let entries = own_entries(ctx, value)?.into_iter();
-    Ok(new_array(entries.map(|(key, value)| new_array(vec![key.into(), value])).collect()))
+    Ok(new_array(
+        entries.map(|(key, value)| new_array(vec![key.into(), value])).collect(),
+    ))
 }
 
 /// The values of an object, or the elements of an array, string, `Set` or `Map`.

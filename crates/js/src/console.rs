@@ -39,9 +39,7 @@ fn placeholder(ctx: &Call, letter: char, value: &Dynamic) -> Result<Option<Strin
 /// The line for the arguments of `console.log`. If there are several, the first one can have placeholders.
 fn format(ctx: &Call, values: &[Dynamic]) -> Result<String> {
     let (template, mut values) = match values {
-        [template, values @ ..] if template.is_string() && !values.is_empty() => {
-            (to_string(ctx, template)?, values)
-        }
+        [template, values @ ..] if template.is_string() && !values.is_empty() => (to_string(ctx, template)?, values),
         _ => return Ok(words(ctx, values)?.join(" ")),
     };
 

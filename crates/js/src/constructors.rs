@@ -12,9 +12,7 @@ use crate::function::call;
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, Properties, new_array, new_object};
 use crate::regex::RegExp;
-use crate::{
-    Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, check_size, entries, error, properties,
-};
+use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, check_size, entries, error, properties};
 
 /// The elements of `new Array(length)`.
 pub(crate) fn array_of_length(ctx: &Call, length: &Dynamic) -> Result<Vec<Dynamic>> {
@@ -106,8 +104,7 @@ pub mod natives {
     /// ```
     fn list_from(ctx: &Call, elements: Dynamic, callback: Optional) -> Result {
         let source = to_js(elements);
-        let is_iterable = JsObject::of(&source)
-            .is_some_and(|object| matches!(object.class_name(), "Set" | "Map"))
+        let is_iterable = JsObject::of(&source).is_some_and(|object| matches!(object.class_name(), "Set" | "Map"))
             || !collection::member(ctx, &source, &"length".into())?.is_unit();
         let elements = if is_iterable || is_nil(&source) {
             collection::iterate(ctx, &source)?
@@ -119,8 +116,7 @@ pub mod natives {
             return Ok(new_array(elements));
         };
         let elements = elements.into_iter().enumerate();
-        let results = elements
-            .map(|(index, element)| call(ctx, &callback, None, vec![element, from_len(index)]));
+        let results = elements.map(|(index, element)| call(ctx, &callback, None, vec![element, from_len(index)]));
         results.collect::<Result<_>>().map(new_array)
     }
 

@@ -11,9 +11,7 @@ use rhai::{Array, Dynamic, INT, ImmutableString, Map};
 use crate::coercion::{non_array_to_string, primitive_to_string};
 use crate::collection::iterable_elements;
 use crate::null::null;
-use crate::object::{
-    Accessor, Content, Inner, JsObject, Kind, Properties, define, new_array, new_object,
-};
+use crate::object::{Accessor, Content, Inner, JsObject, Kind, Properties, define, new_array, new_object};
 use crate::{Call, Result, date, run_of};
 
 /// 2^53: beyond it, floats have no fractions and skip integers.
@@ -39,12 +37,19 @@ pub(crate) fn from_index(index: Option<usize>) -> Dynamic {
 /// Converts arrays, maps and trees to objects, at any depth; whole floats to integers; characters to strings.
 pub(crate) fn to_js(value: Dynamic) -> Dynamic {
     // a tree is JSON, which has no `undefined`
-    if of_tree(&value).is_some() { from_data(value) } else { convert(value, to_js) }
+    if of_tree(&value).is_some() {
+        from_data(value)
+    } else {
+        convert(value, to_js)
+    }
 }
 
 /// Like [`to_js`], for data from JSON: `()` inside of arrays and maps is `null`.
 pub(crate) fn from_data(value: Dynamic) -> Dynamic {
-    convert(open_tree(value), |part| if part.is_unit() { null() } else { from_data(part) })
+    convert(
+        open_tree(value),
+        |part| if part.is_unit() { null() } else { from_data(part) },
+    )
 }
 
 /// Converts the top level of a value; `part` converts its elements or members.
@@ -70,7 +75,9 @@ fn convert(value: Dynamic, part: fn(Dynamic) -> Dynamic) -> Dynamic {
 /// Like [`to_js`], for the last argument of a call: members of its map literals keep the order of the source.
 pub(crate) fn from_literal(ctx: &Call, argument: Dynamic) -> Result {
     let sources = run_of(ctx)?.extension::<Sources>();
-    let shape = ctx.call_source().and_then(|name| sources.last_argument(name, ctx.call_position()));
+    let shape = ctx
+        .call_source()
+        .and_then(|name| sources.last_argument(name, ctx.call_position()));
     Ok(in_shape(argument, shape.as_deref().unwrap_or(&Shape::Other)))
 }
 
@@ -128,10 +135,7 @@ impl SharedData for Inner {
         // as in JSON
         let Content { properties, hidden, .. } = object.content();
         let is_data = |(key, value): &(ImmutableString, Dynamic)| {
-            !(value.is_unit()
-                || is_function(value)
-                || value.is::<Accessor>()
-                || hidden.contains(key))
+            !(value.is_unit() || is_function(value) || value.is::<Accessor>() || hidden.contains(key))
         };
         HandleContent::Members(properties.into_entries().filter(is_data).collect())
     }

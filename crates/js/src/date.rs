@@ -31,7 +31,11 @@ fn from_date_time(date_time: OffsetDateTime) -> f64 {
 
 /// The time in whole milliseconds; NaN if it is out of range.
 fn clip(time: f64) -> f64 {
-    if to_date_time(time).is_some() { time.trunc() } else { f64::NAN }
+    if to_date_time(time).is_some() {
+        time.trunc()
+    } else {
+        f64::NAN
+    }
 }
 
 /// Year, month (from 0), day, hour, minute, second, millisecond, day of the week (from Sunday).
@@ -51,14 +55,14 @@ fn components(time: f64) -> Option<[f64; 8]> {
 
 /// Combines components in the order of [`components`]; those out of range are carried over.
 fn from_components(components: &[f64]) -> f64 {
-    let component =
-        |index: usize, default: f64| components.get(index).map_or(default, |one| one.trunc());
+    let component = |index: usize, default: f64| components.get(index).map_or(default, |one| one.trunc());
     let months = component(0, 1970.0) * 12.0 + component(1, 0.0);
     let year = (months / 12.0).floor();
     let first_day = || {
         let month = Month::try_from((months - year * 12.0) as u8 + 1).ok()?;
-        let date =
-            Date::from_calendar_date(year as i32, month, 1).ok().filter(|_| !year.is_nan())?;
+        let date = Date::from_calendar_date(year as i32, month, 1)
+            .ok()
+            .filter(|_| !year.is_nan())?;
         Some(from_date_time(date.midnight().assume_utc()))
     };
     let hours = (component(2, 1.0) - 1.0) * 24.0 + component(3, 0.0);
@@ -96,7 +100,10 @@ pub(crate) fn construct(ctx: &Call, args: &[Dynamic]) -> Result<f64> {
 fn to_iso_string(time: f64) -> Option<String> {
     let time = to_date_time(time)?;
     let (hour, minute, second, millisecond) = time.time().as_hms_milli();
-    Some(format!("{}T{hour:02}:{minute:02}:{second:02}.{millisecond:03}Z", time.date()))
+    Some(format!(
+        "{}T{hour:02}:{minute:02}:{second:02}.{millisecond:03}Z",
+        time.date()
+    ))
 }
 
 /// The ISO string of an object that is a valid date.
@@ -111,7 +118,9 @@ pub(crate) fn to_string(time: f64) -> String {
 
 /// Formats a date as the method of this name does.
 fn format(time: f64, method: &str) -> String {
-    let Some(date_time) = to_date_time(time) else { return "Invalid Date".to_owned() };
+    let Some(date_time) = to_date_time(time) else {
+        return "Invalid Date".to_owned();
+    };
     let (weekday, month) = (date_time.weekday().to_string(), date_time.month().to_string());
     let (weekday, month) = (&weekday[..3], &month[..3]);
     let (year, number, day) = date_time.to_calendar_date();
@@ -129,16 +138,23 @@ fn format(time: f64, method: &str) -> String {
             let half = if hour < 12 { "AM" } else { "PM" };
             format!("{}:{minute:02}:{second:02} {half}", (hour + 11) % 12 + 1)
         }
-        "toLocaleString" => {
-            [format(time, "toLocaleDateString"), format(time, "toLocaleTimeString")].join(", ")
-        }
+        "toLocaleString" => [format(time, "toLocaleDateString"), format(time, "toLocaleTimeString")].join(", "),
         _ => [format(time, "toDateString"), format(time, "toTimeString")].join(" "),
     }
 }
 
 /// The index in [`components`] that a getter or setter refers to, such as `getUTCHours`.
 fn component_index(method: &str) -> Option<usize> {
-    let names = ["FullYear", "Month", "Date", "Hours", "Minutes", "Seconds", "Milliseconds", "Day"];
+    let names = [
+        "FullYear",
+        "Month",
+        "Date",
+        "Hours",
+        "Minutes",
+        "Seconds",
+        "Milliseconds",
+        "Day",
+    ];
     let name = method.get(3..)?;
     let name = name.strip_prefix("UTC").unwrap_or(name);
     names.iter().position(|known| *known == name)
@@ -154,9 +170,9 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
     Ok(Some(match name {
         "getTime" | "valueOf" => from_number(time),
         "getTimezoneOffset" => from_number(0.0),
-        "toISOString" => {
-            to_iso_string(time).ok_or_else(|| error::range_error(ctx, "invalid time value"))?.into()
-        }
+        "toISOString" => to_iso_string(time)
+            .ok_or_else(|| error::range_error(ctx, "invalid time value"))?
+            .into(),
         "toJSON" => to_iso_string(time).map_or_else(null, Into::into),
         "setTime" => set(clip(to_number(ctx, arg(args, 0))?)),
         _ if name.starts_with("to") && name.ends_with("String") => {
@@ -166,8 +182,12 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
             format(time, name).into()
         }
         _ => {
-            let Some(index) = component_index(name) else { return Ok(None) };
-            let Some(mut components) = components(time) else { return Ok(Some(f64::NAN.into())) };
+            let Some(index) = component_index(name) else {
+                return Ok(None);
+            };
+            let Some(mut components) = components(time) else {
+                return Ok(Some(f64::NAN.into()));
+            };
             if name.starts_with("get") {
                 return Ok(Some(from_number(components[index])));
             }
@@ -182,7 +202,9 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
 /// `Date.parse(text)`: parses ISO 8601, the format of HTTP headers, and dates such as `May 1, 2024 10:00`; NaN for other strings.
 fn parse(text: &str) -> f64 {
     let text = text.trim();
-    parse_iso(text).or_else(|| parse_words(text)).map_or(f64::NAN, from_date_time)
+    parse_iso(text)
+        .or_else(|| parse_words(text))
+        .map_or(f64::NAN, from_date_time)
 }
 
 /// `2024`, `2024-05`, `2024-05-01`, or a date with a time, with or without offset.
@@ -206,7 +228,12 @@ const MONTHS: &str = "janfebmaraprmayjunjulaugsepoctnovdec";
 fn parse_words(text: &str) -> Option<OffsetDateTime> {
     let (mut numbers, mut month, mut time, mut offset) = (Vec::new(), None, "00:00", "");
     // the name of the time zone in parentheses repeats the offset
-    for word in text.split(" (").next()?.split([' ', ',', '/']).filter(|word| !word.is_empty()) {
+    for word in text
+        .split(" (")
+        .next()?
+        .split([' ', ',', '/'])
+        .filter(|word| !word.is_empty())
+    {
         let zone = ["GMT", "UTC", ""].iter().find_map(|zone| word.strip_prefix(zone));
         let zone = zone.filter(|zone| zone.is_empty() || zone.starts_with(['+', '-']));
         let found = word.get(..3).and_then(|letters| MONTHS.find(&letters.to_lowercase()));

@@ -23,7 +23,9 @@ pub(crate) fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
         if same_value_zero(&a, &b) {
             continue;
         }
-        let (Some(a), Some(b)) = (JsObject::of(&a), JsObject::of(&b)) else { return false };
+        let (Some(a), Some(b)) = (JsObject::of(&a), JsObject::of(&b)) else {
+            return false;
+        };
         if compared.insert((a.id(), b.id())) && !has_equal_shape(&a, &b, &mut pending) {
             return false;
         }
@@ -42,9 +44,7 @@ fn has_equal_shape(a: &JsObject, b: &JsObject, pending: &mut Pending) -> bool {
                 // other properties, such as the index of a match, do not count
                 return has_equal_length;
             }
-            (Kind::Set(a), Kind::Set(b)) | (Kind::Map(a), Kind::Map(b)) => {
-                has_equal_entries(&a, &b, pending)
-            }
+            (Kind::Set(a), Kind::Set(b)) | (Kind::Map(a), Kind::Map(b)) => has_equal_entries(&a, &b, pending),
             (Kind::Date(a), Kind::Date(b)) => a == b || a.is_nan() && b.is_nan(),
             (Kind::RegExp(a), Kind::RegExp(b)) => a.to_string() == b.to_string(),
             (Kind::Function(a), Kind::Function(b)) => Arc::ptr_eq(&a, &b),
@@ -94,9 +94,11 @@ fn has_equal_entries(a: &Entries, b: &Entries, pending: &mut Pending) -> bool {
 pub(crate) fn clone(value: &Dynamic) -> Dynamic {
     let value = to_js(value.clone());
     match JsObject::of(&value).filter(|object| object.function().is_none()) {
-        Some(object) => {
-            JsObject::with_content(Content { is_frozen: false, ..object.content() }).into()
-        }
+        Some(object) => JsObject::with_content(Content {
+            is_frozen: false,
+            ..object.content()
+        })
+        .into(),
         None => value,
     }
 }
@@ -128,7 +130,10 @@ pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
     let mut copies = Copies::default();
     let copy = copies.copy_of(&to_js(value.clone()));
     while let Some((source, target)) = copies.pending.pop() {
-        let mut content = Content { is_frozen: false, ..source.content() };
+        let mut content = Content {
+            is_frozen: false,
+            ..source.content()
+        };
         let mut replace = |value: &mut Dynamic| *value = copies.copy_of(value);
         content.properties.values_mut().for_each(&mut replace);
         match &mut content.kind {

@@ -75,7 +75,9 @@ impl Entries {
 
     /// Removes and returns all entries.
     pub(crate) fn take(&mut self) -> impl Iterator<Item = (Dynamic, Dynamic)> + use<> {
-        std::mem::take(&mut self.0).into_entries().map(|(key, value)| (key.0, value))
+        std::mem::take(&mut self.0)
+            .into_entries()
+            .map(|(key, value)| (key.0, value))
     }
 }
 
@@ -88,24 +90,26 @@ impl FromIterator<(Dynamic, Dynamic)> for Entries {
 /// Creates a `Set` of elements, or a `Map` of `[key, value]` pairs.
 pub(crate) fn create(ctx: &Call, kind: fn(Entries) -> Kind, source: &Dynamic) -> Result<JsObject> {
     let is_map = matches!(kind(Entries::default()), Kind::Map(_));
-    let elements = if is_nil(source) { Vec::new() } else { collection::iterate(ctx, source)? };
+    let elements = if is_nil(source) {
+        Vec::new()
+    } else {
+        collection::iterate(ctx, source)?
+    };
     let entries = elements.into_iter().map(|element| {
         if !is_map {
             return Ok((element.clone(), element));
         }
         let pair = JsObject::of(&to_js(element));
-        let pair =
-            pair.ok_or_else(|| error::type_error(ctx, "new Map() expects [key, value] pairs"))?;
+        let pair = pair.ok_or_else(|| error::type_error(ctx, "new Map() expects [key, value] pairs"))?;
         Ok((pair.element(0).unwrap_or_default(), pair.element(1).unwrap_or_default()))
     });
-    entries.collect::<Result<Entries>>().map(|entries| JsObject::new(kind(entries)))
+    entries
+        .collect::<Result<Entries>>()
+        .map(|entries| JsObject::new(kind(entries)))
 }
 
 /// Changes or reads the entries.
-pub(crate) fn with_entries<T: Default>(
-    object: &JsObject,
-    action: impl FnOnce(&mut Entries) -> T,
-) -> T {
+pub(crate) fn with_entries<T: Default>(object: &JsObject, action: impl FnOnce(&mut Entries) -> T) -> T {
     object.with(|content| match &mut content.kind {
         Kind::Set(entries) | Kind::Map(entries) => action(entries),
         _ => T::default(),
@@ -119,7 +123,10 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
     let is_map = object.with(|content| matches!(content.kind, Kind::Map(_)));
     let pairs = || {
         with_entries(object, |entries| -> Vec<_> {
-            entries.iter().map(|(key, value)| [key.clone(), value.clone()]).collect()
+            entries
+                .iter()
+                .map(|(key, value)| [key.clone(), value.clone()])
+                .collect()
         })
     };
     Ok(Some(match name {

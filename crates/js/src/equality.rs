@@ -17,8 +17,7 @@ pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
     if let (Some(a), Some(b)) = (as_number(a), as_number(b)) {
         return a == b;
     }
-    if let (Some(a), Some(b)) = (a.read_lock::<ImmutableString>(), b.read_lock::<ImmutableString>())
-    {
+    if let (Some(a), Some(b)) = (a.read_lock::<ImmutableString>(), b.read_lock::<ImmutableString>()) {
         return *a == *b;
     }
     if let (Some(a), Some(b)) = (a.read_lock::<DataHandle>(), b.read_lock::<DataHandle>()) {
@@ -47,15 +46,15 @@ pub(crate) fn same_value_zero(a: &Dynamic, b: &Dynamic) -> bool {
 /// Returns whether two functions have the same code, and closures the same captured variables.
 pub(crate) fn is_same_function(a: &FnPtr, b: &FnPtr) -> bool {
     let address = |variable: &Dynamic| {
-        variable.read_lock::<Dynamic>().map(|value| std::ptr::from_ref::<Dynamic>(&value))
+        variable
+            .read_lock::<Dynamic>()
+            .map(|value| std::ptr::from_ref::<Dynamic>(&value))
     };
     let is_same = |(a, b): (&Dynamic, &Dynamic)| match a.is_shared() && b.is_shared() {
         true => address(a) == address(b),
         false => is_strictly_equal(a, b),
     };
-    a.fn_name() == b.fn_name()
-        && a.curry().len() == b.curry().len()
-        && a.iter_curry().zip(b.iter_curry()).all(is_same)
+    a.fn_name() == b.fn_name() && a.curry().len() == b.curry().len() && a.iter_curry().zip(b.iter_curry()).all(is_same)
 }
 
 /// Loose equality, `a == b`, which converts values of different types.
@@ -81,8 +80,7 @@ pub(crate) fn compare(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result<Option<Ord
         return Ok(a.partial_cmp(&b));
     }
     let (a, b) = (to_primitive(ctx, a)?, to_primitive(ctx, b)?);
-    if let (Some(a), Some(b)) = (a.read_lock::<ImmutableString>(), b.read_lock::<ImmutableString>())
-    {
+    if let (Some(a), Some(b)) = (a.read_lock::<ImmutableString>(), b.read_lock::<ImmutableString>()) {
         return Ok(Some(a.as_str().cmp(b.as_str())));
     }
     Ok(to_number(ctx, &a)?.partial_cmp(&to_number(ctx, &b)?))

@@ -21,7 +21,11 @@ pub(crate) fn create(ctx: &Call, name: &str, message: &str) -> JsObject {
 /// Sets the properties of an error object.
 pub(crate) fn initialize(ctx: &Call, error: &JsObject, name: &str, message: &str) {
     let file = ctx.call_source().unwrap_or("script");
-    let line = ctx.call_position().line().map(|line| format!(":{line}")).unwrap_or_default();
+    let line = ctx
+        .call_position()
+        .line()
+        .map(|line| format!(":{line}"))
+        .unwrap_or_default();
     let stack = format!("{name}: {message}\n    at {file}{line}");
     for (property, text) in [("name", name), ("message", message), ("stack", &stack)] {
         error.insert(property, text.into());
@@ -29,11 +33,7 @@ pub(crate) fn initialize(ctx: &Call, error: &JsObject, name: &str, message: &str
 }
 
 /// Sets the properties of an `ArangoError`, from an object with `errorNum`, `errorMessage` and `code`.
-pub(crate) fn initialize_arango_error(
-    ctx: &Call,
-    error: &JsObject,
-    options: &Dynamic,
-) -> Result<()> {
+pub(crate) fn initialize_arango_error(ctx: &Call, error: &JsObject, options: &Dynamic) -> Result<()> {
     let option = |name: &str, default: Dynamic| -> Result {
         let value = collection::member(ctx, options, &name.into())?;
         Ok(if value.is_unit() { default } else { value })
@@ -78,8 +78,7 @@ fn is_type_error(message: &str) -> bool {
         "No writable property",
         "Indexer unavailable: ()",
     ];
-    beginnings.iter().any(|beginning| message.starts_with(beginning))
-        || message.contains("for type '()'")
+    beginnings.iter().any(|beginning| message.starts_with(beginning)) || message.contains("for type '()'")
 }
 
 fn text_property(error: &JsObject, name: &str) -> Option<ImmutableString> {
@@ -183,7 +182,9 @@ pub mod natives {
         let engine_error = text("error");
         let is_converted = map.contains_key("kind") || engine_error.is_some();
         let message = text("message").filter(|_| is_converted);
-        let Some(message) = message else { return Ok(to_js(error)) };
+        let Some(message) = message else {
+            return Ok(to_js(error));
+        };
 
         // Rhai wraps the error of a function once for each call, and only the message tells of the innermost one
         let innermost = message.lines().next().filter(|_| engine_error.is_some());
@@ -195,10 +196,13 @@ pub mod natives {
             return Err(super::unsupported(ctx, &message));
         }
 
-        let name = if engine_error.is_some() { Some("TypeError".to_owned()) } else { text("name") };
+        let name = if engine_error.is_some() {
+            Some("TypeError".to_owned())
+        } else {
+            text("name")
+        };
         let converted = create(ctx, name.as_deref().unwrap_or("Error"), &message);
-        let present =
-            |key: &str| map.get(key).filter(|value| !value.is_unit()).cloned().map(from_data);
+        let present = |key: &str| map.get(key).filter(|value| !value.is_unit()).cloned().map(from_data);
         if let Some(number) = present("error_num") {
             converted.insert("errorNum", number);
             converted.insert("errorMessage", message.into());

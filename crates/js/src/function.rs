@@ -47,7 +47,9 @@ impl Function {
             Self::Method(method) => method.name.into(),
             Self::Bound { function, .. } | Self::Variadic { function, .. } => {
                 let function = function.read_lock::<FnPtr>();
-                function.map(|function| function_name(&function).into()).unwrap_or_default()
+                function
+                    .map(|function| function_name(&function).into())
+                    .unwrap_or_default()
             }
         }
     }
@@ -58,12 +60,7 @@ impl Function {
 }
 
 /// Calls any function: missing arguments are `()`, surplus ones are dropped.
-pub(crate) fn call(
-    ctx: &Call,
-    function: &Dynamic,
-    this: Option<&Dynamic>,
-    mut arguments: Vec<Dynamic>,
-) -> Result {
+pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut arguments: Vec<Dynamic>) -> Result {
     if let Some(pointer) = function.read_lock::<FnPtr>().map(|pointer| pointer.clone()) {
         if let Some(linked) = LinkedFunction::find(ctx, &pointer, arguments.len()) {
             if let Some(fixed) = modules::parameters_before_rest(&linked)
@@ -87,7 +84,11 @@ pub(crate) fn call(
         return Ok(to_js(result));
     }
     match JsObject::of(function).and_then(|object| object.function()).as_deref() {
-        Some(Function::Bound { function, this, arguments: first }) => {
+        Some(Function::Bound {
+            function,
+            this,
+            arguments: first,
+        }) => {
             arguments.splice(0..0, first.iter().cloned());
             call(ctx, function, Some(this), arguments)
         }
@@ -95,12 +96,8 @@ pub(crate) fn call(
             collect_rest(&mut arguments, *fixed);
             call(ctx, function, this, arguments)
         }
-        Some(Function::Native(native)) => {
-            native.call(ctx, arguments.into_iter().map(to_js).collect())
-        }
-        Some(Function::Method(method)) => {
-            method.call(ctx, this.unwrap_or(&Dynamic::UNIT), &arguments)
-        }
+        Some(Function::Native(native)) => native.call(ctx, arguments.into_iter().map(to_js).collect()),
+        Some(Function::Method(method)) => method.call(ctx, this.unwrap_or(&Dynamic::UNIT), &arguments),
         Some(Function::BuiltInClass(name)) => call_built_in_class(ctx, name, arguments),
         Some(Function::Class(class)) => match class.function() {
             Some(function) => call(ctx, function, this.or(Some(arg(&[], 0))), arguments),
@@ -109,7 +106,10 @@ pub(crate) fn call(
                 Err(error::type_error(ctx, &message))
             }
         },
-        None => Err(error::type_error(ctx, &format!("{} is not a function", type_of(function)))),
+        None => Err(error::type_error(
+            ctx,
+            &format!("{} is not a function", type_of(function)),
+        )),
     }
 }
 
@@ -131,7 +131,8 @@ fn parameter_count(ctx: &Call, function: &FnPtr, given: usize) -> Option<usize> 
     let wanted = given + captured;
     let mut candidates = (wanted..=wanted.max(MAX_PARAMETERS)).chain((0..wanted).rev());
     let count = candidates.find(|count| {
-        ctx.iter_namespaces().any(|module| module.get_script_fn(name, *count).is_some())
+        ctx.iter_namespaces()
+            .any(|module| module.get_script_fn(name, *count).is_some())
             || ctx.iter_imports().any(|(_, module)| has_function(module, name, *count))
     });
     count?.checked_sub(captured)
@@ -139,17 +140,16 @@ fn parameter_count(ctx: &Call, function: &FnPtr, given: usize) -> Option<usize> 
 
 fn has_function(module: &Module, name: &str, count: usize) -> bool {
     module.get_script_fn(name, count).is_some()
-        || module.iter_sub_modules().any(|(_, module)| has_function(module, name, count))
+        || module
+            .iter_sub_modules()
+            .any(|(_, module)| has_function(module, name, count))
 }
 
 /// Calls a method that the script has defined; `None` if the object has no such property, or it is no function.
-pub(crate) fn invoke(
-    ctx: &Call,
-    object: &JsObject,
-    name: &str,
-    arguments: &[Dynamic],
-) -> MethodResult {
-    let Some(property) = object.property(name) else { return Ok(None) };
+pub(crate) fn invoke(ctx: &Call, object: &JsObject, name: &str, arguments: &[Dynamic]) -> MethodResult {
+    let Some(property) = object.property(name) else {
+        return Ok(None);
+    };
     let this = object.clone().into();
     let function = value_of(ctx, &this, property)?;
     match is_function(&function) {
@@ -174,9 +174,7 @@ pub(crate) fn get_property(ctx: &Call, object: &JsObject, name: &str) -> Result 
     match object.property(name) {
         Some(property) => value_of(ctx, &object.clone().into(), property),
         // translated scripts read `length` by this name
-        None if name == "len" && object.property("length").is_some() => {
-            get_property(ctx, object, "length")
-        }
+        None if name == "len" && object.property("length").is_some() => get_property(ctx, object, "length"),
         None => match properties::built_in(ctx, object, name)? {
             value if value.is_unit() => modules::undeclared_property(ctx, object, name),
             value => Ok(value),
@@ -185,12 +183,7 @@ pub(crate) fn get_property(ctx: &Call, object: &JsObject, name: &str) -> Result 
 }
 
 /// Writes a property, or calls its setter.
-pub(crate) fn set_property(
-    ctx: &Call,
-    object: &JsObject,
-    name: ImmutableString,
-    value: Dynamic,
-) -> Result<()> {
+pub(crate) fn set_property(ctx: &Call, object: &JsObject, name: ImmutableString, value: Dynamic) -> Result<()> {
     let Some(accessor) = object.property(&name).and_then(Dynamic::try_cast::<Accessor>) else {
         object.insert(name, modules::assigned_value(ctx, object, value)?);
         return Ok(());
@@ -275,7 +268,12 @@ pub mod natives {
     /// assert_eq(js::invoke(js::bind(|a, b| this.n + a + b, #{ n: 1 }, 2), 3), 6);
     /// ```
     fn bind(function: Dynamic, this: Dynamic, args: Rest) -> Dynamic {
-        Function::Bound { function, this: to_js(this), arguments: args.0 }.into_value()
+        Function::Bound {
+            function,
+            this: to_js(this),
+            arguments: args.0,
+        }
+        .into_value()
     }
 
     /// Returns a function that gets its last arguments as one list.
@@ -335,6 +333,10 @@ pub mod natives {
         let replacement = call(ctx, &cleanup, None, Vec::new())?;
 
         let ends_run = result.as_ref().is_err_and(|error| !error.unwrap_inner().is_catchable());
-        if replacement.is_unit() || ends_run { result } else { Ok(replacement) }
+        if replacement.is_unit() || ends_run {
+            result
+        } else {
+            Ok(replacement)
+        }
     }
 }

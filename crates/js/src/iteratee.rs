@@ -44,17 +44,14 @@ impl Iteratee {
     }
 
     /// The value for an entry of a collection.
-    pub(crate) fn apply(
-        &self,
-        ctx: &Call,
-        value: &Dynamic,
-        key: &Dynamic,
-        collection: &Dynamic,
-    ) -> Result {
+    pub(crate) fn apply(&self, ctx: &Call, value: &Dynamic, key: &Dynamic, collection: &Dynamic) -> Result {
         match self {
-            Self::Function(function) => {
-                call(ctx, function, None, vec![value.clone(), key.clone(), collection.clone()])
-            }
+            Self::Function(function) => call(
+                ctx,
+                function,
+                None,
+                vec![value.clone(), key.clone(), collection.clone()],
+            ),
             _ => self.of(ctx, value),
         }
     }
@@ -65,9 +62,7 @@ impl Iteratee {
             Self::Identity => Ok(value.clone()),
             Self::Function(function) => call(ctx, function, None, vec![value.clone()]),
             Self::Property(path) => path::get(ctx, value, path),
-            Self::MatchesProperty(path, wanted) => {
-                matches(ctx, &path::get(ctx, value, path)?, wanted).map(Into::into)
-            }
+            Self::MatchesProperty(path, wanted) => matches(ctx, &path::get(ctx, value, path)?, wanted).map(Into::into),
             Self::Matches(wanted) => matches(ctx, value, wanted).map(Into::into),
         }
     }

@@ -68,9 +68,7 @@ impl Writer<'_> {
         if let Some(object) = JsObject::of(&value) {
             if date::time_of(&object).is_some() {
                 value = date::iso_string(&object).map_or_else(null, Into::into);
-            } else if let Some(replaced) =
-                invoke(self.ctx, &object, "toJSON", std::slice::from_ref(&key))?
-            {
+            } else if let Some(replaced) = invoke(self.ctx, &object, "toJSON", std::slice::from_ref(&key))? {
                 value = replaced;
             }
         }
@@ -134,8 +132,7 @@ impl Writer<'_> {
     /// Returns whether there are none.
     fn write_properties(&mut self, this: &Dynamic, object: &JsObject) -> Result<bool> {
         let mut is_empty = true;
-        let has_data = object
-            .with(|content| !matches!(content.kind, Kind::Set(_) | Kind::Map(_) | Kind::RegExp(_)));
+        let has_data = object.with(|content| !matches!(content.kind, Kind::Set(_) | Kind::Map(_) | Kind::RegExp(_)));
         let mut keys = if has_data { object.own_keys() } else { Vec::new() };
         if JsObject::of(&self.replacer).is_some_and(|names| names.is_array()) {
             let mut known = HashSet::new();
@@ -174,18 +171,19 @@ fn quote(text: &str) -> String {
     Value::from(text).to_string()
 }
 
-pub(crate) fn stringify(
-    ctx: &Call,
-    value: &Dynamic,
-    indent: &Dynamic,
-    replacer: Dynamic,
-) -> Result {
+pub(crate) fn stringify(ctx: &Call, value: &Dynamic, indent: &Dynamic, replacer: Dynamic) -> Result {
     let indent = match indent.is_string() {
         true => to_string(ctx, indent)?.chars().take(MAX_INDENT).collect(),
         false => " ".repeat(clamped_index(ctx, indent, MAX_INDENT, 0)?),
     };
     let (enclosing, text) = (Vec::new(), String::new());
-    let mut writer = Writer { ctx, indent, replacer: to_js(replacer), enclosing, text };
+    let mut writer = Writer {
+        ctx,
+        indent,
+        replacer: to_js(replacer),
+        enclosing,
+        text,
+    };
     let value = writer.replace(&holder_of(value), "".into(), value)?;
     if is_function(&value) || value.is_unit() {
         return Ok(Dynamic::UNIT);
@@ -208,10 +206,9 @@ pub mod natives {
     /// assert_eq(js::parse("{\"a\": [1, 4.0]}").a[1], 4);
     /// ```
     fn parse(ctx: &Call, text: Dynamic, reviver: Optional) -> Result {
-        let value =
-            serde_json::from_str(&to_string(ctx, &text)?).map(from_json).map_err(|problem| {
-                error::thrown(ctx, "SyntaxError", &format!("invalid JSON: {problem}"))
-            })?;
+        let value = serde_json::from_str(&to_string(ctx, &text)?)
+            .map(from_json)
+            .map_err(|problem| error::thrown(ctx, "SyntaxError", &format!("invalid JSON: {problem}")))?;
         match reviver.filter(is_function) {
             Some(reviver) => revive(ctx, &reviver, &holder_of(&value), "".into(), value),
             None => Ok(value),

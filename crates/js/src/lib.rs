@@ -139,9 +139,15 @@ fn check_size(ctx: &Call, object: &JsObject) -> Result<()> {
     let limits = &run_of(ctx)?.limits;
     let (size, limit, kind) = match object.array_len() {
         Some(length) => (length, limits.array_size, "a list"),
-        None => (object.with(|content| content.properties.len()), limits.map_size, "an object"),
+        None => (
+            object.with(|content| content.properties.len()),
+            limits.map_size,
+            "an object",
+        ),
     };
-    let Some(limit) = limit.filter(|limit| size > *limit) else { return Ok(()) };
+    let Some(limit) = limit.filter(|limit| size > *limit) else {
+        return Ok(());
+    };
     let message = format!("{kind} would be larger than the limit of {limit}");
     let problem = NativeError::without_number("limit.size", ErrorName::Error, message);
     Err(problem.into_engine_error(ctx.call_position()))

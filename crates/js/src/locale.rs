@@ -18,7 +18,10 @@ fn check_locale(ctx: &Call, locale: &Dynamic) -> Result<()> {
     if locale.is_unit() || ["en", "en-GB", "en-US"].contains(&name.as_str()) {
         return Ok(());
     }
-    Err(error::range_error(ctx, &format!("the locale '{name}' is not supported, only 'en'")))
+    Err(error::range_error(
+        ctx,
+        &format!("the locale '{name}' is not supported, only 'en'"),
+    ))
 }
 
 /// Checks the arguments of `toLocaleString` and its like, which have one format.
@@ -54,8 +57,7 @@ impl CollationOptions {
                     options.ignores_case = matches!(level, "base" | "accent");
                 }
                 (name, value) => {
-                    let message =
-                        format!("'{name}: {value}' is not supported, only numeric and sensitivity");
+                    let message = format!("'{name}: {value}' is not supported, only numeric and sensitivity");
                     return Err(error::range_error(ctx, &message));
                 }
             }

@@ -28,7 +28,11 @@ fn apply(ctx: &Call, value: &Dynamic, function: fn(f64) -> f64) -> Result {
 }
 
 fn extreme(ctx: &Call, numbers: &[Dynamic], wanted: Ordering) -> Result {
-    let mut best = if wanted.is_gt() { f64::NEG_INFINITY } else { f64::INFINITY };
+    let mut best = if wanted.is_gt() {
+        f64::NEG_INFINITY
+    } else {
+        f64::INFINITY
+    };
     for number in numbers {
         let number = to_number(ctx, number)?;
         if number.is_nan() || number.partial_cmp(&best) == Some(wanted) {
@@ -39,11 +43,13 @@ fn extreme(ctx: &Call, numbers: &[Dynamic], wanted: Ordering) -> Result {
 }
 
 fn to_decimals(ctx: &Call, number: &Dynamic, decimals: Optional, round: fn(f64) -> f64) -> Result {
-    let decimals =
-        to_integer(ctx, &decimals.unwrap_or_default())?.clamp(-MAX_DECIMALS, MAX_DECIMALS);
+    let decimals = to_integer(ctx, &decimals.unwrap_or_default())?.clamp(-MAX_DECIMALS, MAX_DECIMALS);
     // the point is moved in the text, since 1.005 * 100 is less than 100.5
     let shift = |number: f64, places: INT| format!("{number}e{places}").parse().unwrap_or(number);
-    Ok(from_number(shift(round(shift(to_number(ctx, number)?, decimals)), -decimals)))
+    Ok(from_number(shift(
+        round(shift(to_number(ctx, number)?, decimals)),
+        -decimals,
+    )))
 }
 
 #[natives("js")]

@@ -53,12 +53,7 @@ fn of_primitive(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
 }
 
 /// `Object.defineProperty(object, name, descriptor)`
-fn define(
-    ctx: &Call,
-    object: &JsObject,
-    name: ImmutableString,
-    descriptor: &Dynamic,
-) -> Result<()> {
+fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dynamic) -> Result<()> {
     properties::check_not_frozen(ctx, object)?;
     let field = |name: &str| -> Result<Option<Dynamic>> {
         Ok(Some(member(ctx, descriptor, &name.into())?).filter(|value| !value.is_unit()))
@@ -117,8 +112,13 @@ pub mod natives {
     /// assert_eq(js::optional(#{ term: js::NULL }, "term", "leader"), ());
     /// ```
     fn optional(ctx: &Call, value: Dynamic, keys: Rest) -> Result {
-        let step =
-            |value, key| if is_nil(&value) { Ok(Dynamic::UNIT) } else { of_any(ctx, value, key) };
+        let step = |value, key| {
+            if is_nil(&value) {
+                Ok(Dynamic::UNIT)
+            } else {
+                of_any(ctx, value, key)
+            }
+        };
         keys.0.iter().try_fold(value, step)
     }
 
@@ -139,8 +139,7 @@ pub mod natives {
             return Ok(value);
         }
 
-        let object =
-            JsObject::with_properties(Kind::Plain, own_entries(ctx, &value)?.into_iter().collect());
+        let object = JsObject::with_properties(Kind::Plain, own_entries(ctx, &value)?.into_iter().collect());
         for name in ["length", "name"] {
             object.insert_hidden(name, of_primitive(ctx, &value, &name.into())?);
         }
@@ -186,18 +185,16 @@ pub mod natives {
     /// ```
     fn concat_member(ctx: &Call, object: Dynamic, key: Dynamic, values: Rest) -> Result<()> {
         let object = target_object(ctx, &object)?;
-        let own = object.own_property(&to_string(ctx, &key)?).and_then(|own| JsObject::of(&own));
+        let own = object
+            .own_property(&to_string(ctx, &key)?)
+            .and_then(|own| JsObject::of(&own));
 
         // one reference is the property's, the other is ours
-        let is_unshared =
-            |list: &JsObject| list.is_array() && list.references() == 2 && !list.has_own_keys();
+        let is_unshared = |list: &JsObject| list.is_array() && list.references() == 2 && !list.has_own_keys();
         match own.filter(|list| is_unshared(list) && !list.is_frozen() && !object.is_frozen()) {
-            Some(list) => {
-                call_method(ctx, &list.into(), "append", &[collection::concat(values.0)]).map(drop)
-            }
+            Some(list) => call_method(ctx, &list.into(), "append", &[collection::concat(values.0)]).map(drop),
             None => {
-                let whole =
-                    call_method(ctx, &properties::get(ctx, &object, &key)?, "concat", &values.0)?;
+                let whole = call_method(ctx, &properties::get(ctx, &object, &key)?, "concat", &values.0)?;
                 properties::set(ctx, &object, &key, whole)
             }
         }

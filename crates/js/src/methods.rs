@@ -7,9 +7,7 @@ use std::sync::LazyLock;
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
 use agencysh_runtime::{DataHandle, link};
-use rhai::{
-    Dynamic, Engine, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared,
-};
+use rhai::{Dynamic, Engine, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared};
 
 use crate::coercion::{as_number, to_string};
 use crate::convert::{elements_of, from_len, is_function};
@@ -18,8 +16,8 @@ use crate::modules::{ArangoshModule, has_own_property};
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array};
 use crate::{
-    Call, MethodResult, Result, add_function, arg, array_methods, check_size, collection, date,
-    entries, error, number, properties, regex_methods, run_of, string_methods,
+    Call, MethodResult, Result, add_function, arg, array_methods, check_size, collection, date, entries, error, number,
+    properties, regex_methods, run_of, string_methods,
 };
 
 /// Names of methods, separated by spaces; the index is their maximum number of arguments.
@@ -52,8 +50,11 @@ const STRING_METHODS: MethodTable = &[
 ];
 
 /// Methods that Rhai's numbers lack.
-const NUMBER_METHODS: MethodTable =
-    &["valueOf", "hasOwnProperty toExponential toFixed toPrecision toString", "toLocaleString"];
+const NUMBER_METHODS: MethodTable = &[
+    "valueOf",
+    "hasOwnProperty toExponential toFixed toPrecision toString",
+    "toLocaleString",
+];
 
 const BOOLEAN_METHODS: MethodTable = &["toString valueOf", "hasOwnProperty"];
 
@@ -104,10 +105,14 @@ pub(crate) fn register(engine: &mut Engine) {
             return Ok(Some(result));
         }
 
-        let Some((receiver, args)) = args.split_first() else { return Ok(None) };
+        let Some((receiver, args)) = args.split_first() else {
+            return Ok(None);
+        };
         // the engine also asks after the error of a registered function, which must not run again
         let is_registered = || {
-            REGISTERED_OBJECT_METHODS.get(name).is_some_and(|max| args.len() <= *max)
+            REGISTERED_OBJECT_METHODS
+                .get(name)
+                .is_some_and(|max| args.len() <= *max)
                 || properties::is_implicit(name, args.len())
         };
         // `map` of Rhai's arrays first tries to call its closure as a method of the element
@@ -148,12 +153,7 @@ fn find_and_call(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -
 }
 
 /// Calls a method of JavaScript's types; `None` if there is none of this name.
-pub(crate) fn call_built_in(
-    ctx: &Call,
-    receiver: &Dynamic,
-    name: &str,
-    args: &[Dynamic],
-) -> MethodResult {
+pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
     if let Some(object) = JsObject::of(receiver) {
         return call_on_object(ctx, &object, name, args);
     }
@@ -198,9 +198,9 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
             Kind::Set(_) | Kind::Map(_) => entries::call,
             Kind::Date(_) => date::call,
             Kind::RegExp(_) => regex_methods::call,
-            Kind::Function(_) => |ctx, function, name, args| {
-                call_on_function(ctx, &function.clone().into(), name, args)
-            },
+            Kind::Function(_) => {
+                |ctx, function, name, args| call_on_function(ctx, &function.clone().into(), name, args)
+            }
             Kind::Plain | Kind::Error => |_, _, _, _| Ok(None),
         }
     });
@@ -235,7 +235,9 @@ fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic
         "valueOf" => this,
         "isPrototypeOf" => {
             let other = JsObject::of(first);
-            other.is_some_and(|other| other.prototype_chain().any(|one| one == *object)).into()
+            other
+                .is_some_and(|other| other.prototype_chain().any(|one| one == *object))
+                .into()
         }
         _ => return Ok(None),
     }))
@@ -258,7 +260,14 @@ fn call_on_function(ctx: &Call, function: &Dynamic, name: &str, args: &[Dynamic]
         "apply" => call(ctx, function, Some(this), elements_of(arg(args, 1))).map(Some),
         "bind" => {
             let (function, this) = (function.clone(), this.clone());
-            Ok(Some(Function::Bound { function, this, arguments }.into_value()))
+            Ok(Some(
+                Function::Bound {
+                    function,
+                    this,
+                    arguments,
+                }
+                .into_value(),
+            ))
         }
         _ => Ok(None),
     }

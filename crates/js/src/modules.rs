@@ -75,7 +75,10 @@ impl ArangoshModule {
             return call(ctx, &member, Some(&object.clone().into()), arguments.to_vec()).map(Some);
         }
         if !member.is_unit() || object.property(name).is_some() {
-            return Err(error::type_error(ctx, &format!("{}.{name} is not a function", self.name)));
+            return Err(error::type_error(
+                ctx,
+                &format!("{}.{name} is not a function", self.name),
+            ));
         }
         // arangosh may well have it, so no `catch` may take this for an error of the script
         let message = format!("{0}.{name} has no translation: the module {0} lacks it", self.name);
@@ -135,7 +138,9 @@ pub fn member_name(name: &str) -> &str {
 
 /// Creates the object of a module, without its members.
 fn new_exports(file: &File) -> JsObject {
-    let Some(name) = arangosh_name(file) else { return JsObject::new(Kind::Plain) };
+    let Some(name) = arangosh_name(file) else {
+        return JsObject::new(Kind::Plain);
+    };
     let exports = file.declared_exports();
     let function = |name: &str| {
         let found = exports.iter().find(|export| export.is_function && export.name == name);
@@ -143,7 +148,11 @@ fn new_exports(file: &File) -> JsObject {
     };
 
     let object = JsObject::new(function(name).map_or(Kind::Plain, |function| {
-        let bound = Function::Bound { function, this: Dynamic::UNIT, arguments: Vec::new() };
+        let bound = Function::Bound {
+            function,
+            this: Dynamic::UNIT,
+            arguments: Vec::new(),
+        };
         Kind::Function(Arc::new(bound))
     }));
     let module = ArangoshModule {
@@ -162,7 +171,10 @@ fn property_of(file: &File, export: Export) -> Option<(ImmutableString, Dynamic)
             return None;
         }
         if let Some(name) = export.name.strip_prefix("get_") {
-            let accessor = Accessor { getter: Some(export.value), setter: None };
+            let accessor = Accessor {
+                getter: Some(export.value),
+                setter: None,
+            };
             return Some((name.into(), Dynamic::from(accessor)));
         }
     }
@@ -171,18 +183,26 @@ fn property_of(file: &File, export: Export) -> Option<(ImmutableString, Dynamic)
 
 /// Gives the object of a file what the file has exported so far. In a cycle, others may have changed it meanwhile.
 fn fill_exports(file: &File) {
-    let objects = file.extension::<FileObjects>().filter(|objects| objects.module.get().is_none());
-    let Some(object) = objects.and_then(|objects| objects.exports.get()) else { return };
+    let objects = file
+        .extension::<FileObjects>()
+        .filter(|objects| objects.module.get().is_none());
+    let Some(object) = objects.and_then(|objects| objects.exports.get()) else {
+        return;
+    };
     let mut former = object.content().properties;
 
     let mut properties = Properties::default();
     for export in file.declared_exports() {
         let is_function = export.is_function;
-        let Some((name, value)) = property_of(file, export) else { continue };
+        let Some((name, value)) = property_of(file, export) else {
+            continue;
+        };
         let replacement = former.remove(&name).filter(|_| is_function);
         properties.insert(name, replacement.unwrap_or(value));
     }
-    former.into_entries().for_each(|(name, value)| properties.insert(name, value));
+    former
+        .into_entries()
+        .for_each(|(name, value)| properties.insert(name, value));
     object.with(|content| std::mem::swap(&mut content.properties, &mut properties));
 }
 
@@ -325,8 +345,7 @@ pub mod natives {
     fn script_dir(ctx: &Call) -> Result<String> {
         let directory = match script_path(ctx).as_deref().and_then(Path::parent) {
             Some(directory) => directory.to_owned(),
-            None => std::env::current_dir()
-                .map_err(|problem| error::thrown(ctx, "Error", &problem.to_string()))?,
+            None => std::env::current_dir().map_err(|problem| error::thrown(ctx, "Error", &problem.to_string()))?,
         };
         Ok(directory.to_string_lossy().into_owned())
     }

@@ -22,7 +22,12 @@ pub(crate) struct Native {
 
 impl Native {
     pub(crate) fn new(entry: &'static FnManifestEntry) -> Self {
-        let mut native = Self { entry, required: 0, optional: 0, has_rest: false };
+        let mut native = Self {
+            entry,
+            required: 0,
+            optional: 0,
+            has_rest: false,
+        };
         entry.with_param_types(&mut |types| {
             let count = |wanted: TypeId| types.iter().filter(|id| **id == wanted).count();
             native.required = count(TypeId::of::<Dynamic>());
@@ -49,7 +54,9 @@ impl Native {
             let types = vec![TypeId::of::<Dynamic>(); count];
             if self.optional == 0 && !self.has_rest {
                 // the fast path
-                let function = RhaiFunc::StaticPlugin { func: self.entry.func() };
+                let function = RhaiFunc::StaticPlugin {
+                    func: self.entry.func(),
+                };
                 registration.set_into_module_raw(module, types, function);
             } else {
                 add_function(module, registration, &types, move |ctx, args| self.call(&ctx, args));
@@ -60,8 +67,7 @@ impl Native {
     /// Calls the function with any number of arguments: missing ones are `()`, surplus ones are dropped.
     pub(crate) fn call(&self, ctx: &Call, args: Vec<Dynamic>) -> Result {
         let mut given = args.into_iter();
-        let mut args: Vec<Dynamic> =
-            (0..self.required).map(|_| given.next().unwrap_or_default()).collect();
+        let mut args: Vec<Dynamic> = (0..self.required).map(|_| given.next().unwrap_or_default()).collect();
         args.extend((0..self.optional).map(|_| Dynamic::from(given.next())));
         if self.has_rest {
             args.push(Dynamic::from(Rest(given.collect())));
@@ -69,6 +75,8 @@ impl Native {
 
         let (global, position) = (ctx.global_runtime_state(), ctx.call_position());
         let ctx = Call::new_with_all_fields(ctx.engine(), self.name(), None, global, position);
-        self.entry.func().call(Some(ctx), &mut args.iter_mut().collect::<Vec<_>>())
+        self.entry
+            .func()
+            .call(Some(ctx), &mut args.iter_mut().collect::<Vec<_>>())
     }
 }

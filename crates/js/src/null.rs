@@ -89,6 +89,10 @@ pub mod natives {
     /// assert_eq(js::defined(js::NULL) ?? "none", "none");
     /// ```
     fn defined(value: Dynamic) -> Dynamic {
-        if super::is_null(&value) { Dynamic::UNIT } else { to_js(value) }
+        if super::is_null(&value) {
+            Dynamic::UNIT
+        } else {
+            to_js(value)
+        }
     }
 }

@@ -41,9 +41,7 @@ pub(crate) fn parse_number(text: &str) -> f64 {
         "-Infinity" => f64::NEG_INFINITY,
         _ if radix != 10 => from_digits(&text[2..], radix),
         // Rust also parses "inf" and "nan"
-        _ if text.ends_with(|last: char| last.is_ascii_digit() || last == '.') => {
-            text.parse().unwrap_or(f64::NAN)
-        }
+        _ if text.ends_with(|last: char| last.is_ascii_digit() || last == '.') => text.parse().unwrap_or(f64::NAN),
         _ => f64::NAN,
     }
 }
@@ -57,8 +55,12 @@ pub(crate) fn parse_int(text: &str, radix: f64) -> f64 {
         Some(digits) if matches!(radix, 0.0 | 16.0) => (digits, 16.0),
         _ => (digits, if radix == 0.0 { 10.0 } else { radix }),
     };
-    let Some(radix) = (2..=36).find(|valid| f64::from(*valid) == radix) else { return f64::NAN };
-    let end = digits.find(|digit: char| !digit.is_digit(radix)).unwrap_or(digits.len());
+    let Some(radix) = (2..=36).find(|valid| f64::from(*valid) == radix) else {
+        return f64::NAN;
+    };
+    let end = digits
+        .find(|digit: char| !digit.is_digit(radix))
+        .unwrap_or(digits.len());
     let number = from_digits(&digits[..end], radix);
     if text.starts_with('-') { -number } else { number }
 }
@@ -73,9 +75,15 @@ pub(crate) fn parse_float(text: &str) -> f64 {
         return parse_number(&text[..text.find('y').map_or(0, |last| last + 1)]);
     }
     let is_part = |letter: char| letter.is_ascii_digit() || "+-.eE".contains(letter);
-    let end = text.find(|letter| !is_part(letter)).unwrap_or(text.len()).min(MAX_FLOAT_LENGTH);
+    let end = text
+        .find(|letter| !is_part(letter))
+        .unwrap_or(text.len())
+        .min(MAX_FLOAT_LENGTH);
     // the longest prefix that is a number, such as "1" of "1-2"
-    (1..=end).rev().find_map(|end| text[..end].parse().ok()).unwrap_or(f64::NAN)
+    (1..=end)
+        .rev()
+        .find_map(|end| text[..end].parse().ok())
+        .unwrap_or(f64::NAN)
 }
 
 /// `String(number)`
@@ -91,7 +99,9 @@ pub(crate) fn number_to_string(number: f64) -> String {
         let shortest = number.to_string();
         let decimals = shortest.split_once('.').map_or(0, |(_, fraction)| fraction.len());
         let rounded = (decimals > 0).then(|| format!("{number:.decimals$}"));
-        rounded.filter(|rounded| rounded.parse() == Ok(number)).unwrap_or(shortest)
+        rounded
+            .filter(|rounded| rounded.parse() == Ok(number))
+            .unwrap_or(shortest)
     } else {
         with_signed_exponent(&format!("{number:e}"))
     }
@@ -109,7 +119,11 @@ fn with_signed_exponent(text: &str) -> String {
 pub(crate) fn call(ctx: &Call, number: f64, name: &str, args: &[Dynamic]) -> MethodResult {
     let first = arg(args, 0);
     let in_range = |min: u32, max: u32| -> Result<u32> {
-        let given = if first.is_unit() { 0.0 } else { to_number(ctx, first)?.trunc() };
+        let given = if first.is_unit() {
+            0.0
+        } else {
+            to_number(ctx, first)?.trunc()
+        };
         let message = || format!("the argument of {name}() must be from {min} to {max}");
         let valid = (min..=max).find(|valid| f64::from(*valid) == given);
         valid.ok_or_else(|| error::range_error(ctx, &message()))
@@ -126,7 +140,11 @@ pub(crate) fn call(ctx: &Call, number: f64, name: &str, args: &[Dynamic]) -> Met
         "toPrecision" => precise(number, in_range(1, 100)? as usize),
         "toLocaleString" => {
             check_format(ctx, args)?;
-            let digits = if number.fract() == 0.0 { number.to_string() } else { fixed(number, 3) };
+            let digits = if number.fract() == 0.0 {
+                number.to_string()
+            } else {
+                fixed(number, 3)
+            };
             with_separators(&digits)
         }
         _ => return Ok(None),
@@ -140,7 +158,9 @@ fn exponential(number: f64, digits: usize) -> String {
 
 fn precise(number: f64, digits: usize) -> String {
     let text = exponential(number, digits - 1);
-    let exponent = text.split_once('e').and_then(|(_, exponent)| exponent.parse::<i32>().ok());
+    let exponent = text
+        .split_once('e')
+        .and_then(|(_, exponent)| exponent.parse::<i32>().ok());
     let exponent = exponent.unwrap_or_default();
     match usize::try_from(i32::try_from(digits).unwrap_or(i32::MAX) - 1 - exponent) {
         Ok(places) if exponent >= -6 => fixed(number, places),
@@ -159,7 +179,11 @@ fn with_separators(text: &str) -> String {
         grouped.push(digit);
     }
     let fraction = fraction.trim_end_matches('0');
-    if fraction.is_empty() { grouped } else { format!("{grouped}.{fraction}") }
+    if fraction.is_empty() {
+        grouped
+    } else {
+        format!("{grouped}.{fraction}")
+    }
 }
 
 /// Writes a number in another radix, with as many digits of the fraction as distinguish it from other floats.
@@ -195,7 +219,10 @@ fn in_radix(number: f64, radix: u32) -> String {
     digits.extend((number < 0.0).then_some('-'));
     let point = if decimals.is_empty() { "" } else { "." };
     let integer: String = digits.into_iter().rev().collect();
-    format!("{integer}{point}{}", decimals.into_iter().map(digit).collect::<String>())
+    format!(
+        "{integer}{point}{}",
+        decimals.into_iter().map(digit).collect::<String>()
+    )
 }
 
 #[natives("js")]

@@ -94,9 +94,15 @@ pub(crate) fn define(properties: &mut Properties, key: ImmutableString, value: D
         properties.insert(key, value);
         return;
     }
-    let known = properties.get(name).and_then(|known| known.clone().try_cast::<Accessor>());
+    let known = properties
+        .get(name)
+        .and_then(|known| known.clone().try_cast::<Accessor>());
     let mut accessor = known.unwrap_or_default();
-    let function = if kind == "get " { &mut accessor.getter } else { &mut accessor.setter };
+    let function = if kind == "get " {
+        &mut accessor.getter
+    } else {
+        &mut accessor.setter
+    };
     *function = Some(value);
     properties.insert(name.into(), Dynamic::from(accessor));
 }
@@ -107,7 +113,11 @@ impl JsObject {
     }
 
     pub(crate) fn with_properties(kind: Kind, properties: Properties) -> Self {
-        Self::with_content(Content { kind, properties, ..Content::default() })
+        Self::with_content(Content {
+            kind,
+            properties,
+            ..Content::default()
+        })
     }
 
     pub(crate) fn with_content(content: Content) -> Self {
@@ -176,10 +186,7 @@ impl JsObject {
     }
 
     /// Reads or changes the elements of an array; returns the default for other objects.
-    pub(crate) fn with_elements<T: Default>(
-        &self,
-        action: impl FnOnce(&mut Vec<Dynamic>) -> T,
-    ) -> T {
+    pub(crate) fn with_elements<T: Default>(&self, action: impl FnOnce(&mut Vec<Dynamic>) -> T) -> T {
         self.with(|content| match &mut content.kind {
             Kind::Array(elements) => action(elements),
             _ => T::default(),
@@ -264,8 +271,7 @@ impl Content {
     fn keys(&self) -> impl Iterator<Item = &ImmutableString> {
         let is_error = matches!(self.kind, Kind::Error);
         let enumerable = self.properties.iter().filter(move |(key, value)| {
-            let is_hidden = self.hidden.contains(*key)
-                || is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
+            let is_hidden = self.hidden.contains(*key) || is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
             // a property that has only a setter would be undefined
             let accessor = value.read_lock::<Accessor>();
             !is_hidden && accessor.is_none_or(|accessor| accessor.getter.is_some())
@@ -276,7 +282,9 @@ impl Content {
     /// Moves all references to objects into `into`.
     fn take_objects(&mut self, into: &mut Vec<JsObject>) {
         let mut take = |value: Dynamic| into.extend(JsObject::of(&value));
-        std::mem::take(&mut self.properties).into_entries().for_each(|(_, value)| take(value));
+        std::mem::take(&mut self.properties)
+            .into_entries()
+            .for_each(|(_, value)| take(value));
         match &mut self.kind {
             Kind::Array(elements) => elements.drain(..).for_each(take),
             Kind::Set(entries) | Kind::Map(entries) => {
@@ -306,7 +314,11 @@ impl Drop for Inner {
     fn drop(&mut self) {
         let mut pending = Vec::new();
         let take_objects = |inner: &mut Self, into: &mut Vec<JsObject>| {
-            inner.0.get_mut().unwrap_or_else(PoisonError::into_inner).take_objects(into);
+            inner
+                .0
+                .get_mut()
+                .unwrap_or_else(PoisonError::into_inner)
+                .take_objects(into);
         };
         take_objects(self, &mut pending);
         while let Some(object) = pending.pop() {

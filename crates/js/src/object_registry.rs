@@ -22,7 +22,10 @@ pub struct ObjectRegistry {
 
 impl Default for ObjectRegistry {
     fn default() -> Self {
-        Self { objects: Vec::new(), limit: MIN_OBJECTS }
+        Self {
+            objects: Vec::new(),
+            limit: MIN_OBJECTS,
+        }
     }
 }
 
@@ -54,7 +57,9 @@ impl ObjectRegistry {
 /// Registers a new object.
 pub(crate) fn register(object: Weak<Inner>) {
     // fails while the thread ends; then no cycles are created
-    CREATED_OBJECTS.try_with(|created| created.borrow_mut().register(object)).ok();
+    CREATED_OBJECTS
+        .try_with(|created| created.borrow_mut().register(object))
+        .ok();
 }
 
 impl Drop for ObjectRegistry {

@@ -20,10 +20,19 @@ pub(crate) const OPERATORS: [(&str, Operator); 9] = [
     ("*", |ctx, a, b| calculate(ctx, a, b, |a, b| a * b)),
     ("/", |ctx, a, b| calculate(ctx, a, b, |a, b| a / b)),
     ("%", |ctx, a, b| calculate(ctx, a, b, |a, b| a % b)),
-    ("<", |ctx, a, b| Ok((compare(ctx, a, b)? == Some(Ordering::Less)).into())),
-    (">", |ctx, a, b| Ok((compare(ctx, a, b)? == Some(Ordering::Greater)).into())),
-    ("<=", |ctx, a, b| Ok(compare(ctx, a, b)?.is_some_and(Ordering::is_le).into())),
-    (">=", |ctx, a, b| Ok(compare(ctx, a, b)?.is_some_and(Ordering::is_ge).into())),
+    (
+        "<",
+        |ctx, a, b| Ok((compare(ctx, a, b)? == Some(Ordering::Less)).into()),
+    ),
+    (">", |ctx, a, b| {
+        Ok((compare(ctx, a, b)? == Some(Ordering::Greater)).into())
+    }),
+    ("<=", |ctx, a, b| {
+        Ok(compare(ctx, a, b)?.is_some_and(Ordering::is_le).into())
+    }),
+    (">=", |ctx, a, b| {
+        Ok(compare(ctx, a, b)?.is_some_and(Ordering::is_ge).into())
+    }),
 ];
 
 pub(crate) fn add(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result {
@@ -47,7 +56,11 @@ pub(crate) fn add(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result {
 
 /// Unlike in C, no power with the exponent NaN is 1, and an infinite power of 1 or -1 is not either.
 fn power(base: f64, exponent: f64) -> f64 {
-    if base.abs() == 1.0 && !exponent.is_finite() { f64::NAN } else { base.powf(exponent) }
+    if base.abs() == 1.0 && !exponent.is_finite() {
+        f64::NAN
+    } else {
+        base.powf(exponent)
+    }
 }
 
 fn calculate(ctx: &Call, a: &Dynamic, b: &Dynamic, operation: fn(f64, f64) -> f64) -> Result {

@@ -15,7 +15,10 @@ pub(crate) struct OrderedMap<K, V> {
 
 impl<K, V> Default for OrderedMap<K, V> {
     fn default() -> Self {
-        Self { slots: Vec::new(), indexes: HashMap::new() }
+        Self {
+            slots: Vec::new(),
+            indexes: HashMap::new(),
+        }
     }
 }
 

@@ -24,14 +24,17 @@ fn keys(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<Vec<Dynamic>> {
 /// `_.get(value, path)`
 pub(crate) fn get(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result {
     let keys = keys(ctx, value, path)?;
-    keys.iter().try_fold(value.clone(), |value, key| collection::member(ctx, &value, key))
+    keys.iter()
+        .try_fold(value.clone(), |value, key| collection::member(ctx, &value, key))
 }
 
 /// `_.has(value, path)`: whether all keys are own properties.
 pub(crate) fn has(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<bool> {
     let mut value = to_js(value.clone());
     for key in keys(ctx, &value, path)? {
-        let Some(object) = JsObject::of(&value) else { return Ok(false) };
+        let Some(object) = JsObject::of(&value) else {
+            return Ok(false);
+        };
         if !properties::has_own(&object, &to_string(ctx, &key)?) {
             return Ok(false);
         }
@@ -45,7 +48,9 @@ pub(crate) fn set(ctx: &Call, target: &JsObject, path: &Dynamic, value: Dynamic)
     let mut object = target.clone();
     let mut keys = keys(ctx, &target.clone().into(), path)?.into_iter().peekable();
     while let Some(key) = keys.next() {
-        let Some(next) = keys.peek() else { return properties::set(ctx, &object, &key, value) };
+        let Some(next) = keys.peek() else {
+            return properties::set(ctx, &object, &key, value);
+        };
         object = match JsObject::of(&properties::get(ctx, &object, &key)?) {
             Some(inner) => inner,
             None => {
@@ -66,7 +71,9 @@ pub(crate) fn omit(ctx: &Call, copy: &JsObject, path: &Dynamic) -> Result<()> {
     let Some(last) = keys.pop() else { return Ok(()) };
     for key in keys {
         let inner = deep::clone(&properties::get(ctx, &object, &key)?);
-        let Some(inner) = JsObject::of(&inner) else { return Ok(()) };
+        let Some(inner) = JsObject::of(&inner) else {
+            return Ok(());
+        };
         properties::set(ctx, &object, &key, inner.clone().into())?;
         object = inner;
     }

@@ -46,8 +46,7 @@ pub mod natives {
     /// assert(js::is_plain_object(#{}) && !js::is_plain_object([]));
     /// ```
     fn is_plain_object(value: Dynamic) -> bool {
-        to_object(&value)
-            .is_some_and(|object| object.class_name() == "Object" && object.prototype().is_none())
+        to_object(&value).is_some_and(|object| object.class_name() == "Object" && object.prototype().is_none())
     }
 
     /// Returns whether a value is a function.

@@ -4,10 +4,7 @@ use std::any::TypeId;
 use std::sync::LazyLock;
 
 use agencysh_runtime::DataHandle;
-use rhai::{
-    Array, Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableString, Map, Module,
-    Shared,
-};
+use rhai::{Array, Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableString, Map, Module, Shared};
 
 use crate::coercion::{as_number, primitive_to_string, to_string};
 use crate::convert::{from_len, to_js};
@@ -18,9 +15,7 @@ use crate::modules::has_property;
 use crate::object::{JsObject, Kind, array_index};
 use crate::operators::OPERATORS;
 use crate::prototypes::Method;
-use crate::{
-    Call, MAX_ARRAY_LENGTH, Result, add_function, arg, builtins, check_size, collection, error,
-};
+use crate::{Call, MAX_ARRAY_LENGTH, Result, add_function, arg, builtins, check_size, collection, error};
 
 /// The engine's name for `object[key] = value`. Setters registered in the usual way reject constants, whose objects can be changed.
 const INDEX_SETTER: &str = "index$set$";
@@ -30,7 +25,9 @@ type Implicit = (&'static str, usize, fn(&Call, &JsObject, &[Dynamic]) -> Result
 
 const IMPLICIT: [Implicit; 7] = [
     ("index$get$", 1, |ctx, object, args| get(ctx, object, &args[0])),
-    (INDEX_SETTER, 2, |ctx, object, args| assign(ctx, object, &args[0], &args[1]).map(Into::into)),
+    (INDEX_SETTER, 2, |ctx, object, args| {
+        assign(ctx, object, &args[0], &args[1]).map(Into::into)
+    }),
     // Rhai has these for all values
     ("get$tag", 0, |ctx, object, _| get_property(ctx, object, "tag")),
     ("set$tag", 1, |ctx, object, args| {
@@ -43,7 +40,9 @@ const IMPLICIT: [Implicit; 7] = [
 
 /// Returns whether a method call reaches a function of [`IMPLICIT`].
 pub(crate) fn is_implicit(name: &str, arguments: usize) -> bool {
-    IMPLICIT.iter().any(|(known, count, _)| *known == name && *count == arguments)
+    IMPLICIT
+        .iter()
+        .any(|(known, count, _)| *known == name && *count == arguments)
 }
 
 /// The string of an object, unless it has a method of its own by the name that Rhai has for this.
@@ -67,12 +66,7 @@ fn on_null(ctx: &Call, name: &str, args: &[Dynamic]) -> Result {
 }
 
 /// The error for a property of a value that cannot have it, such as `null`.
-pub(crate) fn no_properties(
-    ctx: &Call,
-    action: &str,
-    value: &Dynamic,
-    key: &str,
-) -> Box<EvalAltResult> {
+pub(crate) fn no_properties(ctx: &Call, action: &str, value: &Dynamic, key: &str) -> Box<EvalAltResult> {
     let value = primitive_to_string(value);
     error::type_error(ctx, &format!("cannot {action} property '{key}' of {value}"))
 }
@@ -234,9 +228,9 @@ pub(crate) fn delete(ctx: &Call, object: &JsObject, name: &str) -> Result<()> {
 
 /// `Object.hasOwn(object, name)`
 pub(crate) fn has_own(object: &JsObject, name: &str) -> bool {
-    let is_of_array = object.array_len().is_some_and(|length| {
-        name == "length" || array_index(name).is_some_and(|index| (index as usize) < length)
-    });
+    let is_of_array = object
+        .array_len()
+        .is_some_and(|length| name == "length" || array_index(name).is_some_and(|index| (index as usize) < length));
     is_of_array || object.own_property(name).is_some()
 }
 
@@ -246,7 +240,9 @@ pub(crate) fn inherited(ctx: &Call, class: &'static str, name: &str) -> Result {
         return builtins::value(ctx, class);
     }
     let method = Method::find(class, name);
-    Ok(method.map(|method| Function::Method(method).into_value()).unwrap_or_default())
+    Ok(method
+        .map(|method| Function::Method(method).into_value())
+        .unwrap_or_default())
 }
 
 /// A property that the script has not given to the object.

@@ -85,8 +85,7 @@ impl Method {
             this = new_array(iterate(ctx, &this)?);
         }
 
-        call_built_in(ctx, &this, self.name, args)?.ok_or_else(|| {
-            error::type_error(ctx, &format!("{} cannot be called on {}", self.name, type_of(&this)))
-        })
+        call_built_in(ctx, &this, self.name, args)?
+            .ok_or_else(|| error::type_error(ctx, &format!("{} cannot be called on {}", self.name, type_of(&this))))
     }
 }

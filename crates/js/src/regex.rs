@@ -38,14 +38,20 @@ impl RegExp {
     pub(crate) fn compile(ctx: &Call, source: &str, flags: &str) -> Result<Arc<Self>> {
         let syntax_error = |message: String| error::thrown(ctx, "SyntaxError", &message);
         if let Some(unknown) = flags.chars().find(|flag| !"dgimsuvy".contains(*flag)) {
-            return Err(syntax_error(format!("unknown flag '{unknown}' of a regular expression")));
+            return Err(syntax_error(format!(
+                "unknown flag '{unknown}' of a regular expression"
+            )));
         }
-        let regex = Regex::with_flags(source, Flags::from(flags)).map_err(|problem| {
-            syntax_error(format!("invalid regular expression /{source}/: {problem}"))
-        })?;
+        let regex = Regex::with_flags(source, Flags::from(flags))
+            .map_err(|problem| syntax_error(format!("invalid regular expression /{source}/: {problem}")))?;
         let repeats_group = [")*", ")+", "){"].iter().any(|end| source.contains(end));
         let (source, flags) = (source.to_owned(), flags.to_owned());
-        Ok(Arc::new(Self { regex, source, flags, repeats_group }))
+        Ok(Arc::new(Self {
+            regex,
+            source,
+            flags,
+            repeats_group,
+        }))
     }
 
     /// The regular expression that `value` refers to.
@@ -69,12 +75,7 @@ impl RegExp {
     }
 
     /// Finds the first match at or after the byte `start`.
-    pub(crate) fn find(
-        self: &Arc<Self>,
-        ctx: &Call,
-        text: &str,
-        start: usize,
-    ) -> Result<Option<Match>> {
+    pub(crate) fn find(self: &Arc<Self>, ctx: &Call, text: &str, start: usize) -> Result<Option<Match>> {
         if !self.repeats_group && text.len() <= MAX_BYTES_WITHOUT_DEADLINE {
             return Ok(self.search(text, start));
         }
@@ -84,9 +85,8 @@ impl RegExp {
             run.deadline.check()?;
             Ok(run.deadline.remaining().unwrap_or(Duration::MAX))
         };
-        let failed = |problem: std::io::Error| {
-            NativeError::internal("js.regex_failed", format!("the search failed: {problem}"))
-        };
+        let failed =
+            |problem: std::io::Error| NativeError::internal("js.regex_failed", format!("the search failed: {problem}"));
         let found = run_detached("regex", move || regex.search(&text, start), time_left, failed);
         found.map_err(|problem: NativeError| problem.into_engine_error(ctx.call_position()))
     }

@@ -38,14 +38,24 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
 
 /// Finds the next match. With the flag `g` or `y`, the search starts at `lastIndex`, which becomes the end of the match.
 fn execute(ctx: &Call, object: &JsObject, text: &str) -> Result<Option<Match>> {
-    let Some(regex) = RegExp::of(&object.clone().into()) else { return Ok(None) };
+    let Some(regex) = RegExp::of(&object.clone().into()) else {
+        return Ok(None);
+    };
     let is_sticky = regex.has_flag('y');
     if !regex.has_flag('g') && !is_sticky {
         return regex.find(ctx, text, 0);
     }
-    let last = object.own_property("lastIndex").as_ref().and_then(as_number).unwrap_or_default();
+    let last = object
+        .own_property("lastIndex")
+        .as_ref()
+        .and_then(as_number)
+        .unwrap_or_default();
     let last = last as usize;
-    let start = if last > char_count(text) { text.len() + 1 } else { byte_offset(text, last) };
+    let start = if last > char_count(text) {
+        text.len() + 1
+    } else {
+        byte_offset(text, last)
+    };
     let found = regex.find(ctx, text, start)?;
     let found = found.filter(|found| !is_sticky || found.whole.start == start);
     let end = found.as_ref().map_or(0, |found| char_count(&text[..found.whole.end]));
@@ -60,14 +70,19 @@ fn group_text(text: &str, group: Option<&Range<usize>>) -> Dynamic {
 /// The match and its groups.
 fn match_texts(text: &str, found: &Match) -> Vec<Dynamic> {
     let groups = found.groups.iter().map(|group| group_text(text, group.as_ref()));
-    std::iter::once(text[found.whole.clone()].into()).chain(groups).collect()
+    std::iter::once(text[found.whole.clone()].into())
+        .chain(groups)
+        .collect()
 }
 
 /// The array that `exec` returns, with `index`, `input` and `groups`.
 fn match_array(text: &str, found: &Match) -> Dynamic {
     let (index, groups) = (char_count(&text[..found.whole.start]), named_groups(text, found));
     let properties = [("index", from_len(index)), ("input", text.into()), ("groups", groups)];
-    let properties = properties.into_iter().map(|(name, value)| (name.into(), value)).collect();
+    let properties = properties
+        .into_iter()
+        .map(|(name, value)| (name.into(), value))
+        .collect();
     JsObject::with_properties(Kind::Array(match_texts(text, found)), properties).into()
 }
 
@@ -118,7 +133,9 @@ fn reset_last_index(pattern: &Dynamic) {
 /// `text.matchAll(pattern)`, as an array.
 pub(crate) fn match_all(ctx: &Call, text: &str, pattern: &Dynamic) -> Result {
     let matches = find_all(ctx, text, &to_regex(ctx, pattern)?, usize::MAX)?;
-    Ok(new_array(matches.iter().map(|found| match_array(text, found)).collect()))
+    Ok(new_array(
+        matches.iter().map(|found| match_array(text, found)).collect(),
+    ))
 }
 
 /// `text.search(pattern)`
@@ -165,13 +182,7 @@ fn split_by_regex(ctx: &Call, text: &str, regex: &Arc<RegExp>) -> Result<Vec<Dyn
 }
 
 /// `text.replace(pattern, replacement)`, or `replaceAll` with `all`.
-pub(crate) fn replace(
-    ctx: &Call,
-    text: &str,
-    pattern: &Dynamic,
-    replacement: &Dynamic,
-    all: bool,
-) -> Result {
+pub(crate) fn replace(ctx: &Call, text: &str, pattern: &Dynamic, replacement: &Dynamic, all: bool) -> Result {
     let regex = RegExp::of(pattern);
     let is_global = regex.as_ref().is_some_and(|regex| regex.has_flag('g'));
     let max = if all || is_global { usize::MAX } else { 1 };
@@ -193,7 +204,11 @@ pub(crate) fn replace(
             found.collect()
         }
     };
-    let template = if is_function(replacement) { None } else { Some(to_string(ctx, replacement)?) };
+    let template = if is_function(replacement) {
+        None
+    } else {
+        Some(to_string(ctx, replacement)?)
+    };
     let (mut replaced, mut end) = (String::new(), 0);
     for found in matches {
         replaced.push_str(&text[end..found.whole.start]);
@@ -208,12 +223,7 @@ pub(crate) fn replace(
 }
 
 /// Calls a replacement function with the match, its groups, its index and the text.
-fn call_replacement(
-    ctx: &Call,
-    function: &Dynamic,
-    text: &str,
-    found: &Match,
-) -> Result<ImmutableString> {
+fn call_replacement(ctx: &Call, function: &Dynamic, text: &str, found: &Match) -> Result<ImmutableString> {
     let mut args = match_texts(text, found);
     args.push(from_len(char_count(&text[..found.whole.start])));
     args.push(text.into());

@@ -9,7 +9,11 @@ use crate::number::is_white_space;
 use crate::{Call, MethodResult, Result, arg, error, regex_methods};
 
 pub(crate) fn char_count(text: &str) -> usize {
-    if text.is_ascii() { text.len() } else { text.chars().count() }
+    if text.is_ascii() {
+        text.len()
+    } else {
+        text.chars().count()
+    }
 }
 
 /// Converts a character index to a byte offset.
@@ -22,7 +26,8 @@ pub(crate) fn byte_offset(text: &str, index: usize) -> usize {
 
 /// The characters from `start` up to `end`; none if `end` comes first.
 fn slice(text: &str, start: usize, end: usize) -> &str {
-    text.get(byte_offset(text, start)..byte_offset(text, end)).unwrap_or_default()
+    text.get(byte_offset(text, start)..byte_offset(text, end))
+        .unwrap_or_default()
 }
 
 pub(crate) fn char_at(text: &str, index: usize) -> Option<&str> {
@@ -34,31 +39,35 @@ const MAX_STRING_BYTES: usize = 1 << 30;
 
 /// The characters that `padStart` and `padEnd` add.
 fn padding(ctx: &Call, text: &str, args: &[Dynamic]) -> Result<String> {
-    let (length, filler) =
-        (clamped_index(ctx, arg(args, 0), MAX_STRING_BYTES / 4, 0)?, arg(args, 1));
-    let filler = if filler.is_unit() { " ".into() } else { to_string(ctx, filler)? };
-    Ok(filler.chars().cycle().take(length.saturating_sub(char_count(text))).collect())
+    let (length, filler) = (clamped_index(ctx, arg(args, 0), MAX_STRING_BYTES / 4, 0)?, arg(args, 1));
+    let filler = if filler.is_unit() {
+        " ".into()
+    } else {
+        to_string(ctx, filler)?
+    };
+    Ok(filler
+        .chars()
+        .cycle()
+        .take(length.saturating_sub(char_count(text)))
+        .collect())
 }
 
 /// Calls a method of strings; `None` if there is none of this name.
-pub(crate) fn call(
-    ctx: &Call,
-    text: &ImmutableString,
-    name: &str,
-    args: &[Dynamic],
-) -> MethodResult {
+pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynamic]) -> MethodResult {
     let (first, second) = (arg(args, 0), arg(args, 1));
     let length = char_count(text);
     let clamped = |index: &Dynamic, default: usize| clamped_index(ctx, index, length, default);
     let relative = |index: &Dynamic, default: usize| relative_index(ctx, index, length, default);
-    let offset = |index: &Dynamic, default: usize| -> Result<usize> {
-        Ok(byte_offset(text, clamped(index, default)?))
-    };
+    let offset = |index: &Dynamic, default: usize| -> Result<usize> { Ok(byte_offset(text, clamped(index, default)?)) };
     let result = match name {
         "charAt" | "at" => {
             let index = to_integer(ctx, first)?;
             let is_inside = index >= 0 || name == "at" && index.unsigned_abs() <= length as u64;
-            let found = if is_inside { char_at(text, relative(first, 0)?) } else { None };
+            let found = if is_inside {
+                char_at(text, relative(first, 0)?)
+            } else {
+                None
+            };
             match found {
                 None if name == "at" => Dynamic::UNIT,
                 found => found.unwrap_or_default().into(),
@@ -67,7 +76,11 @@ pub(crate) fn call(
         "charCodeAt" | "codePointAt" => {
             let index = usize::try_from(to_integer(ctx, first)?).unwrap_or(length);
             let found = char_at(text, index).and_then(|found| found.chars().next());
-            let missing = if name == "charCodeAt" { f64::NAN.into() } else { Dynamic::UNIT };
+            let missing = if name == "charCodeAt" {
+                f64::NAN.into()
+            } else {
+                Dynamic::UNIT
+            };
             found.map_or(missing, |found| INT::from(u32::from(found)).into())
         }
         "search" => regex_methods::search(ctx, text, first)?,
@@ -78,21 +91,19 @@ pub(crate) fn call(
         }
         "lastIndexOf" => {
             let (end, wanted) = (offset(second, length)?, to_string(ctx, first)?);
-            let is_match = |start: &usize| {
-                text.get(*start..).is_some_and(|rest| rest.starts_with(wanted.as_str()))
-            };
+            let is_match = |start: &usize| text.get(*start..).is_some_and(|rest| rest.starts_with(wanted.as_str()));
             let found = (0..=end).rev().find(is_match);
             from_index(found.map(|found| char_count(&text[..found])))
         }
-        "includes" | "contains" => {
-            text[offset(second, 0)?..].contains(to_string(ctx, first)?.as_str()).into()
-        }
-        "startsWith" => {
-            text[offset(second, 0)?..].starts_with(to_string(ctx, first)?.as_str()).into()
-        }
-        "endsWith" => {
-            text[..offset(second, length)?].ends_with(to_string(ctx, first)?.as_str()).into()
-        }
+        "includes" | "contains" => text[offset(second, 0)?..]
+            .contains(to_string(ctx, first)?.as_str())
+            .into(),
+        "startsWith" => text[offset(second, 0)?..]
+            .starts_with(to_string(ctx, first)?.as_str())
+            .into(),
+        "endsWith" => text[..offset(second, length)?]
+            .ends_with(to_string(ctx, first)?.as_str())
+            .into(),
         "substring" => {
             let (start, end) = (clamped(first, 0)?, clamped(second, length)?);
             slice(text, start.min(end), start.max(end)).into()
@@ -107,15 +118,17 @@ pub(crate) fn call(
         "repeat" => {
             let count = to_integer(ctx, first)?;
             let fitting = usize::try_from(count).ok();
-            let fitting =
-                fitting.filter(|count| text.len().saturating_mul(*count) <= MAX_STRING_BYTES);
+            let fitting = fitting.filter(|count| text.len().saturating_mul(*count) <= MAX_STRING_BYTES);
             let Some(fitting) = fitting else {
                 return Err(error::range_error(ctx, &format!("invalid count value: {count}")));
             };
             text.repeat(fitting).into()
         }
         "concat" => {
-            let parts = args.iter().map(|part| to_string(ctx, part)).collect::<Result<Vec<_>>>()?;
+            let parts = args
+                .iter()
+                .map(|part| to_string(ctx, part))
+                .collect::<Result<Vec<_>>>()?;
             format!("{text}{}", parts.concat()).into()
         }
         "localeCompare" => {
@@ -132,9 +145,7 @@ pub(crate) fn call(
         "split" => regex_methods::split(ctx, text, first, second)?,
         "match" => regex_methods::match_pattern(ctx, text, first)?,
         "matchAll" => regex_methods::match_all(ctx, text, first)?,
-        "replace" | "replaceAll" => {
-            regex_methods::replace(ctx, text, first, second, name == "replaceAll")?
-        }
+        "replace" | "replaceAll" => regex_methods::replace(ctx, text, first, second, name == "replaceAll")?,
         _ => return Ok(None),
     };
     Ok(Some(result))

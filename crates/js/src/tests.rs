@@ -36,9 +36,15 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#"[["1","2","null","undefined"],null,1]"#,
     ),
     (r#"js::regex("a").exec("b") == js::NULL"#, "true"),
-    (r#"compact(js::list([(), js::NULL, js::div(1, 0)]))"#, r#""[ undefined, null, Infinity ]""#),
+    (
+        r#"compact(js::list([(), js::NULL, js::div(1, 0)]))"#,
+        r#""[ undefined, null, Infinity ]""#,
+    ),
     // names of JavaScript as values
-    (r#"js::list(["10", "10", "10"]).map(js::builtin("parseInt"))"#, "[10,null,2]"),
+    (
+        r#"js::list(["10", "10", "10"]).map(js::builtin("parseInt"))"#,
+        "[10,null,2]",
+    ),
     (r#"js::apply(js::builtin("Math.max"), (), js::range(100))"#, "99"),
     (
         r#"[js::builtin("Math").floor == js::builtin("Math.floor"), js::list().constructor == js::builtin("Array")]"#,
@@ -61,7 +67,10 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#"[js::in_object("length", []), js::in_object(1, [5]), js::in_object("toString", #{}), js::keys_in(js::NULL)]"#,
         "[true,false,true,[]]",
     ),
-    (r#"js::keys_in(js::construct(js::class("A", #{ n: 1, method: || 1 })))"#, r#"["n"]"#),
+    (
+        r#"js::keys_in(js::construct(js::class("A", #{ n: 1, method: || 1 })))"#,
+        r#"["n"]"#,
+    ),
     (
         r#"{ let l = js::list([7]); l.name = 8; [js::keys(l), js::values(l)] }"#,
         r#"[["0","name"],[7,8]]"#,
@@ -112,15 +121,33 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#"["aaa".lastIndexOf("aa", 0), "abc".at(-9), "abc".codePointAt(9), "abc".slice(2, 1)]"#,
         r#"[0,null,null,""]"#,
     ),
-    (r#"[js::split("a,b", ",", -1), js::char_code(55357, 56832)]"#, r#"[["a","b"],"😀"]"#),
-    (r#"js::decode_uri("a%20b%2Fc") + js::encode_uri("ü?/")"#, r#""a b%2Fc%C3%BC?/""#),
+    (
+        r#"[js::split("a,b", ",", -1), js::char_code(55357, 56832)]"#,
+        r#"[["a","b"],"😀"]"#,
+    ),
+    (
+        r#"js::decode_uri("a%20b%2Fc") + js::encode_uri("ü?/")"#,
+        r#""a b%2Fc%C3%BC?/""#,
+    ),
     // regular expressions
-    (r#"js::replace("john smith", js::regex("(\\w+) (\\w+)"), "$2, $1$$")"#, r#""smith, john$""#),
-    (r#"js::replace("aBcD", js::regex("[A-Z]", "g"), |m, at| "_" + m + at)"#, r#""a_B1c_D3""#),
+    (
+        r#"js::replace("john smith", js::regex("(\\w+) (\\w+)"), "$2, $1$$")"#,
+        r#""smith, john$""#,
+    ),
+    (
+        r#"js::replace("aBcD", js::regex("[A-Z]", "g"), |m, at| "_" + m + at)"#,
+        r#""a_B1c_D3""#,
+    ),
     (r#"js::replace("abc", js::regex("", "g"), "-")"#, r#""-a-b-c-""#),
     (r#"js::matches("a1b22", js::regex("\\d+", "g"))"#, r#"["1","22"]"#),
-    (r#"js::matches("a1b22", js::regex("([a-z])(\\d)(x)?"))"#, r#"["a1","a","1",null]"#),
-    (r#"js::matches("a1", js::regex("(?<name>[a-z])")).groups"#, r#"{"name":"a"}"#),
+    (
+        r#"js::matches("a1b22", js::regex("([a-z])(\\d)(x)?"))"#,
+        r#"["a1","a","1",null]"#,
+    ),
+    (
+        r#"js::matches("a1", js::regex("(?<name>[a-z])")).groups"#,
+        r#"{"name":"a"}"#,
+    ),
     (
         r#"{ let r = js::regex("a", "g"); [r.test("aa"), r.lastIndex, r.test("aa"), r.test("aa"), r.lastIndex] }"#,
         "[true,1,true,false,0]",
@@ -145,7 +172,10 @@ const EXPRESSIONS: &[(&str, &str)] = &[
     ("js::add([1, 2], 3)", r#""1,23""#),
     (r#"js::sub("5", 2)"#, "3"),
     ("js::rem(-7, 3)", "-1"),
-    (r#"[js::less("10", "9"), js::less("10", 9), js::less("a", 1)]"#, "[true,false,false]"),
+    (
+        r#"[js::less("10", "9"), js::less("10", 9), js::less("a", 1)]"#,
+        "[true,false,false]",
+    ),
     (
         r#"[js::same("1", 1), js::same("", 0), js::same((), 0), js::same([1], "1")]"#,
         "[true,true,false,true]",
@@ -203,7 +233,10 @@ const EXPRESSIONS: &[(&str, &str)] = &[
     ("js::list([1, [2, [3, [4]]]]).flat(2)", "[1,2,3,[4]]"),
     (r#"js::list([1, (), [2, 3]]).join("-")"#, r#""1--2,3""#),
     ("js::list([1, 2, 3, 4]).filter(|x, i| i % 2)", "[2,4]"),
-    (r#"js::list(["a", "b"]).map(|x, i, l| x + i + l.len)"#, r#"["a02","b12"]"#),
+    (
+        r#"js::list(["a", "b"]).map(|x, i, l| x + i + l.len)"#,
+        r#"["a02","b12"]"#,
+    ),
     (r#"js::list([1, 2, 3]).reduceRight(|a, b| a + "" + b)"#, r#""321""#),
     (
         "[js::list([3, 4]).find(|x| x > 3), js::list([3, 4]).findIndex(|x| x > 9), js::list([3, 4]).findLast(|x| x > 1)]",
@@ -211,9 +244,15 @@ const EXPRESSIONS: &[(&str, &str)] = &[
     ),
     ("js::list_from(#{ length: 3 }, |_v, i| i * 2)", "[0,2,4]"),
     (r#"js::chain("ab", [1], js::set([2, 2]))"#, r#"["a","b",1,2]"#),
-    (r#""" + js::list([1, 2]).indexOf(2) + js::list([3]).includes(3)"#, r#""1true""#),
+    (
+        r#""" + js::list([1, 2]).indexOf(2) + js::list([3]).includes(3)"#,
+        r#""1true""#,
+    ),
     ("js::list([5, 1, 4]).sort(|a, b| a > b)", "[5,1,4]"),
-    ("[js::list([1, 2, 1]).lastIndexOf(1, -2), js::list([1]).at(-2)]", "[0,null]"),
+    (
+        "[js::list([1, 2, 1]).lastIndexOf(1, -2), js::list([1]).at(-2)]",
+        "[0,null]",
+    ),
     (
         "{ let l = js::list([1, 2, 3]); [l.splice(-1), l.splice(1, -1), l.splice(), l] }",
         "[[3],[],[],[1,2]]",
@@ -261,15 +300,24 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         "js::stringify(#{ a: [1, #{}], f: || 1 }, (), 2)",
         r#""{\n  \"a\": [\n    1,\n    {}\n  ]\n}""#,
     ),
-    ("js::stringify(#{ at: js::date(0) })", r#""{\"at\":\"1970-01-01T00:00:00.000Z\"}""#),
+    (
+        "js::stringify(#{ at: js::date(0) })",
+        r#""{\"at\":\"1970-01-01T00:00:00.000Z\"}""#,
+    ),
     ("js::stringify([js::date(js::number(()))])", r#""[null]""#),
     (
         r#"[js::stringify(#{ a: 1, b: [#{ a: 2, c: 3 }] }, ["a", "b"]), js::stringify([1, "x"], |k, v| if v == "x" { k } else { v })]"#,
         r#"["{\"a\":1,\"b\":[{\"a\":2}]}","[1,\"1\"]"]"#,
     ),
     // dates
-    (r#"js::date("2024-02-28T23:59:30+02:00").toISOString()"#, r#""2024-02-28T21:59:30.000Z""#),
-    ("js::date(2024, 1, 30, 25).toISOString()", r#""2024-03-02T01:00:00.000Z""#),
+    (
+        r#"js::date("2024-02-28T23:59:30+02:00").toISOString()"#,
+        r#""2024-02-28T21:59:30.000Z""#,
+    ),
+    (
+        "js::date(2024, 1, 30, 25).toISOString()",
+        r#""2024-03-02T01:00:00.000Z""#,
+    ),
     (
         "js::text(js::date(0))",
         r#""Thu Jan 01 1970 00:00:00 GMT+0000 (Coordinated Universal Time)""#,
@@ -310,7 +358,10 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         r#"[js::is_equal(#{ a: [1, 2.0] }, #{ a: [1.0, 2] }), js::is_equal([1, 2], [2, 1]), js::is_equal("1", 1)]"#,
         "[true,false,false]",
     ),
-    ("[js::range(2, 8, 3), js::range(-3), js::range(1, 4, 0)]", "[[2,5],[0,-1,-2],[1,1,1]]"),
+    (
+        "[js::range(2, 8, 3), js::range(-3), js::range(1, 4, 0)]",
+        "[[2,5],[0,-1,-2],[1,1,1]]",
+    ),
     (
         "js::set_path(js::set_path(#{}, \"a.b[1].c\", 4), [\"x\"], 5)",
         r#"{"a":{"b":[null,{"c":4}]},"x":5}"#,
@@ -337,7 +388,10 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         "[[1,null],5,3]",
     ),
     ("js::invoke(js::variadic(1, |a, rest| [a, rest]), 1, 2, 3)", "[1,[2,3]]"),
-    ("[js::object(#{ a: 1 }).len(), js::list().is_empty(), js::set([1]).len()]", "[1,true,1]"),
+    (
+        "[js::object(#{ a: 1 }).len(), js::list().is_empty(), js::set([1]).len()]",
+        "[1,true,1]",
+    ),
     (
         r#"{ let A = js::class("A", #{ constructor: |n| { this.n = n; }, twice: || this.n * 2, "static of": |n| n + 1 }); let B = js::class("B", A, #{ tags: [], twice: || js::call_super(A, "twice", this) + 1 }); let b = js::construct(B, 4); [b.twice(), B.of(1), js::instance_of(b, A), js::instance_of(js::construct(A, 1), B), b.keys()] }"#,
         r#"[9,2,true,false,["tags","n"]]"#,
@@ -423,7 +477,11 @@ fn methods_of_an_object_hide_the_functions_of_rhai() {
         "trim()",
     ] {
         let (name, _) = call.split_once('(').unwrap();
-        assert_eq!(text(&format!("js::object(#{{ {name}: || `own` }}).{call}")), "own", "{call}");
+        assert_eq!(
+            text(&format!("js::object(#{{ {name}: || `own` }}).{call}")),
+            "own",
+            "{call}"
+        );
     }
 }
 
@@ -442,9 +500,7 @@ fn null_has_no_members() {
         "js::iterate(x)",
         "js::trim(x)",
     ] {
-        let script = format!(
-            "let x = js::NULL; try {{ {action}; }} catch (e) {{ return js::caught(e).name; }}"
-        );
+        let script = format!("let x = js::NULL; try {{ {action}; }} catch (e) {{ return js::caught(e).name; }}");
         assert_eq!(text(&script), "TypeError", "{action}");
     }
 }
@@ -540,7 +596,9 @@ fn a_method_that_fails_is_called_once() {
 #[test]
 fn errors_are_those_of_javascript() {
     let caught = |action: &str| {
-        text(&format!("try {{ {action} }} catch (e) {{ return js::text(js::caught(e)); }}"))
+        text(&format!(
+            "try {{ {action} }} catch (e) {{ return js::text(js::caught(e)); }}"
+        ))
     };
     assert_eq!(caught("throw js::error(\"no leader\")"), "Error: no leader");
     assert_eq!(caught("throw \"text\""), "text");
@@ -558,7 +616,10 @@ fn cycles_and_deep_values_end() {
     for (script, expected) in [
         ("let a = js::list([1]); a.push(a); js::text(a)", "1,"),
         ("let a = js::list([1]); a.push(a); compact(a)", "[ 1, ... ]"),
-        ("let a = js::object(); a.a = a; js::is_equal(a, js::clone_deep(a))", "true"),
+        (
+            "let a = js::object(); a.a = a; js::is_equal(a, js::clone_deep(a))",
+            "true",
+        ),
         ("let a = js::object(); a.a = a; js::plain(a) == #{ a: () }", "true"),
         (
             "let a = js::object(); a.a = a; try { js::stringify(a) } catch (e) { return e.name; }",
@@ -588,8 +649,15 @@ fn objects_that_refer_to_each_other_are_freed_with_their_thread() {
 
 #[test]
 fn lists_and_objects_obey_the_limits_of_the_run() {
-    let limits = Limits { array_size: Some(10), map_size: Some(10), ..Limits::default() };
-    let engine = engine(NativeContextBuilder { limits, ..NativeContextBuilder::default() });
+    let limits = Limits {
+        array_size: Some(10),
+        map_size: Some(10),
+        ..Limits::default()
+    };
+    let engine = engine(NativeContextBuilder {
+        limits,
+        ..NativeContextBuilder::default()
+    });
     for script in [
         "let l = js::list(); loop { l.push(1); }",
         "let l = js::list(); l[1000] = 1;",
@@ -605,7 +673,10 @@ fn lists_and_objects_obey_the_limits_of_the_run() {
 fn a_search_without_end_ends_with_the_run() {
     let deadline = Deadline::default();
     deadline.start_run(Some(Duration::from_millis(200)));
-    let engine = engine(NativeContextBuilder { deadline, ..NativeContextBuilder::default() });
+    let engine = engine(NativeContextBuilder {
+        deadline,
+        ..NativeContextBuilder::default()
+    });
     let started = Instant::now();
     let script = "js::regex(\"^(a+)+$\").test(\"a\".repeat(60) + \"!\")";
     assert!(engine.eval::<Dynamic>(script).is_err());

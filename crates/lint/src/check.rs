@@ -62,14 +62,13 @@ impl Linter<'_> {
         while let Some((importer, text)) = found.get(next).cloned() {
             let (resolver, index) = (&self.interpreter.resolver, ScriptIndex::new(text));
             let imported = index.imports().map(|(path, _)| resolver.read_module(&importer, path));
-            let required =
-                index.requires().map(|(path, _)| resolver.read_required(&importer, path));
+            let required = index
+                .requires()
+                .map(|(path, _)| resolver.read_required(&importer, path));
 
             // modules of the standard library and of the host have names in angle brackets
             let modules = imported.chain(required).flatten();
-            found.extend(
-                modules.filter(|(name, _)| !name.starts_with('<') && seen.insert(id(name))),
-            );
+            found.extend(modules.filter(|(name, _)| !name.starts_with('<') && seen.insert(id(name))));
             next += 1;
         }
         found.split_off(1)
@@ -82,12 +81,7 @@ impl Linter<'_> {
         let imported = source.index.imports().map(|(path, offset)| {
             let module = resolver.read_module(&source.name, path).and_then(|module| {
                 if !source.index.is_nested(offset) {
-                    resolver.check_import_cycles(
-                        &source.name,
-                        path,
-                        &top_level_imports,
-                        &mut seen,
-                    )?;
+                    resolver.check_import_cycles(&source.name, path, &top_level_imports, &mut seen)?;
                 }
                 Ok(module)
             });
@@ -95,8 +89,7 @@ impl Linter<'_> {
         });
         // these may form cycles
         let required = source.index.requires();
-        let required =
-            required.map(|(path, offset)| (resolver.read_required(&source.name, path), offset));
+        let required = required.map(|(path, offset)| (resolver.read_required(&source.name, path), offset));
 
         let mut found = Vec::new();
         for (module, offset) in imported.chain(required) {
@@ -109,11 +102,7 @@ impl Linter<'_> {
                         fix: None,
                     }));
                 }
-                Err(error) => found.push(hints::explain(
-                    &error.into_engine_error(Position::NONE),
-                    offset,
-                    names,
-                )),
+                Err(error) => found.push(hints::explain(&error.into_engine_error(Position::NONE), offset, names)),
             }
         }
         found
@@ -126,10 +115,7 @@ impl Linter<'_> {
 
         let error = EvalAltResult::from(self.parse(text).err()?);
         let module = Source::new(name, text);
-        Some(
-            hints::explain(&error, module.offset(error.position()), &Names::new(self, &module))
-                .error,
-        )
+        Some(hints::explain(&error, module.offset(error.position()), &Names::new(self, &module)).error)
     }
 }
 
@@ -142,7 +128,8 @@ fn top_level_imports(text: &str) -> Vec<String> {
 
 fn hidden_error(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     let mut diagnostic = rules::unknown_function::check(call, names)?;
-    call.ancestors().find(|node| matches!(node.kind(), Kind::Try | Kind::Function { .. }))?;
+    call.ancestors()
+        .find(|node| matches!(node.kind(), Kind::Try | Kind::Function { .. }))?;
 
     diagnostic.error.kind = "warning.hidden_error".to_owned();
     diagnostic.error.message.push_str(", which 'try' may hide");
@@ -177,7 +164,10 @@ mod tests {
             r#"import "assert" as fs; fs::equal(1, 1);"#,
             r#"fn f() { import "assert" as fs; fs::equal(1, 1); } fs::exists("a");"#,
         ]);
-        assert_reported("script.unknown_function", &[r#"import "assert" as fs; fs::exists("a");"#]);
+        assert_reported(
+            "script.unknown_function",
+            &[r#"import "assert" as fs; fs::exists("a");"#],
+        );
     }
 
     #[test]
@@ -195,7 +185,11 @@ mod tests {
             "fn f() { missing(1) } try { f(); } catch (e) { print(e); }",
             "try { [1].map(|x| missing(x)); } catch {}",
         ] {
-            assert_eq!(warnings(text), ["no function 'missing', which 'try' may hide"], "{text}");
+            assert_eq!(
+                warnings(text),
+                ["no function 'missing', which 'try' may hide"],
+                "{text}"
+            );
         }
         assert!(warnings("try { print(1); } catch {} missing(1);").is_empty());
     }

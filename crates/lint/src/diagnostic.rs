@@ -39,13 +39,22 @@ pub struct Edit {
 impl Fix {
     pub(crate) fn replace(range: Range<usize>, text: impl Into<String>) -> Self {
         let text = text.into();
-        Self { title: format!("Replace with `{text}`"), edits: vec![Edit { range, text }] }
+        Self {
+            title: format!("Replace with `{text}`"),
+            edits: vec![Edit { range, text }],
+        }
     }
 
     pub(crate) fn insert(offset: usize, text: impl Into<String>) -> Self {
         let text = text.into();
         let title = format!("Add `{}`", text.trim());
-        Self { title, edits: vec![Edit { range: offset..offset, text }] }
+        Self {
+            title,
+            edits: vec![Edit {
+                range: offset..offset,
+                text,
+            }],
+        }
     }
 }
 
@@ -57,7 +66,10 @@ pub(crate) struct Hint {
 
 impl Hint {
     pub(crate) fn new(text: impl Into<String>) -> Self {
-        Self { text: text.into(), fix: None }
+        Self {
+            text: text.into(),
+            fix: None,
+        }
     }
 
     pub(crate) fn did_you_mean(range: Range<usize>, name: &str) -> Self {
@@ -65,7 +77,10 @@ impl Hint {
     }
 
     pub(crate) fn with_fix(self, fix: impl Into<Option<Fix>>) -> Self {
-        Self { fix: fix.into(), ..self }
+        Self {
+            fix: fix.into(),
+            ..self
+        }
     }
 }
 
@@ -92,7 +107,11 @@ impl Source {
         let index = ScriptIndex::new(text.into());
         let imports = index.declarations.iter().filter(|declaration| declaration.is_import());
         let aliases = imports.map(|import| import.name.clone()).collect();
-        Self { name: name.into(), index, aliases }
+        Self {
+            name: name.into(),
+            index,
+            aliases,
+        }
     }
 
     /// Returns the offset of a position of the engine; the end of the text if it has none.
@@ -121,12 +140,7 @@ impl Source {
     }
 
     /// Creates a diagnostic about the token at an offset.
-    pub(crate) fn diagnostic(
-        &self,
-        kind: &str,
-        offset: usize,
-        message: impl Into<String>,
-    ) -> Diagnostic {
+    pub(crate) fn diagnostic(&self, kind: &str, offset: usize, message: impl Into<String>) -> Diagnostic {
         self.locate(ScriptError::new(kind, message), offset)
     }
 
@@ -138,6 +152,10 @@ impl Source {
             column: Some(before.chars().count() + 1),
             text: Some(self.index.line(line).1.to_owned()),
         });
-        Diagnostic { error, range: self.range_at(offset), fix: None }
+        Diagnostic {
+            error,
+            range: self.range_at(offset),
+            fix: None,
+        }
     }
 }

@@ -27,12 +27,7 @@ impl Linter<'_> {
     }
 
     /// With a `replacement`, only location and trace are taken from the error.
-    fn explain_as(
-        &self,
-        error: &EvalAltResult,
-        script: &str,
-        replacement: Option<ScriptError>,
-    ) -> ScriptError {
+    fn explain_as(&self, error: &EvalAltResult, script: &str, replacement: Option<ScriptError>) -> ScriptError {
         let (error, mut name, trace) = self.unwind(error, script);
 
         // an error of the engine that a script has caught and thrown again
@@ -47,9 +42,7 @@ impl Linter<'_> {
 
         // most errors need no look at the script, which takes long for a large one
         let complete = replacement.or_else(|| match error {
-            EvalAltResult::ErrorRuntime(value, _) if rethrown.is_none() => {
-                Some(hints::thrown::explain(value))
-            }
+            EvalAltResult::ErrorRuntime(value, _) if rethrown.is_none() => Some(hints::thrown::explain(value)),
             _ => None,
         });
         let mut explained = match complete {
@@ -69,11 +62,7 @@ impl Linter<'_> {
     }
 
     /// Returns the innermost error, the name of its source, and the calls and imports around it.
-    fn unwind<'e>(
-        &self,
-        mut error: &'e EvalAltResult,
-        script: &str,
-    ) -> (&'e EvalAltResult, String, Vec<Frame>) {
+    fn unwind<'e>(&self, mut error: &'e EvalAltResult, script: &str) -> (&'e EvalAltResult, String, Vec<Frame>) {
         let sources = &self.interpreter.sources;
         let mut source = script.to_owned();
         let mut trace = Vec::new();
@@ -90,24 +79,19 @@ impl Linter<'_> {
                     };
                     (shown.to_owned(), inner, defining.unwrap_or_else(|| reported.clone()))
                 }
-                EvalAltResult::ErrorInModule(name, inner, _) => {
-                    (format!("import of {name}"), inner, name.clone())
-                }
+                EvalAltResult::ErrorInModule(name, inner, _) => (format!("import of {name}"), inner, name.clone()),
                 _ => return (error, source, trace),
             };
 
-            trace.push(Frame { function, location: sources.location(&source, error.position()) });
+            trace.push(Frame {
+                function,
+                location: sources.location(&source, error.position()),
+            });
             (error, source) = (inner, inner_source);
         }
     }
 
-    fn explain_at(
-        &self,
-        error: &EvalAltResult,
-        name: &str,
-        position: Position,
-        trace: &[Frame],
-    ) -> ScriptError {
+    fn explain_at(&self, error: &EvalAltResult, name: &str, position: Position, trace: &[Frame]) -> ScriptError {
         let sources = &self.interpreter.sources;
         let source = Source::new(name, sources.text(name).as_deref().unwrap_or_default());
         let mut names = Names::new(self, &source);
@@ -117,14 +101,11 @@ impl Linter<'_> {
 
         let function = trace.last().map(|frame| frame.function.as_str());
         let offset = match error {
-            EvalAltResult::ErrorDataRace(..) if position.is_none() => {
-                self.find_data_race(&source, function)
-            }
+            EvalAltResult::ErrorDataRace(..) if position.is_none() => self.find_data_race(&source, function),
             _ => (!position.is_none()).then(|| source.offset(position)),
         };
 
-        let mut explained =
-            hints::explain(error, offset.unwrap_or(source.index.text.len()), &names).error;
+        let mut explained = hints::explain(error, offset.unwrap_or(source.index.text.len()), &names).error;
         if offset.is_none() || source.index.text.is_empty() {
             explained.location = sources.location(name, position);
         }
@@ -136,7 +117,9 @@ impl Linter<'_> {
         let ast = self.parse(&source.index.text).ok()?;
         let script = Script::new(source, &ast);
 
-        let calls = script.nodes().filter(|call| data_race::locked_variable(*call).is_some());
+        let calls = script
+            .nodes()
+            .filter(|call| data_race::locked_variable(*call).is_some());
         let is_in_function = |offset: &usize| {
             let mut functions = source.index.functions();
             functions
@@ -144,14 +127,19 @@ impl Linter<'_> {
                 .map(|around| around.name.as_str())
                 == function
         };
-        calls.map(|call| call.offset()).min_by_key(|offset| (!is_in_function(offset), *offset))
+        calls
+            .map(|call| call.offset())
+            .min_by_key(|offset| (!is_in_function(offset), *offset))
     }
 }
 
 /// Returns the innermost location outside the standard library, or the innermost one.
 fn user_location(innermost: Option<Location>, trace: &[Frame]) -> Option<Location> {
-    let locations =
-        || innermost.iter().chain(trace.iter().rev().filter_map(|frame| frame.location.as_ref()));
+    let locations = || {
+        innermost
+            .iter()
+            .chain(trace.iter().rev().filter_map(|frame| frame.location.as_ref()))
+    };
     let is_user = |location: &&Location| !location.source.starts_with(SOURCE_PREFIX);
     locations().find(is_user).or_else(|| locations().next()).cloned()
 }

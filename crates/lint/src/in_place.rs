@@ -27,11 +27,12 @@ const WITHOUT_RESULT: &[(&str, &[usize], Option<&str>)] = &[
 ];
 
 /// Those that return what they remove, with their numbers of arguments.
-const REMOVING: &[(&str, usize)] =
-    &[("drain", 1), ("pop", 0), ("remove", 1), ("retain", 1), ("shift", 0)];
+const REMOVING: &[(&str, usize)] = &[("drain", 1), ("pop", 0), ("remove", 1), ("retain", 1), ("shift", 0)];
 
 pub(crate) fn returns_unit(method: &str, arguments: usize) -> bool {
-    WITHOUT_RESULT.iter().any(|(name, counts, _)| *name == method && counts.contains(&arguments))
+    WITHOUT_RESULT
+        .iter()
+        .any(|(name, counts, _)| *name == method && counts.contains(&arguments))
 }
 
 pub(crate) fn changes_receiver(method: &str, arguments: usize) -> bool {

@@ -39,7 +39,10 @@ pub struct Linter<'a> {
 impl<'a> Linter<'a> {
     /// Creates a linter that knows the functions and modules of an interpreter.
     pub fn new(interpreter: &'a Interpreter) -> Self {
-        Self { interpreter, host_functions: OnceLock::new() }
+        Self {
+            interpreter,
+            host_functions: OnceLock::new(),
+        }
     }
 
     /// Returns the syntax tree of a text as it is written: one for a run has further statements and functions.

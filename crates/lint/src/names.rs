@@ -34,8 +34,11 @@ fn host_functions(engine: &Engine) -> HostFunctions {
     let describe = |info: FuncInfo<'_>| {
         let metadata = info.metadata;
         // objects of the library `js` have any method; trees reject changes with any number of arguments
-        let others =
-            [TypeId::of::<DataHandle>(), TypeId::of::<MapTree>(), TypeId::of::<ArrayTree>()];
+        let others = [
+            TypeId::of::<DataHandle>(),
+            TypeId::of::<MapTree>(),
+            TypeId::of::<ArrayTree>(),
+        ];
         let has_receiver = metadata.param_types.first().is_some_and(|first| others.contains(first));
         if has_receiver && !["to_array", "to_map"].contains(&metadata.name.as_str()) {
             return None;
@@ -58,7 +61,8 @@ fn host_functions(engine: &Engine) -> HostFunctions {
 
 impl Linter<'_> {
     pub(crate) fn host_functions(&self) -> &HostFunctions {
-        self.host_functions.get_or_init(|| host_functions(&self.interpreter.engine))
+        self.host_functions
+            .get_or_init(|| host_functions(&self.interpreter.engine))
     }
 }
 
@@ -74,7 +78,12 @@ pub(crate) struct Names<'a> {
 
 impl<'a> Names<'a> {
     pub(crate) fn new(linter: &'a Linter<'a>, source: &'a Source) -> Self {
-        let mut names = Self { linter, source, modules: Vec::new(), scripted: BTreeMap::new() };
+        let mut names = Self {
+            linter,
+            source,
+            modules: Vec::new(),
+            scripted: BTreeMap::new(),
+        };
         names.add_declarations(source);
         names
     }
@@ -90,12 +99,14 @@ impl<'a> Names<'a> {
                 self.add_assertions(&declaration.name);
             }
             if let DeclarationKind::Import { path } = &declaration.kind
-                && let Ok((name, text)) =
-                    self.linter.interpreter.resolver.read_module(&source.name, path)
+                && let Ok((name, text)) = self.linter.interpreter.resolver.read_module(&source.name, path)
             {
                 let module = Source::new(name, text);
                 let prefix = format!("{}::", declaration.name);
-                module.index.exports().for_each(|export| self.add_function(&prefix, export));
+                module
+                    .index
+                    .exports()
+                    .for_each(|export| self.add_function(&prefix, export));
                 self.modules.push((declaration.name.clone(), module));
             }
         }
@@ -105,19 +116,26 @@ impl<'a> Names<'a> {
     fn add_assertions(&mut self, alias: &str) {
         for doc in reference().iter().filter(|doc| doc.namespace == stdlib::ASSERT) {
             let list = doc.signature.split(['(', ')']).nth(1).unwrap_or_default();
-            let names = list.split(", ").filter_map(|parameter| parameter.split([':', '?']).next());
+            let names = list
+                .split(", ")
+                .filter_map(|parameter| parameter.split([':', '?']).next());
             let names: Vec<String> = names.map(str::to_owned).collect();
 
             let counts = self.host_functions().get(&doc.full_name()).into_iter().flatten();
             let overloads = counts.map(|count| names.iter().take(*count).cloned().collect());
-            self.scripted.entry(format!("{alias}::{}", doc.name)).or_default().extend(overloads);
+            self.scripted
+                .entry(format!("{alias}::{}", doc.name))
+                .or_default()
+                .extend(overloads);
         }
     }
 
     fn add_function(&mut self, prefix: &str, declaration: &Declaration) {
         if let DeclarationKind::Function { parameters, .. } = &declaration.kind {
-            let overloads =
-                self.scripted.entry(format!("{prefix}{}", declaration.name)).or_default();
+            let overloads = self
+                .scripted
+                .entry(format!("{prefix}{}", declaration.name))
+                .or_default();
             overloads.push(parameters.clone());
         }
     }
@@ -140,11 +158,15 @@ impl<'a> Names<'a> {
     }
 
     pub(crate) fn functions(&self) -> impl Iterator<Item = &str> {
-        let of_host =
-            self.host_functions().keys().filter(|name| self.host_function(name).is_some());
+        let of_host = self
+            .host_functions()
+            .keys()
+            .filter(|name| self.host_function(name).is_some());
         let names = self.scripted.keys().chain(of_host).map(String::as_str);
         // getters and setters have a `$`
-        names.filter(|name| !name.contains('$')).chain(KEYWORD_FUNCTIONS.iter().copied())
+        names
+            .filter(|name| !name.contains('$'))
+            .chain(KEYWORD_FUNCTIONS.iter().copied())
     }
 
     /// Returns the numbers of arguments in parentheses that a function takes; `None` if they are not known.
@@ -161,7 +183,9 @@ impl<'a> Names<'a> {
 
     /// Returns the aliases of modules and the namespaces of the host.
     pub(crate) fn modules(&self) -> BTreeSet<&str> {
-        self.functions().filter_map(|name| Some(name.split_once("::")?.0)).collect()
+        self.functions()
+            .filter_map(|name| Some(name.split_once("::")?.0))
+            .collect()
     }
 
     /// Returns whether all functions of a module or namespace are known.

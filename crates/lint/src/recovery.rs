@@ -25,7 +25,11 @@ pub(crate) struct RecoveredScript {
 pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
     let (parser, index) = (&names.linter.interpreter.resolver.parser, &names.source.index);
     if let Ok(ast) = names.linter.parse(&index.text) {
-        return RecoveredScript { ast: Some(ast), is_complete: true, errors: Vec::new() };
+        return RecoveredScript {
+            ast: Some(ast),
+            is_complete: true,
+            errors: Vec::new(),
+        };
     }
 
     let mut scope = Scope::new();
@@ -37,7 +41,11 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
     for _ in 0..MAX_ATTEMPTS {
         let error = match parser.parse(&scope, &with_blanks(&index.text, &omitted)) {
             Ok(ast) => {
-                return RecoveredScript { ast: Some(ast), is_complete: omitted.is_empty(), errors };
+                return RecoveredScript {
+                    ast: Some(ast),
+                    is_complete: omitted.is_empty(),
+                    errors,
+                };
             }
             Err(error) => error,
         };
@@ -66,14 +74,23 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
         }
         omitted.push(statement);
     }
-    RecoveredScript { ast: None, is_complete: false, errors }
+    RecoveredScript {
+        ast: None,
+        is_complete: false,
+        errors,
+    }
 }
 
 /// Replaces parts of a text with blanks; lines and columns stay.
 fn with_blanks(text: &str, parts: &[Range<usize>]) -> String {
     let is_omitted = |offset: usize| parts.iter().any(|part| part.contains(&offset));
-    let blanked =
-        |(offset, letter)| if letter != '\n' && is_omitted(offset) { ' ' } else { letter };
+    let blanked = |(offset, letter)| {
+        if letter != '\n' && is_omitted(offset) {
+            ' '
+        } else {
+            letter
+        }
+    };
     text.char_indices().map(blanked).collect()
 }
 
@@ -89,7 +106,10 @@ mod tests {
     use crate::testing::check;
 
     fn lines(text: &str) -> Vec<usize> {
-        check(text).into_iter().map(|found| found.error.location.unwrap().line).collect()
+        check(text)
+            .into_iter()
+            .map(|found| found.error.location.unwrap().line)
+            .collect()
     }
 
     #[test]
@@ -98,12 +118,23 @@ mod tests {
             lines("var x = 1;\nprint(x, \"é\" +);\nprint(y, y);\nfs::raed(x);"),
             [1, 2, 3, 4]
         );
-        assert_eq!(lines("function f(a) { return 1; }\nlet [b, c] = [1, 2];\nprint(b);"), [1, 2]);
+        assert_eq!(
+            lines("function f(a) { return 1; }\nlet [b, c] = [1, 2];\nprint(b);"),
+            [1, 2]
+        );
     }
 
     #[test]
     fn any_text_is_checked_to_its_end() {
-        for text in ["}", "`${", "fn f( {", "\"é", "let x = #{ a: [1, ) };", "if { { {", "x::"] {
+        for text in [
+            "}",
+            "`${",
+            "fn f( {",
+            "\"é",
+            "let x = #{ a: [1, ) };",
+            "if { { {",
+            "x::",
+        ] {
             assert!(!lines(text).is_empty(), "{text}");
         }
         assert!(lines("").is_empty());

@@ -15,7 +15,10 @@ pub(crate) fn interpreter() -> Interpreter {
     let namespaces = NAMESPACES.iter().map(|(name, _)| *name).collect();
     let mut interpreter = Interpreter::new(
         Arc::clone(&context),
-        ModuleSearch { namespaces, ..ModuleSearch::default() },
+        ModuleSearch {
+            namespaces,
+            ..ModuleSearch::default()
+        },
     );
     agencysh_natives::register(&mut interpreter.engine, context);
     interpreter
@@ -30,7 +33,9 @@ pub(crate) fn check(text: &str) -> Vec<Diagnostic> {
 pub(crate) fn error_of(text: &str) -> ScriptError {
     let interpreter = interpreter();
     let compiled = interpreter.compile(&Scope::new(), "a.rhai", text);
-    let error = compiled.and_then(|ast| interpreter.engine.run_ast(&ast)).expect_err(text);
+    let error = compiled
+        .and_then(|ast| interpreter.engine.run_ast(&ast))
+        .expect_err(text);
     Linter::new(&interpreter).explain(&error, "a.rhai")
 }
 
@@ -69,8 +74,9 @@ pub(crate) fn assert_fixed(kind: &str, text: &str, expected: &str) {
 /// Asserts that each script fails with a hint that contains a text.
 #[track_caller]
 pub(crate) fn assert_hints(cases: &[(&str, &str)]) {
-    let found =
-        cases.iter().map(|(text, part)| (text, part, error_of(text).hint.unwrap_or_default()));
+    let found = cases
+        .iter()
+        .map(|(text, part)| (text, part, error_of(text).hint.unwrap_or_default()));
     let wrong: Vec<_> = found.filter(|(_, part, hint)| !hint.contains(**part)).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
 }

@@ -40,12 +40,7 @@ struct CompletionItem {
 
 impl Workspace {
     /// Candidates at an offset. `has_snippets` is set if the editor can put the cursor between parentheses.
-    pub(crate) fn completion(
-        &self,
-        document: &Document,
-        offset: usize,
-        has_snippets: bool,
-    ) -> Vec<Value> {
+    pub(crate) fn completion(&self, document: &Document, offset: usize, has_snippets: bool) -> Vec<Value> {
         let index = &document.index;
         let Some((context, start)) = cursor::context(&index.text[..offset]) else {
             return Vec::new();
@@ -61,7 +56,12 @@ impl Workspace {
         items.retain(|item| seen.insert(item.label.clone()));
         let range = index.lsp_range(&(start..offset));
         let has_parenthesis = index.text[offset..].starts_with('(');
-        let to_json = |CompletionItem { label, kind, function, sort_text }| {
+        let to_json = |CompletionItem {
+                           label,
+                           kind,
+                           function,
+                           sort_text,
+                       }| {
             let mut item = json!({ "label": label, "kind": kind as u8 });
             let mut new_text = label;
             if let Some((signature, documentation)) = function {
@@ -90,20 +90,27 @@ impl Workspace {
             return exports.map(|one| declared(one, module)).collect();
         }
         if module == "global" {
-            let is_constant =
-                |one: &&Declaration| one.is_global && one.kind == DeclarationKind::Constant;
+            let is_constant = |one: &&Declaration| one.is_global && one.kind == DeclarationKind::Constant;
             let constants = document.index.declarations.iter().filter(is_constant);
             return constants.map(|one| declared(one, "")).collect();
         }
-        let functions =
-            REFERENCE.namespace(module).map(|doc| native(doc, CompletionItemKind::Function));
+        let functions = REFERENCE
+            .namespace(module)
+            .map(|doc| native(doc, CompletionItemKind::Function));
         let constants = constants(module).into_iter().flatten();
-        functions.chain(constants.map(|name| plain(name, CompletionItemKind::Constant))).collect()
+        functions
+            .chain(constants.map(|name| plain(name, CompletionItemKind::Constant)))
+            .collect()
     }
 }
 
 fn plain(label: impl Into<String>, kind: CompletionItemKind) -> CompletionItem {
-    CompletionItem { label: label.into(), kind, function: None, sort_text: None }
+    CompletionItem {
+        label: label.into(),
+        kind,
+        function: None,
+        sort_text: None,
+    }
 }
 
 fn native(doc: &NativeDoc, kind: CompletionItemKind) -> CompletionItem {
@@ -132,9 +139,7 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Co
     let end = index.code.partition_point(|token| token.end <= start).saturating_sub(1);
     let of = type_before(index, end);
     let variable = match receiver {
-        Receiver::Variable { name, keys } if keys.is_empty() => {
-            index.visible_at(start).find(|one| one.name == *name)
-        }
+        Receiver::Variable { name, keys } if keys.is_empty() => index.visible_at(start).find(|one| one.name == *name),
         _ => None,
     };
     let mut keys: BTreeSet<&str> = BTreeSet::new();
@@ -142,9 +147,7 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Co
         let own = variable.map(|one| declared_keys(index, one)).unwrap_or_default();
         // other maps may have the keys that the script uses
         let used = index.names.iter().filter_map(|name| match &name.target {
-            Target::Key(key) if name.range.end != start && !name.range.contains(&start) => {
-                Some(key.as_str())
-            }
+            Target::Key(key) if name.range.end != start && !name.range.contains(&start) => Some(key.as_str()),
             _ => None,
         });
         keys.extend(own.iter().copied());
@@ -170,9 +173,7 @@ fn modules(document: &Path) -> Vec<CompletionItem> {
     let folder = document.parent().and_then(|folder| std::fs::read_dir(folder).ok());
     let files = folder.into_iter().flatten().flatten().map(|entry| entry.path());
     let files = files.filter(|path| path != document);
-    let names = files.filter_map(|path| {
-        Some(path.to_str()?.strip_suffix(".rhai")?.rsplit('/').next()?.to_owned())
-    });
+    let names = files.filter_map(|path| Some(path.to_str()?.strip_suffix(".rhai")?.rsplit('/').next()?.to_owned()));
     let names = stdlib::public_module_names().into_iter().chain(names);
     names.map(|name| plain(name, CompletionItemKind::Module)).collect()
 }
@@ -181,8 +182,9 @@ fn modules(document: &Path) -> Vec<CompletionItem> {
 fn names(index: &ScriptIndex, offset: usize) -> Vec<CompletionItem> {
     let variables = index.visible_at(offset).map(|one| declared(one, ""));
     let functions = index.functions().map(|one| declared(one, ""));
-    let native_functions =
-        REFERENCE.global_functions().map(|doc| native(doc, CompletionItemKind::Function));
+    let native_functions = REFERENCE
+        .global_functions()
+        .map(|doc| native(doc, CompletionItemKind::Function));
     let namespaces = REFERENCE.namespaces().into_iter();
     let keywords = KEYWORDS.iter().map(|word| plain(*word, CompletionItemKind::Keyword));
     variables

@@ -18,15 +18,14 @@ const WARNING: u8 = 2;
 
 /// Checks a script.
 pub(crate) fn diagnostics(host: &dyn ScriptHost, path: &Path, index: &ScriptIndex) -> Vec<Value> {
-    check(host, path, index).iter().map(|diagnostic| to_json(path, index, diagnostic)).collect()
+    check(host, path, index)
+        .iter()
+        .map(|diagnostic| to_json(path, index, diagnostic))
+        .collect()
 }
 
 /// Quick fixes for the diagnostics in a range of a document.
-pub(crate) fn quick_fixes(
-    host: &dyn ScriptHost,
-    document: &Document,
-    wanted: TextRange,
-) -> Vec<Value> {
+pub(crate) fn quick_fixes(host: &dyn ScriptHost, document: &Document, wanted: TextRange) -> Vec<Value> {
     let Document { uri, path, index, .. } = document;
     let (start, end) = (index.offset(wanted.start), index.offset(wanted.end));
 
@@ -87,15 +86,17 @@ fn to_json(path: &Path, index: &ScriptIndex, diagnostic: &Diagnostic) -> Value {
 
     let in_module = error.location.as_ref().filter(|at| Path::new(&at.source) != path);
     if let Some(location) = in_module.and_then(location_json) {
-        value["relatedInformation"] =
-            json!([{ "location": location, "message": "the error is here" }]);
+        value["relatedInformation"] = json!([{ "location": location, "message": "the error is here" }]);
     }
     value
 }
 
 fn location_json(location: &Location) -> Option<Value> {
-    let before =
-        location.text.as_ref()?.chars().take(location.column.unwrap_or(1).saturating_sub(1));
+    let before = location
+        .text
+        .as_ref()?
+        .chars()
+        .take(location.column.unwrap_or(1).saturating_sub(1));
     let start = Position {
         line: location.line.saturating_sub(1) as u32,
         character: before.map(char::len_utf16).sum::<usize>() as u32,

@@ -17,15 +17,15 @@ impl Workspace {
         let documented = docs.iter().find(|doc| !doc.summary.is_empty()).or(docs.first());
         let text = match &name.target {
             _ if let Some(doc) = documented => doc.to_markdown(),
-            Target::Local(declaration) => {
-                self.variable(document, &index.declarations[*declaration])
-            }
-            Target::ModuleItem { module, name } if index.import_path(module).is_none() => {
-                constants(module)?.contains(name).then(|| format!("`{module}::{name}`"))?
-            }
+            Target::Local(declaration) => self.variable(document, &index.declarations[*declaration]),
+            Target::ModuleItem { module, name } if index.import_path(module).is_none() => constants(module)?
+                .contains(name)
+                .then(|| format!("`{module}::{name}`"))?,
             Target::Namespace(namespace) => {
-                let names: Vec<String> =
-                    REFERENCE.namespace(namespace).map(|doc| format!("`{}`", doc.name)).collect();
+                let names: Vec<String> = REFERENCE
+                    .namespace(namespace)
+                    .map(|doc| format!("`{}`", doc.name))
+                    .collect();
                 (!names.is_empty()).then(|| format!("`{namespace}`: {}", names.join(" ")))?
             }
             Target::ModulePath(path) => self.module_header(document, path)?,
@@ -38,24 +38,31 @@ impl Workspace {
     fn documentation(&self, document: &Document, name: &NameUse) -> Vec<NativeDoc> {
         let index = &document.index;
         match &name.target {
-            Target::Function(function) => {
-                index.functions_named(function).map(|one| function_doc(one, "")).collect()
-            }
+            Target::Function(function) => index
+                .functions_named(function)
+                .map(|one| function_doc(one, ""))
+                .collect(),
             Target::ModuleItem { module, name } => match self.imported(document, module) {
                 Some(imported) => {
                     let same = imported.index.functions_named(name);
                     same.map(|one| function_doc(one, module)).collect()
                 }
-                None => {
-                    REFERENCE.namespace(module).filter(|doc| doc.name == *name).cloned().collect()
-                }
+                None => REFERENCE
+                    .namespace(module)
+                    .filter(|doc| doc.name == *name)
+                    .cloned()
+                    .collect(),
             },
             Target::Unknown(function) => {
                 let at = index.code.partition_point(|token| token.end <= name.range.start);
                 match at.checked_sub(1) {
                     Some(dot) if [".", "?."].contains(&index.token(dot)) => {
                         let methods = REFERENCE.methods(type_before(index, dot).as_deref());
-                        methods.into_iter().filter(|doc| doc.name == *function).cloned().collect()
+                        methods
+                            .into_iter()
+                            .filter(|doc| doc.name == *function)
+                            .cloned()
+                            .collect()
                     }
                     _ => REFERENCE.language_functions(function).cloned().collect(),
                 }
@@ -96,16 +103,16 @@ impl Workspace {
         let count = |doc: &NativeDoc| parameters(&doc.signature).len();
         let active = docs.iter().position(|doc| count(doc) > given).unwrap_or_default();
         let signatures: Value = docs.iter().map(signature).collect();
-        (!docs.is_empty()).then(
-            || json!({ "signatures": signatures, "activeSignature": active, "activeParameter": given }),
-        )
+        (!docs.is_empty())
+            .then(|| json!({ "signatures": signatures, "activeSignature": active, "activeParameter": given }))
     }
 }
 
 fn signature(doc: &NativeDoc) -> Value {
-    let parameters = parameters(&doc.signature).into_iter().map(|text| json!({ "label": text }));
-    let mut signature =
-        json!({ "label": doc.signature, "parameters": parameters.collect::<Value>() });
+    let parameters = parameters(&doc.signature)
+        .into_iter()
+        .map(|text| json!({ "label": text }));
+    let mut signature = json!({ "label": doc.signature, "parameters": parameters.collect::<Value>() });
     if !doc.summary.is_empty() {
         signature["documentation"] = markdown(&doc.summary);
     }

@@ -21,31 +21,48 @@ enum SymbolKind {
 impl Workspace {
     pub(crate) fn definition(&self, document: &Document, offset: usize) -> Vec<Location> {
         let index = &document.index;
-        let Some(name) = index.name_at(offset) else { return Vec::new() };
+        let Some(name) = index.name_at(offset) else {
+            return Vec::new();
+        };
         let module_file = |module: Option<Module>| {
             let uri = module.and_then(|module| self.module_uri(&module));
-            uri.map(|uri| Location { uri, range: TextRange::default() }).into_iter().collect()
+            uri.map(|uri| Location {
+                uri,
+                range: TextRange::default(),
+            })
+            .into_iter()
+            .collect()
         };
         match &name.target {
             Target::Local(declaration) => match &index.declarations[*declaration] {
-                Declaration { kind: DeclarationKind::Import { path }, range, .. }
-                    if *range != name.range =>
-                {
-                    module_file(self.module(&document.path, path))
-                }
+                Declaration {
+                    kind: DeclarationKind::Import { path },
+                    range,
+                    ..
+                } if *range != name.range => module_file(self.module(&document.path, path)),
                 declared => vec![location(&document.uri, index, &declared.range)],
             },
             Target::Function(function) => {
                 let same = index.functions_named(function).collect();
                 let called = called(same, index.argument_count(&name.range));
-                called.into_iter().map(|one| location(&document.uri, index, &one.range)).collect()
+                called
+                    .into_iter()
+                    .map(|one| location(&document.uri, index, &one.range))
+                    .collect()
             }
             Target::ModuleItem { module, name: item } => {
-                let Some(imported) = self.imported(document, module) else { return Vec::new() };
-                let Some(uri) = self.module_uri(&imported) else { return Vec::new() };
+                let Some(imported) = self.imported(document, module) else {
+                    return Vec::new();
+                };
+                let Some(uri) = self.module_uri(&imported) else {
+                    return Vec::new();
+                };
                 let same = imported.index.exports().filter(|one| one.name == *item).collect();
                 let called = called(same, index.argument_count(&name.range));
-                called.into_iter().map(|one| location(&uri, &imported.index, &one.range)).collect()
+                called
+                    .into_iter()
+                    .map(|one| location(&uri, &imported.index, &one.range))
+                    .collect()
             }
             Target::ModulePath(path) => module_file(self.module(&document.path, path)),
             Target::Namespace(_) | Target::Unknown(_) | Target::Key(_) => Vec::new(),
@@ -55,7 +72,10 @@ impl Workspace {
     pub(crate) fn references(&self, document: &Document, offset: usize) -> Vec<Location> {
         let found = self.script_references(document, offset).into_iter();
         let locations = |(uri, index, ranges): ScriptRanges| {
-            ranges.iter().map(|range| location(&uri, &index, range)).collect::<Vec<_>>()
+            ranges
+                .iter()
+                .map(|range| location(&uri, &index, range))
+                .collect::<Vec<_>>()
         };
         found.flat_map(locations).collect()
     }
@@ -63,12 +83,12 @@ impl Workspace {
     /// All uses of the name at an offset, with its declaration.
     fn script_references(&self, document: &Document, offset: usize) -> Vec<ScriptRanges> {
         let index = &document.index;
-        let Some(name) = index.name_at(offset) else { return Vec::new() };
+        let Some(name) = index.name_at(offset) else {
+            return Vec::new();
+        };
         let mut found = Vec::new();
         let (module, item) = match &name.target {
-            Target::ModuleItem { module, name: item }
-                if let Some(imported) = self.imported(document, module) =>
-            {
+            Target::ModuleItem { module, name: item } if let Some(imported) = self.imported(document, module) => {
                 let declared = imported.index.exports().find(|one| one.name == *item);
                 let declared = declared.and_then(|one| imported.index.name_at(one.range.start));
                 if let (Some(declared), Some(uri)) = (declared, self.module_uri(&imported)) {
@@ -81,13 +101,13 @@ impl Workspace {
                 let own = index.references(target).collect();
                 found.push((document.uri.clone(), Arc::clone(index), own));
                 let declares = |one: &&Declaration| match target {
-                    Target::Local(declaration) => {
-                        index.declarations[*declaration].range == one.range
-                    }
+                    Target::Local(declaration) => index.declarations[*declaration].range == one.range,
                     Target::Function(function) => one.name == *function,
                     _ => false,
                 };
-                let Some(exported) = index.exports().find(declares) else { return found };
+                let Some(exported) = index.exports().find(declares) else {
+                    return found;
+                };
                 (document.path.to_string_lossy().into_owned(), exported.name.as_str())
             }
         };
@@ -99,41 +119,33 @@ impl Workspace {
     ///
     /// # Errors
     /// It is not declared by a script of the user.
-    pub(crate) fn prepare_rename(
-        &self,
-        document: &Document,
-        offset: usize,
-    ) -> Result<Range<usize>, String> {
+    pub(crate) fn prepare_rename(&self, document: &Document, offset: usize) -> Result<Range<usize>, String> {
         let index = &document.index;
         let name = index.name_at(offset).ok_or("there is no name here")?;
         let text = &index.text[name.range.clone()];
         let is_declared = match &name.target {
             Target::Local(_) | Target::Function(_) => true,
-            Target::ModuleItem { module, .. } => {
-                self.imported(document, module).is_some_and(|module| !module.is_library())
-            }
+            Target::ModuleItem { module, .. } => self
+                .imported(document, module)
+                .is_some_and(|module| !module.is_library()),
             _ => false,
         };
         match is_declared {
             true => Ok(name.range.clone()),
-            false => {
-                Err(format!("'{text}' is not declared by your scripts, so it cannot be renamed"))
-            }
+            false => Err(format!(
+                "'{text}' is not declared by your scripts, so it cannot be renamed"
+            )),
         }
     }
 
     /// # Errors
     /// The name cannot be changed, or would have another meaning somewhere.
-    pub(crate) fn rename(
-        &self,
-        document: &Document,
-        offset: usize,
-        new_name: &str,
-    ) -> Result<Value, String> {
+    pub(crate) fn rename(&self, document: &Document, offset: usize, new_name: &str) -> Result<Value, String> {
         self.prepare_rename(document, offset)?;
         let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
-        let begins =
-            new_name.trim_start_matches('_').starts_with(|first: char| first.is_ascii_alphabetic());
+        let begins = new_name
+            .trim_start_matches('_')
+            .starts_with(|first: char| first.is_ascii_alphabetic());
         if !begins || !new_name.chars().all(is_part) || KEYWORDS.contains(&new_name) {
             return Err(format!("'{new_name}' is not a valid name"));
         }
@@ -155,9 +167,7 @@ impl Workspace {
 /// The functions that take this number of arguments, or all if none does.
 fn called(same: Vec<&Declaration>, arguments: Option<usize>) -> Vec<&Declaration> {
     let takes = |one: &&&Declaration| match &one.kind {
-        DeclarationKind::Function { parameters, .. } => {
-            arguments.is_none_or(|given| given == parameters.len())
-        }
+        DeclarationKind::Function { parameters, .. } => arguments.is_none_or(|given| given == parameters.len()),
         _ => true,
     };
     let matching: Vec<&Declaration> = same.iter().filter(takes).copied().collect();

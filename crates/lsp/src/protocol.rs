@@ -30,14 +30,20 @@ pub(crate) trait Positions {
     fn offset(&self, position: Position) -> usize;
 
     fn lsp_range(&self, range: &Range<usize>) -> TextRange {
-        TextRange { start: self.position(range.start), end: self.position(range.end) }
+        TextRange {
+            start: self.position(range.start),
+            end: self.position(range.end),
+        }
     }
 }
 
 impl Positions for ScriptIndex {
     fn position(&self, offset: usize) -> Position {
         let (line, before) = self.line_before(offset);
-        Position { line: line as u32, character: before.encode_utf16().count() as u32 }
+        Position {
+            line: line as u32,
+            character: before.encode_utf16().count() as u32,
+        }
     }
 
     fn offset(&self, position: Position) -> usize {

@@ -34,12 +34,16 @@ impl Reference {
 
     /// Functions of a namespace.
     pub(crate) fn namespace<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a NativeDoc> {
-        self.functions.iter().filter(move |doc| doc.namespace == name && !doc.is_method)
+        self.functions
+            .iter()
+            .filter(move |doc| doc.namespace == name && !doc.is_method)
     }
 
     /// A function of a module of the standard library.
     pub(crate) fn library_function(&self, module: &str, name: &str) -> Option<&NativeDoc> {
-        self.library.iter().find(|doc| doc.namespace == module && doc.name == name)
+        self.library
+            .iter()
+            .find(|doc| doc.namespace == module && doc.name == name)
     }
 
     /// Rhai's own functions that are called by their name.
@@ -48,10 +52,7 @@ impl Reference {
     }
 
     /// Rhai's own functions with this name.
-    pub(crate) fn language_functions<'a>(
-        &'a self,
-        name: &'a str,
-    ) -> impl Iterator<Item = &'a NativeDoc> {
+    pub(crate) fn language_functions<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a NativeDoc> {
         self.language.iter().filter(move |doc| doc.name == name)
     }
 
@@ -59,14 +60,12 @@ impl Reference {
     pub(crate) fn methods(&self, of: Option<&str>) -> Vec<&NativeDoc> {
         let names = of.and_then(|of| self.methods.get(of));
         let is_native = of.is_some() && names.is_none();
-        let of_language = self.language.iter().filter(|doc| {
-            receiver(doc).is_some()
-                && !is_native
-                && names.is_none_or(|names| names.contains(&doc.name))
-        });
+        let of_language = self
+            .language
+            .iter()
+            .filter(|doc| receiver(doc).is_some() && !is_native && names.is_none_or(|names| names.contains(&doc.name)));
         let of_natives = self.functions.iter().filter(|doc| {
-            doc.is_method
-                && of.is_none_or(|of| receiver(doc).is_some_and(|one| one.eq_ignore_ascii_case(of)))
+            doc.is_method && of.is_none_or(|of| receiver(doc).is_some_and(|one| one.eq_ignore_ascii_case(of)))
         });
         let mut methods: Vec<&NativeDoc> = of_language.chain(of_natives).collect();
         let is_other = |doc: &NativeDoc| receiver(doc) != of;
@@ -82,7 +81,11 @@ pub(crate) fn function_doc(function: &Declaration, module: &str) -> NativeDoc {
     if doc.signature.is_empty()
         && let DeclarationKind::Function { parameters, .. } = &function.kind
     {
-        let prefix = if module.is_empty() { String::new() } else { format!("{module}::") };
+        let prefix = if module.is_empty() {
+            String::new()
+        } else {
+            format!("{module}::")
+        };
         doc.signature = format!("{prefix}{}({})", function.name, parameters.join(", "));
     }
     doc

@@ -69,8 +69,7 @@ pub fn serve(
             Message::Request(request) => {
                 let Request { id, method, params } = request;
                 let result = catch_unwind(AssertUnwindSafe(|| server.request(&method, &params)));
-                let internal_error =
-                    |_| Err((ErrorCode::InternalError, "internal error".to_owned()));
+                let internal_error = |_| Err((ErrorCode::InternalError, "internal error".to_owned()));
                 server.output.send(match result.unwrap_or_else(internal_error) {
                     Ok(result) => Response::new_ok(id, result),
                     Err((code, message)) => Response::new_err(id, code as i32, message),
@@ -89,11 +88,7 @@ pub fn serve(
 }
 
 /// The next message; `None` at the end of the input. Cancelled requests get their response at once.
-fn next(
-    messages: &Receiver<Message>,
-    queue: &mut VecDeque<Message>,
-    output: &Output,
-) -> Option<Message> {
+fn next(messages: &Receiver<Message>, queue: &mut VecDeque<Message>, output: &Output) -> Option<Message> {
     if queue.is_empty() {
         queue.push_back(messages.recv().ok()?);
     }
@@ -101,9 +96,9 @@ fn next(
         if let Message::Notification(one) = &message
             && one.method == "$/cancelRequest"
             && let Ok(id) = serde_json::from_value::<RequestId>(one.params["id"].clone())
-            && let Some(index) = queue.iter().position(
-                |waiting| matches!(waiting, Message::Request(request) if request.id == id),
-            )
+            && let Some(index) = queue
+                .iter()
+                .position(|waiting| matches!(waiting, Message::Request(request) if request.id == id))
         {
             queue.remove(index);
             let message = "cancelled by the editor".to_owned();
@@ -131,7 +126,10 @@ impl Output {
     }
 
     fn notify(&self, method: &str, params: Value) {
-        self.send(Notification { method: method.to_owned(), params });
+        self.send(Notification {
+            method: method.to_owned(),
+            params,
+        });
     }
 }
 
@@ -227,7 +225,9 @@ impl Server {
                 let (Document { index, .. }, offset) = self.at(params)?;
                 let name = index.name_at(offset);
                 let ranges = name.into_iter().flat_map(|name| index.references(&name.target));
-                ranges.map(|range| json!({ "range": index.lsp_range(&range) })).collect()
+                ranges
+                    .map(|range| json!({ "range": index.lsp_range(&range) }))
+                    .collect()
             }
             "textDocument/prepareRename" => {
                 let (document, offset) = self.at(params)?;
@@ -262,14 +262,9 @@ impl Server {
         })
     }
 
-    fn notification(
-        &mut self,
-        Notification { method, params }: &Notification,
-    ) -> RequestResult<()> {
+    fn notification(&mut self, Notification { method, params }: &Notification) -> RequestResult<()> {
         match method.as_str() {
-            "textDocument/didOpen" => {
-                self.update(params, parameter(params, "/textDocument/text")?)?
-            }
+            "textDocument/didOpen" => self.update(params, parameter(params, "/textDocument/text")?)?,
             "textDocument/didChange" => {
                 // the server has requested the full text of each version
                 let changes = params["contentChanges"].as_array();
@@ -285,7 +280,10 @@ impl Server {
             "textDocument/didSave" => {
                 for document in self.workspace.documents() {
                     let uri = document.uri.clone();
-                    self.check(CheckJob { uri, document: Some(document.clone()) });
+                    self.check(CheckJob {
+                        uri,
+                        document: Some(document.clone()),
+                    });
                 }
             }
             _ => {}
@@ -296,7 +294,10 @@ impl Server {
     fn update(&mut self, params: &Value, text: String) -> RequestResult<()> {
         let (uri, version) = (document_uri(params)?, parameter(params, "/textDocument/version")?);
         let document = self.workspace.update(uri.clone(), version, text).clone();
-        self.check(CheckJob { uri, document: Some(document) });
+        self.check(CheckJob {
+            uri,
+            document: Some(document),
+        });
         Ok(())
     }
 
@@ -320,14 +321,15 @@ impl Server {
     fn initialize(&mut self, params: &Value) -> RequestResult {
         let capabilities: Value = parameter(params, "/capabilities")?;
         let folders = params["workspaceFolders"].as_array().into_iter().flatten();
-        self.workspace.folders =
-            folders.filter_map(|folder| folder["uri"].as_str()).map(path_of).collect();
+        self.workspace.folders = folders
+            .filter_map(|folder| folder["uri"].as_str())
+            .map(path_of)
+            .collect();
         // some editors send only the root folder
         if self.workspace.folders.is_empty() {
             self.workspace.folders.extend(params["rootUri"].as_str().map(path_of));
         }
-        self.has_snippets =
-            capabilities["textDocument"]["completion"]["completionItem"]["snippetSupport"] == true;
+        self.has_snippets = capabilities["textDocument"]["completion"]["completionItem"]["snippetSupport"] == true;
         self.phase = Phase::Initialized;
         Ok(json!({
             "serverInfo": { "name": "agencysh", "version": env!("CARGO_PKG_VERSION") },

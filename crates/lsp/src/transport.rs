@@ -18,7 +18,11 @@ pub(crate) fn next_message(input: &mut impl BufRead) -> Option<Result<Message, S
     let mut length = None;
     loop {
         let mut line = Vec::new();
-        let count = input.by_ref().take(MAX_HEADER_BYTES).read_until(b'\n', &mut line).ok()?;
+        let count = input
+            .by_ref()
+            .take(MAX_HEADER_BYTES)
+            .read_until(b'\n', &mut line)
+            .ok()?;
         let line = String::from_utf8_lossy(&line).to_ascii_lowercase();
         // after a message with a wrong length, its rest precedes the next header
         if let Some(header) = line.rfind(LENGTH_HEADER) {

@@ -27,8 +27,7 @@ fn operand_start(index: &ScriptIndex, last: usize) -> usize {
             // a call or an index belongs to the operand before it
             let is_postfix = at > 0
                 && ["(", "[", "?["].contains(&index.token(at))
-                && (index.code[at - 1].kind == TokenKind::Word
-                    || index.open_index(at - 1).is_some());
+                && (index.code[at - 1].kind == TokenKind::Word || index.open_index(at - 1).is_some());
             if is_postfix {
                 at -= 1;
                 continue;
@@ -66,9 +65,7 @@ fn operand_type(index: &ScriptIndex, last: usize, steps: usize) -> Option<String
         },
         TokenKind::Close => {
             let open = index.open_index(last)?;
-            let is_operand = |at: usize| {
-                index.code[at].kind == TokenKind::Word || index.open_index(at).is_some()
-            };
+            let is_operand = |at: usize| index.code[at].kind == TokenKind::Word || index.open_index(at).is_some();
             match index.token(open) {
                 "#{" => "map",
                 "[" if open == 0 || !is_operand(open - 1) => "array",
@@ -86,9 +83,7 @@ fn call_type(index: &ScriptIndex, open: usize, steps: usize) -> Option<String> {
     let callee = open.checked_sub(1)?;
     let name = index.name_at(index.code[callee].start)?;
     let signature = match &name.target {
-        Target::Function(function) => {
-            function_doc(index.functions_named(function).next()?, "").signature
-        }
+        Target::Function(function) => function_doc(index.functions_named(function).next()?, "").signature,
         Target::ModuleItem { module, name } => {
             let doc = match index.import_path(module) {
                 Some(path) => REFERENCE.library_function(path, name),
@@ -96,16 +91,12 @@ fn call_type(index: &ScriptIndex, open: usize, steps: usize) -> Option<String> {
             };
             doc?.signature.clone()
         }
-        Target::Unknown(function)
-            if callee > 1 && [".", "?."].contains(&index.token(callee - 1)) =>
-        {
+        Target::Unknown(function) if callee > 1 && [".", "?."].contains(&index.token(callee - 1)) => {
             let of = operand_type(index, callee - 2, steps);
             let methods = REFERENCE.methods(of.as_deref());
             methods.iter().find(|doc| doc.name == *function)?.signature.clone()
         }
-        Target::Unknown(function) => {
-            REFERENCE.language_functions(function).next()?.signature.clone()
-        }
+        Target::Unknown(function) => REFERENCE.language_functions(function).next()?.signature.clone(),
         _ => return None,
     };
     result_type(&signature).map(str::to_owned)
@@ -114,17 +105,21 @@ fn call_type(index: &ScriptIndex, open: usize, steps: usize) -> Option<String> {
 /// Keys of the map that a variable is declared with.
 pub(crate) fn declared_keys<'a>(index: &'a ScriptIndex, declaration: &Declaration) -> Vec<&'a str> {
     let start = declaration.value.start;
-    let close = index.brackets.iter().find(|(open, _)| *open == start).map(|(_, close)| *close);
-    let (Some(close), "#{") = (close, index.token(start)) else { return Vec::new() };
+    let close = index
+        .brackets
+        .iter()
+        .find(|(open, _)| *open == start)
+        .map(|(_, close)| *close);
+    let (Some(close), "#{") = (close, index.token(start)) else {
+        return Vec::new();
+    };
     let mut depth = 0_usize;
     let mut keys = Vec::new();
     for at in start + 1..close {
         match index.code[at].kind {
             TokenKind::Open => depth += 1,
             TokenKind::Close => depth = depth.saturating_sub(1),
-            TokenKind::Word if depth == 0 && index.token(at + 1) == ":" => {
-                keys.push(index.token(at))
-            }
+            TokenKind::Word if depth == 0 && index.token(at + 1) == ":" => keys.push(index.token(at)),
             _ => {}
         }
     }

@@ -51,13 +51,23 @@ pub(crate) struct Workspace {
 
 impl Workspace {
     pub(crate) fn new(host: Arc<dyn ScriptHost>) -> Self {
-        Self { host, folders: Vec::new(), documents: HashMap::new(), modules: RefCell::default() }
+        Self {
+            host,
+            folders: Vec::new(),
+            documents: HashMap::new(),
+            modules: RefCell::default(),
+        }
     }
 
     /// Opens a document or replaces its text.
     pub(crate) fn update(&mut self, uri: String, version: i32, text: String) -> &Document {
         let path = path_of(&uri);
-        let document = Document { path, version, index: Arc::new(ScriptIndex::new(text)), uri };
+        let document = Document {
+            path,
+            version,
+            index: Arc::new(ScriptIndex::new(text)),
+            uri,
+        };
         let key = document.uri.clone();
         self.documents.entry(key).insert_entry(document).into_mut()
     }
@@ -131,9 +141,7 @@ impl Workspace {
                 _ => None,
             });
             let aliases: Vec<&String> = imports
-                .filter(|(_, path)| {
-                    self.module(&document.path, path).is_some_and(|one| one.name == module)
-                })
+                .filter(|(_, path)| self.module(&document.path, path).is_some_and(|one| one.name == module))
                 .map(|(alias, _)| alias)
                 .collect();
             let is_use = |name: &&NameUse| match &name.target {
@@ -152,14 +160,24 @@ impl Workspace {
     /// Open documents and files of the workspace that contain a text.
     fn scripts_with(&self, text: &str) -> Vec<Document> {
         let mut files = Vec::new();
-        self.folders.iter().for_each(|folder| collect_scripts(folder, &mut files));
+        self.folders
+            .iter()
+            .for_each(|folder| collect_scripts(folder, &mut files));
         let is_closed = |path: &PathBuf| self.documents().all(|document| document.path != *path);
         let closed = files.into_iter().filter(is_closed).filter_map(|path| {
             let content = String::from_utf8(read_script_bytes(&path).ok()?).ok()?;
             let uri = uri_of(&path).filter(|_| content.contains(text))?;
-            Some(Document { uri, path, version: 0, index: Arc::new(ScriptIndex::new(content)) })
+            Some(Document {
+                uri,
+                path,
+                version: 0,
+                index: Arc::new(ScriptIndex::new(content)),
+            })
         });
-        let open = self.documents().filter(|document| document.index.text.contains(text)).cloned();
+        let open = self
+            .documents()
+            .filter(|document| document.index.text.contains(text))
+            .cloned();
         open.chain(closed).collect()
     }
 }
@@ -205,5 +223,8 @@ pub(crate) fn uri_of(path: &Path) -> Option<String> {
 
 /// The location of a range in a script.
 pub(crate) fn location(uri: &str, index: &ScriptIndex, range: &Range<usize>) -> Location {
-    Location { uri: uri.to_owned(), range: index.lsp_range(range) }
+    Location {
+        uri: uri.to_owned(),
+        range: index.lsp_range(range),
+    }
 }

@@ -4,10 +4,7 @@ mod options;
 
 use proc_macro::TokenStream;
 use quote::{format_ident, quote};
-use syn::{
-    FnArg, Item, ItemFn, ItemMod, LitStr, Pat, PathSegment, ReturnType, Type, parse_macro_input,
-    parse_quote,
-};
+use syn::{FnArg, Item, ItemFn, ItemMod, LitStr, Pat, PathSegment, ReturnType, Type, parse_macro_input, parse_quote};
 
 use options::Options;
 
@@ -34,7 +31,13 @@ use options::Options;
 #[proc_macro_attribute]
 pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
     let namespace = parse_macro_input!(namespace as LitStr).value();
-    let ItemMod { attrs, vis, ident, content, .. } = parse_macro_input!(module as ItemMod);
+    let ItemMod {
+        attrs,
+        vis,
+        ident,
+        content,
+        ..
+    } = parse_macro_input!(module as ItemMod);
     let (mut items, mut exports) = (Vec::new(), Vec::new());
     let mut declarations = Vec::new();
     for item in content.into_iter().flat_map(|(_, items)| items) {
@@ -51,12 +54,18 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
 
                 declarations.extend(options.map(|options| options.declaration));
                 exports.push(Item::Fn(export));
-                items.push(Item::Fn(ItemFn { vis: parse_quote!(pub), ..function }));
+                items.push(Item::Fn(ItemFn {
+                    vis: parse_quote!(pub),
+                    ..function
+                }));
             }
             Item::Const(constant) => {
                 let name = &constant.ident;
                 let expr = parse_quote!(super::#name);
-                exports.push(Item::Const(syn::ItemConst { expr, ..constant.clone() }));
+                exports.push(Item::Const(syn::ItemConst {
+                    expr,
+                    ..constant.clone()
+                }));
                 items.push(Item::Const(constant));
             }
             item @ Item::Type(_) => {
@@ -89,7 +98,11 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
 
 /// Returns the function that the engine calls; `None` for one that is exported unchanged.
 fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Option<ItemFn> {
-    if function.attrs.iter().any(|attribute| attribute.path().is_ident("rhai_fn")) {
+    if function
+        .attrs
+        .iter()
+        .any(|attribute| attribute.path().is_ident("rhai_fn"))
+    {
         return None;
     }
     let name = &function.sig.ident;
@@ -110,17 +123,14 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
                 && is_named(of, "CallOptions") =>
             {
                 parameters.push(parse_quote!(#name: #map_type));
-                arguments.push(
-                    quote!(::agencysh_runtime::CallOptions::new(#name, &#declaration.keys())?),
-                );
+                arguments.push(quote!(::agencysh_runtime::CallOptions::new(#name, &#declaration.keys())?));
             }
             of if *of == parse_quote!(Option<&str>) => {
                 parameters.push(parse_quote!(#name: Option<::rhai::ImmutableString>));
                 arguments.push(quote!(#name.as_deref()));
             }
             of => {
-                is_method |= parameters.is_empty()
-                    && matches!(of, Type::Reference(to) if to.mutability.is_some());
+                is_method |= parameters.is_empty() && matches!(of, Type::Reference(to) if to.mutability.is_some());
                 parameters.push(parse_quote!(#name: #of));
                 arguments.push(quote!(#name));
             }
@@ -153,11 +163,9 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
         output = quote!(-> ::agencysh_runtime::EngineResult #value);
         body = quote!(::agencysh_runtime::call(&call_context, #full_name, |run| #body));
     } else if context.is_some() {
-        body =
-            quote!(#body.map_err(|error| ::agencysh_runtime::error::at_call(error, &call_context)));
+        body = quote!(#body.map_err(|error| ::agencysh_runtime::error::at_call(error, &call_context)));
     }
-    let mut export: ItemFn =
-        parse_quote!(pub fn #exported_name(#context #(#parameters),*) #output { #body });
+    let mut export: ItemFn = parse_quote!(pub fn #exported_name(#context #(#parameters),*) #output { #body });
     export.attrs.clone_from(&function.attrs);
     export.attrs.push(parse_quote!(#[rhai_fn(#(#flags),*)]));
     Some(export)

@@ -18,9 +18,7 @@ impl Options {
     /// Removes the attribute from `function`; `None` if it has no options.
     pub(crate) fn take(function: &mut ItemFn, namespace: &str) -> syn::Result<Option<Self>> {
         let is_required = |attribute: &Attribute| attribute.path().is_ident("required_options");
-        let declares = |attribute: &mut Attribute| {
-            attribute.path().is_ident("options") || is_required(attribute)
-        };
+        let declares = |attribute: &mut Attribute| attribute.path().is_ident("options") || is_required(attribute);
         let attribute = function.attrs.extract_if(.., declares).next();
 
         let name = &function.sig.ident;
@@ -45,8 +43,11 @@ impl Options {
             key_lists: &[#(#key_lists),*],
         });
 
-        let map_type =
-            if is_required(&attribute) { parse_quote!(Map) } else { parse_quote!(Option<Map>) };
+        let map_type = if is_required(&attribute) {
+            parse_quote!(Map)
+        } else {
+            parse_quote!(Option<Map>)
+        };
         Ok(Some(Self { map_type, declaration }))
     }
 }
@@ -62,5 +63,7 @@ fn options_position(function: &ItemFn) -> Option<usize> {
             if to.mutability.is_some() || is_named(&to.elem, "Call") || is_named(&to.elem, "Run"))
     };
 
-    types.filter(|of| !is_context_or_receiver(of)).position(|of| is_named(of, "CallOptions"))
+    types
+        .filter(|of| !is_context_or_receiver(of))
+        .position(|of| is_named(of, "CallOptions"))
 }

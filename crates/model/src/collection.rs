@@ -101,7 +101,9 @@ pub fn indexes(object: &Value) -> &[Value] {
 
 /// Returns whether a shard, as its leader reports it in Current, has an index without an error.
 pub fn has_index(shard: &Value, id: &str) -> bool {
-    indexes(shard).iter().any(|index| index_id(index) == Some(id) && !is_true(index, "error"))
+    indexes(shard)
+        .iter()
+        .any(|index| index_id(index) == Some(id) && !is_true(index, "error"))
 }
 
 /// Returns the id of an index.
@@ -293,7 +295,10 @@ mod group_tests {
         surplus["shardSheaves"] = json!([]);
         assert!(target(surplus).unwrap_err().to_string().contains("shardSheaves"));
         let mut missing = good;
-        missing["attributes"]["mutable"].as_object_mut().unwrap().remove("waitForSync");
+        missing["attributes"]["mutable"]
+            .as_object_mut()
+            .unwrap()
+            .remove("waitForSync");
         assert!(target(missing).unwrap_err().to_string().contains("waitForSync"));
     }
 }

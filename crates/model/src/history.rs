@@ -35,6 +35,10 @@ pub struct Gap {
 
 impl fmt::Display for Gap {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "cannot read {}: {}; next: {}", self.what, self.reason, self.next_step)
+        write!(
+            formatter,
+            "cannot read {}: {}; next: {}",
+            self.what, self.reason, self.next_step
+        )
     }
 }

@@ -49,7 +49,11 @@ pub struct Job {
 impl Job {
     /// Reads an entry, which [`Self::check`] may find invalid.
     pub fn read(state: JobState, id: &str, entry: &Value) -> Self {
-        Self { id: id.to_owned(), state, attributes: entry.clone() }
+        Self {
+            id: id.to_owned(),
+            state,
+            attributes: entry.clone(),
+        }
     }
 
     /// Finds a job in the state `ToDo` or `Pending`.

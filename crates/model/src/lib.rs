@@ -38,10 +38,9 @@ pub use history::{Gap, Revision};
 pub use job::{Job, JobState};
 pub use lock::Lock;
 pub use log::{
-    CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogImplementation, LogName,
-    LogPlan, LogPlanConfig, LogProperties, LogTarget, LogTargetConfig, LogTerm, ParticipantFlags,
-    ParticipantState, Participants, ParticipantsConfig, ServerInstance, StatusReportEntry,
-    TermIndex,
+    CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogImplementation, LogName, LogPlan, LogPlanConfig,
+    LogProperties, LogTarget, LogTargetConfig, LogTerm, ParticipantFlags, ParticipantState, Participants,
+    ParticipantsConfig, ServerInstance, StatusReportEntry, TermIndex,
 };
 pub use maintenance::Lease;
 pub use node::Node;

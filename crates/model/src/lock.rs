@@ -25,9 +25,7 @@ impl<'a> Lock<'a> {
         match entry.value() {
             None => Self::Free,
             Some(Value::String(job)) => Self::Exclusive(job),
-            Some(Value::Array(jobs)) => {
-                Self::Shared(jobs.iter().filter_map(Value::as_str).collect())
-            }
+            Some(Value::Array(jobs)) => Self::Shared(jobs.iter().filter_map(Value::as_str).collect()),
             Some(Value::Object(object)) if object.is_empty() => Self::Free,
             // An invalid entry blocks all jobs.
             Some(_) => Self::Exclusive(""),
@@ -48,7 +46,8 @@ impl Transaction {
     /// Releases all locks of a job.
     pub fn release_locks(self, tree: &Tree, job: &str) -> Self {
         let locks = [SERVER_LOCKS, SHARD_LOCKS].into_iter().flat_map(|table| {
-            tree.children(table).map(move |(name, holders)| (format!("{table}/{name}"), holders))
+            tree.children(table)
+                .map(move |(name, holders)| (format!("{table}/{name}"), holders))
         });
         locks.fold(self, |transaction, (path, holders)| match holders {
             Value::String(holder) if **holder == *job => transaction.delete(path),

@@ -14,9 +14,7 @@ use agencysh_agency::Value;
 pub const MAX_INSERT_BYTES: usize = 8 << 20;
 
 /// Identifies a replicated log.
-#[derive(
-    Clone, Debug, derive_more::Display, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Serialize,
-)]
+#[derive(Clone, Debug, derive_more::Display, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Serialize)]
 #[display("{database}/{log}")]
 pub struct LogName {
     /// The name of its database.
@@ -29,7 +27,10 @@ impl LogName {
     /// Parses a key of the tree; `None` for other spellings of a number, such as `07`.
     pub fn parse(database: &Arc<str>, id: &str) -> Option<Self> {
         let log = id.parse::<u64>().ok().filter(|log| log.to_string() == id)?;
-        (!database.is_empty()).then(|| Self { database: database.clone(), log })
+        (!database.is_empty()).then(|| Self {
+            database: database.clone(),
+            log,
+        })
     }
 
     /// Path in the Target.
@@ -62,7 +63,11 @@ pub struct ParticipantFlags {
 
 impl Default for ParticipantFlags {
     fn default() -> Self {
-        Self { forced: false, allowed_in_quorum: true, allowed_as_leader: true }
+        Self {
+            forced: false,
+            allowed_in_quorum: true,
+            allowed_as_leader: true,
+        }
     }
 }
 
@@ -100,7 +105,10 @@ impl LogTarget {
     /// A copy with the next version.
     pub fn with_next_version(&self) -> Self {
         let version = self.version.unwrap_or(1).saturating_add(1);
-        Self { version: Some(version), ..self.clone() }
+        Self {
+            version: Some(version),
+            ..self.clone()
+        }
     }
 
     /// Removes a participant, also as the requested leader.
@@ -113,8 +121,9 @@ impl LogTarget {
 impl Transaction {
     /// Deletes everything about a replicated log.
     pub fn delete_log(self, log: &LogName) -> Self {
-        let deleted =
-            [log.target(), log.plan(), log.current()].into_iter().fold(self, Self::delete);
+        let deleted = [log.target(), log.plan(), log.current()]
+            .into_iter()
+            .fold(self, Self::delete);
         let versions = [paths::TARGET_VERSION, paths::PLAN_VERSION, paths::CURRENT_VERSION];
         versions.into_iter().fold(deleted, Self::increment)
     }
@@ -244,9 +253,7 @@ pub struct LogPlanConfig {
 }
 
 /// Position in a log, ordered by term, then index.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Serialize,
-)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct TermIndex {
     /// The term.
@@ -377,9 +384,7 @@ mod tests {
         });
         let read = target(good.clone()).unwrap();
         assert_eq!(read.participants["PRMR-a"], ParticipantFlags::default());
-        assert!(
-            read.participants["PRMR-b"].forced && read.participants["PRMR-b"].allowed_in_quorum
-        );
+        assert!(read.participants["PRMR-b"].forced && read.participants["PRMR-b"].allowed_in_quorum);
         let mut surplus = good.clone();
         surplus["config"]["replicationFactor"] = json!(3);
         assert!(target(surplus).unwrap_err().to_string().contains("replicationFactor"));

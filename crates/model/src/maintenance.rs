@@ -45,8 +45,14 @@ impl Lease {
 impl Tree {
     /// The maintenance of the supervision, during which health is not monitored, nothing fails over and no job runs.
     pub fn maintenance(&self, now: Option<SystemTime>) -> Lease {
-        let Some(value) = self.get(paths::MAINTENANCE) else { return Lease::Absent };
-        match value.as_str().filter(|end| end.len() >= MIN_TIMESTAMP_LENGTH).map(parse_timestamp) {
+        let Some(value) = self.get(paths::MAINTENANCE) else {
+            return Lease::Absent;
+        };
+        match value
+            .as_str()
+            .filter(|end| end.len() >= MIN_TIMESTAMP_LENGTH)
+            .map(parse_timestamp)
+        {
             None => Lease::Active { until: None },
             Some(None) => Lease::Expired { since: None },
             Some(end) => Lease::until(end, now),

@@ -32,14 +32,34 @@ impl<'a> Node<'a> {
     /// The node at a path, which is relative to `/arango` unless it begins with a slash.
     pub(crate) fn new(tree: &'a Tree, path: Cow<'a, str>) -> Self {
         let root = Some(tree.root());
-        let start = if path.starts_with('/') { root } else { tree.root().get("arango") };
+        let start = if path.starts_with('/') {
+            root
+        } else {
+            tree.root().get("arango")
+        };
         let value = start.and_then(|start| segments(&path).try_fold(start, Value::get));
-        Self { tree, value, trail: Rc::new(Trail { parent: None, step: path }), is_recorded: true }
+        Self {
+            tree,
+            value,
+            trail: Rc::new(Trail {
+                parent: None,
+                step: path,
+            }),
+            is_recorded: true,
+        }
     }
 
     fn step(&self, step: Cow<'a, str>, value: Option<&'a Value>) -> Self {
-        let trail = Rc::new(Trail { parent: Some(Rc::clone(&self.trail)), step });
-        Self { tree: self.tree, value, trail, is_recorded: self.is_recorded }
+        let trail = Rc::new(Trail {
+            parent: Some(Rc::clone(&self.trail)),
+            step,
+        });
+        Self {
+            tree: self.tree,
+            value,
+            trail,
+            is_recorded: self.is_recorded,
+        }
     }
 
     /// The tree of this node.
@@ -80,7 +100,10 @@ impl<'a> Node<'a> {
 
     /// The same node for reads that no decision depends on, such as a name for a message.
     pub fn unrecorded(&self) -> Self {
-        Self { is_recorded: false, ..self.clone() }
+        Self {
+            is_recorded: false,
+            ..self.clone()
+        }
     }
 
     /// The same node for a search through all that is below it. Instead of each read, the version of its section, such
@@ -89,7 +112,10 @@ impl<'a> Node<'a> {
         if self.is_recorded && self.tree.is_recording() {
             self.exists();
             let path = self.short_path();
-            self.tree.node(segments(&path).next().unwrap_or_default()).at("Version").value();
+            self.tree
+                .node(segments(&path).next().unwrap_or_default())
+                .at("Version")
+                .value();
         }
         self.unrecorded()
     }
@@ -113,7 +139,8 @@ impl<'a> Node<'a> {
 
     /// Returns whether the node is an object.
     pub fn is_object(&self) -> bool {
-        self.read(Read::Presence).is_some_and(|value| value.as_object().is_some())
+        self.read(Read::Presence)
+            .is_some_and(|value| value.as_object().is_some())
     }
 
     /// The value, with all that is below it.
@@ -175,7 +202,8 @@ impl<'a> Node<'a> {
     /// The children of an object with their keys, as for [`Self::keys`].
     pub fn children(&self) -> impl Iterator<Item = (&'a str, Self)> + use<'a> {
         let parent = self.clone();
-        self.members().map(move |(key, value)| (key, parent.step(key.into(), Some(value))))
+        self.members()
+            .map(move |(key, value)| (key, parent.step(key.into(), Some(value))))
     }
 
     /// Returns whether the node has no children.
@@ -184,8 +212,14 @@ impl<'a> Node<'a> {
     }
 
     fn members(&self) -> impl Iterator<Item = (&'a str, &'a Value)> + use<'a> {
-        let members = self.value().and_then(Value::as_object).into_iter().flat_map(Object::iter);
-        members.map(|(key, value)| (&**key, value)).filter(|(key, _)| is_valid_key(key))
+        let members = self
+            .value()
+            .and_then(Value::as_object)
+            .into_iter()
+            .flat_map(Object::iter);
+        members
+            .map(|(key, value)| (&**key, value))
+            .filter(|(key, _)| is_valid_key(key))
     }
 }
 

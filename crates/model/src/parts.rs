@@ -4,10 +4,20 @@ use agencysh_agency::{Value, segments};
 
 /// The sections below `/arango`, each with the keys that every cluster from 3.6 to 3.12 has in it.
 pub const SECTIONS: [(&str, &[&str]); 5] = [
-    ("Plan", &["Version", "Collections", "Coordinators", "DBServers", "Databases"]),
+    (
+        "Plan",
+        &["Version", "Collections", "Coordinators", "DBServers", "Databases"],
+    ),
     (
         "Current",
-        &["Version", "Collections", "Coordinators", "DBServers", "Databases", "ServersRegistered"],
+        &[
+            "Version",
+            "Collections",
+            "Coordinators",
+            "DBServers",
+            "Databases",
+            "ServersRegistered",
+        ],
     ),
     (
         "Target",
@@ -27,8 +37,7 @@ pub const SECTIONS: [(&str, &[&str]); 5] = [
 ];
 
 /// Keys that nobody reads on their own: a tree with one of them comes from a read of all of `/arango`.
-const KEYS_OF_A_WHOLE_READ: [&str; 4] =
-    ["Agency", "Bootstrap", "ClusterUpgradeVersion", "InitDone"];
+const KEYS_OF_A_WHOLE_READ: [&str; 4] = ["Agency", "Bootstrap", "ClusterUpgradeVersion", "InitDone"];
 
 /// The parts that a tree was not given. A key that is missing there may well exist in the agency.
 #[derive(Debug, Default)]
@@ -67,11 +76,17 @@ impl MissingParts {
     /// Returns whether it is certain that an absolute path, which the tree does not have, is not in the agency either.
     pub(crate) fn is_absence_certain(&self, root: &Value, path: &str) -> bool {
         let keys: Vec<&str> = segments(path).collect();
-        let ["arango", section, below @ ..] = &keys[..] else { return true };
+        let ["arango", section, below @ ..] = &keys[..] else {
+            return true;
+        };
         if SECTIONS.iter().all(|(name, _)| name != section) {
             return !self.lacks_top_level;
         }
-        if self.paths.iter().all(|missing| segments(missing).next() != Some(section)) {
+        if self
+            .paths
+            .iter()
+            .all(|missing| segments(missing).next() != Some(section))
+        {
             return true;
         }
 

@@ -28,21 +28,40 @@ impl Tree {
     /// Finds a replicated log.
     pub fn log<'a>(&'a self, database: &'a str, id: Cow<'a, str>) -> Option<Log<'a>> {
         let [target, plan, current] = ["Target", "Plan", "Current"].map(|section| {
-            self.node(section).at("ReplicatedLogs").child(database).child(id.clone())
+            self.node(section)
+                .at("ReplicatedLogs")
+                .child(database)
+                .child(id.clone())
         });
-        plan.is_object().then_some(Log { database, id, target, plan, current })
+        plan.is_object().then_some(Log {
+            database,
+            id,
+            target,
+            plan,
+            current,
+        })
     }
 
     /// All replicated logs, as a [search](Node::searched).
     pub fn logs(&self) -> impl Iterator<Item = Log<'_>> + use<'_> {
-        self.node("Plan/ReplicatedLogs").searched().children().flat_map(move |(database, logs)| {
-            logs.children().filter(|(_, plan)| plan.is_object()).map(move |(id, plan)| {
-                let [target, current] = ["Target", "Current"].map(|section| {
-                    self.node(section).at("ReplicatedLogs").child(database).child(id)
-                });
-                Log { database, id: id.into(), target, plan, current }
+        self.node("Plan/ReplicatedLogs")
+            .searched()
+            .children()
+            .flat_map(move |(database, logs)| {
+                logs.children()
+                    .filter(|(_, plan)| plan.is_object())
+                    .map(move |(id, plan)| {
+                        let [target, current] = ["Target", "Current"]
+                            .map(|section| self.node(section).at("ReplicatedLogs").child(database).child(id));
+                        Log {
+                            database,
+                            id: id.into(),
+                            target,
+                            plan,
+                            current,
+                        }
+                    })
             })
-        })
     }
 }
 
@@ -76,7 +95,8 @@ impl<'a> Log<'a> {
     /// Returns whether the planned leader has restarted since its election, which ends its term.
     pub fn has_leader_restarted(&self) -> bool {
         let planned = self.plan.at("currentTerm/leader/rebootId").number();
-        self.leader().is_some_and(|id| self.tree().server(id).reboot_id() != planned)
+        self.leader()
+            .is_some_and(|id| self.tree().server(id).reboot_id() != planned)
     }
 
     /// Returns whether the planned leader has committed an entry of its term.

@@ -70,7 +70,11 @@ impl Tree {
 
     /// The servers of a role in the Plan.
     pub fn planned_servers(&self, role: Role) -> impl Iterator<Item = Server<'_>> + use<'_> {
-        self.node("Plan").at(role.key()).keys().into_iter().map(|id| self.server(id))
+        self.node("Plan")
+            .at(role.key())
+            .keys()
+            .into_iter()
+            .map(|id| self.server(id))
     }
 
     /// The servers that are planned, are registered or have a health record: first DB-servers, then coordinators.
@@ -97,9 +101,9 @@ impl Tree {
         }
 
         // A name that two servers have, as after a replacement, names neither.
-        let mut matching = known.into_iter().filter(|server| {
-            server.name().eq_ignore_ascii_case(name) || server.endpoint() == Some(name)
-        });
+        let mut matching = known
+            .into_iter()
+            .filter(|server| server.name().eq_ignore_ascii_case(name) || server.endpoint() == Some(name));
         matching.next().filter(|_| matching.next().is_none())
     }
 }
@@ -129,7 +133,9 @@ impl<'a> Server<'a> {
     /// The endpoint that it has registered, or else that of its health record.
     pub fn endpoint(&self) -> Option<&'a str> {
         let registered = self.entry("Current/ServersRegistered").at("endpoint").unrecorded();
-        registered.string().or_else(|| self.health().at("Endpoint").unrecorded().string())
+        registered
+            .string()
+            .or_else(|| self.health().at("Endpoint").unrecorded().string())
     }
 
     /// Its role: according to the Plan, or else to its id.
@@ -171,7 +177,11 @@ impl<'a> Server<'a> {
     /// Returns whether it is `GOOD`, and neither starting nor shutting down.
     pub fn is_serving(&self) -> bool {
         self.is_good()
-            && self.health().at("SyncStatus").string().is_none_or(|state| state == "SERVING")
+            && self
+                .health()
+                .at("SyncStatus")
+                .string()
+                .is_none_or(|state| state == "SERVING")
     }
 
     /// Grows with each of its restarts.
@@ -188,8 +198,7 @@ impl<'a> Server<'a> {
     pub fn is_removed(&self, role: Role) -> bool {
         let is_registered = || {
             self.entry("Current/ServersRegistered").exists()
-                && (self.is_alive()
-                    || self.tree.node("Current").at(role.key()).child(self.id).exists())
+                && (self.is_alive() || self.tree.node("Current").at(role.key()).child(self.id).exists())
         };
         !self.plan_entry(role).exists() && (!is_registered() || self.is_failed())
     }
@@ -223,8 +232,7 @@ impl<'a> Server<'a> {
     /// present time, no request counts as expired.
     pub fn has_maintenance(&self, now: Option<SystemTime>) -> bool {
         let request = self.entry("Target/MaintenanceDBServers");
-        let has_expired =
-            || request.at("Until").time().zip(now).is_some_and(|(end, now)| end < now);
+        let has_expired = || request.at("Until").time().zip(now).is_some_and(|(end, now)| end < now);
         self.is_in_maintenance() || request.exists() && !has_expired()
     }
 
@@ -235,10 +243,7 @@ impl<'a> Server<'a> {
 
     /// Returns whether it may replace another server: it is `GOOD`, not locked exclusively and not in maintenance.
     pub fn can_take_over(&self) -> bool {
-        self.is_good()
-            && self.is_planned()
-            && !matches!(self.lock(), Lock::Exclusive(_))
-            && !self.is_in_maintenance()
+        self.is_good() && self.is_planned() && !matches!(self.lock(), Lock::Exclusive(_)) && !self.is_in_maintenance()
     }
 
     /// Returns whether it has neither failed nor been cleaned out, and no job is doing so.
@@ -255,11 +260,15 @@ impl<'a> Server<'a> {
 /// Returns whether the coordinator still runs that an entry under construction names: it is planned, has not failed,
 /// and has not restarted since.
 pub fn is_creator_running(tree: &Tree, entry: &Value) -> bool {
-    let Some(id) = child_str(entry, "coordinator") else { return false };
+    let Some(id) = child_str(entry, "coordinator") else {
+        return false;
+    };
     let creator = tree.server(id);
     let reboot_id = entry.get("coordinatorRebootId").and_then(|id| from_value(id).ok());
-    let has_restarted =
-        creator.reboot_id().zip(reboot_id).is_some_and(|(now, then): (u64, u64)| now != then);
+    let has_restarted = creator
+        .reboot_id()
+        .zip(reboot_id)
+        .is_some_and(|(now, then): (u64, u64)| now != then);
     creator.plan_entry(Role::Coordinator).exists() && !creator.is_failed() && !has_restarted
 }
 

@@ -21,7 +21,9 @@ fn by_number(name: &str) -> (usize, &str) {
 /// Reads a list of servers; `None` if it is invalid.
 fn server_list<'a>(node: &Node<'a>) -> Option<Vec<&'a str>> {
     let entries = node.value()?.as_array()?.iter();
-    entries.map(|entry| entry.as_str().filter(|id| is_valid_key(id))).collect()
+    entries
+        .map(|entry| entry.as_str().filter(|id| is_valid_key(id)))
+        .collect()
 }
 
 /// A collection in the Plan.
@@ -61,18 +63,25 @@ impl Tree {
     pub fn collection<'a>(&'a self, database: &'a str, id: &'a str) -> Option<Collection<'a>> {
         let entry = |section: &'static str| self.node(section).child(database).child(id);
         let (plan, current) = (entry("Plan/Collections"), entry("Current/Collections"));
-        plan.is_object().then_some(Collection { database, id, plan, current })
+        plan.is_object().then_some(Collection {
+            database,
+            id,
+            plan,
+            current,
+        })
     }
 
     /// The collections of a database, as a [search](Node::searched).
-    pub fn collections_of<'a>(
-        &'a self,
-        database: &'a str,
-    ) -> impl Iterator<Item = Collection<'a>> + use<'a> {
+    pub fn collections_of<'a>(&'a self, database: &'a str) -> impl Iterator<Item = Collection<'a>> + use<'a> {
         let plans = self.node("Plan/Collections").searched().child(database);
         let reports = self.node("Current/Collections").child(database);
         let plans = plans.children().filter(|(_, plan)| plan.is_object());
-        plans.map(move |(id, plan)| Collection { database, id, plan, current: reports.child(id) })
+        plans.map(move |(id, plan)| Collection {
+            database,
+            id,
+            plan,
+            current: reports.child(id),
+        })
     }
 
     /// All collections, as a [search](Node::searched).
@@ -91,12 +100,13 @@ impl Tree {
     pub fn unreadable_shards(&self) -> Option<String> {
         let all = self.node("Plan/Collections").searched();
         let databases = || all.children().map(|(_, database)| database);
-        let collections =
-            || databases().flat_map(|database| database.children().map(|(_, plan)| plan));
+        let collections = || databases().flat_map(|database| database.children().map(|(_, plan)| plan));
         let lists = || collections().map(|plan| plan.at("shards"));
 
-        let mut objects =
-            std::iter::once(all.clone()).chain(databases()).chain(collections()).chain(lists());
+        let mut objects = std::iter::once(all.clone())
+            .chain(databases())
+            .chain(collections())
+            .chain(lists());
         let mut shards = lists().flat_map(|shards| shards.children().map(|(_, shard)| shard));
         let invalid = objects.find(|node| !node.is_object());
         invalid
@@ -106,7 +116,9 @@ impl Tree {
 
     /// Finds a shard by its name alone.
     pub fn find_shard<'a>(&'a self, name: &'a str) -> Option<Shard<'a>> {
-        let found = self.collections().find(|one| one.plan.at("shards").child(name).exists())?;
+        let found = self
+            .collections()
+            .find(|one| one.plan.at("shards").child(name).exists())?;
         self.collection(found.database, found.id)?.shard(name)
     }
 }
@@ -146,7 +158,10 @@ impl<'a> Collection<'a> {
 
     /// The id of the collection whose shard distribution this one copies.
     pub fn distribute_shards_like(&self) -> Option<&'a str> {
-        self.plan.at("distributeShardsLike").string().filter(|id| !id.is_empty())
+        self.plan
+            .at("distributeShardsLike")
+            .string()
+            .filter(|id| !id.is_empty())
     }
 
     /// The object with `replicationFactor` and `writeConcern`: in its collection group, or else its own entry.
@@ -158,7 +173,9 @@ impl<'a> Collection<'a> {
     /// The number of replicas of each shard; 0 for satellite collections, which have one on each DB-server.
     pub fn replication_factor(&self) -> Option<u64> {
         let factor = self.attributes().at("replicationFactor");
-        factor.number().or_else(|| (factor.string() == Some("satellite")).then_some(0))
+        factor
+            .number()
+            .or_else(|| (factor.string() == Some("satellite")).then_some(0))
     }
 
     /// Returns whether each DB-server has a replica.
@@ -169,20 +186,32 @@ impl<'a> Collection<'a> {
     /// The number of replicas that must be in sync for a shard to accept writes.
     pub fn write_concern(&self) -> u64 {
         let former = || self.plan.at("minReplicationFactor").number();
-        self.attributes().at("writeConcern").number().or_else(former).unwrap_or(1)
+        self.attributes()
+            .at("writeConcern")
+            .number()
+            .or_else(former)
+            .unwrap_or(1)
     }
 
     /// Finds a shard with a valid list of servers.
     pub fn shard(&self, name: &'a str) -> Option<Shard<'a>> {
         let servers = server_list(&self.plan.at("shards").child(name))?;
-        Some(Shard { collection: self.clone(), name, servers })
+        Some(Shard {
+            collection: self.clone(),
+            name,
+            servers,
+        })
     }
 
     /// All shards with a valid list of servers.
     pub fn shards(&self) -> impl Iterator<Item = Shard<'a>> + use<'a> {
         let collection = self.clone();
         self.plan.at("shards").children().filter_map(move |(name, entry)| {
-            Some(Shard { collection: collection.clone(), name, servers: server_list(&entry)? })
+            Some(Shard {
+                collection: collection.clone(),
+                name,
+                servers: server_list(&entry)?,
+            })
         })
     }
 
@@ -263,9 +292,7 @@ impl<'a> Shard<'a> {
 
     /// Returns whether the planned leader has taken over, and has not resigned; it need not be running.
     pub fn is_led_as_planned(&self) -> bool {
-        self.leader().is_some()
-            && self.leader() == self.in_sync().first().copied()
-            && !self.is_resigned()
+        self.leader().is_some() && self.leader() == self.in_sync().first().copied() && !self.is_resigned()
     }
 
     /// Its lock, which jobs hold.
@@ -294,7 +321,10 @@ impl<'a> Shard<'a> {
     /// Its position in [`Collection::shard_names`].
     fn position(&self) -> usize {
         let names = self.collection.plan.at("shards").unrecorded().keys();
-        names.iter().filter(|name| by_number(name) < by_number(self.name)).count()
+        names
+            .iter()
+            .filter(|name| by_number(name) < by_number(self.name))
+            .count()
     }
 
     /// The id of a running job that changes this shard, such as a move. Jobs name the shard of the prototype.
@@ -315,7 +345,9 @@ impl<'a> Shard<'a> {
             clone.shard_at(position?)
         };
         let others: Vec<_> = clones.iter().filter_map(corresponding).collect();
-        ShardGroup { shards: std::iter::once(prototype).chain(others).collect() }
+        ShardGroup {
+            shards: std::iter::once(prototype).chain(others).collect(),
+        }
     }
 }
 
@@ -351,9 +383,9 @@ impl<'a> ShardGroup<'a> {
     /// Returns whether Current has a server as in sync or as a failover candidate of any shard. Unless it is planned,
     /// it may have deleted its copy, and must not be planned again: a new, empty copy would count as complete.
     pub fn is_reported(&self, server: &str) -> bool {
-        self.shards.iter().any(|shard| {
-            shard.in_sync().contains(&server) || shard.failover_candidates().contains(&server)
-        })
+        self.shards
+            .iter()
+            .any(|shard| shard.in_sync().contains(&server) || shard.failover_candidates().contains(&server))
     }
 
     /// The servers that may get a new replica: they accept shards, and are neither planned nor still listed in Current.
@@ -362,7 +394,9 @@ impl<'a> ShardGroup<'a> {
         let is_free = move |server: &Server<'_>| {
             !planned.contains(&server.id) && !self.is_reported(server.id) && server.accepts_shards()
         };
-        tree.planned_servers(Role::DbServer).filter(is_free).map(|server| server.id)
+        tree.planned_servers(Role::DbServer)
+            .filter(is_free)
+            .map(|server| server.id)
     }
 
     /// The followers that may become the leader without a loss of data.
@@ -381,15 +415,13 @@ impl<'a> ShardGroup<'a> {
                 .collections_distributed_like(shard.collection.database, shard.collection.id)
                 .is_empty()
         };
-        self.prototype().prototype().name != self.prototype().name
-            || self.shards[1..].iter().any(has_clones)
+        self.prototype().prototype().name != self.prototype().name || self.shards[1..].iter().any(has_clones)
     }
 
     /// Returns whether the supervision replaces a failed leader of these shards, given a successor.
     pub fn has_failover(&self) -> bool {
         let collection = &self.prototype().collection;
-        collection.distribute_shards_like().is_none()
-            && matches!(collection.replication_factor(), Some(0 | 2..))
+        collection.distribute_shards_like().is_none() && matches!(collection.replication_factor(), Some(0 | 2..))
     }
 
     /// A shard that is locked, or that a running job changes, with the id of the job; an invalid lock has an empty one.
@@ -406,7 +438,9 @@ impl Transaction {
     pub fn plan_servers(self, group: &ShardGroup<'_>, servers: &[&str]) -> Self {
         let changed = group.shards().iter().fold(self, |transaction, shard| {
             let path = shard.plan().path();
-            transaction.when_equal(path.as_str(), shard.plan().value()).set(path, servers)
+            transaction
+                .when_equal(path.as_str(), shard.plan().value())
+                .set(path, servers)
         });
         changed.increment(paths::PLAN_VERSION)
     }
@@ -414,8 +448,13 @@ impl Transaction {
     /// Requires that Current still has the same in-sync servers and failover candidates for the shards of a group.
     pub fn when_reported_as_now(self, group: &ShardGroup<'_>) -> Self {
         let keys = ["servers", "failoverCandidates"];
-        let lists = group.shards().iter().flat_map(|shard| keys.map(|key| shard.current().at(key)));
-        lists.fold(self, |transaction, list| transaction.when_unchanged(list.path(), list.value()))
+        let lists = group
+            .shards()
+            .iter()
+            .flat_map(|shard| keys.map(|key| shard.current().at(key)));
+        lists.fold(self, |transaction, list| {
+            transaction.when_unchanged(list.path(), list.value())
+        })
     }
 }
 
@@ -477,9 +516,15 @@ mod tests {
             let tree = tree(json!({"7": {"s9": report}}));
             tree.find_shard("s9").unwrap().complete_copies().join("")
         };
-        assert_eq!(complete(json!({"servers": ["A"], "failoverCandidates": ["A", "C"]})), "AC");
+        assert_eq!(
+            complete(json!({"servers": ["A"], "failoverCandidates": ["A", "C"]})),
+            "AC"
+        );
         assert_eq!(complete(json!({"servers": ["_A", "B"]})), "AB");
-        assert_eq!(complete(json!({"servers": ["A", "D"], "failoverCandidates": ["A", "D"]})), "A");
+        assert_eq!(
+            complete(json!({"servers": ["A", "D"], "failoverCandidates": ["A", "D"]})),
+            "A"
+        );
         assert_eq!(complete(json!({})), "");
     }
 

@@ -78,7 +78,10 @@ impl AgentState {
             endpoint,
             reachable: error.is_none(),
             leading: false,
-            leader_id: config.string("/leaderId").filter(|id| !id.is_empty()).map(str::to_owned),
+            leader_id: config
+                .string("/leaderId")
+                .filter(|id| !id.is_empty())
+                .map(str::to_owned),
             term: config.number("/term"),
             commit_index: config.number("/commitIndex"),
             error,
@@ -87,15 +90,17 @@ impl AgentState {
     }
 
     /// An agent that cannot be asked from here, as another server reports it: working, or with a `problem`.
-    pub fn reported(
-        id: String,
-        endpoint: String,
-        leader_id: Option<String>,
-        problem: Option<String>,
-    ) -> Self {
+    pub fn reported(id: String, endpoint: String, leader_id: Option<String>, problem: Option<String>) -> Self {
         let reachable = problem.is_none();
         let leader_id = leader_id.filter(|_| reachable);
-        Self { id, endpoint, reachable, leader_id, error: problem, ..Self::default() }
+        Self {
+            id,
+            endpoint,
+            reachable,
+            leader_id,
+            error: problem,
+            ..Self::default()
+        }
     }
 
     /// Returns whether it cannot be asked from here, and nobody reports on it: it may well be working.
@@ -108,10 +113,12 @@ impl Agents {
     /// Finds the leader among agents.
     pub fn new(agents: Vec<AgentState>) -> Self {
         let named = || agents.iter().filter_map(|agent| agent.leader_id.as_ref());
-        let has_majority =
-            |id: &&String| named().filter(|vote| vote == id).count() * 2 > agents.len();
+        let has_majority = |id: &&String| named().filter(|vote| vote == id).count() * 2 > agents.len();
         let leader_id = named().find(has_majority).cloned();
-        Self { is_indirect: false, ..Self::indirect(agents, leader_id) }
+        Self {
+            is_indirect: false,
+            ..Self::indirect(agents, leader_id)
+        }
     }
 
     /// Agents of which not all can be asked, with the leader that the others name.
@@ -119,7 +126,11 @@ impl Agents {
         for agent in &mut agents {
             agent.leading = leader_id.as_ref() == Some(&agent.id);
         }
-        Self { leader_id, agents, is_indirect: true }
+        Self {
+            leader_id,
+            agents,
+            is_indirect: true,
+        }
     }
 
     /// The leader.
@@ -129,8 +140,7 @@ impl Agents {
 
     /// Returns whether the leader was started without a supervision.
     pub fn is_supervision_disabled(&self) -> bool {
-        let setting =
-            |leader: &AgentState| leader.config.node("/configuration/supervision").boolean();
+        let setting = |leader: &AgentState| leader.config.node("/configuration/supervision").boolean();
         self.leader().and_then(setting) == Some(false)
     }
 }
@@ -140,7 +150,12 @@ impl Snapshot {
     pub fn of_dump(root: Value, taken: Option<SystemTime>, agents: Agents) -> Self {
         let tree = Tree::excerpt(root);
         let now = taken.or_else(|| latest_event(&tree));
-        Self { tree, now, agents, ..Self::default() }
+        Self {
+            tree,
+            now,
+            agents,
+            ..Self::default()
+        }
     }
 
     /// The time since an event; `None` if it lies ahead, or if a time is unknown.

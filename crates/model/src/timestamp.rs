@@ -16,7 +16,9 @@ pub fn timestamp(time: SystemTime) -> String {
 
     // A damaged log can have any time, and the conversion panics after the year 9999.
     let time = time.min(SystemTime::UNIX_EPOCH + Duration::from_secs(253_402_300_799));
-    OffsetDateTime::from(time).format(format).unwrap_or_else(|_| EPOCH.to_owned())
+    OffsetDateTime::from(time)
+        .format(format)
+        .unwrap_or_else(|_| EPOCH.to_owned())
 }
 
 /// Parses a timestamp; accepts fractions of a second, which scripts write.
@@ -39,7 +41,10 @@ mod tests {
         let time = SystemTime::UNIX_EPOCH + Duration::from_millis(1_735_787_045_900);
         assert_eq!(timestamp(time), "2025-01-02T03:04:05Z");
         assert_eq!(timestamp(time + Duration::from_secs(1 << 50)), "9999-12-31T23:59:59Z");
-        assert_eq!(timestamp_age("2025-01-02T03:04:05Z", time), Some(Duration::from_millis(900)));
+        assert_eq!(
+            timestamp_age("2025-01-02T03:04:05Z", time),
+            Some(Duration::from_millis(900))
+        );
         assert_eq!(parse_timestamp(EPOCH), Some(SystemTime::UNIX_EPOCH));
         assert_eq!(parse_timestamp("2025-01-02T03:04:05.900Z"), Some(time));
         assert_eq!(parse_timestamp("on"), None);

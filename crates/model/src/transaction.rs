@@ -81,7 +81,9 @@ impl Transaction {
             "Supervision/Health",
             "Target/MapUniqueToShortID",
         ];
-        entries.iter().fold(self, |it, key| it.delete(format!("/arango/{key}/{id}")))
+        entries
+            .iter()
+            .fold(self, |it, key| it.delete(format!("/arango/{key}/{id}")))
     }
 
     /// Adds 1 to a number.

@@ -65,12 +65,18 @@ impl PartialEq for Tree {
 impl Tree {
     /// A tree with all that the agency has.
     pub fn new(root: Value) -> Self {
-        Self { root, ..Self::default() }
+        Self {
+            root,
+            ..Self::default()
+        }
     }
 
     /// A tree that may lack parts, such as that of a dump.
     pub fn excerpt(root: Value) -> Self {
-        Self { missing: Arc::new(MissingParts::of(&root)), ..Self::new(root) }
+        Self {
+            missing: Arc::new(MissingParts::of(&root)),
+            ..Self::new(root)
+        }
     }
 
     /// The root of the agency.
@@ -90,19 +96,24 @@ impl Tree {
 
     /// The same tree, which records what is read from it and from its clones.
     pub fn recording(&self) -> Self {
-        Self { reads: Some(Arc::default()), ..self.clone() }
+        Self {
+            reads: Some(Arc::default()),
+            ..self.clone()
+        }
     }
 
     /// The same tree, for reads that no decision depends on.
     pub fn without_recording(&self) -> Self {
-        Self { reads: None, ..self.clone() }
+        Self {
+            reads: None,
+            ..self.clone()
+        }
     }
 
     /// Returns what was read since the last call.
     pub fn take_reads(&self) -> Reads {
-        let take = |reads: &Arc<Mutex<Reads>>| {
-            std::mem::take(&mut *reads.lock().unwrap_or_else(PoisonError::into_inner))
-        };
+        let take =
+            |reads: &Arc<Mutex<Reads>>| std::mem::take(&mut *reads.lock().unwrap_or_else(PoisonError::into_inner));
         self.reads.as_ref().map(take).unwrap_or_default()
     }
 
@@ -134,7 +145,11 @@ impl Tree {
                 ["arango", "Current", ..] | ["arango", "Plan", "Collections", _, _, "shards", _]
             )
         });
-        let index = if keeps_index { Arc::clone(&self.index) } else { Arc::default() };
+        let index = if keeps_index {
+            Arc::clone(&self.index)
+        } else {
+            Arc::default()
+        };
         Ok(Self {
             root: store.root().clone(),
             missing: Arc::clone(&self.missing),
@@ -172,12 +187,18 @@ impl Tree {
                     let Some(prototype) = plan.at("distributeShardsLike").string() else {
                         continue;
                     };
-                    by_prototype.entry(prototype.to_owned()).or_default().push(id.to_owned());
+                    by_prototype
+                        .entry(prototype.to_owned())
+                        .or_default()
+                        .push(id.to_owned());
                 }
             }
             clones
         });
-        clones.get(database).and_then(|clones| clones.get(id)).map_or(&[], Vec::as_slice)
+        clones
+            .get(database)
+            .and_then(|clones| clones.get(id))
+            .map_or(&[], Vec::as_slice)
     }
 
     /// The id of a job in `Target/Pending` that names a shard.
@@ -201,14 +222,9 @@ impl Tree {
     }
 
     /// Returns database, id and value of all entries below an object that has an object for each database.
-    pub fn database_entries(
-        &self,
-        path: &str,
-    ) -> impl Iterator<Item = (&str, &str, &Value)> + use<'_> {
+    pub fn database_entries(&self, path: &str) -> impl Iterator<Item = (&str, &str, &Value)> + use<'_> {
         let databases = self.children(path);
-        databases.flat_map(|(database, entries)| {
-            members(entries).map(move |(id, entry)| (database, id, entry))
-        })
+        databases.flat_map(|(database, entries)| members(entries).map(move |(id, entry)| (database, id, entry)))
     }
 
     /// Returns the string at a path.
@@ -239,7 +255,8 @@ impl Tree {
 
     /// Returns whether the cluster is read-only.
     pub fn is_read_only(&self) -> bool {
-        self.read::<bool>("/arango/Readonly").is_ok_and(|value| value == Some(true))
+        self.read::<bool>("/arango/Readonly")
+            .is_ok_and(|value| value == Some(true))
     }
 
     /// Returns whether shards of a database are replicated by logs (replication version 2).
@@ -263,7 +280,9 @@ impl Tree {
         let sheaves = array(format!("{}/shardSheaves", paths::plan_group(database, group)));
         let shards = array(format!("{planned}/shardsR2")).iter().zip(sheaves);
         let log = |sheaf: &Value| from_value(sheaf.get("replicatedLog")?).ok();
-        shards.filter_map(|(shard, sheaf)| Some((shard.as_str()?, log(sheaf)?))).collect()
+        shards
+            .filter_map(|(shard, sheaf)| Some((shard.as_str()?, log(sheaf)?)))
+            .collect()
     }
 
     /// Version of the Target to which a log or group has converged; `current` is its path in Current.
@@ -303,7 +322,8 @@ impl From<serde_json::Value> for Tree {
 
 fn members(object: &Value) -> impl Iterator<Item = (&str, &Value)> {
     let all = object.as_object().into_iter().flat_map(Object::iter);
-    all.map(|(key, value)| (&**key, value)).filter(|(key, _)| !key.is_empty())
+    all.map(|(key, value)| (&**key, value))
+        .filter(|(key, _)| !key.is_empty())
 }
 
 /// Returns the string with this key in an object.
@@ -328,25 +348,24 @@ fn diff<'a>(
 
 /// The keys of the object at `path` whose values differ.
 pub fn changed_keys(before: &Tree, after: &Tree, path: &str) -> Vec<Arc<str>> {
-    diff(before.get(path), after.get(path)).map(|(key, ..)| key.clone()).collect()
+    diff(before.get(path), after.get(path))
+        .map(|(key, ..)| key.clone())
+        .collect()
 }
 
 /// As [`changed_keys`], but two levels deep: pairs of a database and an id.
-pub fn changed_database_entries(
-    before: &Tree,
-    after: &Tree,
-    path: &str,
-) -> Vec<(Arc<str>, Arc<str>)> {
-    let changed = diff(before.get(path), after.get(path)).flat_map(|(key, before, after)| {
-        diff(before, after).map(move |(inner, ..)| (key.clone(), inner.clone()))
-    });
+pub fn changed_database_entries(before: &Tree, after: &Tree, path: &str) -> Vec<(Arc<str>, Arc<str>)> {
+    let changed = diff(before.get(path), after.get(path))
+        .flat_map(|(key, before, after)| diff(before, after).map(move |(inner, ..)| (key.clone(), inner.clone())));
     changed.collect()
 }
 
 /// The reboot ids of all servers.
 pub fn reboot_ids(tree: &Tree) -> BTreeMap<ServerId, u64> {
     let servers = tree.children("/arango/Current/ServersKnown").map(|(id, _)| id);
-    servers.filter_map(|id| Some((id.into(), tree.number(&paths::reboot_id(id))?))).collect()
+    servers
+        .filter_map(|id| Some((id.into(), tree.number(&paths::reboot_id(id))?)))
+        .collect()
 }
 
 #[cfg(test)]
@@ -357,12 +376,14 @@ mod tests {
 
     #[test]
     fn only_differences_are_found() {
-        let mut before =
-            Tree::from(json!({"a": {"x": {"1": {}, "2": {}}, "y": {"3": {}}, "z": {}}}));
+        let mut before = Tree::from(json!({"a": {"x": {"1": {}, "2": {}}, "y": {"3": {}}, "z": {}}}));
         let mut now = before.clone();
         let set = |tree: &mut Tree, outer: &str, inner: &str| {
             let object = tree.root.ensure_object().child_mut("a").ensure_object();
-            object.child_mut(outer).ensure_object().insert(inner.into(), json!({"v": 1}).into());
+            object
+                .child_mut(outer)
+                .ensure_object()
+                .insert(inner.into(), json!({"v": 1}).into());
         };
         assert!(changed_database_entries(&before, &now, "/a").is_empty());
         set(&mut now, "x", "2");

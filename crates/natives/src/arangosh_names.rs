@@ -43,7 +43,10 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
     ("EXPORTS_SLOW_BUFFER", NotProvided(BUFFERS)),
     ("FISHBOWL_GET", NotProvided(APP_STORE)),
     ("FISHBOWL_SET", NotProvided(APP_STORE)),
-    ("IS_ALLOWED_DATABASE_NAME", NotProvided("the server decides about names of databases")),
+    (
+        "IS_ALLOWED_DATABASE_NAME",
+        NotProvided("the server decides about names of databases"),
+    ),
     ("IS_CHECK_SCRIPT", NotProvided(MODULE_LOADER)),
     ("IS_EXECUTE_SCRIPT", NotProvided(MODULE_LOADER)),
     ("IS_EXECUTE_STRING", NotProvided(MODULE_LOADER)),
@@ -53,20 +56,47 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
     ("PATH_SEPARATOR", Alternative("the constant `fs::SEPARATOR`")),
     ("STARTUP_PATH", NotProvided(MODULE_LOADER)),
     ("SYS_ARANGO", Alternative(CONNECTION)),
-    ("SYS_DEBUG_CAN_USE_FAILAT", NotProvided("it reported on the shell, not on a server")),
-    ("SYS_ERROR_NUMBER_TO_HTTP_CODE", NotProvided("errors have the HTTP status as `code`")),
-    ("SYS_EXECUTE", NotProvided("it runs text in a context of V8; `eval` runs Rhai")),
+    (
+        "SYS_DEBUG_CAN_USE_FAILAT",
+        NotProvided("it reported on the shell, not on a server"),
+    ),
+    (
+        "SYS_ERROR_NUMBER_TO_HTTP_CODE",
+        NotProvided("errors have the HTTP status as `code`"),
+    ),
+    (
+        "SYS_EXECUTE",
+        NotProvided("it runs text in a context of V8; `eval` runs Rhai"),
+    ),
     ("SYS_EXIT_REPL", Alternative("`exit` in the REPL; in code `exit(code)`")),
-    ("SYS_IS_ENTERPRISE", NotProvided("the `license` of a server is in /_api/version")),
-    ("SYS_IS_STOPPING", NotProvided("runs are terminated directly, also inside `try`")),
+    (
+        "SYS_IS_ENTERPRISE",
+        NotProvided("the `license` of a server is in /_api/version"),
+    ),
+    (
+        "SYS_IS_STOPPING",
+        NotProvided("runs are terminated directly, also inside `try`"),
+    ),
     ("SYS_IS_V8_BUILD", NotProvided("there is no V8")),
-    ("SYS_LOAD", Alternative("`import \"file\" as name;`; in the REPL `:load FILE`")),
+    (
+        "SYS_LOAD",
+        Alternative("`import \"file\" as name;`; in the REPL `:load FILE`"),
+    ),
     ("SYS_PARSE", Alternative("`agencysh check FILE`")),
     ("SYS_PARSE_FILE", Alternative("`agencysh check FILE`")),
-    ("SYS_READ64", Alternative("`crypto::base64_encode(fs::read_blob(path))`")),
-    ("SYS_READ_DECRYPT", NotProvided("only the Enterprise Edition has its key format")),
+    (
+        "SYS_READ64",
+        Alternative("`crypto::base64_encode(fs::read_blob(path))`"),
+    ),
+    (
+        "SYS_READ_DECRYPT",
+        NotProvided("only the Enterprise Edition has its key format"),
+    ),
     ("SYS_SPLIT_WORDS_ICU", NotProvided(TEXT_RULES)),
-    ("SYS_SPRINTF", Alternative("strings in back-quotes: `\u{60}${a} of ${b}\u{60}`")),
+    (
+        "SYS_SPRINTF",
+        Alternative("strings in back-quotes: `\u{60}${a} of ${b}\u{60}`"),
+    ),
     ("SYS_START_PAGER", NotProvided(PAGER)),
     ("SYS_STOP_PAGER", NotProvided(PAGER)),
     ("SYS_UNIT_FILTER_TEST", NotProvided(UNIT_TESTS)),
@@ -91,7 +121,9 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
 /// Returns why no built-in function replaces a name.
 pub fn find_unmapped_name(name: &str) -> Option<UnmappedName> {
     let name = name.trim();
-    let entry = UNMAPPED_NAMES.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
+    let entry = UNMAPPED_NAMES
+        .iter()
+        .find(|(known, _)| known.eq_ignore_ascii_case(name));
     entry.map(|(_, reason)| *reason)
 }
 
@@ -99,14 +131,18 @@ pub fn find_unmapped_name(name: &str) -> Option<UnmappedName> {
 pub fn replacements<'a>(docs: &'a [NativeDoc], name: &str) -> Vec<&'a NativeDoc> {
     let name = name.trim();
     let mentions = docs.iter().filter(|doc| mentioned(&doc.arangosh_equivalent, name));
-    let main = MAIN_REPLACEMENTS.iter().find(|(legacy, _)| legacy.eq_ignore_ascii_case(name));
+    let main = MAIN_REPLACEMENTS
+        .iter()
+        .find(|(legacy, _)| legacy.eq_ignore_ascii_case(name));
     if let Some((_, main)) = main
         && let Some(doc) = mentions.clone().find(|doc| doc.full_name() == *main)
     {
         return vec![doc];
     }
-    let whole: Vec<&NativeDoc> =
-        mentions.clone().filter(|doc| replaced(&doc.arangosh_equivalent, name)).collect();
+    let whole: Vec<&NativeDoc> = mentions
+        .clone()
+        .filter(|doc| replaced(&doc.arangosh_equivalent, name))
+        .collect();
     if whole.is_empty() { mentions.collect() } else { whole }
 }
 
@@ -118,7 +154,9 @@ pub fn replaced_names(doc: &NativeDoc) -> Vec<&str> {
 
 fn mentioned(legacy: &str, name: &str) -> bool {
     let words = legacy.split(|c: char| !(c.is_alphanumeric() || "_.".contains(c)));
-    words.map(|word| word.trim_end_matches('.')).any(|word| word.eq_ignore_ascii_case(name))
+    words
+        .map(|word| word.trim_end_matches('.'))
+        .any(|word| word.eq_ignore_ascii_case(name))
 }
 
 /// Returns whether a function replaces a name without restriction, which would follow the name as text.
@@ -144,7 +182,10 @@ mod tests {
     }
 
     fn found(docs: &[NativeDoc], name: &str) -> Vec<String> {
-        replacements(docs, name).into_iter().map(|doc| doc.name.clone()).collect()
+        replacements(docs, name)
+            .into_iter()
+            .map(|doc| doc.name.clone())
+            .collect()
     }
 
     #[test]
@@ -170,6 +211,9 @@ mod tests {
         sorted.sort_unstable();
         sorted.dedup();
         assert_eq!(names, sorted);
-        assert!(matches!(find_unmapped_name("sys_execute"), Some(UnmappedName::NotProvided(_))));
+        assert!(matches!(
+            find_unmapped_name("sys_execute"),
+            Some(UnmappedName::NotProvided(_))
+        ));
     }
 }

@@ -33,12 +33,7 @@ fn hmac(run: &Run, key: &Dynamic, message: &Dynamic, algorithm: &str) -> Result<
 }
 
 /// Encodes `bytes` in chunks, with deadline checks in between.
-fn encode_in_chunks(
-    run: &Run,
-    value: &Dynamic,
-    chunk: usize,
-    encode: impl Fn(&[u8]) -> String,
-) -> Result<String> {
+fn encode_in_chunks(run: &Run, value: &Dynamic, chunk: usize, encode: impl Fn(&[u8]) -> String) -> Result<String> {
     let mut text = String::new();
     for chunk in bytes(value, "the value")?.chunks(chunk) {
         run.deadline.check_run()?;
@@ -284,16 +279,11 @@ pub(super) mod natives {
     /// assert(refused);
     /// ```
     fn rsa_sign(pem: &str, message: Dynamic) -> Result<String> {
-        let failed = || {
-            NativeError::arango("crypto.bad_key", 1, "not a usable RSA private key in PEM format")
-        };
+        let failed = || NativeError::arango("crypto.bad_key", 1, "not a usable RSA private key in PEM format");
         let key = jsonwebtoken::EncodingKey::from_rsa_pem(pem.as_bytes()).map_err(|_| failed())?;
-        let signature = jsonwebtoken::crypto::sign(
-            &bytes(&message, "the message")?,
-            &key,
-            jsonwebtoken::Algorithm::RS256,
-        )
-        .map_err(|_| failed())?;
+        let signature =
+            jsonwebtoken::crypto::sign(&bytes(&message, "the message")?, &key, jsonwebtoken::Algorithm::RS256)
+                .map_err(|_| failed())?;
         let raw = base64::engine::general_purpose::URL_SAFE_NO_PAD
             .decode(signature)
             .map_err(|_| failed())?;

@@ -30,8 +30,7 @@ pub(super) struct HashAlgorithm {
     /// Computes the HMAC of a message.
     pub(super) hmac: fn(key: &[u8], message: &[u8], Check<'_>) -> DigestResult,
     /// Derives a key with PBKDF2 (RFC 8018).
-    pub(super) pbkdf2:
-        fn(password: &[u8], salt: &[u8], rounds: u32, length: usize, Check<'_>) -> DigestResult,
+    pub(super) pbkdf2: fn(password: &[u8], salt: &[u8], rounds: u32, length: usize, Check<'_>) -> DigestResult,
 }
 
 impl HashAlgorithm {
@@ -41,7 +40,11 @@ impl HashAlgorithm {
     /// `argument.invalid` for an unknown name.
     pub(super) fn parse(name: &str) -> Result<Self> {
         fn algorithm<D: Digest + EagerHash>() -> HashAlgorithm {
-            HashAlgorithm { digest: digest::<D>, hmac: hmac::<D>, pbkdf2: pbkdf2::<D> }
+            HashAlgorithm {
+                digest: digest::<D>,
+                hmac: hmac::<D>,
+                pbkdf2: pbkdf2::<D>,
+            }
         }
         match name.to_ascii_lowercase().as_str() {
             "md5" => Ok(algorithm::<Md5>()),
@@ -83,13 +86,7 @@ fn hmac<D: Digest + EagerHash>(key: &[u8], message: &[u8], check: Check<'_>) -> 
     Ok(mac.finalize().into_bytes().to_vec())
 }
 
-fn pbkdf2<D: EagerHash>(
-    password: &[u8],
-    salt: &[u8],
-    rounds: u32,
-    length: usize,
-    check: Check<'_>,
-) -> DigestResult {
+fn pbkdf2<D: EagerHash>(password: &[u8], salt: &[u8], rounds: u32, length: usize, check: Check<'_>) -> DigestResult {
     let keyed = new_hmac::<D>(password);
     let mut derived = Vec::with_capacity(length);
     let mut number = 0_u32;

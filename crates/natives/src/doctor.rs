@@ -46,10 +46,15 @@ pub mod natives {
     /// assert(agency.write(finding.transaction).applied);
     /// ```
     fn findings(model: Model, ids: Option<Array>) -> Result<Dynamic> {
-        let ids = ids.unwrap_or_default().into_iter().map(|id| argument::string(&id, "an id"));
+        let ids = ids
+            .unwrap_or_default()
+            .into_iter()
+            .map(|id| argument::string(&id, "an id"));
         let ids = ids.collect::<Result<Vec<_>>>()?;
         let ids: Vec<&str> = ids.iter().map(ImmutableString::as_str).collect();
-        ids.iter().try_for_each(|id| check_finding_id(id)).map_err(NativeError::bad_parameter)?;
+        ids.iter()
+            .try_for_each(|id| check_finding_id(id))
+            .map_err(NativeError::bad_parameter)?;
         Ok(from_json(json!(diagnose(&model.0, &ids))))
     }
 

@@ -184,7 +184,12 @@ pub(super) mod natives {
     /// assert_eq(env::script(), "");
     /// ```
     fn script(run: &Run) -> Result<String> {
-        Ok(run.invocation().script.unwrap_or_default().to_string_lossy().into_owned())
+        Ok(run
+            .invocation()
+            .script
+            .unwrap_or_default()
+            .to_string_lossy()
+            .into_owned())
     }
 
     /// Returns the directory of the running script.
@@ -217,11 +222,12 @@ pub(super) mod natives {
     /// assert_eq(env::options().len(), 0);
     /// ```
     fn options(run: &Run) -> Result<Map> {
-        let is_secret =
-            |name: &str| ["passwd", "password", "secret"].iter().any(|word| name.contains(word));
+        let is_secret = |name: &str| ["passwd", "password", "secret"].iter().any(|word| name.contains(word));
         let options = run.extension::<HostOptions>();
         let shown = options.0.iter().filter(|(name, _)| !is_secret(name));
-        Ok(shown.map(|(name, value)| (name.as_str().into(), from_json(value.clone()))).collect())
+        Ok(shown
+            .map(|(name, value)| (name.as_str().into(), from_json(value.clone())))
+            .collect())
     }
 
     /// Returns the version of the host as `major.minor.patch`.

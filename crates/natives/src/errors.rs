@@ -82,7 +82,9 @@ pub(super) mod natives {
     /// try { fs::read("/no/such/file"); } catch (e) { assert(errors::is_error(e, 14)); }
     /// ```
     fn is_error(error: Dynamic, number: Option<INT>) -> Result<bool> {
-        let Some(map) = error.read_lock::<Map>() else { return Ok(false) };
+        let Some(map) = error.read_lock::<Map>() else {
+            return Ok(false);
+        };
         let name = map.get("name").and_then(|name| name.clone().into_string().ok());
         let own = map.get("error_num").and_then(|number| number.as_int().ok());
         let is_arango_error = name.as_deref() == Some("ArangoError") && own.is_some();

@@ -23,12 +23,12 @@ const MAX_PATH_LENGTH: usize = 256;
 /// Parses JSON with an optional byte order mark.
 fn parse_text(run: &Run, text: &[u8]) -> Result<Dynamic> {
     let text = text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text);
-    JsonParser::new(&run.deadline, MAX_DEPTH).parse(text).map_err(|error| {
-        match run.deadline.check_run() {
+    JsonParser::new(&run.deadline, MAX_DEPTH)
+        .parse(text)
+        .map_err(|error| match run.deadline.check_run() {
             Err(stop) => stop.into(),
             Ok(()) => NativeError::arango("json.malformed", 37, error.to_string()),
-        }
-    })
+        })
 }
 
 fn parse_tree(run: &Run, text: &[u8]) -> Result<Dynamic> {
@@ -46,7 +46,11 @@ pub fn to_yaml(value: &Dynamic) -> Result<String> {
 }
 
 fn serialize(run: &Run, value: &impl Serialize, blanks: &str) -> Result<String> {
-    let mut text = CheckedWriter { run, text: Vec::new(), checked: 0 };
+    let mut text = CheckedWriter {
+        run,
+        text: Vec::new(),
+        checked: 0,
+    };
     let written = if blanks.is_empty() {
         serde_json::to_writer(&mut text, value)
     } else {
@@ -57,8 +61,7 @@ fn serialize(run: &Run, value: &impl Serialize, blanks: &str) -> Result<String> 
         true => stop_error(run),
         false => NativeError::internal("json.not_written", error.to_string()),
     })?;
-    String::from_utf8(text.text)
-        .map_err(|error| NativeError::internal("json.not_written", error.to_string()))
+    String::from_utf8(text.text).map_err(|error| NativeError::internal("json.not_written", error.to_string()))
 }
 
 /// A buffer that fails to grow after the run's deadline.
@@ -87,7 +90,9 @@ impl std::io::Write for CheckedWriter<'_> {
 }
 
 fn replace_part(value: Dynamic, segments: &[ImmutableString], part: Dynamic) -> Result<Dynamic> {
-    let Some((segment, rest)) = segments.split_first() else { return Ok(part) };
+    let Some((segment, rest)) = segments.split_first() else {
+        return Ok(part);
+    };
     let value = open_tree(value);
     if value.is_array() {
         let mut items = value.cast::<Array>();

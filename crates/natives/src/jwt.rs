@@ -28,7 +28,11 @@ fn error(kind: &str, message: impl Into<String>) -> NativeError {
 fn algorithm(name: &str) -> Result<NamedAlgorithm> {
     let found = ALGORITHMS.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
     found.copied().ok_or_else(|| {
-        let known = ALGORITHMS.iter().map(|(known, _)| *known).collect::<Vec<_>>().join(", ");
+        let known = ALGORITHMS
+            .iter()
+            .map(|(known, _)| *known)
+            .collect::<Vec<_>>()
+            .join(", ");
         let message = format!("unknown algorithm '{name}', expected one of {known}");
         error("unknown_algorithm", message)
     })
@@ -45,11 +49,12 @@ impl Key {
     fn parse(key: &[u8]) -> Result<Self> {
         if is_pem(key) {
             let key = JwtKey::from_pem(key);
-            return key.map(Self::Pem).map_err(|problem| error("bad_key", problem.to_string()));
+            return key
+                .map(Self::Pem)
+                .map_err(|problem| error("bad_key", problem.to_string()));
         }
         if is_der_public_key(key) {
-            let message =
-                "the key is a public key in DER; convert it with `openssl pkey -pubin -inform DER`";
+            let message = "the key is a public key in DER; convert it with `openssl pkey -pubin -inform DER`";
             return Err(error("bad_key", message));
         }
         Ok(Self::Secret(key.to_vec()))
@@ -107,7 +112,10 @@ fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<St
     let signature = match algorithm {
         None if is_empty => String::new(),
         None => {
-            return Err(error("key_unused", "algorithm none signs nothing: the key must be empty"));
+            return Err(error(
+                "key_unused",
+                "algorithm none signs nothing: the key must be empty",
+            ));
         }
         Some(algorithm) => {
             key.check_algorithm((name, Some(algorithm)))?;
@@ -121,7 +129,10 @@ fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<St
 /// Rejects keys that anybody could sign with; NUL bytes are the padding of HMAC.
 fn check_secret(key: &[u8]) -> Result<()> {
     if key.iter().all(|byte| *byte == 0) {
-        return Err(error("empty_key", "the key is empty, so that anybody could sign with it"));
+        return Err(error(
+            "empty_key",
+            "the key is empty, so that anybody could sign with it",
+        ));
     }
     Ok(())
 }
@@ -134,16 +145,22 @@ struct DecodedToken<'a> {
 }
 
 fn split(token: &str) -> Result<DecodedToken<'_>> {
-    let malformed =
-        || error("malformed", "the token does not have three segments of base64url JSON");
+    let malformed = || error("malformed", "the token does not have three segments of base64url JSON");
     let segment = |text: &str| -> Result<Value> {
         let bytes = URL_SAFE_NO_PAD.decode(text).map_err(|_| malformed())?;
         serde_json::from_slice(&bytes).map_err(|_| malformed())
     };
     let segments: Vec<&str> = token.split('.').collect();
-    let [header, claims, signature] = segments[..] else { return Err(malformed()) };
+    let [header, claims, signature] = segments[..] else {
+        return Err(malformed());
+    };
     let content = &token[..header.len() + 1 + claims.len()];
-    Ok(DecodedToken { header: segment(header)?, claims: segment(claims)?, content, signature })
+    Ok(DecodedToken {
+        header: segment(header)?,
+        claims: segment(claims)?,
+        content,
+        signature,
+    })
 }
 
 #[natives("jwt")]
@@ -207,8 +224,7 @@ pub(super) mod natives {
             None => token.signature.is_empty(),
             Some(algorithm) => {
                 let (key, content) = (key.verifying()?, token.content.as_bytes());
-                jsonwebtoken::crypto::verify(token.signature, content, &key, algorithm)
-                    .unwrap_or(false)
+                jsonwebtoken::crypto::verify(token.signature, content, &key, algorithm).unwrap_or(false)
             }
         };
         if !genuine {
@@ -231,7 +247,10 @@ pub(super) mod natives {
     /// ```
     fn decode_unverified(token: &str) -> Result<Map> {
         let token = split(token)?;
-        Ok(map_of([("header", from_json(token.header)), ("claims", from_json(token.claims))]))
+        Ok(map_of([
+            ("header", from_json(token.header)),
+            ("claims", from_json(token.claims)),
+        ]))
     }
 
     /// Creates the superuser JWT that the servers of a cluster accept.
@@ -249,8 +268,7 @@ pub(super) mod natives {
     /// assert_eq(jwt::decode("s", jwt::server_token("s")).iss, "arangodb");
     /// ```
     fn server_token(secret: &str) -> Result<String> {
-        JwtSecret::new(secret.as_bytes())
-            .map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
+        JwtSecret::new(secret.as_bytes()).map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
         let claims = serde_json::json!({"server_id": "none", "iss": "arangodb"});
         super::encode(secret.trim_matches([' ', '\t', '\r', '\n']).as_bytes(), &claims, None)
     }

@@ -15,21 +15,39 @@ pub const LANGUAGE_NAMESPACE: &str = "language";
 /// Functions with special treatment in the engine, which its metadata lacks: signature and summary.
 const FUNCTIONS_WITHOUT_METADATA: &[(&str, &str)] = &[
     ("f.call(arguments…) -> any", "Calls a function or a closure."),
-    ("f.curry(arguments…) -> function", "Returns a function with its first arguments set."),
-    ("debug(value: any) -> ()", "Prints a value with the file and line of the call."),
+    (
+        "f.curry(arguments…) -> function",
+        "Returns a function with its first arguments set.",
+    ),
+    (
+        "debug(value: any) -> ()",
+        "Prints a value with the file and line of the call.",
+    ),
     ("eval(script: string) -> any", "Runs a string as a script."),
-    ("exit(code?: integer) -> ()", "Ends the script with an exit code, by default 0."),
+    (
+        "exit(code?: integer) -> ()",
+        "Ends the script with an exit code, by default 0.",
+    ),
     (
         "string.extract(range) -> string",
         "Returns a part of a string: `1..3`, or a start and optionally a length. A negative start counts from the end.",
     ),
-    ("Fn(name: string) -> function", "Returns the function with a name, for call()."),
+    (
+        "Fn(name: string) -> function",
+        "Returns the function with a name, for call().",
+    ),
     (
         "is_def_fn(name: string, parameters: integer) -> boolean",
         "Returns whether the script defines a function.",
     ),
-    ("is_def_var(name: string) -> boolean", "Returns whether a variable exists."),
-    ("is_shared(variable) -> boolean", "Returns whether closures share a variable."),
+    (
+        "is_def_var(name: string) -> boolean",
+        "Returns whether a variable exists.",
+    ),
+    (
+        "is_shared(variable) -> boolean",
+        "Returns whether closures share a variable.",
+    ),
     ("print(values…) -> ()", "Prints up to 8 values, separated by blanks."),
     ("sleep(seconds: integer | float) -> ()", "Waits."),
     (
@@ -57,8 +75,7 @@ fn read_language_reference() -> Vec<NativeDoc> {
         {
             return None;
         }
-        let parameters: Vec<String> =
-            metadata.params_info.iter().map(|one| parameter(one)).collect();
+        let parameters: Vec<String> = metadata.params_info.iter().map(|one| parameter(one)).collect();
         let comment = metadata.comments.join("\n");
         let mut doc = NativeDoc::parse(LANGUAGE_NAMESPACE, &metadata.name, &comment);
         doc.is_method = false;
@@ -70,14 +87,17 @@ fn read_language_reference() -> Vec<NativeDoc> {
         let others = parameters.get(1..).unwrap_or_default().join(", ");
         let result = script_type(&metadata.return_type);
         let dot = if receiver.is_some() { "." } else { "" };
-        doc.signature =
-            format!("{}{dot}{}({others}) -> {result}", receiver.unwrap_or_default(), metadata.name);
+        doc.signature = format!(
+            "{}{dot}{}({others}) -> {result}",
+            receiver.unwrap_or_default(),
+            metadata.name
+        );
         // the numbers of scripts are i64 and f64
         let is_usable = !doc.description.contains("Deprecated API")
-            && !doc.signature.split(|c: char| !c.is_alphanumeric()).any(|word| {
-                ["f32", "i8", "i16", "i32", "i128", "u8", "u16", "u32", "u64", "u128"]
-                    .contains(&word)
-            });
+            && !doc
+                .signature
+                .split(|c: char| !c.is_alphanumeric())
+                .any(|word| ["f32", "i8", "i16", "i32", "i128", "u8", "u16", "u32", "u64", "u128"].contains(&word));
         (is_usable && !doc.summary.is_empty()).then_some(doc)
     };
     let mut docs = engine.collect_fn_metadata(None, read, true);
@@ -85,11 +105,13 @@ fn read_language_reference() -> Vec<NativeDoc> {
         let name = signature.split('(').next().unwrap_or_default();
         let name = name.rsplit('.').next().unwrap_or_default();
         let doc = NativeDoc::parse(LANGUAGE_NAMESPACE, name, summary);
-        NativeDoc { signature: (*signature).to_owned(), is_method: false, ..doc }
+        NativeDoc {
+            signature: (*signature).to_owned(),
+            is_method: false,
+            ..doc
+        }
     }));
-    docs.sort_by(|a, b| {
-        (&a.name, &a.summary, &a.signature).cmp(&(&b.name, &b.summary, &b.signature))
-    });
+    docs.sort_by(|a, b| (&a.name, &a.summary, &a.signature).cmp(&(&b.name, &b.summary, &b.signature)));
     docs.dedup_by(|later, kept| later.name == kept.name && later.summary == kept.summary);
     docs
 }
@@ -124,7 +146,11 @@ fn parameter(text: &str) -> String {
 fn script_type(of: &str) -> String {
     let of = of.trim().trim_start_matches("&mut ").trim_end_matches('>');
     // `EngineResult<String>`
-    let of = of.rsplit("Result<").next().unwrap_or(of).trim_start_matches("RhaiResultOf<");
+    let of = of
+        .rsplit("Result<")
+        .next()
+        .unwrap_or(of)
+        .trim_start_matches("RhaiResultOf<");
     let name = of.rsplit("::").next().unwrap_or(of).trim();
     match name {
         "" | "()" => "()",
@@ -149,10 +175,21 @@ mod tests {
     #[test]
     fn functions_of_rhai_have_signature_and_summary() {
         let docs = language_reference();
-        for name in
-            ["split", "replace", "sort", "trim", "filter", "keys", "parse_int", "type_of", "call"]
-        {
-            let doc = docs.iter().find(|doc| doc.name == name).unwrap_or_else(|| panic!("{name}"));
+        for name in [
+            "split",
+            "replace",
+            "sort",
+            "trim",
+            "filter",
+            "keys",
+            "parse_int",
+            "type_of",
+            "call",
+        ] {
+            let doc = docs
+                .iter()
+                .find(|doc| doc.name == name)
+                .unwrap_or_else(|| panic!("{name}"));
             assert!(doc.signature.contains(&format!("{name}(")), "{doc:?}");
             assert!(!doc.summary.is_empty() && !doc.summary.contains("```"), "{doc:?}");
         }

@@ -23,7 +23,9 @@ pub struct Model(pub(crate) Arc<Snapshot>);
 
 /// Returns whether an argument of a command has the form of a dump's name, whether it exists or not.
 pub fn is_dump_name(argument: &str) -> bool {
-    let has_extension = [".json", ".gz", ".tgz", ".zip"].iter().any(|end| argument.ends_with(end));
+    let has_extension = [".json", ".gz", ".tgz", ".zip"]
+        .iter()
+        .any(|end| argument.ends_with(end));
     argument == "-" || argument.starts_with("/dev/") || has_extension
 }
 
@@ -31,8 +33,7 @@ pub fn is_dump_name(argument: &str) -> bool {
 fn take_dump(run: &Run, arguments: &mut Vec<String>) -> Option<String> {
     // Without a dot, a path of the agency such as `/` would be taken for a file.
     let is_dump = |argument: &String| {
-        is_dump_name(argument)
-            || argument.contains('.') && resolve(run, argument).is_ok_and(|path| path.is_file())
+        is_dump_name(argument) || argument.contains('.') && resolve(run, argument).is_ok_and(|path| path.is_file())
     };
     if is_dump(arguments.first()?) {
         return Some(arguments.remove(0));
@@ -56,9 +57,7 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
 
     match open_dump(run, path) {
         Ok(dump) => Ok(Source::of_dump(dump, at, run.deadline.clone())),
-        Err(error) if error.kind().starts_with("dump.") => {
-            Err(usage_error("usage.dump", error.message().to_string()))
-        }
+        Err(error) if error.kind().starts_with("dump.") => Err(usage_error("usage.dump", error.message().to_string())),
         Err(error) => Err(error),
     }
 }
@@ -115,12 +114,13 @@ fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
         let (successors, is_locked) = groups.entry(prototype).or_insert_with(|| {
             let group = shard.group();
             let successors = match shard.log() {
-                Some(log) => {
-                    log.voters().into_iter().filter(|id| log.leader() != Some(id)).collect()
-                }
+                Some(log) => log.voters().into_iter().filter(|id| log.leader() != Some(id)).collect(),
                 None => group.successors(),
             };
-            (successors, group.shards().iter().any(|member| !member.lock().holders().is_empty()))
+            (
+                successors,
+                group.shards().iter().any(|member| !member.lock().holders().is_empty()),
+            )
         });
         rows.push(from_json(json!({
             "name": shard.name, "database": collection.database, "collection": collection.name(),
@@ -153,8 +153,10 @@ pub mod natives {
     /// assert_eq(model::read(agency::current(), ["Plan"]).get("Sync"), ());
     /// ```
     fn read(run: &Run, source: Dynamic, paths: Option<Array>) -> Result<Model> {
-        let paths =
-            paths.unwrap_or_default().into_iter().map(|path| argument::string(&path, "a path"));
+        let paths = paths
+            .unwrap_or_default()
+            .into_iter()
+            .map(|path| argument::string(&path, "a path"));
         let paths = paths.collect::<Result<Vec<_>>>()?;
 
         let snapshot = if let Some(agency) = source.read_lock::<AgencyClient>() {
@@ -186,11 +188,12 @@ pub mod natives {
     fn read_paths(ctx: &Call, arguments: Array, options: CallOptions) -> Result<Map> {
         let run = &NativeContext::of(ctx)?;
         let at = options.string("at")?.map(|text| text.parse::<Moment>()).transpose();
-        let at = at.map_err(|problem| {
-            NativeError::without_number("usage.at", ErrorName::Error, format!("--at: {problem}"))
-        })?;
+        let at = at
+            .map_err(|problem| NativeError::without_number("usage.at", ErrorName::Error, format!("--at: {problem}")))?;
 
-        let paths = arguments.iter().map(|path| Ok(argument::string(path, "a path")?.to_string()));
+        let paths = arguments
+            .iter()
+            .map(|path| Ok(argument::string(path, "a path")?.to_string()));
         let mut paths = paths.collect::<Result<Vec<_>>>()?;
         let dump = options.string("dump")?.or_else(|| take_dump(run, &mut paths));
         if paths.is_empty() {
@@ -230,8 +233,10 @@ pub mod natives {
     /// assert_eq(model::read(#{ arango: #{ Supervision: #{ State: state } } }).timestamp(), 60.0);
     /// ```
     fn timestamp(model: &mut Model) -> Dynamic {
-        let since_epoch =
-            model.0.now.and_then(|now| now.duration_since(SystemTime::UNIX_EPOCH).ok());
+        let since_epoch = model
+            .0
+            .now
+            .and_then(|now| now.duration_since(SystemTime::UNIX_EPOCH).ok());
         since_epoch.map_or(Dynamic::UNIT, |time| time.as_secs_f64().into())
     }
 
@@ -244,7 +249,14 @@ pub mod natives {
     /// assert_eq(model::read(agency::current()).missing_parts(), []);
     /// ```
     fn missing_parts(model: &mut Model) -> Array {
-        model.0.tree.missing_parts().iter().cloned().map(Dynamic::from).collect()
+        model
+            .0
+            .tree
+            .missing_parts()
+            .iter()
+            .cloned()
+            .map(Dynamic::from)
+            .collect()
     }
 
     /// Returns the state of the agents.

@@ -19,15 +19,20 @@ const MAX_PORT_ATTEMPTS: usize = 20;
 /// Returns the `host:port` of an address argument.
 fn host_and_port(address: &Dynamic) -> Result<String> {
     if let Some(port) = as_integer(address) {
-        return Ok(format!("0.0.0.0:{}", integer_in_range::<u16>(port, 1, 65_535, "the port")?));
+        return Ok(format!(
+            "0.0.0.0:{}",
+            integer_in_range::<u16>(port, 1, 65_535, "the port")?
+        ));
     }
     let address = string(address, "address")?;
     let bad = || {
         let message = format!("invalid address '{address}': expected host:port");
         NativeError::arango("net.bad_address", 10, message)
     };
-    let rest =
-        address.split_once("://").map_or(address.as_str(), |(_, rest)| rest).trim_end_matches('/');
+    let rest = address
+        .split_once("://")
+        .map_or(address.as_str(), |(_, rest)| rest)
+        .trim_end_matches('/');
     let (host, port) = rest.rsplit_once(':').ok_or_else(bad)?;
     if host.is_empty() || port.parse::<u16>().is_err() || host.contains('/') {
         return Err(bad());
@@ -146,9 +151,8 @@ pub(super) mod natives {
         run.require_real_time("the ports of the system")?;
         integer_in_range::<u16>(min, 1, 65_535, "min")?;
         integer_in_range::<u16>(max, min, 65_535, "max")?;
-        let port = |port: &Dynamic| {
-            as_integer(port).ok_or_else(|| wrong_type("each excluded port", "an integer", port))
-        };
+        let port =
+            |port: &Dynamic| as_integer(port).ok_or_else(|| wrong_type("each excluded port", "an integer", port));
         let excluded = exclude.iter().flatten().map(port).collect::<Result<Vec<INT>>>()?;
         for _ in 0..MAX_PORT_ATTEMPTS {
             let port = random::natives::range(run, min, max)?;

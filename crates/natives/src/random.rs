@@ -18,8 +18,7 @@ use agencysh_runtime::random::{secure_bytes, secure_generator, seed_generator, w
 const MAX_LENGTH: INT = 65_536;
 const DIGITS: &[u8] = b"0123456789";
 const ALPHANUMERIC: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
-const SALT: &[u8] =
-    b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!@#$%^&*(){}[]:;<>,.?/|";
+const SALT: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!@#$%^&*(){}[]:;<>,.?/|";
 /// Number of recorded nonces per run; the oldest are dropped first.
 const MAX_NONCES: usize = 65_536;
 
@@ -206,7 +205,9 @@ pub(super) mod natives {
     /// ```
     fn check_nonce(run: &Run, nonce: &str) -> Result<bool> {
         let valid = nonce.len() == 16
-            && nonce.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+            && nonce
+                .bytes()
+                .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
         ensure!(valid, "a nonce has 16 base64url characters");
         let nonces = run.extension::<Nonces>();
         let mut seen = lock(&nonces.0);

@@ -41,7 +41,9 @@ impl NativeDoc {
 
     /// Returns the declared keys of the option map, separated by commas; empty if there is none.
     pub fn option_names(&self) -> String {
-        self.options.map(|options| options.keys().join(", ")).unwrap_or_default()
+        self.options
+            .map(|options| options.keys().join(", "))
+            .unwrap_or_default()
     }
 
     /// Returns signature, description and example as Markdown.
@@ -72,16 +74,25 @@ impl NativeDoc {
             ("--max-string", returns(&["string", "any"])),
             ("--max-array", returns(&["array", "blob", "any"])),
             ("--max-map", returns(&["map", "any"])),
-            ("--max-operations", parameters.contains(": function") || self.name == "query"),
+            (
+                "--max-operations",
+                parameters.contains(": function") || self.name == "query",
+            ),
             ("--max-output", prints && result.contains("()")),
         ];
-        limits.into_iter().filter_map(|(option, applies)| applies.then_some(option)).collect()
+        limits
+            .into_iter()
+            .filter_map(|(option, applies)| applies.then_some(option))
+            .collect()
     }
 
     /// Parses a doc comment: summary, signature, description, `Errors:`, `arangosh equivalent:`, example.
     pub fn parse(namespace: &str, name: &str, comment: &str) -> Self {
-        let mut doc =
-            Self { namespace: namespace.to_owned(), name: name.to_owned(), ..Self::default() };
+        let mut doc = Self {
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+            ..Self::default()
+        };
         let mut in_example = false;
         let mut part = &mut doc.summary;
         for line in comment.lines() {
@@ -136,8 +147,7 @@ fn with_assertions(example: String) -> String {
         let mut parts = changed.split(short);
         let mut text = parts.next().unwrap_or_default().to_owned();
         for part in parts {
-            let is_whole =
-                !text.ends_with(|c: char| c.is_alphanumeric() || matches!(c, '_' | ':' | '.'));
+            let is_whole = !text.ends_with(|c: char| c.is_alphanumeric() || matches!(c, '_' | ':' | '.'));
             text.extend([if is_whole { whole } else { short }, part]);
         }
         changed = text;
@@ -200,8 +210,7 @@ pub fn register_metadata(engine: &mut Engine) {
 /// Sorts by namespace and name, and merges overloads.
 fn merge_overloads(docs: &mut Vec<NativeDoc>) {
     docs.sort_by(|a, b| {
-        let key =
-            |doc: &NativeDoc| (doc.namespace.clone(), doc.name.clone(), doc.summary.is_empty());
+        let key = |doc: &NativeDoc| (doc.namespace.clone(), doc.name.clone(), doc.summary.is_empty());
         key(a).cmp(&key(b))
     });
     docs.dedup_by(|later, kept| later.namespace == kept.namespace && later.name == kept.name);
@@ -210,8 +219,10 @@ fn merge_overloads(docs: &mut Vec<NativeDoc>) {
 /// Finds functions by name; else those that replace this name of arangosh; else those that contain or mention it.
 pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
     let query = text.trim().to_lowercase();
-    let named: Vec<&NativeDoc> =
-        docs.iter().filter(|doc| doc.full_name() == query || doc.name == query).collect();
+    let named: Vec<&NativeDoc> = docs
+        .iter()
+        .filter(|doc| doc.full_name() == query || doc.name == query)
+        .collect();
     if !named.is_empty() {
         return named;
     }
@@ -224,9 +235,8 @@ pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
     if let Some(method) = docs.iter().find(|doc| doc.is_method && doc.full_name() == called) {
         return vec![method];
     }
-    let near = |doc: &&NativeDoc| {
-        doc.full_name().contains(&query) || doc.arangosh_equivalent.to_lowercase().contains(&query)
-    };
+    let near =
+        |doc: &&NativeDoc| doc.full_name().contains(&query) || doc.arangosh_equivalent.to_lowercase().contains(&query);
     docs.iter().filter(near).collect()
 }
 
@@ -237,8 +247,7 @@ pub fn stdlib_reference() -> Vec<NativeDoc> {
     engine.set_max_expr_depths(0, 0);
     let mut docs = Vec::new();
     for name in stdlib::module_names() {
-        let Some(ast) = stdlib::module_source(&name).and_then(|text| engine.compile(text).ok())
-        else {
+        let Some(ast) = stdlib::module_source(&name).and_then(|text| engine.compile(text).ok()) else {
             continue;
         };
         // the engine lists closures as public functions
@@ -263,7 +272,11 @@ mod tests {
         for name in stdlib::module_names() {
             // a module of constants has only its head
             let has_functions = stdlib::module_source(&name).unwrap().contains("\nfn ");
-            assert_eq!(documented.iter().any(|doc| doc.namespace == name), has_functions, "{name}");
+            assert_eq!(
+                documented.iter().any(|doc| doc.namespace == name),
+                has_functions,
+                "{name}"
+            );
         }
     }
 }

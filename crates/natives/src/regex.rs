@@ -98,9 +98,8 @@ impl ast::Visitor for AsciiClasses {
 
 /// Converts a match; `index` is its position in characters.
 fn to_map(regex: &Regex, captures: &Captures<'_>, index: usize) -> Map {
-    let text = |group: Option<regex::Match<'_>>| -> Dynamic {
-        group.map_or(Dynamic::UNIT, |group| group.as_str().into())
-    };
+    let text =
+        |group: Option<regex::Match<'_>>| -> Dynamic { group.map_or(Dynamic::UNIT, |group| group.as_str().into()) };
     let names = regex.capture_names().zip(captures.iter());
     let mut named = Map::new();
     named.extend(names.filter_map(|(name, group)| Some((name?.into(), text(group)))));
@@ -167,7 +166,11 @@ fn for_each_match(
         // matches are in order: each character is counted once
         characters += text[counted..found.start()].chars().count();
         counted = found.start();
-        take(&captures, to_map(&regex, &captures, characters), &text[end..found.start()])?;
+        take(
+            &captures,
+            to_map(&regex, &captures, characters),
+            &text[end..found.start()],
+        )?;
         end = found.end();
     }
     Ok(end)
@@ -208,9 +211,15 @@ pub(super) mod natives {
     /// ```
     fn find(run: &Run, text: &str, pattern: &str) -> Result<Dynamic> {
         let regex = cached_regex(run, pattern)?;
-        let Some(captures) = regex.captures(text) else { return Ok(Dynamic::UNIT) };
+        let Some(captures) = regex.captures(text) else {
+            return Ok(Dynamic::UNIT);
+        };
         let start = captures.get_match().start();
-        Ok(Dynamic::from_map(to_map(&regex, &captures, text[..start].chars().count())))
+        Ok(Dynamic::from_map(to_map(
+            &regex,
+            &captures,
+            text[..start].chars().count(),
+        )))
     }
 
     /// Returns all matches of a regular expression.
@@ -248,13 +257,7 @@ pub(super) mod natives {
     /// assert_eq(regex::replace("cost 5", `(?<n>\d)`, "$1x$<n>[$&]$$"), "cost 5x5[5]$");
     /// assert_eq(regex::replace("a1b2", `\d`, |found| found.text.parse_int() + 1), "a2b3");
     /// ```
-    fn replace(
-        ctx: &Call,
-        run: &Run,
-        text: &str,
-        pattern: &str,
-        replacement: Dynamic,
-    ) -> Result<String> {
+    fn replace(ctx: &Call, run: &Run, text: &str, pattern: &str, replacement: Dynamic) -> Result<String> {
         let regex = cached_regex(run, pattern)?;
         let template = replacement.read_lock::<ImmutableString>();
         let template = template.map(|text| to_template(&text, &regex));
@@ -297,7 +300,10 @@ pub(super) mod natives {
     /// assert_eq(regex::split("a, b;c", `[,;]\s*`), ["a", "b", "c"]);
     /// ```
     fn split(run: &Run, text: &str, pattern: &str) -> Result<Array> {
-        Ok(cached_regex(run, pattern)?.split(text).map(|part| part.to_owned().into()).collect())
+        Ok(cached_regex(run, pattern)?
+            .split(text)
+            .map(|part| part.to_owned().into())
+            .collect())
     }
 
     /// Escapes a string, so that a regular expression matches it literally.

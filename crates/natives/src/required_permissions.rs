@@ -2,9 +2,7 @@
 //! omitted.
 
 use crate::NAMESPACES;
-use agencysh_runtime::Permission::{
-    self, AgencyWrites, Environment, Files, Network, Ports, Processes,
-};
+use agencysh_runtime::Permission::{self, AgencyWrites, Environment, Files, Network, Ports, Processes};
 
 /// Permissions that a function needs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -19,33 +17,88 @@ pub struct RequiredPermissions {
 type Row = (&'static str, &'static [Permission], &'static [Permission], &'static str);
 
 const NATIVE_PERMISSIONS: &[Row] = &[
-    ("agency", &[AgencyWrites], &[], "cas cas_add erase increment pop prepend push remove replace"),
+    (
+        "agency",
+        &[AgencyWrites],
+        &[],
+        "cas cas_add erase increment pop prepend push remove replace",
+    ),
     ("agency", &[AgencyWrites], &[], "set shift unique_id"),
     ("agency", &[], &[AgencyWrites], "transact transient update write"),
     ("agency", &[], &[AgencyWrites, Processes], "request"),
     ("agency", &[Network], &[Files], "connect"),
-    ("arango", &[AgencyWrites], &[Processes], "delete delete_raw patch patch_raw put put_raw"),
+    (
+        "arango",
+        &[AgencyWrites],
+        &[Processes],
+        "delete delete_raw patch patch_raw put put_raw",
+    ),
     ("arango", &[], &[AgencyWrites, Processes], "post post_raw"),
     ("arango", &[Files], &[AgencyWrites, Processes], "send_file"),
     ("arango", &[Network], &[], "reconnect"),
-    ("cluster", &[Processes], &[], "add_dbserver heal kill launch partition pause restart resume"),
-    ("cluster", &[Processes], &[], "cut delay lose_responses shutdown stop suspend"),
+    (
+        "cluster",
+        &[Processes],
+        &[],
+        "add_dbserver heal kill launch partition pause restart resume",
+    ),
+    (
+        "cluster",
+        &[Processes],
+        &[],
+        "cut delay lose_responses shutdown stop suspend",
+    ),
     ("cluster", &[Processes], &[], "run_tool start_tool stop_tool wait_tool"),
     ("cluster", &[Network, Processes], &[Files], "adopt"),
     ("cluster", &[AgencyWrites], &[], "configure_agents set_log_level"),
     ("dump", &[Files], &[], "agency agent if_not_yet open"),
     ("dump", &[], &[Files], "diff"),
     ("env", &[Environment], &[], "all get has remove set"),
-    ("fs", &[Files], &[Environment], "adler32 append copy_dir copy_file create_dir create_dir_all"),
-    ("fs", &[Files], &[Environment], "each_csv_row each_json_line exists is_dir is_file"),
-    ("fs", &[Files], &[Environment], "is_symlink list list_tree mtime read read_blob read_gzip"),
-    ("fs", &[Files], &[Environment], "read_lines remove_dir remove_dir_all remove_file rename"),
-    ("fs", &[Files], &[Environment], "set_mode size symlink temp_dir temp_file unzip write zip"),
+    (
+        "fs",
+        &[Files],
+        &[Environment],
+        "adler32 append copy_dir copy_file create_dir create_dir_all",
+    ),
+    (
+        "fs",
+        &[Files],
+        &[Environment],
+        "each_csv_row each_json_line exists is_dir is_file",
+    ),
+    (
+        "fs",
+        &[Files],
+        &[Environment],
+        "is_symlink list list_tree mtime read read_blob read_gzip",
+    ),
+    (
+        "fs",
+        &[Files],
+        &[Environment],
+        "read_lines remove_dir remove_dir_all remove_file rename",
+    ),
+    (
+        "fs",
+        &[Files],
+        &[Environment],
+        "set_mode size symlink temp_dir temp_file unzip write zip",
+    ),
     ("fs", &[Environment, Files], &[], "home_dir"),
     ("http", &[Network], &[Files], "get head"),
-    ("http", &[Network], &[AgencyWrites, Files, Processes], "delete patch post put request"),
+    (
+        "http",
+        &[Network],
+        &[AgencyWrites, Files, Processes],
+        "delete patch post put request",
+    ),
     ("http", &[Files, Network], &[AgencyWrites, Processes], "download"),
-    ("instance", &[Processes], &[], "kill power_off restart resume stop suspend"),
+    (
+        "instance",
+        &[Processes],
+        &[],
+        "kill power_off restart resume stop suspend",
+    ),
     ("instance", &[], &[AgencyWrites, Processes], "request"),
     ("json", &[Files], &[Environment], "read read_tree"),
     ("model", &[], &[Files], "read_paths"),
@@ -53,8 +106,18 @@ const NATIVE_PERMISSIONS: &[Row] = &[
     ("net", &[Ports], &[], "find_free_port"),
     ("net", &[Ports], &[Files, Network], "port_free"),
     ("net", &[Ports], &[Network], "udp_port_free"),
-    ("process", &[Processes], &[], "children close_pipe kill monitor read_pipe resume"),
-    ("process", &[Processes], &[], "set_priority signal_name statistics status suspend unmonitor"),
+    (
+        "process",
+        &[Processes],
+        &[],
+        "children close_pipe kill monitor read_pipe resume",
+    ),
+    (
+        "process",
+        &[Processes],
+        &[],
+        "set_priority signal_name statistics status suspend unmonitor",
+    ),
     ("process", &[Processes], &[], "write_pipe"),
     ("process", &[Processes], &[Files], "run start"),
     ("term", &[Files], &[], "poll_input read_line read_password"),
@@ -67,7 +130,9 @@ pub fn required_permissions(function: &str) -> Option<RequiredPermissions> {
     let row = NATIVE_PERMISSIONS.iter().find(|(known, _, _, functions)| {
         *known == namespace && functions.split_whitespace().any(|function| function == name)
     });
-    Some(row.map_or_else(RequiredPermissions::default, |(_, always, sometimes, _)| {
-        RequiredPermissions { always, sometimes }
-    }))
+    Some(
+        row.map_or_else(RequiredPermissions::default, |(_, always, sometimes, _)| {
+            RequiredPermissions { always, sometimes }
+        }),
+    )
 }

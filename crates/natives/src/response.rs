@@ -5,14 +5,19 @@ use agencysh_runtime::prelude::*;
 
 /// Converts a body to a string; invalid UTF-8 is replaced.
 pub fn lossy_string(body: Vec<u8>) -> String {
-    String::from_utf8(body)
-        .unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned())
+    String::from_utf8(body).unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned())
 }
 
 /// Converts a response without its body.
 pub fn response_map(response: Response) -> Map {
     let headers = headers_map(response.headers);
-    to_map(response.status.into(), response.message, headers, response.url, Dynamic::UNIT)
+    to_map(
+        response.status.into(),
+        response.message,
+        headers,
+        response.url,
+        Dynamic::UNIT,
+    )
 }
 
 /// Builds the map of a response or of a transport error.

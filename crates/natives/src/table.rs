@@ -17,22 +17,26 @@ pub fn table(rows: &Array, columns: Option<Vec<String>>) -> Result<String> {
         maps.push(map.ok_or_else(|| NativeError::wrong_type("each row must be a map"))?);
     }
     let columns = columns.unwrap_or_else(|| {
-        maps.first().map_or_else(Vec::new, |row| row.keys().map(ToString::to_string).collect())
+        maps.first()
+            .map_or_else(Vec::new, |row| row.keys().map(ToString::to_string).collect())
     });
     let mut table = Table::new();
-    table.load_preset(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
+    table
+        .load_preset(presets::NOTHING)
+        .set_content_arrangement(ContentArrangement::Disabled);
     let title = |key: &String| escape_control_characters(&key.to_uppercase().replace('_', " "));
     table.set_header(columns.iter().map(title));
     for row in &maps {
         table.add_row(
-            columns.iter().map(|key| row.get(key.as_str()).map_or_else(String::new, cell)),
+            columns
+                .iter()
+                .map(|key| row.get(key.as_str()).map_or_else(String::new, cell)),
         );
     }
     for (index, key) in columns.iter().enumerate() {
         let values = maps.iter().filter_map(|row| row.get(key.as_str()));
         let mut values = values.filter(|value| !value.is_unit()).peekable();
-        let is_numeric =
-            values.peek().is_some() && values.all(|value| value.is_int() || value.is_float());
+        let is_numeric = values.peek().is_some() && values.all(|value| value.is_int() || value.is_float());
         if let Some(column) = table.column_mut(index) {
             column.set_padding((0, 2));
             if is_numeric {

@@ -12,9 +12,7 @@ use nix::sys::termios::{LocalFlags, SetArg, Termios, tcgetattr, tcsetattr};
 use super::poll_files;
 use agencysh_client::deadline::POLL_INTERVAL;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::printing::{
-    OutputStyle, escape_control_characters, escape_within_lines, format_value,
-};
+use agencysh_runtime::printing::{OutputStyle, escape_control_characters, escape_within_lines, format_value};
 
 const COLORS: &[&str] = &["black", "red", "green", "yellow", "blue", "magenta", "cyan", "white"];
 
@@ -190,8 +188,7 @@ pub(super) mod natives {
     /// assert_eq(term::color("red"), "\x1b[31m");
     /// ```
     fn color(run: &Run, name: &str) -> Result<String> {
-        let number =
-            |name: &str| COLORS.iter().position(|known| *known == name).map(|number| number + 30);
+        let number = |name: &str| COLORS.iter().position(|known| *known == name).map(|number| number + 30);
         let code = match name {
             "reset" => "0".to_owned(),
             "bright" => "1".to_owned(),
@@ -203,7 +200,11 @@ pub(super) mod natives {
             },
         };
         let enabled = lock(&run.extension::<OutputStyle>().color).unwrap_or(run.color);
-        Ok(if enabled { format!("\x1b[{code}m") } else { String::new() })
+        Ok(if enabled {
+            format!("\x1b[{code}m")
+        } else {
+            String::new()
+        })
     }
 
     /// Returns whether the standard output is a terminal.

@@ -70,7 +70,10 @@ pub(super) mod natives {
     /// ```
     fn now(run: &Run) -> Result<FLOAT> {
         let now = run.deadline.environment().system_now();
-        Ok(now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs_f64())
+        Ok(now
+            .duration_since(SystemTime::UNIX_EPOCH)
+            .unwrap_or_default()
+            .as_secs_f64())
     }
 
     /// Returns the seconds on a clock that never goes back.
@@ -119,9 +122,7 @@ pub(super) mod natives {
     /// ```
     fn iso8601(run: &Run, timestamp: Option<Dynamic>) -> Result<String> {
         let moment = date_time(run, timestamp)?;
-        let format = format_description!(
-            "[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z"
-        );
+        let format = format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z");
         map_format_error(moment.format(&format))
     }
 
@@ -191,7 +192,9 @@ pub(super) mod natives {
     /// ```
     fn set_deadline(run: &Run, seconds: Dynamic) -> Result<bool> {
         let seconds = number(&seconds, "seconds")?;
-        Ok(run.deadline.set_script_timeout((seconds > 0.0).then(|| duration(seconds))))
+        Ok(run
+            .deadline
+            .set_script_timeout((seconds > 0.0).then(|| duration(seconds))))
     }
 
     /// Clears the script's deadline.
@@ -229,7 +232,9 @@ pub(super) mod natives {
             let value = action.call_within_context(ctx, ())?;
             // a pause ends at the deadline without an error
             let checked = run.deadline.check().map_err(NativeError::from);
-            checked.map_err(|error| error.into_engine_error(ctx.call_position())).map(|()| value)
+            checked
+                .map_err(|error| error.into_engine_error(ctx.call_position()))
+                .map(|()| value)
         };
         let result = run.deadline.with_script_timeout(duration(seconds), action);
         result.map_err(|error| match &*error {
@@ -252,7 +257,10 @@ pub(super) mod natives {
     /// assert_eq(time::deadline_remaining(), ());
     /// ```
     fn deadline_remaining(run: &Run) -> Result<Dynamic> {
-        Ok(run.deadline.remaining().map_or(Dynamic::UNIT, |left| left.as_secs_f64().into()))
+        Ok(run
+            .deadline
+            .remaining()
+            .map_or(Dynamic::UNIT, |left| left.as_secs_f64().into()))
     }
 
     /// Returns whether a deadline has passed.

@@ -24,10 +24,13 @@ impl TransportError {
     pub fn from_http(error: HttpError, url: &str) -> Result<Self> {
         let kind = error.kind();
         let raise = |error: NativeError| Err(error.with_context("url", url.to_owned()));
-        let connect =
-            |endpoint: &str, detail: &str| format!("Could not connect to '{endpoint}' '{detail}'");
+        let connect = |endpoint: &str, detail: &str| format!("Could not connect to '{endpoint}' '{detail}'");
         let unexpected = |detail: &str| format!("Got unexpected response from remote{detail}");
-        let code = if matches!(error, HttpError::NoTimeLeft { .. }) { 504 } else { 500 };
+        let code = if matches!(error, HttpError::NoTimeLeft { .. }) {
+            504
+        } else {
+            500
+        };
         let (error_num, kind, message) = match error {
             HttpError::Stopped(stop) => return Err(stop.into()),
             HttpError::HostNotAllowed { .. } => return Err(ClientError::Http(error).into()),
@@ -52,39 +55,51 @@ impl TransportError {
                 (2001, "resolve", connect(&endpoint, &format!("getaddrinfo: {source}")))
             }
             HttpError::Unreachable { endpoint, source } => {
-                let number =
-                    source.raw_os_error().map_or_else(String::new, |number| format!("#{number}"));
-                (2001, "connect", connect(&endpoint, &format!("failed with {number} - {source}")))
+                let number = source
+                    .raw_os_error()
+                    .map_or_else(String::new, |number| format!("#{number}"));
+                (
+                    2001,
+                    "connect",
+                    connect(&endpoint, &format!("failed with {number} - {source}")),
+                )
             }
-            HttpError::Tls { endpoint, reason } => {
-                (2001, "tls", connect(&endpoint, &format!("SSL: {reason}")))
-            }
-            HttpError::PlaintextAuth { .. } => {
-                (2001, "tls", format!("{error}; the redirect must lead to https://"))
-            }
-            HttpError::NoTls { endpoint } => {
-                (2001, "tls", connect(&endpoint, "SSL: the server does not speak TLS"))
-            }
-            HttpError::Timeout { endpoint, phase: HttpPhase::Connect, .. } => {
-                (408, "timeout", connect(&endpoint, "timeout during connect"))
-            }
-            HttpError::Timeout { endpoint, .. } => {
-                (408, "timeout", format!("Error reading from: '{endpoint}' 'timeout during read'"))
-            }
+            HttpError::Tls { endpoint, reason } => (2001, "tls", connect(&endpoint, &format!("SSL: {reason}"))),
+            HttpError::PlaintextAuth { .. } => (2001, "tls", format!("{error}; the redirect must lead to https://")),
+            HttpError::NoTls { endpoint } => (2001, "tls", connect(&endpoint, "SSL: the server does not speak TLS")),
+            HttpError::Timeout {
+                endpoint,
+                phase: HttpPhase::Connect,
+                ..
+            } => (408, "timeout", connect(&endpoint, "timeout during connect")),
+            HttpError::Timeout { endpoint, .. } => (
+                408,
+                "timeout",
+                format!("Error reading from: '{endpoint}' 'timeout during read'"),
+            ),
             HttpError::Closed { .. } => (2001, "closed", "Connection closed by remote".to_owned()),
-            HttpError::Broken { endpoint, source, phase } => {
+            HttpError::Broken {
+                endpoint,
+                source,
+                phase,
+            } => {
                 let error_num = if phase == HttpPhase::Write { 2002 } else { 2003 };
-                (error_num, "read", format!("Error reading from: '{endpoint}' '{source}'"))
+                (
+                    error_num,
+                    "read",
+                    format!("Error reading from: '{endpoint}' '{source}'"),
+                )
             }
             HttpError::Truncated { .. } => (2003, "closed", unexpected("")),
-            HttpError::TooLarge { .. } => {
-                (2000, "too_large", unexpected(": max packet size exceeded"))
-            }
-            HttpError::TooManyValues { .. } => {
-                (2000, "too_large", unexpected(&format!(": {error}")))
-            }
+            HttpError::TooLarge { .. } => (2000, "too_large", unexpected(": max packet size exceeded")),
+            HttpError::TooManyValues { .. } => (2000, "too_large", unexpected(&format!(": {error}"))),
             other => (2000, "protocol", unexpected(&format!(": {other}"))),
         };
-        Ok(Self { code, error_num, kind, message })
+        Ok(Self {
+            code,
+            error_num,
+            kind,
+            message,
+        })
     }
 }

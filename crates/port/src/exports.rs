@@ -53,8 +53,12 @@ pub(crate) enum Cycle {
 /// Rewrites the exports of a file.
 pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports), TranslateError> {
     let scopes = Scopes::of(&source.program);
-    let mut rewriter =
-        Rewriter { scopes: &scopes, names: Vec::new(), edits: Vec::new(), seen: HashSet::new() };
+    let mut rewriter = Rewriter {
+        scopes: &scopes,
+        names: Vec::new(),
+        edits: Vec::new(),
+        seen: HashSet::new(),
+    };
 
     let (edits, exports) = match rewriter.declare_all(&source.program.body, cycle) {
         Some(()) => (rewriter.edits, Exports::Declared(rewriter.names)),
@@ -67,24 +71,36 @@ pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports),
                 "var exports = "
             };
             let first = source.program.body.first().filter(|_| is_needed);
-            let declaration =
-                first.map(|first| (at(first.span.start), format!("{name}module.exports; ")));
+            let declaration = first.map(|first| (at(first.span.start), format!("{name}module.exports; ")));
             (declaration.into_iter().collect(), Exports::Object)
         }
     };
-    Ok((if edits.is_empty() { source } else { source.edited(edits)? }, exports))
+    Ok((
+        if edits.is_empty() {
+            source
+        } else {
+            source.edited(edits)?
+        },
+        exports,
+    ))
 }
 
 /// Makes a file the body of its [`LOAD_FUNCTION`], which returns the value of the last statement.
 pub(crate) fn as_function(text: &str) -> Result<Source, TranslateError> {
     let source = Source::parse(text)?;
     // the tree of a source has lost the wrapper, whose result is wanted here
-    let body = crate::parser::parse(&source.text).map(|program| program.body).unwrap_or_default();
+    let body = crate::parser::parse(&source.text)
+        .map(|program| program.body)
+        .unwrap_or_default();
 
     let start = body.first().map_or(source.text.len(), |first| first.span.start);
     let mut edits = vec![(at(start), format!("exports.{LOAD_FUNCTION} = function () {{ "))];
-    if let Some(last @ Stmt { kind: StmtKind::Expr(_), .. }) =
-        body.iter().rfind(|stmt| !stmt.is_empty())
+    if let Some(
+        last @ Stmt {
+            kind: StmtKind::Expr(_),
+            ..
+        },
+    ) = body.iter().rfind(|stmt| !stmt.is_empty())
     {
         edits.push((at(last.span.start), "return ".to_owned()));
     }
@@ -93,7 +109,10 @@ pub(crate) fn as_function(text: &str) -> Result<Source, TranslateError> {
 }
 
 fn at(offset: usize) -> Span {
-    Span { start: offset, end: offset }
+    Span {
+        start: offset,
+        end: offset,
+    }
 }
 
 struct Rewriter<'a> {
@@ -116,9 +135,7 @@ impl<'a> Rewriter<'a> {
         let mut functions = HashSet::new();
         let mut may_have_returned = false;
         for stmt in body {
-            let Some((target, value)) =
-                assignment(stmt).filter(|(target, _)| self.is_export(target))
-            else {
+            let Some((target, value)) = assignment(stmt).filter(|(target, _)| self.is_export(target)) else {
                 // Rhai publishes the exports at the end: no code in between may look at them
                 if is_in_cycle && !self.names.is_empty() && !stmt.is_inert() {
                     return None;
@@ -133,10 +150,7 @@ impl<'a> Rewriter<'a> {
             self.seen.insert(target.span.start);
             let members = match target.member() {
                 Some((_, name)) if !self.is_exports(target) => vec![(name, value)],
-                _ if self.names.is_empty()
-                    && !is_in_cycle
-                    && !self.scopes.globals.contains_key("exports") =>
-                {
+                _ if self.names.is_empty() && !is_in_cycle && !self.scopes.globals.contains_key("exports") => {
                     members(value)?
                 }
                 _ => return None,
@@ -144,8 +158,9 @@ impl<'a> Rewriter<'a> {
             if is_in_cycle && !members.iter().all(|(_, value)| value.is_inert()) {
                 return None;
             }
-            let declared_functions =
-                members.iter().filter(|(_, value)| self.scopes.function_in(value).is_some());
+            let declared_functions = members
+                .iter()
+                .filter(|(_, value)| self.scopes.function_in(value).is_some());
             functions.extend(declared_functions.map(|(name, _)| *name));
             self.declare(stmt, &members)?;
         }
@@ -168,19 +183,33 @@ impl<'a> Rewriter<'a> {
                 return None;
             }
 
-            let constant =
-                self.scopes.binding_of(value).filter(|id| self.is_constant_named(*id, name));
-            let local =
-                if constant.is_some() { (*name).to_owned() } else { self.unused_name(name) };
+            let constant = self
+                .scopes
+                .binding_of(value)
+                .filter(|id| self.is_constant_named(*id, name));
+            let local = if constant.is_some() {
+                (*name).to_owned()
+            } else {
+                self.unused_name(name)
+            };
             if constant.is_none() {
                 // the parser drops parentheses, so those of the value are among what is replaced
-                let before = Span { start: end, end: value.span.start };
+                let before = Span {
+                    start: end,
+                    end: value.span.start,
+                };
                 self.edits.push((before, format!("{separator}const {local} = (")));
                 (end, separator) = (value.span.end, "); ");
             }
             self.names.push(((*name).to_owned(), local));
         }
-        self.edits.push((Span { start: end, end: stmt.span.end }, format!("{separator};")));
+        self.edits.push((
+            Span {
+                start: end,
+                end: stmt.span.end,
+            },
+            format!("{separator};"),
+        ));
         Some(())
     }
 
@@ -192,17 +221,19 @@ impl<'a> Rewriter<'a> {
             .flatten();
         for reference in uses.filter(|reference| !self.seen.contains(&reference.at)) {
             let read = self.scopes.member_of(reference.expr?)?;
-            let read = if self.is_exports(read) { self.scopes.member_of(read)? } else { read };
+            let read = if self.is_exports(read) {
+                self.scopes.member_of(read)?
+            } else {
+                read
+            };
             let (object, name) = read.member()?;
             let local = self.local_of(name).filter(|_| functions.contains(name))?.to_owned();
 
-            let is_hidden =
-                self.scopes.bindings_named(&local).any(|binding| binding.block.start > 0);
-            if !self.is_exports(object)
-                || self.scopes.is_written(read)
-                || is_hidden
-                || reference.function == FILE
-            {
+            let is_hidden = self
+                .scopes
+                .bindings_named(&local)
+                .any(|binding| binding.block.start > 0);
+            if !self.is_exports(object) || self.scopes.is_written(read) || is_hidden || reference.function == FILE {
                 return None;
             }
             self.edits.push((read.span, local));
@@ -211,7 +242,10 @@ impl<'a> Rewriter<'a> {
     }
 
     fn local_of(&self, export: &str) -> Option<&str> {
-        self.names.iter().find(|(name, _)| name == export).map(|(_, local)| local.as_str())
+        self.names
+            .iter()
+            .find(|(name, _)| name == export)
+            .map(|(_, local)| local.as_str())
     }
 
     fn is_constant_named(&self, id: BindingId, name: &str) -> bool {
@@ -223,7 +257,10 @@ impl<'a> Rewriter<'a> {
         let mut name = export_name(wanted).unwrap_or_default();
         while is_keyword(&name)
             || self.scopes.globals.contains_key(&name)
-            || self.scopes.bindings_named(&name).any(|binding| binding.function == FILE)
+            || self
+                .scopes
+                .bindings_named(&name)
+                .any(|binding| binding.function == FILE)
             || self.names.iter().any(|(_, local)| *local == name)
         {
             name.push('_');
@@ -241,27 +278,37 @@ impl<'a> Rewriter<'a> {
 
     /// `exports.name` or `module.exports`
     fn is_export(&self, target: &Expr) -> bool {
-        self.is_exports(target)
-            || target.member().is_some_and(|(object, _)| self.is_exports(object))
+        self.is_exports(target) || target.member().is_some_and(|(object, _)| self.is_exports(object))
     }
 }
 
 /// `object.member = value;`
 fn assignment(stmt: &Stmt) -> Option<(&Expr, &Expr)> {
-    let StmtKind::Expr(Expr { kind: ExprKind::Assign { target, value }, .. }) = &stmt.kind else {
+    let StmtKind::Expr(Expr {
+        kind: ExprKind::Assign { target, value },
+        ..
+    }) = &stmt.kind
+    else {
         return None;
     };
-    let Pattern::Target(target) = &**target else { return None };
+    let Pattern::Target(target) = &**target else {
+        return None;
+    };
     Some((target, value))
 }
 
 /// The members of an object literal, if all of them have the form `name` or `name: value`.
 fn members(literal: &Expr) -> Option<Vec<(&str, &Expr)>> {
-    let ExprKind::Object(properties) = &literal.kind else { return None };
+    let ExprKind::Object(properties) = &literal.kind else {
+        return None;
+    };
     let members = properties.iter().map(|property| match property {
-        Property::Value { key: Key::Name(name), kind: MemberKind::Field, value, .. } => {
-            Some((name.as_str(), value))
-        }
+        Property::Value {
+            key: Key::Name(name),
+            kind: MemberKind::Field,
+            value,
+            ..
+        } => Some((name.as_str(), value)),
         _ => None,
     });
     members.collect()

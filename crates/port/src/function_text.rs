@@ -15,7 +15,12 @@ pub(crate) fn keep(program: &mut Program, text: &str) {
     let scopes = Scopes::of(program);
     let (named, tasks) = (named_functions(&scopes), registered_tasks(&scopes));
 
-    let mut replacer = Replacer { text, named, tasks, literals: Vec::new() };
+    let mut replacer = Replacer {
+        text,
+        named,
+        tasks,
+        literals: Vec::new(),
+    };
     walk::all(&mut program.body, &mut replacer);
 
     let is_in_text = |offset| replacer.literals.iter().any(|literal| literal.contains(offset));
@@ -37,14 +42,21 @@ fn named_functions(scopes: &Scopes<'_>) -> HashMap<usize, Span> {
 fn registered_tasks(scopes: &Scopes<'_>) -> HashSet<Span> {
     let mut tasks = HashSet::new();
     for call in scopes.all_calls() {
-        let ExprKind::Call { callee, args, .. } = &call.kind else { continue };
+        let ExprKind::Call { callee, args, .. } = &call.kind else {
+            continue;
+        };
         let path = scopes.path(callee);
-        let is_register =
-            path.as_ref().and_then(Path::library_member) == Some(("tasks", "register"));
-        let Some(task) = args.first().filter(|_| is_register) else { continue };
+        let is_register = path.as_ref().and_then(Path::library_member) == Some(("tasks", "register"));
+        let Some(task) = args.first().filter(|_| is_register) else {
+            continue;
+        };
 
         tasks.insert(task.span);
-        for source in scopes.binding_of(task).iter().flat_map(|id| &scopes.bindings[*id].sources) {
+        for source in scopes
+            .binding_of(task)
+            .iter()
+            .flat_map(|id| &scopes.bindings[*id].sources)
+        {
             if let Source::Value(value) = source {
                 tasks.insert(value.span);
             }
@@ -115,9 +127,7 @@ impl Visitor for Replacer<'_> {
 
         match &mut expr.kind {
             ExprKind::Call { callee, args, .. } => {
-                if let (Some((_, "_executeTransaction")), [transaction]) =
-                    (callee.member(), args.as_mut_slice())
-                {
+                if let (Some((_, "_executeTransaction")), [transaction]) = (callee.member(), args.as_mut_slice()) {
                     self.replace_action(transaction);
                 }
             }
@@ -135,7 +145,9 @@ impl Visitor for Replacer<'_> {
 
 /// The `value` of `String(value)` or `value.toString()`.
 fn converted_to_string(expr: &Expr) -> Option<&Expr> {
-    let ExprKind::Call { callee, args, .. } = &expr.kind else { return None };
+    let ExprKind::Call { callee, args, .. } = &expr.kind else {
+        return None;
+    };
     match (callee.member(), args.as_slice()) {
         (Some((value, "toString")), []) => Some(value),
         (None, [value]) if callee.name() == Some("String") => Some(value),
@@ -145,13 +157,16 @@ fn converted_to_string(expr: &Expr) -> Option<&Expr> {
 
 /// The value of `name: value` in an object literal.
 fn field<'e>(object: &'e mut Expr, name: &str) -> Option<&'e mut Expr> {
-    let ExprKind::Object(properties) = &mut object.kind else { return None };
+    let ExprKind::Object(properties) = &mut object.kind else {
+        return None;
+    };
     properties.iter_mut().find_map(|property| match property {
-        Property::Value { key: Key::Name(key), kind: MemberKind::Field, value, .. }
-            if key == name =>
-        {
-            Some(value)
-        }
+        Property::Value {
+            key: Key::Name(key),
+            kind: MemberKind::Field,
+            value,
+            ..
+        } if key == name => Some(value),
         _ => None,
     })
 }

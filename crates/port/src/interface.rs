@@ -76,7 +76,9 @@ impl Module {
     /// A module of the standard library, by its name below `arangosh/`.
     pub(crate) fn library(name: &str) -> Option<Self> {
         static INTERFACES: LazyLock<BTreeMap<String, Arc<Interface>>> = LazyLock::new(|| {
-            let paths = stdlib::module_names().into_iter().filter(|path| path.starts_with(LIBRARY));
+            let paths = stdlib::module_names()
+                .into_iter()
+                .filter(|path| path.starts_with(LIBRARY));
             let read = |path: String| {
                 let interface = Interface::of_library(&path, stdlib::module_source(&path)?);
                 Some((path, Arc::new(interface)))
@@ -85,7 +87,10 @@ impl Module {
         });
 
         let path = format!("{LIBRARY}{}", name.strip_prefix(LIBRARY).unwrap_or(name));
-        Some(Self { interface: Arc::clone(INTERFACES.get(&path)?), path })
+        Some(Self {
+            interface: Arc::clone(INTERFACES.get(&path)?),
+            path,
+        })
     }
 
     /// The last part of its path.
@@ -111,13 +116,10 @@ impl Interface {
 
         for (name, member) in std::mem::take(&mut interface.members) {
             let (name, member) = match (member, name.strip_prefix("get_")) {
-                (Member::Function(function), Some(property)) => {
-                    (property.to_owned(), Member::Getter(function))
-                }
+                (Member::Function(function), Some(property)) => (property.to_owned(), Member::Getter(function)),
                 (Member::Function(function), None) if name == "member" => {
                     // other functions of this name know a few names only, and would hide the missing ones
-                    interface.other_members =
-                        Some(function).filter(|function| function.result.ends_with("collection"));
+                    interface.other_members = Some(function).filter(|function| function.result.ends_with("collection"));
                     continue;
                 }
                 (Member::Function(function), None) if path.rsplit('/').next() == Some(&name) => {
@@ -132,12 +134,8 @@ impl Interface {
         for constant in index.exports().filter(|declaration| !declaration.is_function()) {
             let tokens: Vec<&str> = constant.value.clone().map(|at| index.token(at)).collect();
             let member = match tokens[..] {
-                ["js", "::", "require", "(", path, ")"] => {
-                    Member::Module(path.trim_matches('"').to_owned())
-                }
-                ["js", "::", "builtin", "(", path, ")"] => {
-                    Member::Builtin(path.trim_matches('"').to_owned())
-                }
+                ["js", "::", "require", "(", path, ")"] => Member::Module(path.trim_matches('"').to_owned()),
+                ["js", "::", "builtin", "(", path, ")"] => Member::Builtin(path.trim_matches('"').to_owned()),
                 _ => continue,
             };
             interface.members.insert(member_name(&constant.name).to_owned(), member);
@@ -152,22 +150,31 @@ impl Interface {
             .collect();
 
         for declaration in index.exports() {
-            let DeclarationKind::Function { parameters, .. } = &declaration.kind else { continue };
-            let new = || {
-                Member::Function(Function { name: declaration.name.clone(), ..Function::default() })
+            let DeclarationKind::Function { parameters, .. } = &declaration.kind else {
+                continue;
             };
-            let member =
-                members.entry(member_name(&declaration.name).to_owned()).or_insert_with(new);
+            let new = || {
+                Member::Function(Function {
+                    name: declaration.name.clone(),
+                    ..Function::default()
+                })
+            };
+            let member = members
+                .entry(member_name(&declaration.name).to_owned())
+                .or_insert_with(new);
             if let Member::Function(function) = member {
                 function.counts.push(parameters.len());
-                function.has_rest |=
-                    is_library && parameters.last().is_some_and(|last| last == "rest");
+                function.has_rest |= is_library && parameters.last().is_some_and(|last| last == "rest");
                 if let Some(result) = documented_result(declaration) {
                     result.clone_into(&mut function.result);
                 }
             }
         }
-        Self { members, is_library, ..Self::default() }
+        Self {
+            members,
+            is_library,
+            ..Self::default()
+        }
     }
 }
 

@@ -118,7 +118,10 @@ const STACK_BYTES: usize = 256 << 20;
 pub fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
     let translate = || project::translate(roots, search, files);
     std::thread::scope(|scope| {
-        match std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, translate) {
+        match std::thread::Builder::new()
+            .stack_size(STACK_BYTES)
+            .spawn_scoped(scope, translate)
+        {
             Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
             Err(_) => translate(),
         }
@@ -134,5 +137,9 @@ pub fn script_path(source: &Path) -> PathBuf {
 
 fn without_js(source: &Path) -> PathBuf {
     let is_js = source.extension().is_some_and(|extension| extension == "js");
-    if is_js { source.with_extension("") } else { source.to_owned() }
+    if is_js {
+        source.with_extension("")
+    } else {
+        source.to_owned()
+    }
 }

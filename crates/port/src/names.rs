@@ -92,10 +92,20 @@ fn is_name(word: &str) -> bool {
 pub(crate) fn rhai_name(name: &str) -> String {
     let clean: String = name
         .chars()
-        .map(|letter| if letter.is_ascii_alphanumeric() || letter == '_' { letter } else { '_' })
+        .map(|letter| {
+            if letter.is_ascii_alphanumeric() || letter == '_' {
+                letter
+            } else {
+                '_'
+            }
+        })
         .collect();
     if is_name(&clean) {
-        return if is_reserved(&clean) { format!("{clean}_") } else { clean };
+        return if is_reserved(&clean) {
+            format!("{clean}_")
+        } else {
+            clean
+        };
     }
     if clean.chars().all(|letter| letter == '_') {
         "unused".to_owned()
@@ -127,9 +137,7 @@ pub(crate) fn singular(list: &Expr) -> Option<String> {
     let stem = match name.as_str() {
         name if name.ends_with("ies") => format!("{}y", &name[..name.len() - 3]),
         name if name.ends_with("sses") => name[..name.len() - 2].to_owned(),
-        name if name.ends_with('s') && !name.ends_with("ss") && name.len() > 3 => {
-            name[..name.len() - 1].to_owned()
-        }
+        name if name.ends_with('s') && !name.ends_with("ss") && name.len() > 3 => name[..name.len() - 1].to_owned(),
         _ => return None,
     };
     Some(stem)

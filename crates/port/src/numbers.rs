@@ -4,7 +4,9 @@
 pub(crate) fn value(literal: &str) -> Option<f64> {
     let literal = literal.replace('_', "").to_lowercase();
     let radix = |prefix: &str, radix| {
-        literal.strip_prefix(prefix).and_then(|digits| u64::from_str_radix(digits, radix).ok())
+        literal
+            .strip_prefix(prefix)
+            .and_then(|digits| u64::from_str_radix(digits, radix).ok())
     };
     #[allow(clippy::cast_precision_loss, reason = "JavaScript has floating point numbers only")]
     let whole = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8)]

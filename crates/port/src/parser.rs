@@ -7,8 +7,8 @@ use tree_sitter::Node;
 use expressions::with_holes;
 
 use crate::syntax::{
-    Body, Case, Class, Comment, DeclKind, Declarator, Expr, ExprKind, Function, Handler, Key,
-    Member, MemberKind, Name, Pattern, PatternEntry, Program, Span, Stmt, StmtKind,
+    Body, Case, Class, Comment, DeclKind, Declarator, Expr, ExprKind, Function, Handler, Key, Member, MemberKind, Name,
+    Pattern, PatternEntry, Program, Span, Stmt, StmtKind,
 };
 
 /// A syntax error in the source.
@@ -31,7 +31,10 @@ pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
     let mut comments = Vec::new();
     check(root, source, &mut comments)?;
     let reader = Reader { source };
-    Ok(Program { body: reader.statements(root), comments })
+    Ok(Program {
+        body: reader.statements(root),
+        comments,
+    })
 }
 
 /// Collects the comments; finds errors and nesting that is too deep, without recursion.
@@ -41,7 +44,9 @@ fn check(root: Node<'_>, source: &str, comments: &mut Vec<Comment>) -> Result<()
     loop {
         let node = cursor.node();
         if node.is_error() || node.is_missing() || depth > MAX_DEPTH {
-            return Err(SyntaxError { offset: node.start_byte() });
+            return Err(SyntaxError {
+                offset: node.start_byte(),
+            });
         }
         if node.kind() == "comment" || node.kind() == "html_comment" {
             let text = source[node.byte_range()].to_owned();
@@ -61,13 +66,18 @@ fn check(root: Node<'_>, source: &str, comments: &mut Vec<Comment>) -> Result<()
 }
 
 fn span(node: Node<'_>) -> Span {
-    Span { start: node.start_byte(), end: node.end_byte() }
+    Span {
+        start: node.start_byte(),
+        end: node.end_byte(),
+    }
 }
 
 /// The children that are no comments.
 fn named<'t>(node: Node<'t>) -> Vec<Node<'t>> {
     let mut cursor = node.walk();
-    node.named_children(&mut cursor).filter(|child| !is_comment(*child)).collect()
+    node.named_children(&mut cursor)
+        .filter(|child| !is_comment(*child))
+        .collect()
 }
 
 fn is_comment(node: Node<'_>) -> bool {
@@ -84,7 +94,10 @@ impl Reader<'_> {
     }
 
     fn name(&self, node: Node<'_>) -> Name {
-        Name { text: self.text(node), span: span(node) }
+        Name {
+            text: self.text(node),
+            span: span(node),
+        }
     }
 
     fn statements(&self, node: Node<'_>) -> Vec<Stmt> {
@@ -96,7 +109,10 @@ impl Reader<'_> {
     }
 
     fn statement(&self, node: Node<'_>) -> Stmt {
-        Stmt { kind: self.statement_kind(node), span: span(node) }
+        Stmt {
+            kind: self.statement_kind(node),
+            span: span(node),
+        }
     }
 
     fn boxed(&self, node: Node<'_>) -> Box<Stmt> {
@@ -108,16 +124,19 @@ impl Reader<'_> {
         let first = || named(node).into_iter().next();
         let or_empty = |child: Option<Node<'_>>| {
             child.map_or_else(
-                || Box::new(Stmt { kind: StmtKind::Empty, span: span(node) }),
+                || {
+                    Box::new(Stmt {
+                        kind: StmtKind::Empty,
+                        span: span(node),
+                    })
+                },
                 |child| self.boxed(child),
             )
         };
         match node.kind() {
             "expression_statement" => StmtKind::Expr(self.optional(first())),
             "variable_declaration" | "lexical_declaration" => self.declaration(node),
-            "function_declaration" | "generator_function_declaration" => {
-                StmtKind::Function(self.function(node))
-            }
+            "function_declaration" | "generator_function_declaration" => StmtKind::Function(self.function(node)),
             "class_declaration" => StmtKind::Class(self.class(node)),
             "return_statement" => StmtKind::Return(first().map(|value| self.expr(value))),
             "throw_statement" => StmtKind::Throw(self.optional(first())),
@@ -129,14 +148,17 @@ impl Reader<'_> {
                     .map(|child| self.boxed(child)),
             },
             "for_statement" => StmtKind::For {
-                init: field("initializer").filter(|init| init.kind() != "empty_statement").map(
-                    |init| {
+                init: field("initializer")
+                    .filter(|init| init.kind() != "empty_statement")
+                    .map(|init| {
                         if init.kind().ends_with("_declaration") {
                             return self.boxed(init);
                         }
-                        Box::new(Stmt { kind: StmtKind::Expr(self.expr(init)), span: span(init) })
-                    },
-                ),
+                        Box::new(Stmt {
+                            kind: StmtKind::Expr(self.expr(init)),
+                            span: span(init),
+                        })
+                    }),
                 test: field("condition")
                     .filter(|test| test.kind() != "empty_statement")
                     .map(|test| self.expr(test)),
@@ -146,8 +168,7 @@ impl Reader<'_> {
             "for_in_statement" => StmtKind::ForEach {
                 of: field("operator").is_some_and(|operator| self.text(operator) == "of"),
                 kind: field("kind").map(|kind| decl_kind(&self.text(kind))),
-                left: field("left")
-                    .map_or_else(|| self.no_pattern(node), |left| self.pattern(left)),
+                left: field("left").map_or_else(|| self.no_pattern(node), |left| self.pattern(left)),
                 right: self.optional(field("right")),
                 body: or_empty(field("body")),
             },
@@ -167,9 +188,7 @@ impl Reader<'_> {
             },
             "try_statement" => self.try_statement(node),
             "break_statement" => StmtKind::Break(field("label").map(|label| self.text(label))),
-            "continue_statement" => {
-                StmtKind::Continue(field("label").map(|label| self.text(label)))
-            }
+            "continue_statement" => StmtKind::Continue(field("label").map(|label| self.text(label))),
             "labeled_statement" => {
                 let label = field("label").map(|label| self.text(label)).unwrap_or_default();
                 StmtKind::Labeled(label, or_empty(field("body")))
@@ -204,8 +223,9 @@ impl Reader<'_> {
         let kind = node
             .child_by_field_name("kind")
             .map_or(DeclKind::Var, |kind| decl_kind(&self.text(kind)));
-        let declarators =
-            named(node).into_iter().filter(|child| child.kind() == "variable_declarator");
+        let declarators = named(node)
+            .into_iter()
+            .filter(|child| child.kind() == "variable_declarator");
         let declarator = |child: Node<'_>| Declarator {
             pattern: child
                 .child_by_field_name("name")
@@ -235,9 +255,7 @@ impl Reader<'_> {
 
     fn pattern(&self, node: Node<'_>) -> Pattern {
         match node.kind() {
-            "identifier" | "shorthand_property_identifier_pattern" => {
-                Pattern::Name(self.name(node))
-            }
+            "identifier" | "shorthand_property_identifier_pattern" => Pattern::Name(self.name(node)),
             "assignment_pattern" | "object_assignment_pattern" => {
                 let left = node
                     .child_by_field_name("left")
@@ -252,17 +270,14 @@ impl Reader<'_> {
                 let mut rest = None;
                 for child in named(node) {
                     match child.kind() {
-                        "rest_pattern" => {
-                            rest = named(child).first().map(|inner| Box::new(self.pattern(*inner)))
-                        }
+                        "rest_pattern" => rest = named(child).first().map(|inner| Box::new(self.pattern(*inner))),
                         "pair_pattern" => {
                             let key = child
                                 .child_by_field_name("key")
                                 .map_or(Key::Name(String::new()), |key| self.key(key));
-                            let value = child.child_by_field_name("value").map_or_else(
-                                || self.no_pattern(child),
-                                |value| self.pattern(value),
-                            );
+                            let value = child
+                                .child_by_field_name("value")
+                                .map_or_else(|| self.no_pattern(child), |value| self.pattern(value));
                             entries.push(PatternEntry { key, value });
                         }
                         _ => {
@@ -275,7 +290,10 @@ impl Reader<'_> {
                                 },
                                 _ => String::new(),
                             };
-                            entries.push(PatternEntry { key: Key::Name(name), value });
+                            entries.push(PatternEntry {
+                                key: Key::Name(name),
+                                value,
+                            });
                         }
                     }
                 }
@@ -308,7 +326,10 @@ impl Reader<'_> {
             "string" => Key::Name(self.string(node)),
             "computed_property_name" => match named(node).first() {
                 Some(inner) => match self.expr(*inner) {
-                    Expr { kind: ExprKind::Str(text), .. } => Key::Name(text),
+                    Expr {
+                        kind: ExprKind::Str(text),
+                        ..
+                    } => Key::Name(text),
                     inner => Key::Computed(Box::new(inner)),
                 },
                 None => Key::Name(String::new()),
@@ -332,9 +353,7 @@ impl Reader<'_> {
             }
         }
         let body = match node.child_by_field_name("body") {
-            Some(body) if body.kind() == "statement_block" => {
-                Body::Block(self.statements(body), span(body))
-            }
+            Some(body) if body.kind() == "statement_block" => Body::Block(self.statements(body), span(body)),
             body => Body::Expr(Box::new(self.optional(body))),
         };
         let is_async = node.child(0).is_some_and(|first| first.kind() == "async");
@@ -343,7 +362,9 @@ impl Reader<'_> {
             _ if is_async => Some("an async function"),
             _ => None,
         };
-        let name = node.child_by_field_name("name").filter(|name| name.kind() == "identifier");
+        let name = node
+            .child_by_field_name("name")
+            .filter(|name| name.kind() == "identifier");
         Function {
             name: name.map(|name| self.name(name)),
             params,
@@ -376,20 +397,38 @@ impl Reader<'_> {
                     kind: ExprKind::Function(Box::new(self.function(node))),
                     span: span(node),
                 };
-                Some(Member { key, kind, is_static, value: Some(function), span: span(node) })
+                Some(Member {
+                    key,
+                    kind,
+                    is_static,
+                    value: Some(function),
+                    span: span(node),
+                })
             }
             "field_definition" => {
                 let (_, is_static) = method_kind(node);
                 let key = self.key(node.child_by_field_name("property")?);
                 let value = node.child_by_field_name("value").map(|value| self.expr(value));
                 let value = value.map(|value| {
-                    if is_static || value.is_literal() { value } else { initializer(value) }
+                    if is_static || value.is_literal() {
+                        value
+                    } else {
+                        initializer(value)
+                    }
                 });
-                Some(Member { key, kind: MemberKind::Field, is_static, value, span: span(node) })
+                Some(Member {
+                    key,
+                    kind: MemberKind::Field,
+                    is_static,
+                    value,
+                    span: span(node),
+                })
             }
             _ => {
-                let value =
-                    Some(Expr { kind: ExprKind::Unsupported("a static block"), span: span(node) });
+                let value = Some(Expr {
+                    kind: ExprKind::Unsupported("a static block"),
+                    span: span(node),
+                });
                 let key = Key::Name("block".to_owned());
                 Some(Member {
                     key,
@@ -416,7 +455,10 @@ fn initializer(value: Expr) -> Expr {
         unsupported: None,
         span,
     };
-    Expr { kind: ExprKind::Function(Box::new(function)), span }
+    Expr {
+        kind: ExprKind::Function(Box::new(function)),
+        span,
+    }
 }
 
 fn block_of(clause: Node<'_>) -> Option<Node<'_>> {

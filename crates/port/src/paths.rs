@@ -46,9 +46,7 @@ impl Path {
     /// The names of the module and of the member, for a member of one of arangosh's modules.
     pub(crate) fn library_member(&self) -> Option<(&str, &str)> {
         match self {
-            Self::Member(module, name) if module.interface.is_library => {
-                Some((module.name(), name))
-            }
+            Self::Member(module, name) if module.interface.is_library => Some((module.name(), name)),
             _ => None,
         }
     }
@@ -78,9 +76,12 @@ impl Path {
             "lodash" | "underscore" => return Some(Self::Builtin("lodash".to_owned())),
             "console" => return Some(Self::Builtin(name.to_owned())),
             "@arangodb" | "org/arangodb" => "arangodb",
-            "assert" | "chai" | "fs" | "internal" | "jsunity" | "mocha" | "path" | "process"
-            | "semver" | "util" => name,
-            _ => name.strip_prefix("@arangodb/").or_else(|| name.strip_prefix("org/arangodb/"))?,
+            "assert" | "chai" | "fs" | "internal" | "jsunity" | "mocha" | "path" | "process" | "semver" | "util" => {
+                name
+            }
+            _ => name
+                .strip_prefix("@arangodb/")
+                .or_else(|| name.strip_prefix("org/arangodb/"))?,
         };
         Module::library(&module.replace('-', "_")).map(Self::Module)
     }
@@ -90,12 +91,8 @@ impl Path {
         match self {
             Self::Builtin(path) => builtin_member(path, name),
             Self::Global => Self::global(name),
-            Self::Module(module) if name == "load" && module.path == "arangosh/internal" => {
-                Some(Self::Load)
-            }
-            Self::Module(module)
-                if name.starts_with("ERROR_") && module.path == "arangosh/arangodb" =>
-            {
+            Self::Module(module) if name == "load" && module.path == "arangosh/internal" => Some(Self::Load),
+            Self::Module(module) if name.starts_with("ERROR_") && module.path == "arangosh/arangodb" => {
                 builtin_member(&format!("errors.{name}"), "code")
             }
             Self::Module(module) => Some(match module.member(name) {
@@ -120,9 +117,7 @@ impl Path {
     /// Returns whether it is the same wherever it is evaluated, so that a variable with it can be an alias.
     fn is_constant(&self) -> bool {
         match self {
-            Self::Builtin(path) => {
-                !matches!(builtin(path), Some(Builtin::Value)) || path.starts_with("errors.")
-            }
+            Self::Builtin(path) => !matches!(builtin(path), Some(Builtin::Value)) || path.starts_with("errors."),
             Self::Member(module, name) => {
                 matches!(module.member(name), Some(Member::Function(_))) || is_missing(module, name)
             }
@@ -133,14 +128,15 @@ impl Path {
 
 /// Returns whether arangosh's module may have a member that ours lacks.
 fn is_missing(module: &Module, name: &str) -> bool {
-    module.interface.is_library
-        && module.interface.other_members.is_none()
-        && module.member(name).is_none()
+    module.interface.is_library && module.interface.other_members.is_none() && module.member(name).is_none()
 }
 
 /// Members that all objects or functions have.
 pub(crate) fn is_inherited(name: &str) -> bool {
-    matches!(name, "apply" | "bind" | "call" | "hasOwnProperty" | "toString" | "valueOf")
+    matches!(
+        name,
+        "apply" | "bind" | "call" | "hasOwnProperty" | "toString" | "valueOf"
+    )
 }
 
 fn builtin_member(path: &str, name: &str) -> Option<Path> {
@@ -150,8 +146,7 @@ fn builtin_member(path: &str, name: &str) -> Option<Path> {
     }
 
     let is_value = matches!(builtin(path), Some(Builtin::Value));
-    (!is_value && !is_inherited(name) && name != "name")
-        .then_some(Path::Missing(Missing::Builtin(member)))
+    (!is_value && !is_inherited(name) && name != "name").then_some(Path::Missing(Missing::Builtin(member)))
 }
 
 impl Scopes<'_> {
@@ -182,15 +177,19 @@ impl Scopes<'_> {
                 Some(id) => self.alias_within(id, aliases.checked_sub(1)?),
                 None => Path::global(name),
             },
-            ExprKind::Call { callee, args, .. }
-                if self.path_within(callee, aliases) == Some(Path::Require) =>
-            {
+            ExprKind::Call { callee, args, .. } if self.path_within(callee, aliases) == Some(Path::Require) => {
                 match (self.requires.get(&expr.span), args.as_slice()) {
                     (Some(Required::Module(module)), _) => Some(Path::Module(module.clone())),
-                    (Some(Required::Missing(name)), _) => {
-                        Some(Path::Missing(Missing::Module(name.clone())))
-                    }
-                    (None, [Expr { kind: ExprKind::Str(name), .. }]) => Path::library(name),
+                    (Some(Required::Missing(name)), _) => Some(Path::Missing(Missing::Module(name.clone()))),
+                    (
+                        None,
+                        [
+                            Expr {
+                                kind: ExprKind::Str(name),
+                                ..
+                            },
+                        ],
+                    ) => Path::library(name),
                     _ => None,
                 }
             }

@@ -13,8 +13,15 @@ use crate::suites::Suite;
 use crate::syntax::{Expr, ExprKind, Function, Pattern, StmtKind};
 
 /// Functions that Rhai or the translation call without a namespace. A `fn` of that name would be called instead.
-const IMPLICIT_CALLS: &[&str] =
-    &["contains", "index_of", "join", "push", "to_debug", "to_string", "values"];
+const IMPLICIT_CALLS: &[&str] = &[
+    "contains",
+    "index_of",
+    "join",
+    "push",
+    "to_debug",
+    "to_string",
+    "values",
+];
 
 #[derive(Debug, Default)]
 pub(crate) struct Plan {
@@ -41,23 +48,19 @@ impl Plan {
             }
         }
 
-        for id in ids().filter(|id| !plan.functions.contains_key(id) && scopes.alias(*id).is_none())
-        {
+        for id in ids().filter(|id| !plan.functions.contains_key(id) && scopes.alias(*id).is_none()) {
             let binding = &scopes.bindings[id];
             let is_seen_by_fn = binding.function == FILE
                 && binding.references.iter().any(|reference| {
                     let outermost = scopes.functions_between(reference.function, FILE).last();
-                    let function =
-                        outermost.and_then(|outermost| scopes.functions[outermost].function);
+                    let function = outermost.and_then(|outermost| scopes.functions[outermost].function);
                     function
                         .and_then(|function| scopes.name_of(function))
                         .is_some_and(|id| plan.functions.contains_key(&id))
                 });
 
             let is_constant = scopes.is_top_level(id) && binding.is_constant();
-            if is_constant
-                && (binding.is_captured() || scopes.is_exported(id) || is_literal(scopes, id))
-            {
+            if is_constant && (binding.is_captured() || scopes.is_exported(id) || is_literal(scopes, id)) {
                 plan.constants.insert(id);
             } else if is_seen_by_fn {
                 plan.state.insert(id);
@@ -72,8 +75,11 @@ impl Plan {
     fn choose_names(&mut self, scopes: &Scopes<'_>, suite: Option<&Suite>) {
         self.taken = scopes.bindings.iter().map(|binding| binding.name.clone()).collect();
         let mut renamed: HashMap<(&str, bool), String> = HashMap::new();
-        let function_names: HashSet<&str> =
-            self.functions.keys().map(|id| scopes.bindings[*id].name.as_str()).collect();
+        let function_names: HashSet<&str> = self
+            .functions
+            .keys()
+            .map(|id| scopes.bindings[*id].name.as_str())
+            .collect();
 
         for (id, binding) in scopes.bindings.iter().enumerate() {
             let name = binding.name.as_str();
@@ -141,7 +147,10 @@ impl Plan {
             // a file without exports is taken for a script, whose functions are public
             || names.is_empty() && !self.functions.is_empty();
 
-        let mut interface = Interface { is_reordered, ..Interface::default() };
+        let mut interface = Interface {
+            is_reordered,
+            ..Interface::default()
+        };
         for id in (0..scopes.bindings.len()).filter(|id| scopes.is_exported(*id)) {
             for name in exports.names_of(&scopes.bindings[id].name) {
                 let written = export_name(name)?;
@@ -162,16 +171,11 @@ impl Plan {
 
 fn is_literal(scopes: &Scopes<'_>, id: BindingId) -> bool {
     let binding = &scopes.bindings[id];
-    binding.kind == BindingKind::Const
-        && matches!(binding.sources[0], Source::Value(value) if value.is_literal())
+    binding.kind == BindingKind::Const && matches!(binding.sources[0], Source::Value(value) if value.is_literal())
 }
 
 /// The function of a declaration, if it can be a `fn`.
-fn plain_function<'a>(
-    scopes: &Scopes<'a>,
-    exports: &Exports,
-    id: BindingId,
-) -> Option<&'a Function> {
+fn plain_function<'a>(scopes: &Scopes<'a>, exports: &Exports, id: BindingId) -> Option<&'a Function> {
     let function = scopes.function_of(id).filter(|_| scopes.is_top_level(id))?;
     let name = &scopes.bindings[id].name;
 
@@ -192,13 +196,24 @@ fn overloads(scopes: &Scopes<'_>, id: BindingId, function: &Function) -> BTreeSe
         .references
         .iter()
         .filter_map(|reference| scopes.call_of(reference.expr?));
-    let counts =
-        calls.filter(|(_, args)| !args.iter().any(Expr::is_spread)).map(|(_, args)| args.len());
+    let counts = calls
+        .filter(|(_, args)| !args.iter().any(Expr::is_spread))
+        .map(|(_, args)| args.len());
     let mut counts: BTreeSet<usize> = counts.filter(|count| *count < params).collect();
 
-    let optional =
-        function.params.iter().rev().take_while(|param| is_optional(scopes, param)).count();
-    counts.extend(if scopes.is_exported(id) { params - optional } else { params }..=params);
+    let optional = function
+        .params
+        .iter()
+        .rev()
+        .take_while(|param| is_optional(scopes, param))
+        .count();
+    counts.extend(
+        if scopes.is_exported(id) {
+            params - optional
+        } else {
+            params
+        }..=params,
+    );
     counts
 }
 
@@ -207,9 +222,7 @@ fn is_optional(scopes: &Scopes<'_>, param: &Pattern) -> bool {
     let is_test = |expr: &Expr| match scopes.parent(expr) {
         Parent::Stmt(stmt) => matches!(stmt.kind, StmtKind::If { .. }),
         Parent::Expr(user) => match &user.kind {
-            ExprKind::Binary("||" | "??", first, _) | ExprKind::Conditional(first, ..) => {
-                std::ptr::eq(&**first, expr)
-            }
+            ExprKind::Binary("||" | "??", first, _) | ExprKind::Conditional(first, ..) => std::ptr::eq(&**first, expr),
             ExprKind::Binary(_, _, other) => matches!(other.kind, ExprKind::Undefined),
             ExprKind::Unary(operator, _) => matches!(*operator, "!" | "typeof"),
             _ => false,

@@ -20,11 +20,7 @@ use crate::{Files, Finding, Search, TranslateError, TranslatedFile, Translation}
 /// A file's position among all files.
 type FileId = usize;
 
-pub(crate) fn translate(
-    roots: &[PathBuf],
-    search: &Search,
-    files: &dyn Files,
-) -> Vec<TranslatedFile> {
+pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
     let finder = Finder { search, files };
     let mut graph = Graph::default();
     for root in roots {
@@ -52,7 +48,12 @@ pub(crate) fn translate(
     project.find_assignments();
 
     let translations: Vec<_> = (0..lines.len()).map(|id| project.translate(id)).collect();
-    let outcomes = project.units.into_iter().zip(translations).zip(project.graph.paths).enumerate();
+    let outcomes = project
+        .units
+        .into_iter()
+        .zip(translations)
+        .zip(project.graph.paths)
+        .enumerate();
     outcomes
         .map(|(id, ((unit, translation), source))| TranslatedFile {
             source,
@@ -117,7 +118,11 @@ impl Graph {
     }
 
     fn cycle(&self, id: FileId) -> Cycle {
-        if self.early_uses.iter().any(|(user, used)| *used == id && self.reaches(id, *user)) {
+        if self
+            .early_uses
+            .iter()
+            .any(|(user, used)| *used == id && self.reaches(id, *user))
+        {
             Cycle::UsedWhileLoading
         } else if self.reaches(id, id) {
             Cycle::UsedByFunctions
@@ -158,13 +163,24 @@ impl Unit {
             specs::complete(source, &graph.paths[id])?
         };
         let (mut source, exports) = exports::rewrite(source, graph.cycle(id))?;
-        let suite = if exports.is_module() { None } else { suites::flatten(&mut source.program) };
+        let suite = if exports.is_module() {
+            None
+        } else {
+            suites::flatten(&mut source.program)
+        };
 
         let scopes = Scopes::of(&source.program).with_exports(&exports);
-        let interface =
-            Plan::of(&scopes, &exports, suite.as_ref()).interface(&scopes, &exports).map(Arc::new);
+        let interface = Plan::of(&scopes, &exports, suite.as_ref())
+            .interface(&scopes, &exports)
+            .map(Arc::new);
         let methods = scopes.methods;
-        Ok(Self { source, exports, suite, interface, methods })
+        Ok(Self {
+            source,
+            exports,
+            suite,
+            interface,
+            methods,
+        })
     }
 }
 
@@ -185,14 +201,11 @@ impl Project<'_> {
             let Some((_, scopes)) = self.scopes(id) else { continue };
             globals.extend(scopes.assigned_globals());
 
-            for (object, name) in scopes.written_members.iter().filter_map(|target| target.member())
-            {
+            for (object, name) in scopes.written_members.iter().filter_map(|target| target.member()) {
                 match scopes.path(object) {
                     Some(Path::Global) => drop(globals.insert(name.to_owned())),
                     Some(module @ Path::Module(_)) => {
-                        members.extend(
-                            module.member(name).filter(|member| matches!(member, Path::Member(..))),
-                        );
+                        members.extend(module.member(name).filter(|member| matches!(member, Path::Member(..))));
                     }
                     _ => {}
                 }
@@ -207,15 +220,19 @@ impl Project<'_> {
         let mut scopes = Scopes::of(&unit.source.program).with_exports(&unit.exports);
 
         let requests = self.finder.requests(&self.graph.paths[id], &scopes);
-        let requires =
-            requests.iter().map(|request| (request.call.span, self.required(id, request, &scopes)));
+        let requires = requests
+            .iter()
+            .map(|request| (request.call.span, self.required(id, request, &scopes)));
         scopes.requires = requires.collect();
         scopes.assigned_members.clone_from(&self.assigned_members);
 
         // objects from other files can have methods with the names of built-in ones
-        let needed =
-            self.graph.needs[id].iter().filter_map(|other| self.units[*other].as_ref().ok());
-        scopes.methods.extend(needed.flat_map(|unit| unit.methods.iter().cloned()));
+        let needed = self.graph.needs[id]
+            .iter()
+            .filter_map(|other| self.units[*other].as_ref().ok());
+        scopes
+            .methods
+            .extend(needed.flat_map(|unit| unit.methods.iter().cloned()));
         Some((unit, scopes))
     }
 
@@ -224,7 +241,10 @@ impl Project<'_> {
             Target::File { file, import_path } => (self.importable(id, file), import_path),
             Target::Script { file, import_path } => {
                 let text = self.finder.files.read(file).ok();
-                (text.and_then(|text| Interface::of_script(&text)).map(Arc::new), import_path)
+                (
+                    text.and_then(|text| Interface::of_script(&text)).map(Arc::new),
+                    import_path,
+                )
             }
             Target::Library(module) => return Required::Module(module.clone()),
             Target::AnyOf(_) => return Required::Computed,
@@ -234,14 +254,21 @@ impl Project<'_> {
 
         // an import runs the module at once, so it can only stand where the `require` is certain to be reached
         match interface.filter(|_| !request.is_load && request.is_top_level(scopes)) {
-            Some(interface) => Required::Module(Module { path: path.clone(), interface }),
+            Some(interface) => Required::Module(Module {
+                path: path.clone(),
+                interface,
+            }),
             None => Required::Object(path.clone()),
         }
     }
 
     /// The interface of a file that another one can import: imports must not form a cycle.
     fn importable(&self, importer: FileId, file: &FilePath) -> Option<Arc<Interface>> {
-        let id = *self.graph.ids.get(file).filter(|id| !self.graph.reaches(**id, importer))?;
+        let id = *self
+            .graph
+            .ids
+            .get(file)
+            .filter(|id| !self.graph.reaches(**id, importer))?;
         self.units[id].as_ref().ok()?.interface.clone()
     }
 
@@ -249,9 +276,14 @@ impl Project<'_> {
     fn enumerations(&self, id: FileId, unit: &Unit) -> Vec<Finding> {
         let scopes = &Scopes::of(&unit.source.program);
         let finding = |request: Request<'_>| {
-            let Target::File { file, import_path } = &request.target else { return None };
-            let interface =
-                self.units[*self.graph.ids.get(file)?].as_ref().ok()?.interface.as_ref()?;
+            let Target::File { file, import_path } = &request.target else {
+                return None;
+            };
+            let interface = self.units[*self.graph.ids.get(file)?]
+                .as_ref()
+                .ok()?
+                .interface
+                .as_ref()?;
             (interface.is_reordered && request.is_enumerated(scopes)).then(|| Finding {
                 line: unit.source.line_of(request.call.span.start),
                 construct: format!("the order of the members of {import_path}"),

@@ -71,7 +71,9 @@ impl Finder<'_> {
     pub(crate) fn requests<'a>(&self, file: &FilePath, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
         let folder = file.parent().unwrap_or(file);
         let request = |call: &'a Expr| {
-            let ExprKind::Call { callee, args, .. } = &call.kind else { return None };
+            let ExprKind::Call { callee, args, .. } = &call.kind else {
+                return None;
+            };
             let is_load = match scopes.path(callee)? {
                 Path::Require if scopes.path(call).is_none() => false,
                 Path::Load => true,
@@ -79,9 +81,7 @@ impl Finder<'_> {
             };
 
             let target = match args.as_slice() {
-                [name] => {
-                    self.target(&prefix(scopes, name, folder, MAX_VARIABLES), folder, is_load)
-                }
+                [name] => self.target(&prefix(scopes, name, folder, MAX_VARIABLES), folder, is_load),
                 _ => Target::Unknown,
             };
             Some(Request { call, is_load, target })
@@ -111,23 +111,23 @@ impl Finder<'_> {
         for base in self.bases(name, folder, is_load) {
             let path = normalized(&base.join(name));
             let import_path = |file: &FilePath| {
-                let is_by_name = !is_load
-                    && !is_file_path(name)
-                    && self.module_folders().any(|folder| folder == base);
+                let is_by_name = !is_load && !is_file_path(name) && self.module_folders().any(|folder| folder == base);
                 import_path(file, folder, is_by_name.then_some(&base))
             };
 
             let with_js = PathBuf::from(format!("{}.js", path.display()));
             let sources = [path.clone(), with_js, path.join("index.js")];
             let is_source = |file: &&PathBuf| {
-                self.files.is_file(file)
-                    && file.extension().is_none_or(|extension| extension != "json")
+                self.files.is_file(file) && file.extension().is_none_or(|extension| extension != "json")
             };
             if let Some(file) = sources.iter().find(is_source) {
                 if let Some(module) = self.library_at(file).filter(|_| !is_load) {
                     return Target::Library(module);
                 }
-                return Target::File { import_path: import_path(file), file: file.clone() };
+                return Target::File {
+                    import_path: import_path(file),
+                    file: file.clone(),
+                };
             }
             if self.files.is_file(&script_path(&path)) {
                 return Target::Script {
@@ -142,12 +142,12 @@ impl Finder<'_> {
     /// The module of the standard library that replaces a file of the module path.
     fn library_at(&self, file: &FilePath) -> Option<Module> {
         let file = without_js(file);
-        self.module_folders().find_map(|folder| {
-            match Path::library(file.strip_prefix(folder).ok()?.to_str()?)? {
+        self.module_folders().find_map(
+            |folder| match Path::library(file.strip_prefix(folder).ok()?.to_str()?)? {
                 Path::Module(module) => Some(module),
                 _ => None,
-            }
-        })
+            },
+        )
     }
 
     fn module_folders(&self) -> impl Iterator<Item = PathBuf> {
@@ -174,21 +174,27 @@ impl Finder<'_> {
 impl<'a> Request<'a> {
     /// The call itself, or the uses of the variable that it initializes.
     fn uses(&self, scopes: &Scopes<'a>) -> Vec<&'a Expr> {
-        let Parent::Declarator(Declarator { pattern: Pattern::Name(name), .. }) =
-            scopes.parent(self.call)
+        let Parent::Declarator(Declarator {
+            pattern: Pattern::Name(name),
+            ..
+        }) = scopes.parent(self.call)
         else {
             return vec![self.call];
         };
-        let references =
-            scopes.binding_at(name.span.start).map(|id| &scopes.bindings[id].references);
-        references.into_iter().flatten().filter_map(|reference| reference.expr).collect()
+        let references = scopes
+            .binding_at(name.span.start)
+            .map(|id| &scopes.bindings[id].references);
+        references
+            .into_iter()
+            .flatten()
+            .filter_map(|reference| reference.expr)
+            .collect()
     }
 
     /// Returns whether the result is used outside of functions, and so while the file is being loaded.
     pub(crate) fn is_used_at_once(&self, scopes: &Scopes<'a>) -> bool {
         // a wrapper is called at once
-        let is_kept =
-            |info: &&FunctionInfo<'_>| info.expr.is_none_or(|expr| scopes.call_of(expr).is_none());
+        let is_kept = |info: &&FunctionInfo<'_>| info.expr.is_none_or(|expr| scopes.call_of(expr).is_none());
         let functions = || scopes.functions.iter().filter(is_kept).filter_map(|info| info.function);
         self.uses(scopes)
             .iter()
@@ -199,9 +205,10 @@ impl<'a> Request<'a> {
     pub(crate) fn is_enumerated(&self, scopes: &Scopes<'a>) -> bool {
         self.uses(scopes).iter().any(|usage| match scopes.parent(usage) {
             Parent::Stmt(stmt) => stmt.is_loop(),
-            Parent::Expr(Expr { kind: ExprKind::Call { callee, .. }, .. }) => {
-                scopes.builtin(callee).is_some()
-            }
+            Parent::Expr(Expr {
+                kind: ExprKind::Call { callee, .. },
+                ..
+            }) => scopes.builtin(callee).is_some(),
             Parent::Expr(user) => user.is_spread(),
             Parent::Declarator(declarator) => {
                 matches!(declarator.pattern, Pattern::Object { rest: Some(_), .. })
@@ -218,9 +225,7 @@ impl<'a> Request<'a> {
         }
         match scopes.parent(expr) {
             Parent::Declarator(declarator) => scopes.is_top_level_code(declarator.span),
-            Parent::Stmt(stmt) => {
-                std::ptr::eq(expr, self.call) && scopes.is_top_level_code(stmt.span)
-            }
+            Parent::Stmt(stmt) => std::ptr::eq(expr, self.call) && scopes.is_top_level_code(stmt.span),
             _ => false,
         }
     }
@@ -240,7 +245,11 @@ fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBu
         return name.into_owned();
     }
 
-    let common = file.components().zip(folder.components()).take_while(|(a, b)| a == b).count();
+    let common = file
+        .components()
+        .zip(folder.components())
+        .take_while(|(a, b)| a == b)
+        .count();
     let up = "../".repeat(folder.components().count() - common);
     let down: PathBuf = file.components().skip(common).collect();
     format!("{}{}", if up.is_empty() { "./" } else { &up }, down.display())
@@ -261,8 +270,14 @@ pub(crate) fn normalized(path: &FilePath) -> PathBuf {
 
 /// Evaluates a path as far as it consists of literals, constants, `__dirname` and functions that join paths.
 fn prefix(scopes: &Scopes<'_>, expr: &Expr, folder: &FilePath, variables: usize) -> Prefix {
-    let known = |text: &str| Prefix { text: text.to_owned(), is_open: false };
-    let unknown = Prefix { text: String::new(), is_open: true };
+    let known = |text: &str| Prefix {
+        text: text.to_owned(),
+        is_open: false,
+    };
+    let unknown = Prefix {
+        text: String::new(),
+        is_open: true,
+    };
     let of = |expr: &Expr| prefix(scopes, expr, folder, variables);
 
     match &expr.kind {
@@ -275,22 +290,20 @@ fn prefix(scopes: &Scopes<'_>, expr: &Expr, folder: &FilePath, variables: usize)
             });
             joined(parts, "")
         }
-        ExprKind::Name(_) if scopes.global_name(expr) == Some("__dirname") => {
-            known(&folder.to_string_lossy())
-        }
+        ExprKind::Name(_) if scopes.global_name(expr) == Some("__dirname") => known(&folder.to_string_lossy()),
         ExprKind::Name(_) => match scopes.binding_of(expr).and_then(|id| scopes.value_of(id)) {
             Some(value) if variables > 0 => prefix(scopes, value, folder, variables - 1),
             _ => unknown,
         },
         ExprKind::Call { callee, args, .. } => {
-            match (scopes.path(callee).as_ref().and_then(Path::library_member), args.as_slice()) {
-                (
-                    Some(("fs" | "path", "join") | ("path", "resolve") | ("fs", "makeAbsolute")),
-                    _,
-                ) => joined(args.iter().map(of), "/"),
-                (Some(("internal", "pathForTesting")), [path]) => {
-                    joined([known("tests/js"), of(path)], "/")
+            match (
+                scopes.path(callee).as_ref().and_then(Path::library_member),
+                args.as_slice(),
+            ) {
+                (Some(("fs" | "path", "join") | ("path", "resolve") | ("fs", "makeAbsolute")), _) => {
+                    joined(args.iter().map(of), "/")
                 }
+                (Some(("internal", "pathForTesting")), [path]) => joined([known("tests/js"), of(path)], "/"),
                 (Some(("internal", "pathForTesting")), [path, part]) => {
                     joined([known("tests"), of(part), of(path)], "/")
                 }

@@ -22,7 +22,11 @@ impl Source {
             Ok(mut program) => {
                 wrapper::unwrap(&mut program);
                 function_text::keep(&mut program, &text);
-                Ok(Self { text, program, line_starts })
+                Ok(Self {
+                    text,
+                    program,
+                    line_starts,
+                })
             }
             Err(error) => Err(TranslateError::Syntax {
                 line: line_starts.partition_point(|start| *start <= error.offset),

@@ -7,19 +7,28 @@ use crate::scopes::Scopes;
 use crate::source::Source;
 use crate::syntax::Span;
 
-const MOCHA_GLOBALS: [&str; 8] =
-    ["after", "afterEach", "before", "beforeEach", "describe", "it", "xdescribe", "xit"];
+const MOCHA_GLOBALS: [&str; 8] = [
+    "after",
+    "afterEach",
+    "before",
+    "beforeEach",
+    "describe",
+    "it",
+    "xdescribe",
+    "xit",
+];
 
 /// Adds to a spec what arangosh does around it. Any other file stays as it is.
 pub(crate) fn complete(source: Source, file: &Path) -> Result<Source, TranslateError> {
-    if !file.file_stem().is_some_and(|name| name.to_string_lossy().contains("-spec")) {
+    if !file
+        .file_stem()
+        .is_some_and(|name| name.to_string_lossy().contains("-spec"))
+    {
         return Ok(source);
     }
 
     let scopes = Scopes::of(&source.program);
-    let is_used = |name: &&str| {
-        scopes.globals.contains_key(*name) && scopes.assigned_globals().all(|own| own != *name)
-    };
+    let is_used = |name: &&str| scopes.globals.contains_key(*name) && scopes.assigned_globals().all(|own| own != *name);
     let used: Vec<&str> = MOCHA_GLOBALS.into_iter().filter(is_used).collect();
     if used.is_empty() {
         return Ok(source);
@@ -28,6 +37,9 @@ pub(crate) fn complete(source: Source, file: &Path) -> Result<Source, TranslateE
     // the names are aliases, which hold in the whole file wherever they are declared
     let names = used.join(", ");
     let ending = format!("\n;const {{ {names} }} = require('mocha'); require('mocha').run();");
-    let end = Span { start: source.text.len(), end: source.text.len() };
+    let end = Span {
+        start: source.text.len(),
+        end: source.text.len(),
+    };
     source.edited(vec![(end, ending)])
 }

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::syntax::{
-    Body, Declarator, Expr, ExprKind, Function, Key, Name, Pattern, Program, Property, Span, Stmt,
-    StmtKind, has_return,
+    Body, Declarator, Expr, ExprKind, Function, Key, Name, Pattern, Program, Property, Span, Stmt, StmtKind, has_return,
 };
 use crate::walk::{self, Identifiers, Visitor};
 use crate::wrapper::{top_level_names, uses_own_this};
@@ -26,9 +25,7 @@ pub(crate) struct Suite {
 impl Suite {
     /// Returns whether the test runner would call a function that is no member of the suite.
     pub(crate) fn would_run(&self, name: &str) -> bool {
-        let is_special = name.starts_with("test_")
-            || name == "cluster"
-            || HOOKS.iter().any(|(_, hook)| *hook == name);
+        let is_special = name.starts_with("test_") || name == "cluster" || HOOKS.iter().any(|(_, hook)| *hook == name);
         is_special && !self.functions.contains_key(name)
     }
 }
@@ -40,8 +37,10 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
     let mut body = program.body.clone();
     let mut runs = RunCallCounter::default();
     walk::all(&mut body, &mut runs);
-    let run_at =
-        body.iter().position(|stmt| run_argument(stmt).is_some()).filter(|_| runs.0 == 1)?;
+    let run_at = body
+        .iter()
+        .position(|stmt| run_argument(stmt).is_some())
+        .filter(|_| runs.0 == 1)?;
 
     let argument = run_argument(&body[run_at])?;
     let name = argument.name().map(str::to_owned);
@@ -56,8 +55,7 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
 
     // the statements of the suite now run where it is declared, and not where it is called
     let is_movable = suite_at <= run_at
-        && (body.iter().take(run_at).skip(suite_at + 1).all(Stmt::is_inert)
-            || moved.iter().all(Stmt::is_inert));
+        && (body.iter().take(run_at).skip(suite_at + 1).all(Stmt::is_inert) || moved.iter().all(Stmt::is_inert));
     let declared = top_level_names(&moved);
     let mut functions = BTreeMap::new();
     for member in members {
@@ -69,13 +67,18 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
     }
 
     // the rest of the file must not know the names that become its own
-    let others = body.iter().enumerate().filter(|(at, _)| ![suite_at, run_at].contains(at));
+    let others = body
+        .iter()
+        .enumerate()
+        .filter(|(at, _)| ![suite_at, run_at].contains(at));
     let outer = Identifiers::of(&others.map(|(_, stmt)| stmt.clone()).collect::<Vec<_>>()).names;
     let inner = Identifiers::of(std::slice::from_ref(&body[suite_at])).uses;
     let is_known = |name: &String| outer.contains(name) || inner.contains(name);
     if !is_movable
         || name.iter().chain(functions.keys()).any(is_known)
-        || declared.iter().any(|name| outer.contains(name) || functions.contains_key(name))
+        || declared
+            .iter()
+            .any(|name| outer.contains(name) || functions.contains_key(name))
     {
         return None;
     }
@@ -94,13 +97,15 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
 /// `function name () { … }` or `const name = function () { … };`
 fn declared_function<'s>(stmt: &'s Stmt, name: &str) -> Option<&'s Function> {
     match &stmt.kind {
-        StmtKind::Function(function) => {
-            function.name.as_ref().filter(|own| own.text == name).map(|_| function)
-        }
+        StmtKind::Function(function) => function.name.as_ref().filter(|own| own.text == name).map(|_| function),
         StmtKind::Declare(_, declarators) => match declarators.as_slice() {
-            [Declarator { pattern: Pattern::Name(own), init, .. }] if own.text == name => {
-                init.as_ref()?.function()
-            }
+            [
+                Declarator {
+                    pattern: Pattern::Name(own),
+                    init,
+                    ..
+                },
+            ] if own.text == name => init.as_ref()?.function(),
             _ => None,
         },
         _ => None,
@@ -109,26 +114,35 @@ fn declared_function<'s>(stmt: &'s Stmt, name: &str) -> Option<&'s Function> {
 
 /// The parts of a function that ends by returning an object literal, whose members do not use each other.
 fn statements_and_members(function: &Function) -> Option<(Vec<Stmt>, &[Property])> {
-    let Body::Block(body, _) = &function.body else { return None };
+    let Body::Block(body, _) = &function.body else {
+        return None;
+    };
     let (last, statements) = body.split_last()?;
-    let StmtKind::Return(Some(Expr { kind: ExprKind::Object(members), .. })) = &last.kind else {
+    let StmtKind::Return(Some(Expr {
+        kind: ExprKind::Object(members),
+        ..
+    })) = &last.kind
+    else {
         return None;
     };
 
     let uses_this = |member: &Property| {
-        let Property::Value { value, .. } = member else { return false };
+        let Property::Value { value, .. } = member else {
+            return false;
+        };
         matches!(value.function(), Some(Function { body: Body::Block(body, _), .. }) if uses_own_this(body))
     };
-    let is_plain = function.params.is_empty()
-        && function.unsupported.is_none()
-        && !statements.iter().any(has_return);
-    (is_plain && !uses_own_this(body) && !members.iter().any(uses_this))
-        .then(|| (statements.to_vec(), &members[..]))
+    let is_plain = function.params.is_empty() && function.unsupported.is_none() && !statements.iter().any(has_return);
+    (is_plain && !uses_own_this(body) && !members.iter().any(uses_this)).then(|| (statements.to_vec(), &members[..]))
 }
 
 /// `suite` of the statement `jsunity.run(suite);`.
 fn run_argument(stmt: &Stmt) -> Option<&Expr> {
-    let StmtKind::Expr(Expr { kind: ExprKind::Call { callee, args, .. }, .. }) = &stmt.kind else {
+    let StmtKind::Expr(Expr {
+        kind: ExprKind::Call { callee, args, .. },
+        ..
+    }) = &stmt.kind
+    else {
         return None;
     };
     if is_run(callee) { args.first() } else { None }
@@ -146,7 +160,11 @@ fn is_run(expr: &Expr) -> bool {
 /// Replaces `jsunity.run(suite)` by a call that runs the functions of the file.
 fn run_tests(stmt: &Stmt) -> Stmt {
     let mut stmt = stmt.clone();
-    if let StmtKind::Expr(Expr { kind: ExprKind::Call { callee, args, .. }, .. }) = &mut stmt.kind {
+    if let StmtKind::Expr(Expr {
+        kind: ExprKind::Call { callee, args, .. },
+        ..
+    }) = &mut stmt.kind
+    {
         args.clear();
         if let ExprKind::Member { name, .. } = &mut callee.kind {
             "run_tests".clone_into(name);
@@ -157,14 +175,25 @@ fn run_tests(stmt: &Stmt) -> Stmt {
 
 /// The function of a member of a suite: its name, the name of the test if it differs, and its declaration.
 fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
-    let Property::Value { key: Key::Name(key), value, span, .. } = member else { return None };
+    let Property::Value {
+        key: Key::Name(key),
+        value,
+        span,
+        ..
+    } = member
+    else {
+        return None;
+    };
     let mut function = match value.kind {
         ExprKind::Function(function) => *function,
         // `setUp` or `setUp: helper.setUp`
         ExprKind::Name(_) | ExprKind::Member { .. } => call_of(value, &key, span),
         _ => return None,
     };
-    let hook = HOOKS.iter().find(|(name, _)| *name == key).map(|(_, hook)| (*hook).to_owned());
+    let hook = HOOKS
+        .iter()
+        .find(|(name, _)| *name == key)
+        .map(|(_, hook)| (*hook).to_owned());
     let max_params = usize::from(matches!(key.as_str(), "setUp" | "tearDown"));
     if function.params.len() > max_params
         || function.unsupported.is_some()
@@ -178,23 +207,45 @@ fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
     let name = hook.clone().unwrap_or_else(|| function_name(&key));
     let title = (hook.is_none() && camel_case(&name) != key).then_some(key);
     // a variable may have the same offset
-    let at = Span { start: span.end - 1, end: span.end };
-    function.name = Some(Name { text: name.clone(), span: at });
-    Some((name, title, Stmt { kind: StmtKind::Function(function), span }))
+    let at = Span {
+        start: span.end - 1,
+        end: span.end,
+    };
+    function.name = Some(Name {
+        text: name.clone(),
+        span: at,
+    });
+    Some((
+        name,
+        title,
+        Stmt {
+            kind: StmtKind::Function(function),
+            span,
+        },
+    ))
 }
 
 /// A function that calls another one, with the name of the test if it is `setUp` or `tearDown`.
 fn call_of(callee: Expr, key: &str, span: Span) -> Function {
-    let at = Span { start: span.end - 2, end: span.end - 1 };
+    let at = Span {
+        start: span.end - 2,
+        end: span.end - 1,
+    };
     let name = "name".to_owned();
     let takes_name = matches!(key, "setUp" | "tearDown");
-    let args = takes_name.then(|| Expr { kind: ExprKind::Name(name.clone()), span: at });
+    let args = takes_name.then(|| Expr {
+        kind: ExprKind::Name(name.clone()),
+        span: at,
+    });
     let call = ExprKind::Call {
         callee: Box::new(callee),
         args: args.into_iter().collect(),
         optional: false,
     };
-    let call = Stmt { kind: StmtKind::Expr(Expr { kind: call, span }), span };
+    let call = Stmt {
+        kind: StmtKind::Expr(Expr { kind: call, span }),
+        span,
+    };
     Function {
         name: None,
         params: takes_name
@@ -218,8 +269,7 @@ fn function_name(test: &str) -> String {
         let ends_word = before.is_some_and(|before| {
             before.is_lowercase()
                 || before.is_ascii_digit()
-                || before.is_uppercase()
-                    && letters.get(at + 1).is_some_and(|next| next.is_lowercase())
+                || before.is_uppercase() && letters.get(at + 1).is_some_and(|next| next.is_lowercase())
         });
         if letter.is_uppercase() && ends_word && !name.ends_with('_') {
             name.push('_');

@@ -293,9 +293,12 @@ impl Pattern {
                 .chain(rest.as_deref())
                 .flat_map(Self::names)
                 .collect(),
-            Self::Array { items, rest } => {
-                items.iter().flatten().chain(rest.as_deref()).flat_map(Self::names).collect()
-            }
+            Self::Array { items, rest } => items
+                .iter()
+                .flatten()
+                .chain(rest.as_deref())
+                .flat_map(Self::names)
+                .collect(),
             Self::Default(inner, _) => inner.names(),
             Self::Target(_) => Vec::new(),
         }
@@ -313,8 +316,7 @@ impl Stmt {
             StmtKind::Function(_) | StmtKind::Empty => true,
             StmtKind::Expr(expr) => expr.is_literal(),
             StmtKind::Declare(_, declarators) => declarators.iter().all(|declarator| {
-                matches!(declarator.pattern, Pattern::Name(_))
-                    && declarator.init.as_ref().is_none_or(Expr::is_inert)
+                matches!(declarator.pattern, Pattern::Name(_)) && declarator.init.as_ref().is_none_or(Expr::is_inert)
             }),
             _ => false,
         }
@@ -323,10 +325,7 @@ impl Stmt {
     pub(crate) fn is_loop(&self) -> bool {
         matches!(
             self.kind,
-            StmtKind::For { .. }
-                | StmtKind::ForEach { .. }
-                | StmtKind::While { .. }
-                | StmtKind::DoWhile { .. }
+            StmtKind::For { .. } | StmtKind::ForEach { .. } | StmtKind::While { .. } | StmtKind::DoWhile { .. }
         )
     }
 }
@@ -352,10 +351,16 @@ impl Expr {
     pub(crate) fn is_simple(&self) -> bool {
         match &self.kind {
             ExprKind::Name(_) | ExprKind::This => true,
-            ExprKind::Member { object, optional: false, .. } => object.is_simple(),
-            ExprKind::Index { object, index, optional: false } => {
-                object.is_simple() && index.is_simple()
-            }
+            ExprKind::Member {
+                object,
+                optional: false,
+                ..
+            } => object.is_simple(),
+            ExprKind::Index {
+                object,
+                index,
+                optional: false,
+            } => object.is_simple() && index.is_simple(),
             _ => self.is_literal(),
         }
     }
@@ -369,14 +374,19 @@ impl Expr {
         match &self.kind {
             ExprKind::Member { object, optional, .. }
             | ExprKind::Index { object, optional, .. }
-            | ExprKind::Call { callee: object, optional, .. } => Some((object, *optional)),
+            | ExprKind::Call {
+                callee: object,
+                optional,
+                ..
+            } => Some((object, *optional)),
             _ => None,
         }
     }
 
     /// Returns whether a `?.` may skip it.
     pub(crate) fn is_optional_chain(&self) -> bool {
-        self.link().is_some_and(|(object, optional)| optional || object.is_optional_chain())
+        self.link()
+            .is_some_and(|(object, optional)| optional || object.is_optional_chain())
     }
 
     /// The name that a chain of members begins with.
@@ -428,7 +438,12 @@ pub(crate) fn for_each_child<'s>(stmt: &'s Stmt, visit: &mut dyn FnMut(&'s Stmt)
         | StmtKind::DoWhile { body, .. }
         | StmtKind::Labeled(_, body) => visit(body),
         StmtKind::Switch { cases, .. } => cases.iter().flat_map(|case| &case.body).for_each(visit),
-        StmtKind::Try { body, handler, finalizer, .. } => {
+        StmtKind::Try {
+            body,
+            handler,
+            finalizer,
+            ..
+        } => {
             body.iter()
                 .chain(handler.iter().flat_map(|handler| &handler.body))
                 .chain(finalizer.iter().flatten())

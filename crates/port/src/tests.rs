@@ -18,21 +18,35 @@ impl Files for Tree {
     }
 
     fn list(&self, folder: &Path) -> Vec<PathBuf> {
-        self.0.keys().filter(|file| file.parent() == Some(folder)).cloned().collect()
+        self.0
+            .keys()
+            .filter(|file| file.parent() == Some(folder))
+            .cloned()
+            .collect()
     }
 }
 
 /// Translates the first of some files below `/tree`, whose module path is `modules`.
 fn translate_tree(files: &[(&str, &str)]) -> Vec<TranslatedFile> {
     let root = Path::new("/tree");
-    let tree =
-        Tree(files.iter().map(|(name, text)| (root.join(name), (*text).to_owned())).collect());
-    let search = Search { module_path: vec!["modules".into()], working_dir: root.to_owned() };
+    let tree = Tree(
+        files
+            .iter()
+            .map(|(name, text)| (root.join(name), (*text).to_owned()))
+            .collect(),
+    );
+    let search = Search {
+        module_path: vec!["modules".into()],
+        working_dir: root.to_owned(),
+    };
     translate(&[files[0].0.into()], &search, &tree)
 }
 
 fn translation(source: &str) -> Translation {
-    translate_tree(&[("main.js", source)]).remove(0).result.expect("valid JavaScript")
+    translate_tree(&[("main.js", source)])
+        .remove(0)
+        .result
+        .expect("valid JavaScript")
 }
 
 #[track_caller]
@@ -84,7 +98,9 @@ fn all_files_that_a_root_needs_are_translated_once() {
     );
     assert_eq!(files.iter().filter(|file| file.is_root).count(), 1);
     assert!(
-        files.iter().all(|file| file.result.as_ref().unwrap().findings.is_empty()),
+        files
+            .iter()
+            .all(|file| file.result.as_ref().unwrap().findings.is_empty()),
         "{files:?}"
     );
 }
@@ -101,7 +117,10 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
             "for (const server of instanceManager.arangods) { print(server.colour); }",
             "server.colour",
         ),
-        ("require('chai').expect(1).to.be.a('number').and.frozen;", "expectation.frozen"),
+        (
+            "require('chai').expect(1).to.be.a('number').and.frozen;",
+            "expectation.frozen",
+        ),
         (
             "new (require('@arangodb/testutils/instance-manager').instanceManager)();",
             "instance_manager.instanceManager",
@@ -129,7 +148,11 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
 fn only_specs_have_the_globals_of_mocha() {
     let translation = |name, source| translate_tree(&[(name, source)]).remove(0).result.unwrap();
     let constructs = |name, source| -> Vec<String> {
-        translation(name, source).findings.into_iter().map(|found| found.construct).collect()
+        translation(name, source)
+            .findings
+            .into_iter()
+            .map(|found| found.construct)
+            .collect()
     };
 
     assert_eq!(constructs("main.js", "it('works');"), ["the name it"]);
@@ -163,8 +186,7 @@ fn invalid_javascript_is_an_error_with_its_line() {
 #[test]
 fn each_line_knows_its_source() {
     let translation = translation("\n\nlet a = 1;\n\n\n\nif (a > 0) {\n\n  print(a);\n}\n");
-    let line_of =
-        |code: &str| translation.text.lines().position(|line| line.contains(code)).unwrap();
+    let line_of = |code: &str| translation.text.lines().position(|line| line.contains(code)).unwrap();
 
     assert_eq!(translation.source_lines.len(), translation.text.lines().count());
     assert_eq!(

@@ -2,9 +2,7 @@
 
 use std::collections::HashSet;
 
-use crate::syntax::{
-    Body, Class, Expr, ExprKind, Function, Key, Name, Part, Pattern, Property, Stmt, StmtKind,
-};
+use crate::syntax::{Body, Class, Expr, ExprKind, Function, Key, Name, Part, Pattern, Property, Stmt, StmtKind};
 
 /// Called for each node, inner ones first.
 pub(crate) trait Visitor {
@@ -15,9 +13,7 @@ pub(crate) trait Visitor {
 
 pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
     match &mut node.kind {
-        StmtKind::Expr(value) | StmtKind::Throw(value) | StmtKind::Return(Some(value)) => {
-            expr(value, visitor)
-        }
+        StmtKind::Expr(value) | StmtKind::Throw(value) | StmtKind::Return(Some(value)) => expr(value, visitor),
         StmtKind::Declare(_, declarators) => {
             for one in declarators {
                 pattern(&mut one.pattern, visitor);
@@ -31,7 +27,12 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
             stmt(then, visitor);
             otherwise.iter_mut().for_each(|otherwise| stmt(otherwise, visitor));
         }
-        StmtKind::For { init, test, update, body } => {
+        StmtKind::For {
+            init,
+            test,
+            update,
+            body,
+        } => {
             init.iter_mut().for_each(|init| stmt(init, visitor));
             test.iter_mut().chain(update).for_each(|one| expr(one, visitor));
             stmt(body, visitor);
@@ -52,7 +53,12 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
                 all(&mut case.body, visitor);
             }
         }
-        StmtKind::Try { body, handler, finalizer, .. } => {
+        StmtKind::Try {
+            body,
+            handler,
+            finalizer,
+            ..
+        } => {
             all(body, visitor);
             if let Some(handler) = handler {
                 handler.param.iter_mut().for_each(|param| pattern(param, visitor));

@@ -8,9 +8,14 @@ use crate::walk::Identifiers;
 
 /// Replaces the call by the statements of the function, so that its functions are those of the file.
 pub(crate) fn unwrap(program: &mut Program) {
-    let mut calls =
-        program.body.iter().enumerate().filter_map(|(at, stmt)| Some((at, wrapped(stmt)?)));
-    let (Some((at, body)), None) = (calls.next(), calls.next()) else { return };
+    let mut calls = program
+        .body
+        .iter()
+        .enumerate()
+        .filter_map(|(at, stmt)| Some((at, wrapped(stmt)?)));
+    let (Some((at, body)), None) = (calls.next(), calls.next()) else {
+        return;
+    };
 
     // a `return` would end the file
     let is_last = at + 1 == program.body.len();
@@ -30,34 +35,53 @@ pub(crate) fn unwrap(program: &mut Program) {
 
 /// The statements of a function that a statement calls without arguments, if they mean the same in its place.
 fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
-    let StmtKind::Expr(Expr { kind: ExprKind::Call { callee, args, .. }, .. }) = &stmt.kind else {
+    let StmtKind::Expr(Expr {
+        kind: ExprKind::Call { callee, args, .. },
+        ..
+    }) = &stmt.kind
+    else {
         return None;
     };
     let (function, keeps_this) = match (callee.member(), args.as_slice()) {
-        (Some((function, "call")), [Expr { kind: ExprKind::This, .. }]) => {
-            (function.function()?, true)
-        }
+        (
+            Some((function, "call")),
+            [
+                Expr {
+                    kind: ExprKind::This, ..
+                },
+            ],
+        ) => (function.function()?, true),
         (None, []) => (callee.function()?, false),
         _ => return None,
     };
 
-    let Body::Block(body, _) = &function.body else { return None };
-    let is_plain =
-        function.params.is_empty() && function.rest.is_none() && function.unsupported.is_none();
+    let Body::Block(body, _) = &function.body else {
+        return None;
+    };
+    let is_plain = function.params.is_empty() && function.rest.is_none() && function.unsupported.is_none();
     let inner = Identifiers::of(body);
-    let calls_itself = function.name.as_ref().is_some_and(|name| inner.names.contains(&name.text));
+    let calls_itself = function
+        .name
+        .as_ref()
+        .is_some_and(|name| inner.names.contains(&name.text));
     (is_plain && !calls_itself && (keeps_this || !uses_own_this(body))).then_some(body)
 }
 
 /// Returns whether statements use the `this` of the function that they are in.
 pub(crate) fn uses_own_this(body: &[Stmt]) -> bool {
-    let program = Program { body: body.to_vec(), comments: Vec::new() };
+    let program = Program {
+        body: body.to_vec(),
+        comments: Vec::new(),
+    };
     Scopes::of(&program).functions[FILE].uses_this
 }
 
 /// The names that statements declare for the function around them.
 pub(crate) fn top_level_names(body: &[Stmt]) -> HashSet<String> {
-    let program = Program { body: body.to_vec(), comments: Vec::new() };
+    let program = Program {
+        body: body.to_vec(),
+        comments: Vec::new(),
+    };
     let scopes = Scopes::of(&program);
     let own = scopes.bindings.iter().enumerate().filter(|(id, binding)| {
         scopes.is_top_level(*id) || binding.function == FILE && binding.kind == BindingKind::Var

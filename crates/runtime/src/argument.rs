@@ -50,24 +50,21 @@ pub fn duration(seconds: FLOAT) -> Duration {
 /// # Errors
 /// `argument.type` for any other type.
 pub fn string(value: &Dynamic, subject: &str) -> Result<ImmutableString> {
-    value.clone().into_immutable_string().map_err(|_| wrong_type(subject, "a string", value))
+    value
+        .clone()
+        .into_immutable_string()
+        .map_err(|_| wrong_type(subject, "a string", value))
 }
 
 /// Returns an integer between `min` and `max`, both included.
 ///
 /// # Errors
 /// `argument.invalid` outside the range.
-pub fn integer_in_range<T: TryFrom<INT>>(
-    value: INT,
-    min: INT,
-    max: INT,
-    subject: &str,
-) -> Result<T> {
-    T::try_from(value).ok().filter(|_| (min..=max).contains(&value)).ok_or_else(|| {
-        NativeError::bad_parameter(format!(
-            "{subject} must be between {min} and {max}, not {value}"
-        ))
-    })
+pub fn integer_in_range<T: TryFrom<INT>>(value: INT, min: INT, max: INT, subject: &str) -> Result<T> {
+    T::try_from(value)
+        .ok()
+        .filter(|_| (min..=max).contains(&value))
+        .ok_or_else(|| NativeError::bad_parameter(format!("{subject} must be between {min} and {max}, not {value}")))
 }
 
 /// Returns the `argument.type` error for an argument.
@@ -81,7 +78,10 @@ pub fn wrong_type(subject: &str, expected: &str, value: &Dynamic) -> NativeError
 /// Converts an integer or a float to a float.
 pub fn as_float(value: &Dynamic) -> Option<FLOAT> {
     #[allow(clippy::cast_precision_loss, reason = "seconds and sizes far below 2^53")]
-    value.as_float().ok().or_else(|| value.as_int().ok().map(|int| int as FLOAT))
+    value
+        .as_float()
+        .ok()
+        .or_else(|| value.as_int().ok().map(|int| int as FLOAT))
 }
 
 /// Returns the bytes of a string or blob argument.

@@ -26,7 +26,11 @@ pub(crate) fn too_large(subject: &str, limit: usize) -> NativeError {
 
 pub(super) fn check_string(run: &Run, bytes: usize) -> Result<()> {
     let limit = run.limits.string_size.unwrap_or(MAX_VALUE_BYTES);
-    if bytes > limit { Err(too_large("a string", limit)) } else { check_memory(run, bytes) }
+    if bytes > limit {
+        Err(too_large("a string", limit))
+    } else {
+        check_memory(run, bytes)
+    }
 }
 
 pub(super) fn check_array(run: &Run, elements: usize) -> Result<()> {
@@ -80,8 +84,9 @@ pub(super) fn register(module: &mut Module) {
     changing("pad").set_into_module(module, pad_blob);
     register_text_functions::<Text>(module);
     register_text_functions::<char>(module);
-    module
-        .set_native_fn("to_chars", |ctx: Call, text: &str| collect(&ctx, "to_chars", text.chars()));
+    module.set_native_fn("to_chars", |ctx: Call, text: &str| {
+        collect(&ctx, "to_chars", text.chars())
+    });
     module.set_native_fn("split", |ctx: Call, text: &mut Text| {
         // as in Rhai: an empty string is its only part
         let empty = text.is_empty().then_some("");
@@ -202,11 +207,7 @@ pub(super) fn replace(ctx: &Call, text: &mut Text, old: &str, new: &str) -> Engi
     })
 }
 
-fn collect<T: Into<Dynamic>>(
-    ctx: &Call,
-    func: &'static str,
-    parts: impl Iterator<Item = T>,
-) -> EngineResult<Array> {
+fn collect<T: Into<Dynamic>>(ctx: &Call, func: &'static str, parts: impl Iterator<Item = T>) -> EngineResult<Array> {
     call(ctx, func, |run| {
         let mut array = Array::new();
         for part in parts {
@@ -223,8 +224,11 @@ fn collect<T: Into<Dynamic>>(
 fn split(ctx: &Call, text: &str, by: &str, parts: INT, backwards: bool) -> EngineResult<Array> {
     let func = if backwards { "split_rev" } else { "split" };
     // as in Rhai: an empty string is its only part
-    let parts =
-        if text.is_empty() { 1 } else { usize::try_from(parts.max(1)).unwrap_or(usize::MAX) };
+    let parts = if text.is_empty() {
+        1
+    } else {
+        usize::try_from(parts.max(1)).unwrap_or(usize::MAX)
+    };
     if backwards {
         collect(ctx, func, text.rsplitn(parts, by))
     } else {
@@ -234,17 +238,20 @@ fn split(ctx: &Call, text: &str, by: &str, parts: INT, backwards: bool) -> Engin
 
 /// Sorts an array whose elements have the same type or are numbers.
 fn sort(run: &Run, array: &mut Array, descending: bool) -> Result<()> {
-    let [first, _, ..] = array.as_slice() else { return Ok(()) };
-    let not_sortable =
-        |subject: &str| Err(NativeError::wrong_type(format!("{subject} cannot be sorted")));
+    let [first, _, ..] = array.as_slice() else {
+        return Ok(());
+    };
+    let not_sortable = |subject: &str| Err(NativeError::wrong_type(format!("{subject} cannot be sorted")));
     let has_one_type = array.iter().all(|item| item.type_id() == first.type_id());
     if !has_one_type && !array.iter().all(|item| item.is_int() || item.is_float()) {
         return not_sortable("elements of different types");
     }
     let compare: fn(&Dynamic, &Dynamic) -> Ordering = match first.type_id() {
-        id if !has_one_type || id == TypeId::of::<FLOAT>() => {
-            |a, b| as_float(a).unwrap_or_default().total_cmp(&as_float(b).unwrap_or_default())
-        }
+        id if !has_one_type || id == TypeId::of::<FLOAT>() => |a, b| {
+            as_float(a)
+                .unwrap_or_default()
+                .total_cmp(&as_float(b).unwrap_or_default())
+        },
         id if id == TypeId::of::<INT>() => |a, b| a.as_int().cmp(&b.as_int()),
         id if id == TypeId::of::<char>() => |a, b| a.as_char().cmp(&b.as_char()),
         id if id == TypeId::of::<bool>() => |a, b| a.as_bool().cmp(&b.as_bool()),
@@ -295,12 +302,26 @@ mod tests {
                 calls.extend((part != parts[0]).then(|| format!("pad({count}, {part})")));
             }
         }
-        let on_texts = texts.iter().flat_map(|text| calls.iter().map(move |call| (*text, &**call)));
+        let on_texts = texts
+            .iter()
+            .flat_map(|text| calls.iter().map(move |call| (*text, &**call)));
 
-        let arrays =
-            ["[]", "[3, 1, 2]", "[1.5, -2.0]", r#"["b", "a"]"#, "['b', 'a']", "[true, false]"];
-        let calls =
-            ["sort()", "sort_desc()", "order()", "order_desc()", "pad(4, ())", "pad(-1, 0)"];
+        let arrays = [
+            "[]",
+            "[3, 1, 2]",
+            "[1.5, -2.0]",
+            r#"["b", "a"]"#,
+            "['b', 'a']",
+            "[true, false]",
+        ];
+        let calls = [
+            "sort()",
+            "sort_desc()",
+            "order()",
+            "order_desc()",
+            "pad(4, ())",
+            "pad(-1, 0)",
+        ];
         let on_arrays = arrays.iter().flat_map(|array| calls.map(|call| (*array, call)));
         let on_blobs = [("blob(3, 0x142)", "pad(5, 7)"), ("blob(-1)", "pad(-1, 7)")];
 

@@ -36,17 +36,17 @@ impl From<ClientError> for NativeError {
             ClientError::Unauthorized { endpoint, .. }
             | ClientError::NotAnAgent { endpoint, .. }
             | ClientError::Rejected { endpoint, .. }
-            | ClientError::InvalidResponse { endpoint, .. } => {
-                native.with_context("endpoint", endpoint.clone())
-            }
+            | ClientError::InvalidResponse { endpoint, .. } => native.with_context("endpoint", endpoint.clone()),
             ClientError::NoLeader { endpoints, .. }
             | ClientError::Unreachable { endpoints, .. }
             | ClientError::Timeout { endpoints, .. }
             | ClientError::RedirectLoop { endpoints, .. }
-            | ClientError::ConnectionReset { endpoints, .. } => {
-                native.with_context("endpoints", endpoints.clone())
-            }
-            ClientError::RedirectUnknown { endpoint, location, known } => native
+            | ClientError::ConnectionReset { endpoints, .. } => native.with_context("endpoints", endpoints.clone()),
+            ClientError::RedirectUnknown {
+                endpoint,
+                location,
+                known,
+            } => native
                 .with_context("endpoint", endpoint.clone())
                 .with_context("location", location.clone())
                 .with_context("known", known.clone()),
@@ -91,9 +91,7 @@ impl From<DumpError> for NativeError {
             | DumpError::Unreadable { path, .. }
             | DumpError::NotADump { path, .. }
             | DumpError::Missing { path, .. }
-            | DumpError::Malformed { path, .. } => {
-                native.with_context("path", path.to_string_lossy().into_owned())
-            }
+            | DumpError::Malformed { path, .. } => native.with_context("path", path.to_string_lossy().into_owned()),
             DumpError::UnknownAgent { agent, .. } => native.with_context("agent", agent.clone()),
             _ => native,
         }
@@ -113,9 +111,7 @@ impl From<LogLevelError> for NativeError {
 fn error_num(error: &ClientError) -> i64 {
     match error {
         ClientError::Unauthorized { .. } | ClientError::Forbidden { .. } => 11,
-        ClientError::NoLeader { .. }
-        | ClientError::LeaderOutOfReach { .. }
-        | ClientError::RedirectLoop { .. } => 503,
+        ClientError::NoLeader { .. } | ClientError::LeaderOutOfReach { .. } | ClientError::RedirectLoop { .. } => 503,
         ClientError::Timeout { .. } | ClientError::WaitTimeout { .. } => 408,
         ClientError::CasExhausted { .. } => 412,
         ClientError::Unreachable { .. } => 2001,
@@ -126,9 +122,7 @@ fn error_num(error: &ClientError) -> i64 {
         ClientError::NotAnAgent { .. } => 9,
         ClientError::InvalidResponse { .. } | ClientError::RedirectUnknown { .. } => 600,
         ClientError::NotAnInteger { .. } => 17,
-        ClientError::Rejected { error_num, status, .. } => {
-            error_num.unwrap_or_else(|| i64::from(*status))
-        }
+        ClientError::Rejected { error_num, status, .. } => error_num.unwrap_or_else(|| i64::from(*status)),
         _ => 10,
     }
 }

@@ -19,7 +19,10 @@ pub struct Instance {
 impl Instance {
     /// Refers to a server of `cluster`.
     pub fn new(cluster: &Cluster, server: &Server) -> Self {
-        Self { cluster: cluster.clone(), name: server.name.as_str().into() }
+        Self {
+            cluster: cluster.clone(),
+            name: server.name.as_str().into(),
+        }
     }
 
     /// Name in the cluster.
@@ -66,7 +69,11 @@ impl PartialEq for Shard {
 
 impl fmt::Display for Shard {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "shard {} of {}/{}", self.name, self.database, self.collection)
+        write!(
+            formatter,
+            "shard {} of {}/{}",
+            self.name, self.database, self.collection
+        )
     }
 }
 
@@ -119,7 +126,11 @@ pub struct Clusters {
 impl Clusters {
     /// The clusters of a run whose scripts can launch more.
     pub fn new(current: Option<Cluster>, launcher: Arc<dyn ClusterLauncher>) -> Self {
-        Self { current, launcher: Some(launcher), launched: Mutex::default() }
+        Self {
+            current,
+            launcher: Some(launcher),
+            launched: Mutex::default(),
+        }
     }
 
     /// The cluster that the run was started with.
@@ -128,8 +139,7 @@ impl Clusters {
     /// `cluster.not_ours`
     pub fn current(&self) -> Result<&Cluster> {
         self.current.as_ref().ok_or_else(|| {
-            let message =
-                "this run has no cluster: start it with --simulated, --embedded, --processes or --topology";
+            let message = "this run has no cluster: start it with --simulated, --embedded, --processes or --topology";
             NativeError::arango("cluster.not_ours", 11, message)
         })
     }
@@ -148,7 +158,11 @@ impl Clusters {
 
     /// All clusters that end with the run.
     pub fn started_clusters(&self) -> Vec<Cluster> {
-        self.current.iter().cloned().chain(lock(&self.launched).iter().cloned()).collect()
+        self.current
+            .iter()
+            .cloned()
+            .chain(lock(&self.launched).iter().cloned())
+            .collect()
     }
 
     /// Crashed servers of all clusters that end with the run.

@@ -76,10 +76,7 @@ impl NativeContext {
     }
 
     pub(super) fn missing() -> NativeError {
-        NativeError::internal(
-            "host.no_context",
-            "this engine has no run attached; build it with Host",
-        )
+        NativeError::internal("host.no_context", "this engine has no run attached; build it with Host")
     }
 
     /// The running script.
@@ -191,8 +188,11 @@ impl NativeContextBuilder {
     /// Creates the context.
     pub fn build(self) -> Arc<NativeContext> {
         let random = random::RandomSource::default();
-        let simulated =
-            self.deadline.environment().simulation().map(|simulation| simulation.seed());
+        let simulated = self
+            .deadline
+            .environment()
+            .simulation()
+            .map(|simulation| simulation.seed());
         if let Some(seed) = simulated.or(self.seed) {
             random.seed(seed);
         }

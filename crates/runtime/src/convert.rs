@@ -22,7 +22,11 @@ pub fn map_of<const N: usize>(members: [(&str, Dynamic); N]) -> Map {
 
 /// Converts the headers of a response.
 pub fn headers_map(headers: Vec<(String, String)>) -> Dynamic {
-    headers.into_iter().map(|(name, value)| (name.into(), value.into())).collect::<Map>().into()
+    headers
+        .into_iter()
+        .map(|(name, value)| (name.into(), value.into()))
+        .collect::<Map>()
+        .into()
 }
 
 /// Converts JSON to a script value; integers above `i64::MAX` become floats.
@@ -49,14 +53,22 @@ pub struct AsJson<'a> {
 impl<'a> AsJson<'a> {
     /// Wraps a value. If it cannot be represented in JSON, `error` gets the reason.
     pub fn new(value: &'a Dynamic, error: &'a RefCell<Option<NativeError>>) -> Self {
-        Self { value, levels: MAX_DEPTH, error }
+        Self {
+            value,
+            levels: MAX_DEPTH,
+            error,
+        }
     }
 }
 
 impl Serialize for AsJson<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if let Some(below) = self.levels.checked_sub(1) {
-            let member = |value| AsJson { value, levels: below, error: self.error };
+            let member = |value| AsJson {
+                value,
+                levels: below,
+                error: self.error,
+            };
             if let Some(text) = self.value.read_lock::<ImmutableString>() {
                 return serializer.serialize_str(&text);
             }
@@ -101,7 +113,9 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
     } else if let Some(items) = value.read_lock::<Array>() {
         items.iter().map(element).collect::<Result<_>>()?
     } else if let Some(map) = value.read_lock::<Map>() {
-        map.iter().map(|(key, value)| member(key, value)).collect::<Result<_>>()?
+        map.iter()
+            .map(|(key, value)| member(key, value))
+            .collect::<Result<_>>()?
     } else if let Some(blob) = value.read_lock::<Blob>() {
         blob.iter().copied().collect()
     } else if let Some(json) = of_tree(value) {
@@ -113,9 +127,10 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
             HandleContent::Null => Value::Null,
             HandleContent::Text(text) => text.as_str().into(),
             HandleContent::Elements(items) => items.iter().map(element).collect::<Result<_>>()?,
-            HandleContent::Members(members) => {
-                members.iter().map(|(key, value)| member(key, value)).collect::<Result<_>>()?
-            }
+            HandleContent::Members(members) => members
+                .iter()
+                .map(|(key, value)| member(key, value))
+                .collect::<Result<_>>()?,
         }
     } else {
         bail!("a value of type {} cannot be represented in JSON", value.type_name());

@@ -79,14 +79,20 @@ pub fn to_plain(value: &Dynamic) -> Dynamic {
 
 /// Like [`to_plain`], without a copy of values that are neither.
 pub fn into_plain(value: Dynamic) -> Dynamic {
-    if value.is::<DataHandle>() || of_tree(&value).is_some() { to_plain(&value) } else { value }
+    if value.is::<DataHandle>() || of_tree(&value).is_some() {
+        to_plain(&value)
+    } else {
+        value
+    }
 }
 
 fn to_plain_within(value: &Dynamic, enclosing: &mut Vec<DataHandle>) -> Dynamic {
     if of_tree(value).is_some() {
         return expand_trees(value.flatten_clone());
     }
-    let Some(handle) = DataHandle::of(value) else { return value.flatten_clone() };
+    let Some(handle) = DataHandle::of(value) else {
+        return value.flatten_clone();
+    };
     if enclosing.len() == MAX_PLAIN_DEPTH || enclosing.contains(&handle) {
         return Dynamic::UNIT;
     }

@@ -7,14 +7,22 @@ const TIE_DIGITS: usize = 30;
 fn round_ties_away(number: f64, digits: &str) -> f64 {
     let rest = &digits[digits.len() - TIE_DIGITS..];
     let is_tie = rest.starts_with('5') && rest[1..].bytes().all(|digit| digit == b'0');
-    if is_tie { number.signum() * number.abs().next_up() } else { number }
+    if is_tie {
+        number.signum() * number.abs().next_up()
+    } else {
+        number
+    }
 }
 
 /// Formats a finite number with a fixed number of decimals; ties are rounded away from zero.
 pub fn fixed(number: f64, digits: usize) -> String {
     let number = round_ties_away(number, &format!("{number:.*}", digits + TIE_DIGITS));
     let text = format!("{number:.digits$}");
-    if number == 0.0 { text.trim_start_matches('-').to_owned() } else { text }
+    if number == 0.0 {
+        text.trim_start_matches('-').to_owned()
+    } else {
+        text
+    }
 }
 
 /// Formats a finite number as `1.25e3`, with a fixed number of decimals; ties are rounded away from zero.

@@ -133,7 +133,10 @@ struct Comparison<'a> {
 impl Comparison<'_> {
     fn compare(&mut self, actual: &Dynamic, expected: &Dynamic) {
         let handles = DataHandle::of(actual).zip(DataHandle::of(expected));
-        if handles.as_ref().is_some_and(|pair| pair.0 == pair.1 || self.enclosing.contains(pair)) {
+        if handles
+            .as_ref()
+            .is_some_and(|pair| pair.0 == pair.1 || self.enclosing.contains(pair))
+        {
             return;
         }
 
@@ -182,12 +185,7 @@ impl Comparison<'_> {
         }
     }
 
-    fn compare_at(
-        &mut self,
-        segment: PathSegment,
-        actual: Option<&Dynamic>,
-        expected: Option<&Dynamic>,
-    ) {
+    fn compare_at(&mut self, segment: PathSegment, actual: Option<&Dynamic>, expected: Option<&Dynamic>) {
         let shown = |value| abbreviated(value, LONG_VALUE_CHARS);
         self.path.push(segment);
         match (actual, expected) {
@@ -239,7 +237,9 @@ fn describe(actual: &Dynamic, expected: &Dynamic, is_whole: bool) -> String {
         return describe_strings(&actual, &expected);
     }
 
-    let types = type_text(actual).zip(type_text(expected)).filter(|(one, other)| one != other);
+    let types = type_text(actual)
+        .zip(type_text(expected))
+        .filter(|(one, other)| one != other);
     match types {
         Some((one, other)) if is_whole => format!("{one}, expected {other}"),
         Some((one, other)) => {
@@ -263,8 +263,12 @@ fn type_text(value: &Dynamic) -> Option<&'static str> {
 
 /// Shows the surroundings of the first difference, with a caret below it.
 fn describe_strings(actual: &str, expected: &str) -> String {
-    let common: String =
-        actual.chars().zip(expected.chars()).take_while(|(a, b)| a == b).map(|(a, _)| a).collect();
+    let common: String = actual
+        .chars()
+        .zip(expected.chars())
+        .take_while(|(a, b)| a == b)
+        .map(|(a, _)| a)
+        .collect();
     let index = common.chars().count();
 
     let mut place = format!("index {index}");

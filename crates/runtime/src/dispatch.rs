@@ -36,10 +36,7 @@ fn optional_type(id: TypeId) -> Option<(TypeId, ToOption)> {
 }
 
 /// Builds the module from `manifests`, without doc comments.
-pub fn build_module(
-    namespace: &'static str,
-    manifests: impl Iterator<Item = &'static ModuleManifest>,
-) -> Module {
+pub fn build_module(namespace: &'static str, manifests: impl Iterator<Item = &'static ModuleManifest>) -> Module {
     let mut module = Module::new();
     module.set_id(namespace);
     for manifest in manifests {
@@ -57,7 +54,13 @@ pub fn build_module(
                     let present = optional[..count].iter().map(|(inner, _)| *inner);
                     let types = types[..required].iter().copied().chain(present).collect();
                     let optional = optional.iter().map(|(_, convert)| *convert).collect();
-                    let fallback = Fallback { namespace, native, types, required, optional };
+                    let fallback = Fallback {
+                        namespace,
+                        native,
+                        types,
+                        required,
+                        optional,
+                    };
                     fallback.register(&mut module);
                 }
             });
@@ -116,8 +119,10 @@ impl Fallback {
         let registration = registration(self.native);
         let call = move |call: Option<Call>, arguments: &mut [&mut Dynamic]| {
             // Rhai gives a pure function copies, also of the first argument
-            let values: Vec<Dynamic> =
-                arguments.iter_mut().map(|argument| to_argument(argument.take())).collect();
+            let values: Vec<Dynamic> = arguments
+                .iter_mut()
+                .map(|argument| to_argument(argument.take()))
+                .collect();
             let mut pairs = self.types.iter().zip(&values);
             let Some(misfit) = pairs.position(|(expected, value)| !fits(*expected, value)) else {
                 return self.call(call, values);

@@ -25,14 +25,18 @@ impl EngineError {
         }
         let map = value.read_lock::<rhai::Map>()?;
         if let Some(inner) = map.get("context").and_then(|context| {
-            context.read_lock::<rhai::Map>().and_then(|context| context.get("engine").cloned())
+            context
+                .read_lock::<rhai::Map>()
+                .and_then(|context| context.get("engine").cloned())
         }) {
             return Self::from_caught(&inner);
         }
         let string = |key: &str| map.get(key).and_then(|value| value.clone().into_string().ok());
         let number = |key: &str| {
             let number = map.get(key).and_then(|value| value.as_int().ok());
-            number.and_then(|number| usize::try_from(number).ok()).unwrap_or_default()
+            number
+                .and_then(|number| usize::try_from(number).ok())
+                .unwrap_or_default()
         };
         string("error").filter(|name| name.starts_with("Error"))?;
         let outermost = Self {
@@ -52,8 +56,7 @@ impl EngineError {
         let (line, column) = place.split_once(", position ")?;
 
         let with_source = first.strip_suffix('\'').and_then(|first| first.rsplit_once(" @ '"));
-        let (message, source) =
-            with_source.map_or((first, None), |(message, source)| (message, Some(source)));
+        let (message, source) = with_source.map_or((first, None), |(message, source)| (message, Some(source)));
         Some(Self {
             message: message.to_owned(),
             source: source.map(str::to_owned).or_else(|| self.source.clone()),
@@ -76,9 +79,7 @@ mod tests {
     use super::*;
 
     fn caught(functions: &str, action: &str) -> EngineError {
-        let script = format!(
-            "let caught = (); {functions} try {{ {action} }} catch (e) {{ caught = e; }} caught"
-        );
+        let script = format!("let caught = (); {functions} try {{ {action} }} catch (e) {{ caught = e; }} caught");
         EngineError::from_caught(&rhai::Engine::new().eval::<Dynamic>(&script).unwrap()).unwrap()
     }
 

@@ -79,13 +79,14 @@ impl NativeError {
     }
 
     /// Creates an error without a number: `TypeError`, `SyntaxError` or `Error`.
-    pub fn without_number(
-        kind: impl Into<String>,
-        name: ErrorName,
-        message: impl Into<String>,
-    ) -> Self {
+    pub fn without_number(kind: impl Into<String>, name: ErrorName, message: impl Into<String>) -> Self {
         let (kind, message) = (kind.into(), message.into());
-        Self(Box::new(ErrorFields { kind, name, message, ..ErrorFields::default() }))
+        Self(Box::new(ErrorFields {
+            kind,
+            name,
+            message,
+            ..ErrorFields::default()
+        }))
     }
 
     /// Creates an `argument.invalid` error (number 10).
@@ -172,9 +173,7 @@ impl NativeError {
             return error;
         }
         match self.0.stop {
-            Some(stop) if stop.ends_run() => {
-                Box::new(EvalAltResult::ErrorTerminated(Dynamic::from(stop), position))
-            }
+            Some(stop) if stop.ends_run() => Box::new(EvalAltResult::ErrorTerminated(Dynamic::from(stop), position)),
             _ => Box::new(EvalAltResult::ErrorRuntime(self.to_map().into(), position)),
         }
     }
@@ -263,7 +262,9 @@ pub fn causes(error: &dyn std::error::Error) -> impl Iterator<Item = String> {
 
 /// Returns whether a map is the error map of a built-in function.
 pub fn is_error_map(map: &Map) -> bool {
-    ["kind", "name", "error_num", "message", "context"].iter().all(|key| map.contains_key(*key))
+    ["kind", "name", "error_num", "message", "context"]
+        .iter()
+        .all(|key| map.contains_key(*key))
 }
 
 /// Formats an error map as `ArangoError 10: message`.

@@ -28,12 +28,21 @@ impl<'d> JsonParser<'d> {
     /// Creates a parser that stops at the deadline of the run. `max_depth` limits the nesting of arrays and objects.
     pub fn new(deadline: &'d Deadline, max_depth: usize) -> Self {
         let strings = RefCell::new(vec![None; 1 << CACHE_BITS]);
-        Self { deadline, max_depth, containers: Cell::new(0), strings }
+        Self {
+            deadline,
+            max_depth,
+            containers: Cell::new(0),
+            strings,
+        }
     }
 
     /// Returns a string; equal recent ones share their memory, as most values of the agency repeat.
     pub fn string(&self, text: &str) -> ImmutableString {
-        let end = text.bytes().rev().take(8).fold(0_u64, |end, byte| end << 8 | u64::from(byte));
+        let end = text
+            .bytes()
+            .rev()
+            .take(8)
+            .fold(0_u64, |end, byte| end << 8 | u64::from(byte));
         let slot = end.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (u64::BITS - CACHE_BITS);
         let mut strings = self.strings.borrow_mut();
         let recent = &mut strings[slot as usize];
@@ -69,7 +78,12 @@ struct ValueVisitor<'p> {
 
 impl ValueVisitor<'_> {
     fn nested<E: Error>(self) -> Result<Self, E> {
-        let JsonParser { deadline, max_depth, containers, .. } = self.parser;
+        let JsonParser {
+            deadline,
+            max_depth,
+            containers,
+            ..
+        } = self.parser;
         if self.depth >= *max_depth {
             return Err(E::custom(format_args!("nested deeper than {max_depth} levels")));
         }
@@ -77,7 +91,10 @@ impl ValueVisitor<'_> {
         if containers.get().is_multiple_of(CONTAINERS_BETWEEN_CHECKS) {
             deadline.check_run().map_err(E::custom)?;
         }
-        Ok(Self { depth: self.depth + 1, ..self })
+        Ok(Self {
+            depth: self.depth + 1,
+            ..self
+        })
     }
 }
 

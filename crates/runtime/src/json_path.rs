@@ -6,7 +6,11 @@ use crate::tree::{of_tree, to_exact};
 /// Splits a path into keys and indexes.
 pub fn path_segments(path: &Dynamic) -> Result<Vec<ImmutableString>> {
     if let Some(text) = path.read_lock::<ImmutableString>() {
-        return Ok(text.split('/').filter(|segment| !segment.is_empty()).map(Into::into).collect());
+        return Ok(text
+            .split('/')
+            .filter(|segment| !segment.is_empty())
+            .map(Into::into)
+            .collect());
     }
     let Some(items) = path.read_lock::<Array>() else {
         return Err(wrong_type("path", "a string or an array", path));
@@ -25,7 +29,9 @@ pub fn value_at(value: &Dynamic, path: &Dynamic) -> Result<Dynamic> {
 }
 
 fn part_at(value: &Dynamic, segments: &[ImmutableString]) -> Option<Dynamic> {
-    let Some((segment, rest)) = segments.split_first() else { return Some(value.flatten_clone()) };
+    let Some((segment, rest)) = segments.split_first() else {
+        return Some(value.flatten_clone());
+    };
     if let Some(map) = value.read_lock::<Map>() {
         return part_at(map.get(segment.as_str())?, rest);
     }

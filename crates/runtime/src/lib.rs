@@ -73,9 +73,7 @@ use bounded_functions::too_large;
 use dispatch::type_with_article;
 
 pub use agencysh_client::lock;
-pub use context::{
-    Invocation, NativeContext, NativeContextBuilder, OutputSink, cancel_check, stop_error,
-};
+pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, cancel_check, stop_error};
 pub use convert::{from_json, to_json};
 pub use data_handle::{DataHandle, HandleContent, SharedData, into_plain, to_plain};
 pub use engine_error::EngineError;
@@ -84,8 +82,8 @@ pub use json_parser::JsonParser;
 pub use limits::{Limits, MAX_CALL_DEPTH};
 pub use options::{CallOptions, DeclaredOptions, check_keys};
 pub use permissions::{
-    FinalSymlink, Permission, PermissionError, Permissions, PermittedPath, TempDirectory,
-    check_variable, resolve, resolve_no_follow, temp_directory,
+    FinalSymlink, Permission, PermissionError, Permissions, PermittedPath, TempDirectory, check_variable, resolve,
+    resolve_no_follow, temp_directory,
 };
 pub use printing::{compact, pretty};
 pub use query::query;

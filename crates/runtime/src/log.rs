@@ -28,8 +28,11 @@ pub struct LogRecord {
 impl LogRecord {
     /// Formats time, process id, level, topic and message, with control characters escaped.
     pub fn line(&self) -> String {
-        let (time, pid, text) =
-            (self.timestamp(), std::process::id(), escape_control_characters(&self.message));
+        let (time, pid, text) = (
+            self.timestamp(),
+            std::process::id(),
+            escape_control_characters(&self.message),
+        );
         format!("{time} [{pid}] {} {{{}}} {text}", self.level, self.topic)
     }
 
@@ -46,10 +49,11 @@ impl LogRecord {
     }
 
     fn timestamp(&self) -> String {
-        let format = ::time::macros::format_description!(
-            "[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:6]Z"
-        );
-        ::time::OffsetDateTime::from(self.time).format(&format).unwrap_or_default()
+        let format =
+            ::time::macros::format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:6]Z");
+        ::time::OffsetDateTime::from(self.time)
+            .format(&format)
+            .unwrap_or_default()
     }
 }
 
@@ -76,7 +80,12 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
         let message = text.unwrap_or_else(|| compact(message));
         if run.count_output(message.len()) {
             let (time, topic) = (run.deadline.environment().system_now(), topic.to_lowercase());
-            sink(&LogRecord { time, level, topic, message });
+            sink(&LogRecord {
+                time,
+                level,
+                topic,
+                message,
+            });
         }
     };
     match message.read_lock::<Array>() {
@@ -91,11 +100,18 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
 #[cold]
 pub fn log_server_lines(run: &NativeContext) {
     let lines = run.extension::<LogLevels>().servers.take();
-    let Some(sink) = &run.extension::<LogSink>().0 else { return };
+    let Some(sink) = &run.extension::<LogSink>().0 else {
+        return;
+    };
 
     for ServerLogLine { time, level, text } in lines {
         if run.count_output(text.len()) {
-            sink(&LogRecord { time, level, topic: server_log::TOPIC.to_owned(), message: text });
+            sink(&LogRecord {
+                time,
+                level,
+                topic: server_log::TOPIC.to_owned(),
+                message: text,
+            });
         }
     }
 }
@@ -116,7 +132,10 @@ impl Clone for LogLevels {
         let topics = lock(&self.topics).clone();
         let servers = Arc::new(ServerLog::default());
         servers.set_level(topics.level_of(server_log::TOPIC));
-        Self { topics: Mutex::new(topics), servers }
+        Self {
+            topics: Mutex::new(topics),
+            servers,
+        }
     }
 }
 

@@ -34,10 +34,8 @@ pub fn check_keys(map: &Map, known: &[&str]) -> Result<()> {
         return Ok(());
     };
 
-    let hint =
-        did_you_mean(key, known).unwrap_or_else(|| format!("known options: {}", known.join(", ")));
-    Err(NativeError::bad_parameter(format!("unknown option '{key}': {hint}"))
-        .with_context("option", key.to_string()))
+    let hint = did_you_mean(key, known).unwrap_or_else(|| format!("known options: {}", known.join(", ")));
+    Err(NativeError::bad_parameter(format!("unknown option '{key}': {hint}")).with_context("option", key.to_string()))
 }
 
 /// The option map of one call. Only declared keys can be given, and only those can be read.
@@ -54,7 +52,10 @@ impl CallOptions {
     pub fn new(map: impl Into<Option<Map>>, declared: &[&'static str]) -> Result<Self> {
         let map = map.into().unwrap_or_default();
         check_keys(&map, declared)?;
-        Ok(Self { map, declared: declared.to_vec() })
+        Ok(Self {
+            map,
+            declared: declared.to_vec(),
+        })
     }
 
     /// Returns all given options, for a function that passes them on.
@@ -116,12 +117,7 @@ impl CallOptions {
         })
     }
 
-    fn typed<T>(
-        &self,
-        key: &str,
-        expected: &str,
-        read: impl Fn(&Dynamic) -> Option<T>,
-    ) -> Result<Option<T>> {
+    fn typed<T>(&self, key: &str, expected: &str, read: impl Fn(&Dynamic) -> Option<T>) -> Result<Option<T>> {
         let Some(value) = self.value(key)? else { return Ok(None) };
         read(value).map(Some).ok_or_else(|| {
             let found = type_with_article(value);

@@ -26,7 +26,11 @@ pub fn compact(value: &Dynamic) -> String {
 
 /// Formats a value with a line for each element.
 pub fn pretty(value: &Dynamic) -> String {
-    Printer { indent: Some("  "), ..Printer::default() }.text(value)
+    Printer {
+        indent: Some("  "),
+        ..Printer::default()
+    }
+    .text(value)
 }
 
 /// Formats a value until the run's deadline.
@@ -49,8 +53,10 @@ pub struct OutputStyle {
 /// Formats the arguments of `print`: strings as they are, other values as `term::compact` or `term::pretty` do.
 pub fn format_printed(run: &Run, values: &[&mut Dynamic]) -> Result<String> {
     let over_lines = lock(&run.extension::<OutputStyle>().pretty).unwrap_or(run.pretty);
-    let printer =
-        Printer { max_string_chars: Some(MAX_STRING_CHARS), ..Printer::of_run(run, over_lines) };
+    let printer = Printer {
+        max_string_chars: Some(MAX_STRING_CHARS),
+        ..Printer::of_run(run, over_lines)
+    };
     let words = values.iter().map(|value| match value.read_lock::<ImmutableString>() {
         Some(text) => Ok(text.to_string()),
         None => printer.text_until_deadline(value),
@@ -227,9 +233,7 @@ fn escape_except(text: &str, kept: &[char]) -> String {
         // Unicode's line and paragraph separators, and the bidirectional controls, which reorder the text
         let is_layout = matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
         match letter {
-            _ if !(letter.is_control() || is_layout) || kept.contains(&letter) => {
-                escaped.push(letter)
-            }
+            _ if !(letter.is_control() || is_layout) || kept.contains(&letter) => escaped.push(letter),
             '\n' | '\r' | '\t' => escaped.extend(letter.escape_default()),
             _ => escaped.push_str(&format!("\\u{:04x}", u32::from(letter))),
         }

@@ -81,8 +81,7 @@ fn returns_key(ctx: &Call, function: &FnPtr) -> bool {
 }
 
 fn sorted_by_key(ctx: &Call, func: &str, array: &Array, key: &FnPtr) -> EngineResult<Array> {
-    let with_key =
-        |item: &Dynamic| Ok((expand_trees(key.call_raw(ctx, None, [item.clone()])?), item.clone()));
+    let with_key = |item: &Dynamic| Ok((expand_trees(key.call_raw(ctx, None, [item.clone()])?), item.clone()));
     let items = array.iter().map(with_key).collect::<EngineResult<Vec<_>>>()?;
 
     let sorted = merge_sort(items, &mut |(a, _), (b, _)| match compare_keys(a, b) {
@@ -126,10 +125,7 @@ fn compare_keys(a: &Dynamic, b: &Dynamic) -> std::result::Result<Ordering, Strin
 }
 
 /// Sorts stably. The sort functions of the standard library panic when a comparison is inconsistent, and cannot fail.
-pub fn merge_sort<T>(
-    mut left: Vec<T>,
-    is_after: &mut dyn FnMut(&T, &T) -> EngineResult<bool>,
-) -> EngineResult<Vec<T>> {
+pub fn merge_sort<T>(mut left: Vec<T>, is_after: &mut dyn FnMut(&T, &T) -> EngineResult<bool>) -> EngineResult<Vec<T>> {
     if left.len() < 2 {
         return Ok(left);
     }

@@ -20,7 +20,11 @@ pub fn module() -> Module {
     let mut module = exported_module!(functions);
     // Rhai's loops over blobs have values of a type without functions
     module.set_iter(TypeId::of::<Blob>(), |blob| {
-        Box::new(blob.cast::<Blob>().into_iter().map(|byte| Dynamic::from_int(byte.into())))
+        Box::new(
+            blob.cast::<Blob>()
+                .into_iter()
+                .map(|byte| Dynamic::from_int(byte.into())),
+        )
     });
     add_extract(&mut module);
     module
@@ -42,9 +46,12 @@ fn add_extract(module: &mut Module) {
 pub(super) fn replace_index_of(module: &mut Module) {
     fn position(array: &Array, text: &str, start: INT) -> EngineResult<INT> {
         let distance = usize::try_from(start.unsigned_abs()).unwrap_or(usize::MAX);
-        let start = if start < 0 { array.len().saturating_sub(distance) } else { distance };
-        let is_text =
-            |item: &Dynamic| (item.is_string() || item.is_char()) && item.to_string() == text;
+        let start = if start < 0 {
+            array.len().saturating_sub(distance)
+        } else {
+            distance
+        };
+        let is_text = |item: &Dynamic| (item.is_string() || item.is_char()) && item.to_string() == text;
         let found = (0..).zip(array).skip(start).find(|(_, item)| is_text(item));
         Ok(found.map_or(-1, |(index, _)| index))
     }
@@ -66,11 +73,7 @@ mod functions {
     /// print([1, 2].query("add")[0]);      // prints "3"
     /// ```
     #[rhai_fn(name = "query", pure, return_raw)]
-    pub fn query_array(
-        ctx: NativeCallContext,
-        array: &mut Array,
-        program: &str,
-    ) -> EngineResult<Array> {
+    pub fn query_array(ctx: NativeCallContext, array: &mut Array, program: &str) -> EngineResult<Array> {
         call(&ctx, "query", |run| crate::query(run, &array.clone().into(), program))
     }
 
@@ -94,11 +97,7 @@ mod functions {
     /// print(["a", 1, true].join(", "));   // prints "a, 1, true"
     /// ```
     #[rhai_fn(pure, return_raw)]
-    pub fn join(
-        ctx: NativeCallContext,
-        array: &mut Array,
-        separator: &str,
-    ) -> EngineResult<ImmutableString> {
+    pub fn join(ctx: NativeCallContext, array: &mut Array, separator: &str) -> EngineResult<ImmutableString> {
         let mut joined = String::new();
         for (index, item) in array.iter().enumerate() {
             if index > 0 {
@@ -136,11 +135,7 @@ mod functions {
     /// print([1, [2, [3]]].flat(2));       // prints "[1, 2, 3]"
     /// ```
     #[rhai_fn(name = "flat", pure, return_raw)]
-    pub fn flat_levels(
-        ctx: NativeCallContext,
-        array: &mut Array,
-        levels: INT,
-    ) -> EngineResult<Array> {
+    pub fn flat_levels(ctx: NativeCallContext, array: &mut Array, levels: INT) -> EngineResult<Array> {
         flattened(&ctx, array, levels)
     }
 
@@ -175,12 +170,7 @@ mod functions {
     /// print("a-b-c".replaced("-", "+"));  // prints "a+b+c"
     /// ```
     #[rhai_fn(return_raw)]
-    pub fn replaced(
-        ctx: NativeCallContext,
-        text: &str,
-        old: &str,
-        new: &str,
-    ) -> EngineResult<ImmutableString> {
+    pub fn replaced(ctx: NativeCallContext, text: &str, old: &str, new: &str) -> EngineResult<ImmutableString> {
         let mut replaced = text.into();
         replace(&ctx, &mut replaced, old, new).map(|()| replaced)
     }
@@ -206,7 +196,11 @@ mod functions {
     /// ```
     pub fn to_fixed(number: FLOAT, decimals: INT) -> ImmutableString {
         let decimals = usize::try_from(decimals.clamp(0, MAX_DECIMALS)).unwrap_or_default();
-        if number.is_finite() { fixed(number, decimals).into() } else { number.to_string().into() }
+        if number.is_finite() {
+            fixed(number, decimals).into()
+        } else {
+            number.to_string().into()
+        }
     }
 
     /// Returns a string with the given number of decimals.
@@ -226,7 +220,9 @@ mod functions {
     #[rhai_fn(return_raw)]
     pub fn repeat(ctx: NativeCallContext, text: &str, times: INT) -> EngineResult<ImmutableString> {
         let times = usize::try_from(times).unwrap_or_default();
-        call(&ctx, "repeat", |run| check_string(run, text.len().saturating_mul(times)))?;
+        call(&ctx, "repeat", |run| {
+            check_string(run, text.len().saturating_mul(times))
+        })?;
         Ok(text.repeat(times).into())
     }
 
@@ -250,12 +246,7 @@ mod functions {
     /// print("7".pad_start(3, "0"));       // prints "007"
     /// ```
     #[rhai_fn(name = "pad_start", return_raw)]
-    pub fn pad_start_with(
-        ctx: NativeCallContext,
-        text: &str,
-        length: INT,
-        with: &str,
-    ) -> EngineResult<String> {
+    pub fn pad_start_with(ctx: NativeCallContext, text: &str, length: INT, with: &str) -> EngineResult<String> {
         Ok(padding(&ctx, text, length, with)? + text)
     }
 
@@ -279,12 +270,7 @@ mod functions {
     /// print("DB1".pad_end(5, "."));       // prints "DB1.."
     /// ```
     #[rhai_fn(name = "pad_end", return_raw)]
-    pub fn pad_end_with(
-        ctx: NativeCallContext,
-        text: &str,
-        length: INT,
-        with: &str,
-    ) -> EngineResult<String> {
+    pub fn pad_end_with(ctx: NativeCallContext, text: &str, length: INT, with: &str) -> EngineResult<String> {
         Ok(format!("{text}{}", padding(&ctx, text, length, with)?))
     }
 
@@ -299,16 +285,24 @@ mod functions {
 fn padding(ctx: &Call, text: &str, length: INT, with: &str) -> EngineResult<String> {
     let length = usize::try_from(length).unwrap_or_default();
     let missing = length.saturating_sub(text.chars().count());
-    call(ctx, "pad_start", |run| check_string(run, missing.saturating_mul(with.len())))?;
+    call(ctx, "pad_start", |run| {
+        check_string(run, missing.saturating_mul(with.len()))
+    })?;
     Ok(with.chars().cycle().take(missing).collect())
 }
 
 fn flattened(ctx: &Call, array: &Array, levels: INT) -> EngineResult<Array> {
     let mut flat = Array::new();
     for item in array {
-        let opened =
-            of_tree(item).filter(|json| json.as_array().is_some()).map(|json| top_level(&json));
-        match opened.as_ref().unwrap_or(item).read_lock::<Array>().filter(|_| levels > 0) {
+        let opened = of_tree(item)
+            .filter(|json| json.as_array().is_some())
+            .map(|json| top_level(&json));
+        match opened
+            .as_ref()
+            .unwrap_or(item)
+            .read_lock::<Array>()
+            .filter(|_| levels > 0)
+        {
             Some(inner) => flat.append(&mut flattened(ctx, &inner, levels - 1)?),
             None => flat.push(item.clone()),
         }

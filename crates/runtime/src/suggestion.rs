@@ -1,10 +1,7 @@
 //! Suggestions for misspelled names.
 
 /// Returns the known name most similar to `name`, if it differs in at most a third of the characters.
-pub fn nearest<'a, T: AsRef<str> + ?Sized + 'a>(
-    name: &str,
-    known: impl IntoIterator<Item = &'a T>,
-) -> Option<&'a str> {
+pub fn nearest<'a, T: AsRef<str> + ?Sized + 'a>(name: &str, known: impl IntoIterator<Item = &'a T>) -> Option<&'a str> {
     let max_distance = name.chars().count() / 3;
     known
         .into_iter()

@@ -92,20 +92,19 @@ pub fn of_tree(value: &Dynamic) -> Option<Value> {
     if let Some(tree) = value.read_lock::<MapTree>() {
         return Some(Value::Object(tree.0.clone()));
     }
-    value.read_lock::<ArrayTree>().map(|tree| Value::Array(Arc::clone(&tree.0)))
+    value
+        .read_lock::<ArrayTree>()
+        .map(|tree| Value::Array(Arc::clone(&tree.0)))
 }
 
 /// Converts the top level of JSON to a map or an array; `convert` converts its values.
-fn convert_level<E>(
-    value: &Value,
-    mut convert: impl FnMut(&Value) -> Result<Dynamic, E>,
-) -> Result<Dynamic, E> {
+fn convert_level<E>(value: &Value, mut convert: impl FnMut(&Value) -> Result<Dynamic, E>) -> Result<Dynamic, E> {
     Ok(match value {
-        Value::Array(elements) => {
-            elements.iter().map(convert).collect::<Result<Array, E>>()?.into()
-        }
+        Value::Array(elements) => elements.iter().map(convert).collect::<Result<Array, E>>()?.into(),
         Value::Object(members) => {
-            let members = members.iter().map(|(key, value)| Ok(((&**key).into(), convert(value)?)));
+            let members = members
+                .iter()
+                .map(|(key, value)| Ok(((&**key).into(), convert(value)?)));
             members.collect::<Result<Map, E>>()?.into()
         }
         scalar => to_tree(scalar),
@@ -131,10 +130,7 @@ pub(crate) fn open_tree_exactly(value: Dynamic) -> Dynamic {
 }
 
 /// Converts JSON to maps and arrays. `check` is called for each of these, and can stop the conversion.
-pub(crate) fn expand<E>(
-    value: &Value,
-    check: &mut impl FnMut() -> Result<(), E>,
-) -> Result<Dynamic, E> {
+pub(crate) fn expand<E>(value: &Value, check: &mut impl FnMut() -> Result<(), E>) -> Result<Dynamic, E> {
     if matches!(value, Value::Array(_) | Value::Object(_)) {
         check()?;
     }
@@ -183,7 +179,11 @@ impl ArrayTree {
     /// A negative index counts from the end.
     fn element(&self, index: INT) -> Option<Dynamic> {
         let distance = usize::try_from(index.unsigned_abs()).ok()?;
-        let index = if index < 0 { self.0.len().checked_sub(distance)? } else { distance };
+        let index = if index < 0 {
+            self.0.len().checked_sub(distance)?
+        } else {
+            distance
+        };
         self.0.get(index).map(to_tree)
     }
 }
@@ -200,8 +200,7 @@ fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
 
 fn read_only() -> Box<EvalAltResult> {
     let message = "a tree is read-only: change a copy, made with to_map() or to_array()";
-    NativeError::without_number("tree.read_only", ErrorName::TypeError, message)
-        .into_engine_error(Position::NONE)
+    NativeError::without_number("tree.read_only", ErrorName::TypeError, message).into_engine_error(Position::NONE)
 }
 
 /// Fails unless an assignment leaves a value as it is: Rhai assigns to `tree.name` after `tree.name.len()`.
@@ -218,9 +217,10 @@ pub(crate) fn register(module: &mut Module) {
 
     add_map_functions(module);
     add_array_functions(module);
-    for (tree, copy) in
-        [(TypeId::of::<MapTree>(), "to_map"), (TypeId::of::<ArrayTree>(), "to_array")]
-    {
+    for (tree, copy) in [
+        (TypeId::of::<MapTree>(), "to_map"),
+        (TypeId::of::<ArrayTree>(), "to_array"),
+    ] {
         add_common_functions(module, tree, copy);
         add_as_second_operand(module, tree);
         add_comparisons(module, tree);
@@ -290,7 +290,9 @@ fn add_method(
 ) {
     let types = [vec![tree], vec![TypeId::of::<Dynamic>(); count]].concat();
     add_function(module, FuncRegistration::new(name), types, move |ctx, arguments| {
-        let (Some(ctx), [tree, others @ ..]) = (ctx, arguments) else { return Ok(Dynamic::UNIT) };
+        let (Some(ctx), [tree, others @ ..]) = (ctx, arguments) else {
+            return Ok(Dynamic::UNIT);
+        };
         method(&ctx, of_tree(tree).unwrap_or_default(), others)
     });
 }

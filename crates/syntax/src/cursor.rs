@@ -11,7 +11,11 @@ pub enum CursorContext<'a> {
     /// `receiver.name`
     Member { receiver: Receiver<'a> },
     /// A string argument, such as `module::function("Plan/Co` or `receiver.function("Plan/Co`.
-    StringArgument { module: Option<&'a str>, receiver: Option<Receiver<'a>>, function: &'a str },
+    StringArgument {
+        module: Option<&'a str>,
+        receiver: Option<Receiver<'a>>,
+        function: &'a str,
+    },
     /// `import "name`
     Import,
     /// A variable, function, keyword or module.
@@ -51,12 +55,12 @@ pub fn context(line: &str) -> Option<(CursorContext<'_>, usize)> {
 /// The context of a name after these tokens.
 fn name_context<'a>(line: &'a str, before: &[Token]) -> CursorContext<'a> {
     match before {
-        [.., module, last] if last.text(line) == "::" && module.kind == TokenKind::Word => {
-            CursorContext::ModuleItem { module: module.text(line) }
-        }
-        [rest @ .., last] if matches!(last.text(line), "." | "?.") => {
-            CursorContext::Member { receiver: receiver(line, rest) }
-        }
+        [.., module, last] if last.text(line) == "::" && module.kind == TokenKind::Word => CursorContext::ModuleItem {
+            module: module.text(line),
+        },
+        [rest @ .., last] if matches!(last.text(line), "." | "?.") => CursorContext::Member {
+            receiver: receiver(line, rest),
+        },
         _ => CursorContext::Name,
     }
 }
@@ -115,7 +119,11 @@ fn string_context<'a>(line: &'a str, mut before: &[Token]) -> Option<CursorConte
         CursorContext::Member { receiver } => (None, Some(receiver)),
         _ => (None, None),
     };
-    Some(CursorContext::StringArgument { module, receiver, function })
+    Some(CursorContext::StringArgument {
+        module,
+        receiver,
+        function,
+    })
 }
 
 /// Removes whitespace and comments.
@@ -137,8 +145,7 @@ fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
                 return Receiver::CurrentAgency;
             }
             [before @ .., open, key, close]
-                if key.kind == TokenKind::String
-                    && [open, close].map(|token| token.text(line)) == ["[", "]"] =>
+                if key.kind == TokenKind::String && [open, close].map(|token| token.text(line)) == ["[", "]"] =>
             {
                 let key = key.text(line);
                 keys.push(key.get(1..key.len() - 1).unwrap_or_default());
@@ -147,9 +154,7 @@ fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
             [.., last] if last.kind == TokenKind::String && keys.is_empty() => {
                 return Receiver::String;
             }
-            [before @ .., dot, name]
-                if name.kind == TokenKind::Word && matches!(dot.text(line), "." | "?.") =>
-            {
+            [before @ .., dot, name] if name.kind == TokenKind::Word && matches!(dot.text(line), "." | "?.") => {
                 keys.push(name.text(line));
                 before
             }
@@ -158,7 +163,10 @@ fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
             }
             [.., name] if name.kind == TokenKind::Word => {
                 keys.reverse();
-                return Receiver::Variable { name: name.text(line), keys };
+                return Receiver::Variable {
+                    name: name.text(line),
+                    keys,
+                };
             }
             _ => return Receiver::Unknown,
         };
@@ -170,7 +178,10 @@ mod tests {
     use super::*;
 
     fn variable<'a>(name: &'a str, keys: &[&'a str]) -> Receiver<'a> {
-        Receiver::Variable { name, keys: keys.to_vec() }
+        Receiver::Variable {
+            name,
+            keys: keys.to_vec(),
+        }
     }
 
     fn member(receiver: Receiver<'_>) -> CursorContext<'_> {
@@ -204,12 +215,22 @@ mod tests {
     fn strings_belong_to_the_call_around_them() {
         for (line, module, receiver, function, typed) in [
             ("a.get(\"Plan/Co", None, Some(variable("a", &[])), "get", "Plan/Co"),
-            ("agency::current().cas(\"x", None, Some(Receiver::CurrentAgency), "cas", "x"),
+            (
+                "agency::current().cas(\"x",
+                None,
+                Some(Receiver::CurrentAgency),
+                "cas",
+                "x",
+            ),
             ("a.read([\"x\", \"y", None, Some(variable("a", &[])), "read", "y"),
             ("fs::read(`", Some("fs"), None, "read", ""),
         ] {
             let (found, start) = context(line).unwrap_or_else(|| panic!("{line}"));
-            let expected = CursorContext::StringArgument { module, receiver, function };
+            let expected = CursorContext::StringArgument {
+                module,
+                receiver,
+                function,
+            };
             assert_eq!((found, &line[start..]), (expected, typed), "{line}");
         }
         assert_eq!(context("a.f(#{ x: \"y"), None);

@@ -41,7 +41,9 @@ pub fn format(text: &str) -> Result<String, FormatError> {
     let mut index = 0;
     while let Some(token) = tokens.get(index) {
         if !token.is_closed {
-            return Err(FormatError::UnclosedString { line: line_of(text, token.start) });
+            return Err(FormatError::UnclosedString {
+                line: line_of(text, token.start),
+            });
         }
         if token.kind != TokenKind::Whitespace {
             formatter.token(*token, &tokens[index + 1..])?;
@@ -63,7 +65,10 @@ pub fn format(text: &str) -> Result<String, FormatError> {
 
 fn unmatched(text: &str, token: Token) -> FormatError {
     let bracket = token.text(text).to_owned();
-    FormatError::UnmatchedBracket { line: line_of(text, token.start), bracket }
+    FormatError::UnmatchedBracket {
+        line: line_of(text, token.start),
+        bracket,
+    }
 }
 
 fn line_of(text: &str, offset: usize) -> usize {
@@ -166,8 +171,7 @@ impl Formatter<'_> {
             "-" | "+" if is_prefix => Some(Space::None),
             _ => None,
         };
-        let begins_statement =
-            is_after_block && token.kind == TokenKind::Word && !["else", "catch"].contains(&text);
+        let begins_statement = is_after_block && token.kind == TokenKind::Word && !["else", "catch"].contains(&text);
         if let Some(statement) = self.statements.last_mut() {
             match text {
                 ";" | "," => *statement = None,
@@ -177,7 +181,10 @@ impl Formatter<'_> {
         }
         self.previous_code = Some(token);
         if token.kind == TokenKind::Open {
-            self.brackets.push(Bracket { token, indent: self.line_indent });
+            self.brackets.push(Bracket {
+                token,
+                indent: self.line_indent,
+            });
             self.statements.push(None);
         }
         Ok(())
@@ -200,7 +207,9 @@ impl Formatter<'_> {
             }
         }
         let start = self.previous.map_or(0, |previous| previous.start);
-        Err(FormatError::UnclosedString { line: line_of(self.text, start) })
+        Err(FormatError::UnclosedString {
+            line: line_of(self.text, start),
+        })
     }
 
     /// Writes a token.
@@ -214,15 +223,18 @@ impl Formatter<'_> {
             self.output.push_str(text);
             return;
         }
-        let column =
-            |before: &str| before.rsplit('\n').next().unwrap_or_default().chars().count() + 1;
+        let column = |before: &str| before.rsplit('\n').next().unwrap_or_default().chars().count() + 1;
         let (old, new) = (column(&self.text[..token.start]), column(&self.output));
         for (index, line) in text.split('\n').enumerate() {
             let content = line.trim_start();
             let blanks = line[..line.len() - content.len()].chars().count();
             if index > 0 {
                 self.output.push('\n');
-                let kept = if blanks > old { new + blanks - old } else { blanks.min(new) };
+                let kept = if blanks > old {
+                    new + blanks - old
+                } else {
+                    blanks.min(new)
+                };
                 self.output.extend(std::iter::repeat_n(' ', kept));
                 self.output.push_str(content);
             } else {
@@ -244,7 +256,9 @@ impl Formatter<'_> {
 
     /// Returns whether a line that begins with this token continues a statement or an element.
     fn continues(&self, first: Token) -> bool {
-        let Some(previous) = self.previous_code else { return false };
+        let Some(previous) = self.previous_code else {
+            return false;
+        };
         let (first_text, previous_text) = (first.text(self.text), previous.text(self.text));
         if matches!(first.kind, TokenKind::Close) || first_text == "{" {
             return false;
@@ -268,12 +282,12 @@ impl Formatter<'_> {
 
     /// Returns whether the previous token ends an operand, so that an operator follows.
     fn ends_operand(&self) -> bool {
-        let Some(previous) = self.previous_code else { return false };
+        let Some(previous) = self.previous_code else {
+            return false;
+        };
         let text = previous.text(self.text);
         match previous.kind {
-            TokenKind::Word => {
-                !KEYWORDS.contains(&text) || ["this", "true", "false"].contains(&text)
-            }
+            TokenKind::Word => !KEYWORDS.contains(&text) || ["this", "true", "false"].contains(&text),
             TokenKind::Number | TokenKind::String | TokenKind::Close => true,
             _ => false,
         }
@@ -281,7 +295,9 @@ impl Formatter<'_> {
 
     /// Space before a token in the same line as the previous one.
     fn space(&self, token: Token) -> Space {
-        let Some(previous) = self.previous else { return Space::None };
+        let Some(previous) = self.previous else {
+            return Space::None;
+        };
         if token.kind == TokenKind::Comment {
             return Space::One;
         }
@@ -291,19 +307,13 @@ impl Formatter<'_> {
         let (left, right) = (previous.text(self.text), token.text(self.text));
         match (left, right) {
             // `- 1.abs()` and `-1.abs()` differ
-            ("-" | "+", _) if self.after_prefix.is_some() && token.kind == TokenKind::Number => {
-                Space::Unchanged
-            }
+            ("-" | "+", _) if self.after_prefix.is_some() && token.kind == TokenKind::Number => Space::Unchanged,
             _ if let Some(space) = self.after_prefix => space,
             ("{" | "#{", "}") => Space::None,
             ("{" | "#{", _) | (_, "}") => Space::One,
             ("(" | "[" | "?[", _) | (_, ")" | "]" | "," | ";" | ":") => Space::None,
-            ("." | "?." | "::" | ".." | "..=", _) | (_, "." | "?." | "::" | ".." | "..=") => {
-                Space::None
-            }
-            ("@" | "$" | "#" | "?" | "~" | "\\", _) | (_, "@" | "$" | "#" | "?" | "~" | "\\") => {
-                Space::Unchanged
-            }
+            ("." | "?." | "::" | ".." | "..=", _) | (_, "." | "?." | "::" | ".." | "..=") => Space::None,
+            ("@" | "$" | "#" | "?" | "~" | "\\", _) | (_, "@" | "$" | "#" | "?" | "~" | "\\") => Space::Unchanged,
             (_, "|") if self.in_parameters => Space::None,
             ("}", "-" | "+" | "(" | "[") => Space::Unchanged,
             (_, "(" | "[" | "?[") if self.ends_operand() => Space::None,
@@ -312,9 +322,8 @@ impl Formatter<'_> {
     }
 
     fn follows_line_comment(&self) -> bool {
-        self.previous.is_some_and(|one| {
-            one.kind == TokenKind::Comment && !one.text(self.text).starts_with("/*")
-        })
+        self.previous
+            .is_some_and(|one| one.kind == TokenKind::Comment && !one.text(self.text).starts_with("/*"))
     }
 
     /// Returns whether a token would become one with the previous token without the blank between them.

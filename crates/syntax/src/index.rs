@@ -130,8 +130,9 @@ impl ScriptIndex {
                 _ => index.code.push(token),
             }
         }
-        index.lines =
-            std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
+        index.lines = std::iter::once(0)
+            .chain(text.match_indices('\n').map(|(at, _)| at + 1))
+            .collect();
         index.text = text;
         scanner::with_names(index)
     }
@@ -151,7 +152,9 @@ impl ScriptIndex {
 
     /// Offset and text of a line, counted from 0, without its end.
     pub fn line(&self, line: usize) -> (usize, &str) {
-        let Some(&start) = self.lines.get(line) else { return (self.text.len(), "") };
+        let Some(&start) = self.lines.get(line) else {
+            return (self.text.len(), "");
+        };
         let text = self.text[start..].split('\n').next().unwrap_or_default();
         (start, text.trim_end_matches('\r'))
     }
@@ -195,9 +198,7 @@ impl ScriptIndex {
         let is_around = |one: &&Declaration| one.is_function() && one.full_range.contains(&offset);
         let function = self.declarations.iter().rposition(|one| is_around(&one));
         self.declarations.iter().rev().filter(move |one| {
-            !one.is_function()
-                && one.scope.contains(&offset)
-                && (one.function == function || one.is_import())
+            !one.is_function() && one.scope.contains(&offset) && (one.function == function || one.is_import())
         })
     }
 
@@ -250,7 +251,9 @@ impl ScriptIndex {
     /// Returns whether an offset is inside a pair of brackets, such as the body of a function.
     pub fn is_nested(&self, offset: usize) -> bool {
         let at = self.token_at(offset);
-        self.brackets.iter().any(|(open, close)| (open + 1..*close).contains(&at))
+        self.brackets
+            .iter()
+            .any(|(open, close)| (open + 1..*close).contains(&at))
     }
 
     /// Returns whether the initial value of a variable is a closure.
@@ -263,7 +266,9 @@ impl ScriptIndex {
         let first = self.token_range(0).start;
         let mut before = self.comments.iter().take_while(|comment| comment.start < first);
         let doc = before.find(|comment| {
-            ["///", "/**"].iter().any(|mark| comment.text(&self.text).starts_with(mark))
+            ["///", "/**"]
+                .iter()
+                .any(|mark| comment.text(&self.text).starts_with(mark))
         });
         doc.map_or(first, |doc| doc.start)
     }
@@ -286,7 +291,10 @@ impl ScriptIndex {
     }
 
     fn commas_before(&self, open: usize, end: usize) -> usize {
-        self.commas.iter().filter(|(bracket, at)| *bracket == open && *at < end).count()
+        self.commas
+            .iter()
+            .filter(|(bracket, at)| *bracket == open && *at < end)
+            .count()
     }
 
     /// The innermost call that is unfinished at an offset: its function, and the number of arguments before.
@@ -300,8 +308,7 @@ impl ScriptIndex {
                 (TokenKind::Open, "{") => return None,
                 (TokenKind::Open, "(") if at > 0 && self.code[at - 1].kind == TokenKind::Word => {
                     let callee = self.code[at - 1];
-                    let name =
-                        self.name_at(callee.start).filter(|name| name.range.end == callee.end)?;
+                    let name = self.name_at(callee.start).filter(|name| name.range.end == callee.end)?;
                     return Some((name, self.commas_before(at, end)));
                 }
                 _ => {}
@@ -312,7 +319,10 @@ impl ScriptIndex {
 
     /// Ranges of all names with this target.
     pub fn references<'a>(&'a self, target: &'a Target) -> impl Iterator<Item = Range<usize>> + 'a {
-        self.names.iter().filter(move |name| name.target == *target).map(|name| name.range.clone())
+        self.names
+            .iter()
+            .filter(move |name| name.target == *target)
+            .map(|name| name.range.clone())
     }
 }
 
@@ -329,8 +339,7 @@ mod tests {
             match &name.target {
                 Target::Local(one) => {
                     let declaration = &index.declarations[*one];
-                    (declaration.range != name.range)
-                        .then(|| format!("{shown}:{}", line(declaration.range.start)))
+                    (declaration.range != name.range).then(|| format!("{shown}:{}", line(declaration.range.start)))
                 }
                 Target::Function(_) => Some(format!("{shown}()")),
                 Target::Unknown(_) => Some(format!("?{shown}")),
@@ -346,9 +355,14 @@ mod tests {
         let text = "let a = 1;\nlet a = a + 1;\nfor a in [a] {\na\n}\na;\nfn f(a) {\na + b\n}\nf(|a, b| a + b, a)";
         assert_eq!(
             targets(text),
-            ["a:1", "a:2", "a:3", "a:2", "f()", "a:7", "?b", "f()", "a:10", "b:10", "a:2"]
+            [
+                "a:1", "a:2", "a:3", "a:2", "f()", "a:7", "?b", "f()", "a:10", "b:10", "a:2"
+            ]
         );
-        assert_eq!(targets("let f = |x|\nf(x);\nlet f = |x|\nf(x);"), ["?f", "x:1", "f:1", "x:3"]);
+        assert_eq!(
+            targets("let f = |x|\nf(x);\nlet f = |x|\nf(x);"),
+            ["?f", "x:1", "f:1", "x:3"]
+        );
     }
 
     #[test]
@@ -358,8 +372,7 @@ mod tests {
         assert_eq!(
             targets(text),
             [
-                "f()", "m:1", "m::g", "C:2", "?C", "m:1", "m::X", "e:5", "x:5", "?e", "f()", "?Fn",
-                "f()"
+                "f()", "m:1", "m::g", "C:2", "?C", "m:1", "m::X", "e:5", "x:5", "?e", "f()", "?Fn", "f()"
             ]
         );
     }
@@ -372,15 +385,17 @@ mod tests {
 
         assert_eq!(index.imports().map(|(path, _)| path).collect::<Vec<_>>(), ["a", "c"]);
         assert_eq!(index.exported_variables().collect::<Vec<_>>(), ["X", "Y", "z"]);
-        assert_eq!(index.functions().map(|function| &function.name).collect::<Vec<_>>(), ["twice"]);
+        assert_eq!(
+            index.functions().map(|function| &function.name).collect::<Vec<_>>(),
+            ["twice"]
+        );
     }
 
     #[test]
     fn unfinished_code_has_visible_names() {
         let visible = |text: &str| {
             let index = ScriptIndex::new(text.to_owned());
-            let names: Vec<String> =
-                index.visible_at(text.len()).map(|one| one.name.clone()).collect();
+            let names: Vec<String> = index.visible_at(text.len()).map(|one| one.name.clone()).collect();
             names.join(" ")
         };
         assert_eq!(

@@ -18,7 +18,9 @@ pub use format::{FormatError, format};
 #[cfg(test)]
 fn repository_scripts() -> Vec<(std::path::PathBuf, String)> {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let mut paths = ["stdlib", "scripts", "examples", "tests"].map(|name| root.join(name)).to_vec();
+    let mut paths = ["stdlib", "scripts", "examples", "tests"]
+        .map(|name| root.join(name))
+        .to_vec();
     let mut scripts = Vec::new();
 
     while let Some(path) = paths.pop() {

@@ -58,16 +58,14 @@ impl Token {
 
 /// Keywords of Rhai.
 pub const KEYWORDS: &[&str] = &[
-    "as", "break", "catch", "const", "continue", "do", "else", "export", "false", "fn", "for",
-    "if", "import", "in", "let", "loop", "private", "return", "switch", "this", "throw", "true",
-    "try", "until", "while",
+    "as", "break", "catch", "const", "continue", "do", "else", "export", "false", "fn", "for", "if", "import", "in",
+    "let", "loop", "private", "return", "switch", "this", "throw", "true", "try", "until", "while",
 ];
 
 /// Operators and separators of several characters, longest first.
 const OPERATORS: &[&str] = &[
-    "**=", "<<=", ">>=", "===", "!==", "..=", "...", "=>", "==", "!=", "<=", ">=", "<<", ">>",
-    "<|", "|>", "&&", "||", "??", "?.", "::", ":=", "..", "**", "++", "--", "+=", "-=", "*=", "/=",
-    "%=", "&=", "|=", "^=", "->",
+    "**=", "<<=", ">>=", "===", "!==", "..=", "...", "=>", "==", "!=", "<=", ">=", "<<", ">>", "<|", "|>", "&&", "||",
+    "??", "?.", "::", ":=", "..", "**", "++", "--", "+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "->",
 ];
 
 /// Splits code into tokens without gaps.
@@ -89,7 +87,12 @@ pub fn tokenize(text: &str) -> Vec<Token> {
             }
             _ => next_token(rest),
         };
-        let token = Token { kind, start, end: start + length, is_closed };
+        let token = Token {
+            kind,
+            start,
+            end: start + length,
+            is_closed,
+        };
         match (kind, interpolations.last_mut()) {
             (TokenKind::String, _) if token.opens_interpolation(text) => interpolations.push(0),
             (TokenKind::Open, Some(open)) if rest[..length].ends_with('{') => *open += 1,
@@ -119,15 +122,15 @@ fn next_token(rest: &str) -> (TokenKind, usize, bool) {
         '#' | '?' if rest.starts_with("#{") || rest.starts_with("?[") => (TokenKind::Open, 2),
         ')' | ']' | '}' => (TokenKind::Close, 1),
         // the operator `!in`
-        '!' if rest[1..].starts_with("in") && !rest[3..].starts_with(is_word) => {
-            (TokenKind::Operator, 3)
-        }
+        '!' if rest[1..].starts_with("in") && !rest[3..].starts_with(is_word) => (TokenKind::Operator, 3),
         _ => {
             // comparing the first bytes needs no call of memcmp
-            let mut similar =
-                OPERATORS.iter().filter(|one| one.bytes().next() == rest.bytes().next());
+            let mut similar = OPERATORS.iter().filter(|one| one.bytes().next() == rest.bytes().next());
             let operator = similar.find(|operator| rest.starts_with(**operator));
-            (TokenKind::Operator, operator.map_or(first.len_utf8(), |operator| operator.len()))
+            (
+                TokenKind::Operator,
+                operator.map_or(first.len_utf8(), |operator| operator.len()),
+            )
         }
     };
     (kind, length, true)
@@ -220,7 +223,10 @@ fn raw_string(rest: &str) -> Option<(TokenKind, usize, bool)> {
 /// Returns the length of a number; the dot belongs to it unless a name, `_` or another dot follows.
 fn number(rest: &[u8]) -> usize {
     let digits = |from: usize, is_digit: fn(&u8) -> bool| {
-        from + rest[from..].iter().take_while(|one| is_digit(one) || **one == b'_').count()
+        from + rest[from..]
+            .iter()
+            .take_while(|one| is_digit(one) || **one == b'_')
+            .count()
     };
     if let [b'0', b'x' | b'X' | b'o' | b'O' | b'b' | b'B', ..] = rest {
         return digits(2, u8::is_ascii_hexdigit);
@@ -348,10 +354,8 @@ mod tests {
 
     #[test]
     fn tokens_begin_where_those_of_the_engine_do() {
-        let is_library =
-            |path: &Path| path.parent().is_some_and(|folder| folder.ends_with("stdlib"));
-        for (name, text) in crate::repository_scripts().iter().filter(|(path, _)| is_library(path))
-        {
+        let is_library = |path: &Path| path.parent().is_some_and(|folder| folder.ends_with("stdlib"));
+        for (name, text) in crate::repository_scripts().iter().filter(|(path, _)| is_library(path)) {
             let known = engine_positions(text);
             let mut missing = Vec::new();
             for token in tokenize(text).iter().filter(|token| !token.is_trivia()) {
@@ -360,9 +364,8 @@ mod tests {
                 let column = text[line_start..token.start].chars().count() + 1;
                 let position = Position::new(line as u16, column as u16);
                 // the engine has one token for `()` and for a negative number
-                let is_part = token.kind == TokenKind::Number
-                    || token.closes_interpolation(text)
-                    || token.text(text) == ")";
+                let is_part =
+                    token.kind == TokenKind::Number || token.closes_interpolation(text) || token.text(text) == ")";
                 if !is_part && !known.contains(&position) {
                     missing.push(format!("{line}:{column} {}", token.text(text)));
                 }

@@ -22,7 +22,10 @@ pub(crate) fn unmet_requirement(host: &TestHost, required: &ClusterRequirements)
     let agency = host.probe_agency(PROBE_TIMEOUT)?;
     let count = |path: &str| {
         let members = agency.get(path).ok().flatten();
-        members.as_ref().and_then(Value::as_object).map_or(0, serde_json::Map::len)
+        members
+            .as_ref()
+            .and_then(Value::as_object)
+            .map_or(0, serde_json::Map::len)
     };
     let agents = agency.agents().map(|agents| agents.len()).unwrap_or_default();
     let counts = [
@@ -30,8 +33,7 @@ pub(crate) fn unmet_requirement(host: &TestHost, required: &ClusterRequirements)
         ("DB-servers", required.dbservers(), count("Current/DBServers")),
         ("coordinators", required.coordinators(), count("Current/Coordinators")),
     ];
-    let (servers, required, running) =
-        counts.into_iter().find(|(_, required, running)| running < required)?;
+    let (servers, required, running) = counts.into_iter().find(|(_, required, running)| running < required)?;
     Some(format!("it requires {required} {servers}, found {running}"))
 }
 
@@ -41,7 +43,9 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
         return Some(StateSnapshot::default());
     };
     let mut snapshot = StateSnapshot::of_agency(&agency).ok()?;
-    let Some(cluster) = host.cluster() else { return Some(snapshot) };
+    let Some(cluster) = host.cluster() else {
+        return Some(snapshot);
+    };
     let cluster = cluster.with_deadline(cluster.deadline().independent_after(PROBE_TIMEOUT));
     for instance in cluster.servers().unwrap_or_default() {
         if instance.state == State::Suspended {
@@ -54,8 +58,10 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
 
         let points = failure_points(&cluster, &instance.name).unwrap_or_default();
         for point in points.iter().filter(|_| instance.role != Role::Agent) {
-            snapshot
-                .add("failurepoints", format!("the failure point {point} on {}", instance.name));
+            snapshot.add(
+                "failurepoints",
+                format!("the failure point {point} on {}", instance.name),
+            );
         }
         snapshot.faults.failure_points.insert(instance.name, points);
     }
@@ -81,13 +87,14 @@ pub(crate) fn remaining_objects(
     skipped_checks: &[&[String]],
     wait: bool,
 ) -> StateSnapshot {
-    let deadline = host.context().deadline.independent_after(if wait {
-        SETTLE_TIMEOUT
-    } else {
-        Duration::ZERO
-    });
+    let deadline = host
+        .context()
+        .deadline
+        .independent_after(if wait { SETTLE_TIMEOUT } else { Duration::ZERO });
     loop {
-        let Some(now) = take_snapshot(host) else { return StateSnapshot::default() };
+        let Some(now) = take_snapshot(host) else {
+            return StateSnapshot::default();
+        };
         let remaining = now.added_since(before).without_checks(skipped_checks);
         if remaining.is_empty() || host.is_cancelled() || deadline.sleep(POLL_INTERVAL).is_err() {
             return remaining;
@@ -99,5 +106,7 @@ pub(crate) fn remaining_objects(
 pub(crate) fn failure_points(cluster: &Cluster, server: &str) -> Option<Vec<String>> {
     let path = "/_admin/debug/failat/all";
     let response = cluster.request(server, "GET", path, None, PROBE_TIMEOUT).ok()?;
-    (response.status == 200).then(|| serde_json::from_slice(&response.body).ok()).flatten()
+    (response.status == 200)
+        .then(|| serde_json::from_slice(&response.body).ok())
+        .flatten()
 }

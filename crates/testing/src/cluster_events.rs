@@ -24,16 +24,22 @@ pub(crate) struct LogPosition {
 
 impl LogPosition {
     pub(crate) fn now(host: &TestHost) -> Self {
-        let config =
-            host.probe_agency(POSITION_TIMEOUT).and_then(|agency| agency.config(None).ok());
+        let config = host
+            .probe_agency(POSITION_TIMEOUT)
+            .and_then(|agency| agency.config(None).ok());
         let index = config.and_then(|config| config["commitIndex"].as_u64());
-        Self { index, time: host.context().deadline.environment().system_now() }
+        Self {
+            index,
+            time: host.context().deadline.environment().system_now(),
+        }
     }
 
     /// The events since this position, and a note if some may be missing.
     pub(crate) fn events_since(&self, host: &TestHost) -> (Vec<ClusterEvent>, Option<String>) {
         let agency = host.probe_agency(LOG_TIMEOUT).filter(|_| !host.is_cancelled());
-        let Some(agency) = agency else { return (Vec::new(), None) };
+        let Some(agency) = agency else {
+            return (Vec::new(), None);
+        };
 
         let mut recorder = EventRecorder::default();
         // the recorder begins at the last earlier revision, so that it joins no event with one of an earlier test
@@ -60,11 +66,12 @@ impl LogPosition {
             Ok(None) => (!has_begin).then(|| "the agency has compacted its log".to_owned()),
         };
         let events = recorder.events().into_iter().map(|event| {
-            let after = event.time.map(|time| time.duration_since(self.time).unwrap_or_default());
+            let after = event
+                .time
+                .map(|time| time.duration_since(self.time).unwrap_or_default());
             ClusterEvent { after, event }
         });
-        let note =
-            problem.map(|problem| format!("events of the cluster may be missing: {problem}"));
+        let note = problem.map(|problem| format!("events of the cluster may be missing: {problem}"));
         (events.collect(), note)
     }
 }

@@ -17,13 +17,22 @@ const SHORT_STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The failure for a crash or for an error of a sanitizer.
 pub(crate) fn failure(incident: Incident) -> Failure {
-    let kind =
-        if incident.kind == IncidentKind::Crash { CRASHED_KIND } else { "cluster.sanitizer" };
+    let kind = if incident.kind == IncidentKind::Crash {
+        CRASHED_KIND
+    } else {
+        "cluster.sanitizer"
+    };
     let sections = incident.details.into_iter();
-    let sections = sections.map(|(title, text)| Section { title: title.to_owned(), text });
+    let sections = sections.map(|(title, text)| Section {
+        title: title.to_owned(),
+        text,
+    });
 
     let failure = Failure::new(Phase::Cluster, ScriptError::new(kind, incident.message));
-    Failure { sections: sections.collect(), ..failure }
+    Failure {
+        sections: sections.collect(),
+        ..failure
+    }
 }
 
 /// The section of a timeout about one server. Of an idle one it has only the file with the stacks.
@@ -38,7 +47,10 @@ pub(crate) fn hang_section(incident: Incident) -> Section {
             text += &format!("{detail}\n");
         }
     }
-    Section { title: incident.message, text }
+    Section {
+        title: incident.message,
+        text,
+    }
 }
 
 /// Stops the server processes of a cluster, so that their sanitizers look for leaks. Returns notes about those that had
@@ -54,8 +66,11 @@ pub(crate) fn stop_servers(cluster: &Cluster, is_healthy: bool) -> Vec<String> {
         return vec![format!("cannot stop the servers: {error}")];
     }
 
-    let killed =
-        cluster.servers().unwrap_or_default().into_iter().filter(|server| server.was_killed);
+    let killed = cluster
+        .servers()
+        .unwrap_or_default()
+        .into_iter()
+        .filter(|server| server.was_killed);
     let seconds = timeout.as_secs();
     killed
         .map(|server| {

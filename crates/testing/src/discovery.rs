@@ -47,7 +47,12 @@ pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
                 files.extend(below);
             }
             Ok(_) => files.push(path.clone()),
-            Err(source) => return Err(DiscoveryError { path: path.clone(), source }),
+            Err(source) => {
+                return Err(DiscoveryError {
+                    path: path.clone(),
+                    source,
+                });
+            }
         }
     }
     let mut seen = std::collections::HashSet::new();
@@ -56,11 +61,18 @@ pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
 }
 
 fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError> {
-    let unreadable = |source| DiscoveryError { path: folder.to_owned(), source };
+    let unreadable = |source| DiscoveryError {
+        path: folder.to_owned(),
+        source,
+    };
     for entry in std::fs::read_dir(folder).map_err(unreadable)? {
         let entry = entry.map_err(unreadable)?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        let path = if folder == Path::new(".") { PathBuf::from(&name) } else { entry.path() };
+        let path = if folder == Path::new(".") {
+            PathBuf::from(&name)
+        } else {
+            entry.path()
+        };
         // links to folders are not followed, because they may form a cycle
         if entry.file_type().map_err(unreadable)?.is_dir() {
             if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
@@ -75,8 +87,8 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
 
 fn is_suite_to_run(path: &Path) -> bool {
     // not every host has the translator
-    let is_left_out = has_extension(path, "js")
-        && (cfg!(not(feature = "javascript")) || path.with_extension("rhai").is_file());
+    let is_left_out =
+        has_extension(path, "js") && (cfg!(not(feature = "javascript")) || path.with_extension("rhai").is_file());
     !is_left_out && is_ported_suite(path)
 }
 
@@ -109,20 +121,24 @@ fn text_of(path: &Path) -> Option<String> {
 ///
 /// This looks at the text only, so that a suite with a syntax error is found and fails.
 fn is_javascript_suite(source: &str) -> bool {
-    let code = || source.lines().map(str::trim_start).filter(|line| !line.starts_with(['/', '*']));
+    let code = || {
+        source
+            .lines()
+            .map(str::trim_start)
+            .filter(|line| !line.starts_with(['/', '*']))
+    };
     let has = |text: &str| code().any(|line| line.contains(text));
 
     let requires_jsunity = has("\"jsunity\"") || has("'jsunity'");
-    let has_exports =
-        code().any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
+    let has_exports = code().any(|line| line.starts_with("exports.") || line.starts_with("module.exports"));
     let is_done_at_top_level = source.lines().any(|line| line.starts_with("return jsunity.done("));
-    requires_jsunity
-        && (is_done_at_top_level || !has_exports && (has(".run(") || has("jsunity.done(")))
+    requires_jsunity && (is_done_at_top_level || !has_exports && (has(".run(") || has("jsunity.done(")))
 }
 
 /// A spec has `-spec` in its name, and takes `describe` from its runner.
 fn is_mocha_spec(path: &Path, source: &str) -> bool {
-    path.file_stem().is_some_and(|name| name.to_string_lossy().contains("-spec"))
+    path.file_stem()
+        .is_some_and(|name| name.to_string_lossy().contains("-spec"))
         && source.lines().any(|line| line.trim_start().starts_with("describe("))
 }
 
@@ -139,11 +155,12 @@ fn is_rhai_suite(text: String) -> bool {
         let offset = index.token_range(at).start;
         index.token(at + 1) == "::"
             && ["run", "run_tests", "done"].contains(&index.token(at + 2))
-            && index.import_path(index.token(at)).is_some_and(|path| frameworks.contains(&path))
+            && index
+                .import_path(index.token(at))
+                .is_some_and(|path| frameworks.contains(&path))
             && !index.functions().any(|function| function.full_range.contains(&offset))
     };
-    index.imports().any(|(path, _)| frameworks.contains(&path))
-        && (has_tests || (0..index.code.len()).any(runs_tests))
+    index.imports().any(|(path, _)| frameworks.contains(&path)) && (has_tests || (0..index.code.len()).any(runs_tests))
 }
 
 #[cfg(test)]
@@ -164,12 +181,13 @@ mod tests {
             std::fs::create_dir_all(at(name).parent().unwrap()).unwrap();
             std::fs::write(at(name), "").unwrap();
         }
-        let found =
-            find_files(&[at("b/other.rhai"), folder.path().to_owned(), at("b/z_test.rhai")])
-                .unwrap();
+        let found = find_files(&[at("b/other.rhai"), folder.path().to_owned(), at("b/z_test.rhai")]).unwrap();
         assert_eq!(found, [at("b/other.rhai"), at("b/a_test.rhai"), at("b/z_test.rhai")]);
         let missing = find_files(&[at("c")]).unwrap_err();
-        assert_eq!((missing.path, missing.source.kind()), (at("c"), io::ErrorKind::NotFound));
+        assert_eq!(
+            (missing.path, missing.source.kind()),
+            (at("c"), io::ErrorKind::NotFound)
+        );
     }
 
     #[test]
@@ -179,7 +197,11 @@ mod tests {
             ("shards-spec.js", "describe('shards', () => {});", true),
             ("shards.js", "describe('shards', () => {});", false),
             ("data-spec.js", "exports.sizes = [1];", false),
-            ("logs-spec.rhai", "import \"arangosh/mocha\" as mocha;\nmocha::run();", true),
+            (
+                "logs-spec.rhai",
+                "import \"arangosh/mocha\" as mocha;\nmocha::run();",
+                true,
+            ),
         ] {
             let file = folder.path().join(name);
             std::fs::write(&file, text).unwrap();

@@ -5,9 +5,7 @@ use std::time::Duration;
 
 use crate::test_host::TestHost;
 use agencysh_client::Stop;
-use agencysh_client::dump::{
-    DumpDestination, DumpOptions, discover_agents, dump_agency, failure_dump_timeout,
-};
+use agencysh_client::dump::{DumpDestination, DumpOptions, discover_agents, dump_agency, failure_dump_timeout};
 use agencysh_natives::NativeError;
 
 /// Timeout for the state of the servers.
@@ -23,26 +21,28 @@ fn dump_stem(file: &Path, test: &str) -> String {
         let words: Vec<&str> = name.split(is_separator).filter(|word| !word.is_empty()).collect();
         words.join("_").chars().take(MAX_NAME_LENGTH).collect::<String>()
     };
-    format!("{}-{}", plain(&file.file_stem().unwrap_or_default().to_string_lossy()), plain(test))
+    format!(
+        "{}-{}",
+        plain(&file.file_stem().unwrap_or_default().to_string_lossy()),
+        plain(test)
+    )
 }
 
 /// Dumps the agency. Returns a note with the path or the error; `None` without an agency.
-pub(crate) fn dump(
-    host: &TestHost,
-    folder: &Path,
-    file: &Path,
-    test: &str,
-    limit: Duration,
-) -> Option<String> {
+pub(crate) fn dump(host: &TestHost, folder: &Path, file: &Path, test: &str, limit: Duration) -> Option<String> {
     let client = host.probe_agency(limit)?;
     let folder = match host.context().permitted_host_path(folder) {
         Ok(folder) => folder,
         Err(error) => return Some(format!("cannot dump the agency: {}", error.message())),
     };
     let cluster = host.cluster();
-    let number = cluster.as_ref().and_then(|cluster| u64::try_from(cluster.number()).ok());
-    let destination =
-        DumpDestination::Folder { folder: folder.into(), stem: dump_stem(file, test) };
+    let number = cluster
+        .as_ref()
+        .and_then(|cluster| u64::try_from(cluster.number()).ok());
+    let destination = DumpDestination::Folder {
+        folder: folder.into(),
+        stem: dump_stem(file, test),
+    };
     let options = DumpOptions {
         number,
         total_timeout: failure_dump_timeout(limit).max(PROBE_TIMEOUT),
@@ -50,11 +50,16 @@ pub(crate) fn dump(
         test: Some(test.to_owned()),
         ..DumpOptions::new(destination)
     };
-    let check = || if host.is_cancelled() { Err(Stop::Interrupted) } else { Ok(()) };
+    let check = || {
+        if host.is_cancelled() {
+            Err(Stop::Interrupted)
+        } else {
+            Ok(())
+        }
+    };
     let agents = cluster.and_then(|cluster| cluster.dump_targets().ok());
     let agents = agents.unwrap_or_else(|| discover_agents(&client, PROBE_TIMEOUT));
-    let dump = dump_agency(&client, &agents, Vec::new(), &options, &check, &mut |_| {})
-        .map_err(NativeError::from);
+    let dump = dump_agency(&client, &agents, Vec::new(), &options, &check, &mut |_| {}).map_err(NativeError::from);
     Some(match dump {
         Ok(dump) => format!("the agency's dump is {}", dump.archive.display()),
         Err(error) => format!("cannot dump the agency: {}", error.message()),

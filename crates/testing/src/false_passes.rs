@@ -16,7 +16,10 @@ pub(crate) fn error_of(host: &TestHost, test: &str, value: &Dynamic) -> Option<S
 
     let labels: Vec<String> = host.test_registry().take_unused_predicates().into_iter().collect();
     let message = if !labels.is_empty() {
-        format!("{test} built a predicate and did not wait for it: {}", labels.join("; "))
+        format!(
+            "{test} built a predicate and did not wait for it: {}",
+            labels.join("; ")
+        )
     } else if is_predicate(value) {
         format!("{test} returned a function or predicate, which nothing has called")
     } else {

@@ -18,8 +18,8 @@ use crate::script::TestScript;
 use crate::test_execution::skip_reason;
 use crate::test_host::TestHost;
 use crate::{
-    Event, Failure, FileResult, Observer, Phase, TestResult, TestSettings, Verdict, cluster_checks,
-    crash_analysis, test_markers,
+    Event, Failure, FileResult, Observer, Phase, TestResult, TestSettings, Verdict, cluster_checks, crash_analysis,
+    test_markers,
 };
 
 /// Skip reason of the tests after a failure with [`TestSettings::keep`].
@@ -78,8 +78,20 @@ impl<'a> FileRun<'a> {
         observer: &'a dyn Observer,
     ) -> Self {
         let name = file.path.to_string_lossy().into_owned();
-        let result = FileResult { file: file.path.clone(), round, ..FileResult::default() };
-        Self { runner, file, name, seed, observer, result, is_kept: false }
+        let result = FileResult {
+            file: file.path.clone(),
+            round,
+            ..FileResult::default()
+        };
+        Self {
+            runner,
+            file,
+            name,
+            seed,
+            observer,
+            result,
+            is_kept: false,
+        }
     }
 
     pub(crate) fn run(mut self) -> FileResult {
@@ -87,8 +99,7 @@ impl<'a> FileRun<'a> {
         match &self.file.script {
             Ok(script) => {
                 let requirements = &script.requirements;
-                self.result.has_members =
-                    requirements.dbservers() + requirements.coordinators() > 0;
+                self.result.has_members = requirements.dbservers() + requirements.coordinators() > 0;
                 let mut remaining = self.file.tests.clone();
                 // the tests of added suites are known after the file has been loaded
                 let mut has_unknown_tests = true;
@@ -138,12 +149,7 @@ impl<'a> FileRun<'a> {
     /// Runs tests until the host can no longer be used. Returns the remaining ones.
     ///
     /// `adds_tests`: also runs the selected tests of suites that the file adds.
-    fn run_in_host(
-        &mut self,
-        script: &'a TestScript,
-        mut tests: Vec<String>,
-        adds_tests: bool,
-    ) -> Vec<String> {
+    fn run_in_host(&mut self, script: &'a TestScript, mut tests: Vec<String>, adds_tests: bool) -> Vec<String> {
         let begin = Instant::now();
         let mut host = match self.create_host(script) {
             Ok(host) => host,
@@ -172,7 +178,11 @@ impl<'a> FileRun<'a> {
             host.suite = host.suite_of(first);
             let end = remaining.iter().position(|test| host.suite_of(test) != host.suite);
             let tests = &remaining[..end.unwrap_or(remaining.len())];
-            let mut suite = SuiteRun { file: &mut *self, host: &mut host, tests };
+            let mut suite = SuiteRun {
+                file: &mut *self,
+                host: &mut host,
+                tests,
+            };
             let count = sequence::run_suite(&mut suite, tests.len());
             remaining = &remaining[count..];
         }
@@ -208,17 +218,24 @@ impl<'a> FileRun<'a> {
         }
 
         let needed = host.host.cluster().filter(|_| is_needed);
-        for cluster in
-            host.host.clusters().iter().filter(|cluster| needed.as_ref() != Some(cluster))
+        for cluster in host
+            .host
+            .clusters()
+            .iter()
+            .filter(|cluster| needed.as_ref() != Some(cluster))
         {
-            self.result.notes.extend(crash_analysis::stop_servers(cluster, !host.is_unusable));
+            self.result
+                .notes
+                .extend(crash_analysis::stop_servers(cluster, !host.is_unusable));
         }
         self.result.failures.extend(host.new_incidents());
     }
 
     /// Reason if no further test of this file begins.
     fn skip_reason(&self) -> Option<String> {
-        self.is_kept.then(|| CLUSTER_KEPT.to_owned()).or_else(|| self.runner.skip_reason())
+        self.is_kept
+            .then(|| CLUSTER_KEPT.to_owned())
+            .or_else(|| self.runner.skip_reason())
     }
 
     /// Ends the file and leaves its servers as they are, if the settings ask for it.
@@ -237,16 +254,20 @@ impl<'a> FileRun<'a> {
     /// Creates a host with its servers, and loads the file. Fails with the kind [`SKIPPED_KIND`] if requirements are not met.
     fn create_host(&mut self, script: &'a TestScript) -> Result<FileHost<'a>, Box<Failure>> {
         let failed = |phase| move |error: Box<ScriptError>| Box::new(Failure::new(phase, *error));
-        let skipped =
-            |reason| failed(Phase::Cluster)(ScriptError::new(SKIPPED_KIND, reason).into());
+        let skipped = |reason| failed(Phase::Cluster)(ScriptError::new(SKIPPED_KIND, reason).into());
         let settings = self.runner.settings;
         let limit = settings.time_limit_from_now();
         let requirements = &script.requirements;
-        let request = ServerRequest { requirements, seed: self.seed, needs_network: settings.keep };
+        let request = ServerRequest {
+            requirements,
+            seed: self.seed,
+            needs_network: settings.keep,
+        };
         let host = self.runner.hosts.create(&self.file.path, Some(request));
         let host = TestHost(host.map_err(failed(Phase::Cluster))?);
         self.result.seed = host.cluster().and_then(|cluster| cluster.seed());
-        host.agency(limit.for_host(&host.context().deadline)).map_err(failed(Phase::Cluster))?;
+        host.agency(limit.for_host(&host.context().deadline))
+            .map_err(failed(Phase::Cluster))?;
         if self.runner.hosts.shares_servers()
             && let Some(reason) = cluster_checks::unmet_requirement(&host, requirements)
         {
@@ -296,10 +317,14 @@ impl<'a> FileRun<'a> {
             return true;
         }
 
-        self.observer.on_event(Event::TestBegan { file: &self.name, test: name });
+        self.observer.on_event(Event::TestBegan {
+            file: &self.name,
+            test: name,
+        });
         let mut result = host.run_test(name);
         if self.runner.settings.marks {
-            host.marks.insert(format!("the key Testing/{}", test_markers::marker_key(name)));
+            host.marks
+                .insert(format!("the key Testing/{}", test_markers::marker_key(name)));
         }
 
         let mut is_usable = !result.timed_out();
@@ -325,23 +350,24 @@ impl<'a> FileRun<'a> {
         let is_healed = self.runner.interruption().is_some() || host.heal(result);
         if is_shared && !is_healed {
             let test = &result.name;
-            self.runner.give_up_cluster(format!("{}::{test} left the cluster unusable", self.name));
+            self.runner
+                .give_up_cluster(format!("{}::{test} left the cluster unusable", self.name));
         }
         is_healed && !result.timed_out()
     }
 
     /// Failures for objects that the file has left behind. In its own cluster, which is stopped now, they are only noted.
     fn left_behind(&mut self, host: &FileHost<'_>) -> Vec<Failure> {
-        let skipped_checks =
-            [host.settings.skipped_checks.as_slice(), host.script.skipped_checks.as_slice()];
+        let skipped_checks = [
+            host.settings.skipped_checks.as_slice(),
+            host.script.skipped_checks.as_slice(),
+        ];
         let is_failure = host.settings.strict || self.runner.hosts.shares_servers();
         let mut before = host.before.clone().unwrap_or_default();
         host.marks.iter().for_each(|mark| before.add("marks", mark.clone()));
         // crashed servers leave objects behind, but have been reported already
-        let can_compare = host.before.is_some()
-            && !host.has_crashed
-            && !self.is_kept
-            && self.runner.interruption().is_none();
+        let can_compare =
+            host.before.is_some() && !host.has_crashed && !self.is_kept && self.runner.interruption().is_none();
         let mut remaining = match can_compare {
             true => {
                 let checks = &skipped_checks;
@@ -368,19 +394,26 @@ impl<'a> FileRun<'a> {
             self.skip_all(tests, &reason);
         } else {
             self.result.failures.push(failure.clone());
-            tests.iter().for_each(|name| self.report(TestResult::failed(name, failure)));
+            tests
+                .iter()
+                .for_each(|name| self.report(TestResult::failed(name, failure)));
         }
     }
 
     fn skip_all(&mut self, tests: &[String], reason: &str) {
-        tests.iter().for_each(|name| self.report(TestResult::skipped(name, reason)));
+        tests
+            .iter()
+            .for_each(|name| self.report(TestResult::skipped(name, reason)));
     }
 
     fn report(&mut self, result: TestResult) {
         if result.verdict == Verdict::Failed {
             self.runner.note_failure();
         }
-        self.observer.on_event(Event::TestEnded { file: &self.name, result: &result });
+        self.observer.on_event(Event::TestEnded {
+            file: &self.name,
+            result: &result,
+        });
         self.result.tests.push(result);
     }
 }
@@ -414,7 +447,11 @@ impl sequence::Suite for SuiteRun<'_, '_> {
 
     fn run_test(&mut self, index: usize) -> ControlFlow<()> {
         self.host.is_unusable = !self.file.run_test(self.host, &self.tests[index]);
-        if self.host.is_unusable { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if self.host.is_unusable {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
+        }
     }
 
     fn tear_down_all(&mut self) {
@@ -434,7 +471,9 @@ impl sequence::Suite for SuiteRun<'_, '_> {
 impl FileHost<'_> {
     /// The suite with a test; `None` if the test is a function of the file.
     fn suite_of(&self, test: &str) -> Option<usize> {
-        self.suites.iter().position(|suite| suite.tests.iter().any(|(name, _)| name == test))
+        self.suites
+            .iter()
+            .position(|suite| suite.tests.iter().any(|(name, _)| name == test))
     }
 
     /// The suite that runs, if the file has added it.
@@ -463,8 +502,9 @@ impl FileHost<'_> {
 
 /// Failure of a file `*_test.rhai` without tests: they are probably misspelt.
 fn no_tests() -> Failure {
-    let error = ScriptError::new("test.no_tests", "the file has no tests")
-        .with_hint("tests are functions whose names begin with test_; `test::skip(\"why\");` outside of functions skips the file");
+    let error = ScriptError::new("test.no_tests", "the file has no tests").with_hint(
+        "tests are functions whose names begin with test_; `test::skip(\"why\");` outside of functions skips the file",
+    );
     Failure::new(Phase::Load, error)
 }
 
@@ -474,7 +514,11 @@ pub(crate) fn skipped_file(file: &TestFile, round: u32, reason: &str) -> FileRes
         file: file.path.clone(),
         round,
         skip_reason: Some(reason.to_owned()),
-        tests: file.tests.iter().map(|name| TestResult::skipped(name, reason)).collect(),
+        tests: file
+            .tests
+            .iter()
+            .map(|name| TestResult::skipped(name, reason))
+            .collect(),
         ..FileResult::default()
     }
 }
@@ -485,7 +529,11 @@ pub(crate) fn panicked_file(file: &TestFile, round: u32, error: ScriptError) -> 
     FileResult {
         file: file.path.clone(),
         round,
-        tests: file.tests.iter().map(|name| TestResult::failed(name, &failure)).collect(),
+        tests: file
+            .tests
+            .iter()
+            .map(|name| TestResult::failed(name, &failure))
+            .collect(),
         failures: vec![failure],
         ..FileResult::default()
     }

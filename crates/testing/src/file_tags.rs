@@ -59,7 +59,10 @@ mod tests {
     fn m89_markers_leave_files_out_and_files_that_are_named_are_run() {
         let tags = |skipped: &[&str], only: &[&str]| {
             let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
-            FileTags { skipped: words(skipped), only: words(only) }
+            FileTags {
+                skipped: words(skipped),
+                only: words(only),
+            }
         };
         let usual = FileTags::default();
         assert!(runs(&usual, "a-nightly/b-cluster_test.rhai", false));
@@ -67,9 +70,7 @@ mod tests {
         assert!(!runs(&usual, "a-nightly.js", false));
         assert!(runs(&usual, "nightly_test.rhai", false), "what comes first is the name");
         let skipping = tags(&["grey"], &[]);
-        assert!(
-            !runs(&skipping, "a-grey_test.rhai", false) && runs(&skipping, "a_test.rhai", false)
-        );
+        assert!(!runs(&skipping, "a-grey_test.rhai", false) && runs(&skipping, "a_test.rhai", false));
         assert!(runs(&skipping, "a-greyish_test.rhai", false));
         let only = tags(&["grey"], &["nightly"]);
         assert!(runs(&only, "a-nightly_test.rhai", false) && !runs(&only, "a_test.rhai", false));

@@ -28,11 +28,15 @@ pub(crate) struct Faults {
 /// # Errors
 /// The reason why the cluster is not as it was.
 pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, String> {
-    let Some(cluster) = host.cluster() else { return Ok(Vec::new()) };
+    let Some(cluster) = host.cluster() else {
+        return Ok(Vec::new());
+    };
     let cluster = cluster.with_deadline(cluster.deadline().independent_after(HEALING_TIMEOUT));
 
     let (servers, actions) = end_faults(&cluster, before).map_err(|error| with_causes(&error))?;
-    let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else { return Ok(actions) };
+    let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else {
+        return Ok(actions);
+    };
     while let Some(problem) = health_problem(&agency, &servers) {
         if host.is_cancelled() || cluster.deadline().sleep(POLL_INTERVAL).is_err() {
             return Err(problem);
@@ -42,10 +46,7 @@ pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, Stri
 }
 
 /// Returns the servers that are to run, and what was done to them.
-fn end_faults(
-    cluster: &Cluster,
-    before: &Faults,
-) -> Result<(Vec<Server>, Vec<String>), ClusterError> {
+fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<String>), ClusterError> {
     if cluster.backend().capabilities().faults {
         cluster.heal()?;
     }

@@ -21,11 +21,7 @@ pub trait HostFactory: Sync {
     ///
     /// # Errors
     /// The settings are invalid; the kind `test.skipped` if the file cannot have the servers that it requires.
-    fn create(
-        &self,
-        file: &Path,
-        servers: Option<ServerRequest<'_>>,
-    ) -> HostResult<Box<dyn ScriptHost>>;
+    fn create(&self, file: &Path, servers: Option<ServerRequest<'_>>) -> HostResult<Box<dyn ScriptHost>>;
 
     /// Options of `cluster::launch` for a file without `fn cluster()`, if any were configured.
     fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>>;

@@ -11,8 +11,15 @@ use agencysh_client::{AgencyClient, ClientError};
 use agencysh_runtime::script::ScriptError;
 
 /// Names of the checks, which compare the state before and after a file.
-pub const ISOLATION_CHECKS: [&str; 7] =
-    ["agency", "collections", "databases", "failurepoints", "marks", "processes", "servers"];
+pub const ISOLATION_CHECKS: [&str; 7] = [
+    "agency",
+    "collections",
+    "databases",
+    "failurepoints",
+    "marks",
+    "processes",
+    "servers",
+];
 
 /// Maximum number of objects in a note.
 const MAX_LISTED_OBJECTS: usize = 5;
@@ -24,8 +31,7 @@ pub(crate) const LEFT_BEHIND_KIND: &str = "test.left_behind";
 pub(crate) fn parse_skipped_checks(value: &Dynamic) -> Result<Vec<String>, String> {
     let problem = || "unchecked() must return an array of names".to_owned();
     let items = value.clone().into_array().map_err(|_| problem())?;
-    let names: Option<Vec<String>> =
-        items.into_iter().map(|item| item.into_string().ok()).collect();
+    let names: Option<Vec<String>> = items.into_iter().map(|item| item.into_string().ok()).collect();
     let names = names.ok_or_else(problem)?;
     names.iter().try_for_each(|name| validate_isolation_check(name))?;
     Ok(names)
@@ -38,9 +44,10 @@ pub(crate) fn parse_skipped_checks(value: &Dynamic) -> Result<Vec<String>, Strin
 pub fn validate_isolation_check(name: &str) -> Result<(), String> {
     match ISOLATION_CHECKS.contains(&name) {
         true => Ok(()),
-        false => {
-            Err(format!("unknown check '{name}', expected one of {}", ISOLATION_CHECKS.join(", ")))
-        }
+        false => Err(format!(
+            "unknown check '{name}', expected one of {}",
+            ISOLATION_CHECKS.join(", ")
+        )),
     }
 }
 
@@ -72,7 +79,9 @@ impl StateSnapshot {
             snapshot.add_all("agency", logs, |log| format!("the replicated log {database}/{log}"));
         }
         snapshot.add_all("agency", at("Target/ToDo"), |job| format!("the job {job} in ToDo"));
-        snapshot.add_all("agency", at("Target/Pending"), |job| format!("the job {job} in Pending"));
+        snapshot.add_all("agency", at("Target/Pending"), |job| {
+            format!("the job {job} in Pending")
+        });
         snapshot.add_all("databases", at("Plan/Databases"), |name| format!("the database {name}"));
         for (database, collections) in members(at("Plan/Collections")) {
             for (id, collection) in members(collections) {
@@ -110,9 +119,15 @@ impl StateSnapshot {
 
     /// Objects that do not exist in `before`.
     pub(crate) fn added_since(&self, before: &Self) -> Self {
-        let new = self.objects.iter().filter(|(object, _)| !before.objects.contains_key(*object));
+        let new = self
+            .objects
+            .iter()
+            .filter(|(object, _)| !before.objects.contains_key(*object));
         let objects = new.map(|(object, check)| (object.clone(), *check)).collect();
-        Self { objects, ..Self::default() }
+        Self {
+            objects,
+            ..Self::default()
+        }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -128,7 +143,10 @@ impl StateSnapshot {
         let all = std::mem::take(&mut self.objects);
         let (taken, rest) = all.into_iter().partition(|(_, check)| *check == name);
         self.objects = rest;
-        Self { objects: taken, ..Self::default() }
+        Self {
+            objects: taken,
+            ..Self::default()
+        }
     }
 
     /// A note that lists the objects, if there are any.
@@ -136,10 +154,13 @@ impl StateSnapshot {
         if self.is_empty() {
             return None;
         }
-        let named: Vec<&str> =
-            self.objects().take(MAX_LISTED_OBJECTS).map(String::as_str).collect();
+        let named: Vec<&str> = self.objects().take(MAX_LISTED_OBJECTS).map(String::as_str).collect();
         let more = self.objects.len() - named.len();
-        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        let more = if more > 0 {
+            format!(" and {more} more")
+        } else {
+            String::new()
+        };
         Some(format!("left behind: {}{more}", named.join(", ")))
     }
 
@@ -178,7 +199,9 @@ mod tests {
 
     fn snapshot(objects: &[(&'static str, &str)]) -> StateSnapshot {
         let mut snapshot = StateSnapshot::default();
-        objects.iter().for_each(|(check, object)| snapshot.add(check, (*object).to_owned()));
+        objects
+            .iter()
+            .for_each(|(check, object)| snapshot.add(check, (*object).to_owned()));
         snapshot
     }
 
@@ -192,8 +215,7 @@ mod tests {
         let left = new.without_checks(&[&skipped, &[]]);
         let first_seen = [("b".to_owned(), "test_x".to_owned())].into_iter().collect();
         let failures = left.failures(&first_seen);
-        let messages: Vec<&str> =
-            failures.iter().map(|failure| failure.error.message.as_str()).collect();
+        let messages: Vec<&str> = failures.iter().map(|failure| failure.error.message.as_str()).collect();
         assert_eq!(messages, ["left behind: b (since test_x)"]);
         assert!(before.added_since(&after).is_empty());
     }

@@ -42,8 +42,8 @@ pub use host::{Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequ
 pub use isolation::{ISOLATION_CHECKS, validate_isolation_check};
 pub use requirements::ClusterRequirements;
 pub use results::{
-    ClusterEvent, Event, Failure, FileResult, KeptCluster, Observer, Phase, Section, StopReason,
-    TestResult, TestRun, Verdict,
+    ClusterEvent, Event, Failure, FileResult, KeptCluster, Observer, Phase, Section, StopReason, TestResult, TestRun,
+    Verdict,
 };
 pub use runner::Runner;
 pub use script::tests_of;

@@ -93,7 +93,11 @@ pub struct Failure {
 impl Failure {
     /// A failure without sections.
     pub fn new(phase: Phase, error: ScriptError) -> Self {
-        Self { phase, error, sections: Vec::new() }
+        Self {
+            phase,
+            error,
+            sections: Vec::new(),
+        }
     }
 }
 
@@ -189,11 +193,17 @@ impl TestResult {
     }
 
     pub(crate) fn skipped(name: &str, reason: &str) -> Self {
-        Self { skip_reason: Some(reason.to_owned()), ..Self::new(name, Verdict::Skipped) }
+        Self {
+            skip_reason: Some(reason.to_owned()),
+            ..Self::new(name, Verdict::Skipped)
+        }
     }
 
     pub(crate) fn failed(name: &str, failure: &Failure) -> Self {
-        Self { failures: vec![failure.clone()], ..Self::new(name, Verdict::Failed) }
+        Self {
+            failures: vec![failure.clone()],
+            ..Self::new(name, Verdict::Failed)
+        }
     }
 
     /// Returns whether a time limit ended the test or a hook, so that parts of it may still be running.
@@ -261,8 +271,7 @@ impl FileResult {
 
     /// Failures that are not listed at any test.
     pub fn failures_outside_tests(&self) -> impl Iterator<Item = &Failure> {
-        let is_unlisted =
-            |failure: &&Failure| !self.tests.iter().any(|test| test.failures.contains(failure));
+        let is_unlisted = |failure: &&Failure| !self.tests.iter().any(|test| test.failures.contains(failure));
         self.failures.iter().filter(is_unlisted)
     }
 
@@ -318,7 +327,11 @@ impl TestRun {
 
     /// Number of failed tests and of failures outside of tests.
     pub fn failures(&self) -> usize {
-        let own: usize = self.files.iter().map(|file| file.failures_outside_tests().count()).sum();
+        let own: usize = self
+            .files
+            .iter()
+            .map(|file| file.failures_outside_tests().count())
+            .sum();
         self.count(Verdict::Failed) + own
     }
 

@@ -2,9 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::results::{
-    ClusterEvent, Event, Failure, FileResult, StopReason, TestResult, TestRun, Verdict,
-};
+use super::results::{ClusterEvent, Event, Failure, FileResult, StopReason, TestResult, TestRun, Verdict};
 
 impl TestRun {
     /// An object with the numbers `passed`, `flaky`, `failed`, `skipped` and `failures`; `success`; `duration` in
@@ -82,8 +80,10 @@ impl Failure {
     fn to_json(&self) -> Value {
         let mut error = self.error.to_json();
         error["phase"] = self.phase.name().into();
-        let sections =
-            self.sections.iter().map(|one| json!({"title": one.title, "text": one.text}));
+        let sections = self
+            .sections
+            .iter()
+            .map(|one| json!({"title": one.title, "text": one.text}));
         error["sections"] = sections.collect();
         error
     }
@@ -101,9 +101,7 @@ impl Event<'_> {
             Self::TestBegan { file, test } => {
                 return json!({"event": "test_began", "file": file, "test": test});
             }
-            Self::TestEnded { file, result } => {
-                (json!({"event": "test_ended", "file": file}), result.to_json())
-            }
+            Self::TestEnded { file, result } => (json!({"event": "test_ended", "file": file}), result.to_json()),
             Self::FileEnded { result } => {
                 let mut json = result.to_json();
                 json["tests"] = result.tests.len().into();

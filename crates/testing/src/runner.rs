@@ -67,7 +67,13 @@ impl<'a> Runner<'a> {
     /// Simulated clusters have `seed` in the first round, and the next seeds in later ones.
     pub fn new(hosts: &'a dyn HostFactory, settings: &'a TestSettings, seed: u64) -> Self {
         let (has_failed, broken_cluster) = (AtomicBool::new(false), Mutex::default());
-        Self { hosts, settings, seed, has_failed, broken_cluster }
+        Self {
+            hosts,
+            settings,
+            seed,
+            has_failed,
+            broken_cluster,
+        }
     }
 
     /// The names of the test functions of a file. Only its functions `cluster` and `unchecked` run.
@@ -93,10 +99,14 @@ impl<'a> Runner<'a> {
         let begin = Instant::now();
         let files = self.select(files, selection);
         let tests = files.iter().map(|file| file.tests.len()).sum();
-        observer.on_event(Event::RunBegan { files: files.len(), tests });
+        observer.on_event(Event::RunBegan {
+            files: files.len(),
+            tests,
+        });
         let rounds = 1..=self.settings.rounds;
-        let jobs: Vec<(u32, &TestFile)> =
-            rounds.flat_map(|round| files.iter().map(move |file| (round, file))).collect();
+        let jobs: Vec<(u32, &TestFile)> = rounds
+            .flat_map(|round| files.iter().map(move |file| (round, file)))
+            .collect();
         let results: Vec<OnceLock<FileResult>> = jobs.iter().map(|_| OnceLock::new()).collect();
         let next = AtomicUsize::new(0);
         let work = || {
@@ -108,7 +118,11 @@ impl<'a> Runner<'a> {
         };
         std::thread::scope(|scope| {
             // files with a shared cluster would disturb each other
-            let threads = if self.hosts.shares_servers() { 1 } else { self.settings.jobs };
+            let threads = if self.hosts.shares_servers() {
+                1
+            } else {
+                self.settings.jobs
+            };
             for _ in 1..threads.min(jobs.len()) {
                 scope.spawn(work);
             }
@@ -117,14 +131,16 @@ impl<'a> Runner<'a> {
         let files: Vec<FileResult> = results.into_iter().filter_map(OnceLock::into_inner).collect();
 
         // a failure of the last test has not ended anything early
-        let is_left_out =
-            |reason: &Option<String>| reason.as_deref() == Some(StopReason::FailFast.reason());
-        let has_left_out = files.iter().any(|file| {
-            is_left_out(&file.skip_reason)
-                || file.tests.iter().any(|test| is_left_out(&test.skip_reason))
-        });
+        let is_left_out = |reason: &Option<String>| reason.as_deref() == Some(StopReason::FailFast.reason());
+        let has_left_out = files
+            .iter()
+            .any(|file| is_left_out(&file.skip_reason) || file.tests.iter().any(|test| is_left_out(&test.skip_reason)));
         let stopped = self.interruption().or(has_left_out.then_some(StopReason::FailFast));
-        TestRun { files, duration: begin.elapsed(), stopped }
+        TestRun {
+            files,
+            duration: begin.elapsed(),
+            stopped,
+        }
     }
 
     /// Reason if running tests have been ended.
@@ -156,8 +172,7 @@ impl<'a> Runner<'a> {
     /// Skips all later files if one of these failures affects the shared cluster.
     pub(crate) fn mark_broken_cluster(&self, file: &str, failures: &[Failure]) {
         let is_lasting = |failure: &&Failure| {
-            [LEFT_BEHIND_KIND, crate::crash_analysis::CRASHED_KIND]
-                .contains(&failure.error.kind.as_str())
+            [LEFT_BEHIND_KIND, crate::crash_analysis::CRASHED_KIND].contains(&failure.error.kind.as_str())
         };
         if let Some(failure) = failures.iter().find(is_lasting) {
             let reason = format!("{file} left the cluster unusable: {}", failure.error.message);
@@ -173,8 +188,7 @@ impl<'a> Runner<'a> {
             None => {
                 // a panic in the runner must not affect other files
                 let run = AssertUnwindSafe(|| self.run_with_seeds(file, round, observer));
-                catch_unwind(run)
-                    .unwrap_or_else(|panic| panicked_file(file, round, panic_error(&*panic)))
+                catch_unwind(run).unwrap_or_else(|panic| panicked_file(file, round, panic_error(&*panic)))
             }
         };
         if !result.succeeded() {
@@ -199,18 +213,16 @@ impl<'a> Runner<'a> {
             tried += 1;
 
             // a file with another backend, or with a seed of its own, has only one schedule
-            if tried == count
-                || result.seed != Some(seed)
-                || result.has_failed_once()
-                || self.skip_reason().is_some()
-            {
+            if tried == count || result.seed != Some(seed) || result.has_failed_once() || self.skip_reason().is_some() {
                 break result;
             }
         };
 
         if result.seed == Some(first.wrapping_add(tried - 1)) {
             let passed = tried - u64::from(result.has_failed_once());
-            result.notes.push(format!("passed with {passed} of {tried} seeds from {first} on"));
+            result
+                .notes
+                .push(format!("passed with {passed} of {tried} seeds from {first} on"));
         }
         for test in &result.tests {
             let file = &*file.path.to_string_lossy();
@@ -235,8 +247,10 @@ impl<'a> Runner<'a> {
             }
             let script = TestScript::read(path, self.hosts, self.settings);
             let tests = script.as_ref().map(|script| script.tests.clone()).unwrap_or_default();
-            let tests: Vec<String> =
-                tests.into_iter().filter(|test| selection.selects(&name, test)).collect();
+            let tests: Vec<String> = tests
+                .into_iter()
+                .filter(|test| selection.selects(&name, test))
+                .collect();
             let adds_suites = script.as_ref().is_ok_and(|script| script.adds_suites);
             (script.is_err() || adds_suites || !tests.is_empty()).then(|| TestFile {
                 path: path.clone(),

@@ -35,7 +35,9 @@ pub(crate) struct TestFunction {
 /// The file cannot be read or compiled, or a test has parameters.
 pub fn tests_of(host: &dyn ScriptHost, path: &Path) -> HostResult<Vec<(String, usize)>> {
     let (_, functions) = compile(host, path)?;
-    let tests = functions.into_iter().filter(|function| function.name.starts_with(TEST_PREFIX));
+    let tests = functions
+        .into_iter()
+        .filter(|function| function.name.starts_with(TEST_PREFIX));
     Ok(tests.map(|test| (test.name, test.location.line)).collect())
 }
 
@@ -63,9 +65,7 @@ impl TestFunction {
     fn check(&self) -> HostResult<()> {
         let (max_parameters, expected) = match self.name.as_str() {
             "set_up" | "tear_down" => (1, "the name of the test, or nothing"),
-            name if name.starts_with(TEST_PREFIX) || TEST_HOOKS.contains(&name) => {
-                (0, "no argument")
-            }
+            name if name.starts_with(TEST_PREFIX) || TEST_HOOKS.contains(&name) => (0, "no argument"),
             _ => return Ok(()),
         };
         if self.parameters > max_parameters {
@@ -97,16 +97,10 @@ impl TestScript {
     ///
     /// # Errors
     /// The file cannot be read or compiled, a test has parameters, or these functions fail.
-    pub(crate) fn read(
-        path: &Path,
-        hosts: &dyn HostFactory,
-        settings: &TestSettings,
-    ) -> HostResult<Self> {
+    pub(crate) fn read(path: &Path, hosts: &dyn HostFactory, settings: &TestSettings) -> HostResult<Self> {
         let host = TestHost(hosts.create(path, None)?);
         let (text, functions) = compile(&*host, path)?;
-        let call = |name: &str| {
-            host.call(name, Code::Function(name, Vec::new()), settings.time_limit_from_now())
-        };
+        let call = |name: &str| host.call(name, Code::Function(name, Vec::new()), settings.time_limit_from_now());
 
         let is_ported = is_ported_suite(path);
         // running servers were chosen for this run: a default is no reason to skip the file
@@ -134,10 +128,17 @@ impl TestScript {
             }
         }
         let index = ScriptIndex::new(text.clone());
-        let adds_suites = tests.is_empty()
-            || ADDING_CALLS.iter().any(|call| index.has_tokens(call))
-            || imports_own_module(&index);
-        Ok(Self { text, tests, requirements, skipped_checks, adds_suites, is_ported, functions })
+        let adds_suites =
+            tests.is_empty() || ADDING_CALLS.iter().any(|call| index.has_tokens(call)) || imports_own_module(&index);
+        Ok(Self {
+            text,
+            tests,
+            requirements,
+            skipped_checks,
+            adds_suites,
+            is_ported,
+            functions,
+        })
     }
 
     pub(crate) fn function(&self, name: &str) -> Option<&TestFunction> {
@@ -154,12 +155,9 @@ fn imports_own_module(index: &ScriptIndex) -> bool {
 /// Public functions in their order, without closures.
 fn functions_of(ast: &AST, locate: impl Fn(usize) -> Location) -> Vec<TestFunction> {
     let all = ast.shared_lib().iter_script_fn_info();
-    let public =
-        all.filter(|(_, access, name, ..)| *access == FnAccess::Public && !name.contains('$'));
+    let public = all.filter(|(_, access, name, ..)| *access == FnAccess::Public && !name.contains('$'));
     let mut functions: Vec<_> = public
-        .map(|(_, _, name, parameters, definition)| {
-            (definition.body.start_position(), name.to_owned(), parameters)
-        })
+        .map(|(_, _, name, parameters, definition)| (definition.body.start_position(), name.to_owned(), parameters))
         .collect();
     functions.sort_by_key(|(start, ..)| (start.line(), start.position()));
 

@@ -30,7 +30,9 @@ impl Glob {
     /// Returns whether the pattern can match `prefix` followed by some function name.
     fn matches_name_after(&self, prefix: &str) -> bool {
         let in_name = |letter: &char| letter.is_alphanumeric() || "_*?".contains(*letter);
-        self.positions_after(prefix).iter().any(|&at| self.0[at..].iter().all(in_name))
+        self.positions_after(prefix)
+            .iter()
+            .any(|&at| self.0[at..].iter().all(in_name))
     }
 
     /// Positions in the pattern where a match can continue after `text`.
@@ -70,7 +72,10 @@ impl TestShard {
     pub fn parse(text: &str) -> Result<Self, String> {
         let (number, of) = pair(text)?;
         match (1..=of).contains(&number) {
-            true => Ok(Self { index: number - 1, count: of }),
+            true => Ok(Self {
+                index: number - 1,
+                count: of,
+            }),
             false => Err(format!("there is no shard {number} of {of}: they are counted from 1")),
         }
     }
@@ -82,7 +87,10 @@ impl TestShard {
     pub fn parse_buckets(text: &str) -> Result<Self, String> {
         let (of, number) = pair(text)?;
         match number < of {
-            true => Ok(Self { index: number, count: of }),
+            true => Ok(Self {
+                index: number,
+                count: of,
+            }),
             false => Err(format!("there is no bucket {number} of {of}: they are counted from 0")),
         }
     }
@@ -121,15 +129,15 @@ impl Selection {
     /// `a/b_test.rhai`.
     pub fn selects(&self, file: &str, test: &str) -> bool {
         let name = format!("{file}::{test}");
-        let only =
-            self.only.as_ref().is_none_or(|only| only.contains(&name) || only.contains(file));
+        let only = self
+            .only
+            .as_ref()
+            .is_none_or(|only| only.contains(&name) || only.contains(file));
         let tails = || name.match_indices('/').map(|(at, _)| &name[at + 1..]);
         let file_name = file.rsplit('/').next().unwrap_or(file);
         let matches = |glob: &Glob| match glob.word() {
             Some(word) => test.contains(&word) || file_name.contains(&word),
-            None => {
-                glob.matches(test) || glob.matches(&name) || tails().any(|tail| glob.matches(tail))
-            }
+            None => glob.matches(test) || glob.matches(&name) || tails().any(|tail| glob.matches(tail)),
         };
         only && (self.filters.is_empty() || self.filters.iter().any(matches))
     }
@@ -142,19 +150,14 @@ impl Selection {
     /// Returns whether a file may contain selected tests; others are not even read.
     pub(crate) fn may_select_from(&self, file: &str) -> bool {
         let begins = format!("{file}::");
-        let is_listed = |only: &BTreeSet<String>| {
-            only.iter().any(|name| name == file || name.starts_with(&begins))
-        };
+        let is_listed = |only: &BTreeSet<String>| only.iter().any(|name| name == file || name.starts_with(&begins));
         // names of added tests may go on without an underscore
         let prefix = TEST_PREFIX.trim_end_matches('_');
         let any_test = format!("{begins}{prefix}");
         let tails = any_test.match_indices('/').map(|(at, _)| &any_test[at + 1..]);
         let names: Vec<&str> = tails.chain([prefix, any_test.as_str()]).collect();
-        let matches = |glob: &Glob| {
-            glob.word().is_some() || names.iter().any(|name| glob.matches_name_after(name))
-        };
-        self.only.as_ref().is_none_or(is_listed)
-            && (self.filters.is_empty() || self.filters.iter().any(matches))
+        let matches = |glob: &Glob| glob.word().is_some() || names.iter().any(|name| glob.matches_name_after(name));
+        self.only.as_ref().is_none_or(is_listed) && (self.filters.is_empty() || self.filters.iter().any(matches))
     }
 }
 
@@ -164,9 +167,14 @@ mod tests {
 
     #[test]
     fn a_pattern_fits_whole_names() {
-        for (pattern, text) in
-            [("", ""), ("*", ""), ("a*c", "abcbc"), ("a?c", "abc"), ("*é?", "xéy"), ("**a", "a")]
-        {
+        for (pattern, text) in [
+            ("", ""),
+            ("*", ""),
+            ("a*c", "abcbc"),
+            ("a?c", "abc"),
+            ("*é?", "xéy"),
+            ("**a", "a"),
+        ] {
             assert!(Glob::parse(pattern).matches(text), "{pattern} {text}");
         }
         for (pattern, text) in [("", "a"), ("a", "ab"), ("?", ""), ("a*c", "abcd"), ("*b", "a")] {
@@ -178,9 +186,18 @@ mod tests {
     fn filters_see_the_test_the_file_and_both() {
         let selects = |filter: &str| {
             let filters = vec![Glob::parse(filter)];
-            Selection { filters, ..Selection::default() }.selects("tests/a_test.rhai", "test_m1_x")
+            Selection {
+                filters,
+                ..Selection::default()
+            }
+            .selects("tests/a_test.rhai", "test_m1_x")
         };
-        for filter in ["test_m1_*", "tests/a_test.rhai::*", "a_test.rhai::test_m1_x", "*a_test*"] {
+        for filter in [
+            "test_m1_*",
+            "tests/a_test.rhai::*",
+            "a_test.rhai::test_m1_x",
+            "*a_test*",
+        ] {
             assert!(selects(filter), "{filter}");
         }
         for word in ["m1", "test_m1", "a_test.rhai"] {
@@ -195,10 +212,18 @@ mod tests {
     fn files_whose_names_cannot_match_are_left_out() {
         let may_pick = |filter: &str, file: &str| {
             let filters = vec![Glob::parse(filter)];
-            Selection { filters, ..Selection::default() }.may_select_from(file)
+            Selection {
+                filters,
+                ..Selection::default()
+            }
+            .may_select_from(file)
         };
-        for filter in ["a_test.rhai::*", "t/a_test.rhai::test_x", "*a_test*", "?_test.rhai::test_?"]
-        {
+        for filter in [
+            "a_test.rhai::*",
+            "t/a_test.rhai::test_x",
+            "*a_test*",
+            "?_test.rhai::test_?",
+        ] {
             assert!(may_pick(filter, "t/a_test.rhai"), "{filter}");
         }
         for filter in ["test_x", "*", "*_x", "test*", "word"] {
@@ -208,7 +233,10 @@ mod tests {
             assert!(!may_pick(filter, "t/b_test.rhai"), "{filter}");
         }
         let only = Some(BTreeSet::from(["a".to_owned(), "b::test_x".to_owned()]));
-        let failed = Selection { only, ..Selection::default() };
+        let failed = Selection {
+            only,
+            ..Selection::default()
+        };
         assert!(failed.selects("a", "test_y") && failed.selects("b", "test_x"));
         assert!(!failed.selects("b", "test_y") && !failed.may_select_from("c"));
     }

@@ -64,7 +64,11 @@ impl TestSettings {
     pub(crate) fn time_limit_from_now(&self) -> TimeLimit {
         let left = self.ends_at.map(|end| end.saturating_duration_since(Instant::now()));
         let duration = left.map_or(self.timeout, |left| left.min(self.timeout));
-        TimeLimit { duration, timeout: self.timeout, ends_at: self.ends_at }
+        TimeLimit {
+            duration,
+            timeout: self.timeout,
+            ends_at: self.ends_at,
+        }
     }
 
     /// Returns whether the deadline of all tests has passed.

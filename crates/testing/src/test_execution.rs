@@ -9,9 +9,7 @@ use rhai::{Dynamic, FnPtr};
 use crate::cluster_events::{self, LogPosition};
 use crate::file_run::FileHost;
 use crate::host::Code;
-use crate::{
-    Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers,
-};
+use crate::{Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers};
 
 impl FileHost<'_> {
     /// Runs a test until it passes or there are no retries left.
@@ -89,7 +87,10 @@ impl FileHost<'_> {
             has_passed
         });
 
-        let checks = host.end_test().into_iter().map(|error| Failure::new(Phase::Check, error));
+        let checks = host
+            .end_test()
+            .into_iter()
+            .map(|error| Failure::new(Phase::Check, error));
         let failures: Vec<Failure> = checks.chain(failures).collect();
         if settings.marks {
             result.notes.extend(test_markers::write_end_marker(host, name).err());
@@ -106,19 +107,14 @@ impl FileHost<'_> {
     }
 
     /// Records the cluster after a failure, before `tear_down` changes it. Returns whether the hook has passed.
-    fn tear_down(
-        &self,
-        begin: &LogPosition,
-        failures: &mut Vec<Failure>,
-        result: &mut TestResult,
-    ) -> bool {
+    fn tear_down(&self, begin: &LogPosition, failures: &mut Vec<Failure>, result: &mut TestResult) -> bool {
         let has_failed = !failures.is_empty() || self.host.test_registry().has_failures();
         if has_failed {
             self.record_cluster(begin, result);
         }
 
-        let is_last = result.attempts >= self.settings.retries
-            || failures.iter().any(|failure| failure.error.stop.is_some());
+        let is_last =
+            result.attempts >= self.settings.retries || failures.iter().any(|failure| failure.error.stop.is_some());
         if has_failed && is_last && self.settings.keep {
             let note = "tear_down did not run: the cluster is kept";
             result.notes.extend(self.has_hook("tear_down").then(|| note.to_owned()));
@@ -140,13 +136,9 @@ impl FileHost<'_> {
         self.record_events(begin, result);
         if let Some(folder) = &self.settings.dumps {
             let limit = self.settings.timeout;
-            result.notes.extend(failure_dump::dump(
-                &self.host,
-                folder,
-                self.path,
-                &result.name,
-                limit,
-            ));
+            result
+                .notes
+                .extend(failure_dump::dump(&self.host, folder, self.path, &result.name, limit));
         }
     }
 
@@ -158,11 +150,7 @@ impl FileHost<'_> {
     }
 
     /// Calls the hook of a phase if the file has it, with the name of the test if it takes one.
-    pub(crate) fn call_hook(
-        &self,
-        phase: Phase,
-        test: Option<&str>,
-    ) -> (Option<Failure>, Duration) {
+    pub(crate) fn call_hook(&self, phase: Phase, test: Option<&str>) -> (Option<Failure>, Duration) {
         let name = phase.name();
         if !self.has_hook(name) || self.omitted_hook(name).is_some() {
             return (None, Duration::ZERO);
@@ -189,16 +177,10 @@ impl FileHost<'_> {
     pub(crate) fn omitted_hook(&self, hook: &str) -> Option<String> {
         let has_ended = self.host.is_cancelled() || self.settings.has_ended();
         let is_omitted = has_ended && hook.starts_with("tear_down");
-        (is_omitted && self.has_hook(hook))
-            .then(|| format!("{hook} did not run: all tests have been ended"))
+        (is_omitted && self.has_hook(hook)).then(|| format!("{hook} did not run: all tests have been ended"))
     }
 
-    fn call(
-        &self,
-        function: &str,
-        arguments: Vec<Dynamic>,
-        phase: Phase,
-    ) -> (Option<Failure>, Duration) {
+    fn call(&self, function: &str, arguments: Vec<Dynamic>, phase: Phase) -> (Option<Failure>, Duration) {
         let begin = Instant::now();
         let limit = self.settings.time_limit_from_now();
         let closure = self.current_suite().and_then(|suite| {

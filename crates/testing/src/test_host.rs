@@ -38,12 +38,7 @@ impl Deref for TestHost {
 
 impl TestHost {
     /// Runs the statements of the file outside of functions. Returns the suites that they add.
-    pub(crate) fn load(
-        &self,
-        path: &Path,
-        script: &TestScript,
-        limit: TimeLimit,
-    ) -> HostResult<Vec<TestSuite>> {
+    pub(crate) fn load(&self, path: &Path, script: &TestScript, limit: TimeLimit) -> HostResult<Vec<TestSuite>> {
         self.test_registry().begin_suite_registration();
         let result = self.call("the file", Code::File(path, &script.text), limit);
         let suites = self.test_registry().take_suites(&script.tests);
@@ -64,20 +59,13 @@ impl TestHost {
                 ScriptError::new("test.exit", format!("{name} called exit({code})"))
                     .with_hint("a test ends by returning, or by an error"),
             )),
-            Err(error) if error.stop == Some(Stop::Deadline) => {
-                Err(self.timeout_error(error, name, limit))
-            }
+            Err(error) if error.stop == Some(Stop::Deadline) => Err(self.timeout_error(error, name, limit)),
             Err(error) => Err(error),
         }
     }
 
     /// Says which limit was exceeded, and what the code was waiting for.
-    fn timeout_error(
-        &self,
-        mut error: Box<ScriptError>,
-        name: &str,
-        limit: TimeLimit,
-    ) -> Box<ScriptError> {
+    fn timeout_error(&self, mut error: Box<ScriptError>, name: &str, limit: TimeLimit) -> Box<ScriptError> {
         let (kind, mut message, hint) = if limit.is_run_deadline(&self.context().deadline) {
             let message = format!("the deadline of all tests passed before the end of {name}");
             ("test.deadline", message, "--deadline sets the time limit of all tests")
@@ -104,19 +92,15 @@ impl TestHost {
     }
 
     /// The failure for an error of a script; after a timeout, with what the servers are doing.
-    pub(crate) fn failure(
-        &self,
-        phase: Phase,
-        error: ScriptError,
-        settings: &TestSettings,
-    ) -> Failure {
+    pub(crate) fn failure(&self, phase: Phase, error: ScriptError, settings: &TestSettings) -> Failure {
         let mut failure = Failure::new(phase, error);
         let may_debug = self.context().require(Permission::Processes).is_ok();
         if failure.error.kind == TIMEOUT_KIND && may_debug {
             let monitor = IncidentMonitor::new(settings.output_directory.clone());
-            let hangs =
-                monitor.hangs(&self.clusters(), &|| self.is_cancelled() || settings.has_ended());
-            failure.sections.extend(hangs.into_iter().map(crash_analysis::hang_section));
+            let hangs = monitor.hangs(&self.clusters(), &|| self.is_cancelled() || settings.has_ended());
+            failure
+                .sections
+                .extend(hangs.into_iter().map(crash_analysis::hang_section));
         }
         failure
     }
@@ -147,12 +131,21 @@ impl TestHost {
             Some(servers.into_iter().map(|server| server.endpoint).collect())
         };
         let (agents, coordinators) = (endpoints(Role::Agent)?, endpoints(Role::Coordinator)?);
-        Some(KeptCluster { cluster, agents, coordinators })
+        Some(KeptCluster {
+            cluster,
+            agents,
+            coordinators,
+        })
     }
 
     /// The cluster of the target, and those that the file has launched.
     pub(crate) fn clusters(&self) -> Vec<Cluster> {
-        self.context().extension::<Clusters>().started_clusters().iter().map(detached).collect()
+        self.context()
+            .extension::<Clusters>()
+            .started_clusters()
+            .iter()
+            .map(detached)
+            .collect()
     }
 
     /// The current test and its soft checks.

@@ -60,7 +60,10 @@ pub(crate) enum Update {
 impl Feed {
     /// A feed that begins with this model.
     pub fn new(model: Model) -> Self {
-        Self { model: Mutex::new(model), changed: watch::Sender::new(()) }
+        Self {
+            model: Mutex::new(model),
+            changed: watch::Sender::new(()),
+        }
     }
 
     /// Adds the changes of a running agency and diagnoses it again and again, until the deadline of the source, which
@@ -128,8 +131,7 @@ impl Feed {
         let gap = Gap {
             what: "the agency".to_owned(),
             reason: error.to_string(),
-            next_step: "check the servers and the connection; the page continues when they respond"
-                .to_owned(),
+            next_step: "check the servers and the connection; the page continues when they respond".to_owned(),
         };
         self.update(|model| model.outage = Some(gap));
     }
@@ -147,7 +149,13 @@ impl Feed {
     /// The changes after a log index.
     pub(crate) fn subscribe(&self, index: u64) -> Subscription {
         let changed = self.changed.subscribe();
-        Subscription { changed, index, diagnoses: 0, events: None, outage: None }
+        Subscription {
+            changed,
+            index,
+            diagnoses: 0,
+            events: None,
+            outage: None,
+        }
     }
 
     /// Waits for the next message; `None` when the feed has ended.
@@ -166,8 +174,10 @@ impl Feed {
         let model = lock(&self.model);
 
         // Before the first new diagnosis, the browser has the events from the timeline.
-        let has_events =
-            subscription.events.as_ref().is_some_and(|sent| Arc::ptr_eq(sent, &model.events));
+        let has_events = subscription
+            .events
+            .as_ref()
+            .is_some_and(|sent| Arc::ptr_eq(sent, &model.events));
         if model.diagnoses > 0 && !has_events {
             subscription.events = Some(Arc::clone(&model.events));
             return Some(Update::Events(Arc::clone(&model.events)));

@@ -45,7 +45,12 @@ pub(crate) struct Change {
 impl History {
     /// A history that begins with a state.
     pub(crate) fn new(oldest: Revision) -> Self {
-        Self { index: oldest.index, tree: oldest.tree.clone(), entries: VecDeque::new(), oldest }
+        Self {
+            index: oldest.index,
+            tree: oldest.tree.clone(),
+            entries: VecDeque::new(),
+            oldest,
+        }
     }
 
     /// A history whose first revision is this one. That of a complete log is a change of the empty tree.
@@ -53,7 +58,10 @@ impl History {
         if first.index != 1 {
             return Self::new(first.clone());
         }
-        let empty = Revision { tree: Value::Object(Object::default()), ..Revision::default() };
+        let empty = Revision {
+            tree: Value::Object(Object::default()),
+            ..Revision::default()
+        };
         let mut history = Self::new(empty);
         history.append(first);
         history
@@ -79,14 +87,19 @@ impl History {
             time: unix_millis(revision.time),
             client: revision.client_id.clone(),
             changes,
-            revision: Revision { index: self.index, ..revision.clone() },
+            revision: Revision {
+                index: self.index,
+                ..revision.clone()
+            },
         }));
     }
 
     /// The state after the last entry up to an index; the oldest known one for an earlier index.
     pub(crate) fn revision_at(&self, index: u64) -> &Revision {
         let count = self.entries.partition_point(|entry| entry.index <= index);
-        count.checked_sub(1).map_or(&self.oldest, |last| &self.entries[last].revision)
+        count
+            .checked_sub(1)
+            .map_or(&self.oldest, |last| &self.entries[last].revision)
     }
 
     /// Limits the history to the changes since the end of another one. If the log does not reach back that far, it has
@@ -99,9 +112,15 @@ impl History {
             return;
         }
 
-        let latest = Revision { client_id: None, ..self.revision_at(self.index).clone() };
+        let latest = Revision {
+            client_id: None,
+            ..self.revision_at(self.index).clone()
+        };
         let index = latest.index.saturating_sub(1);
-        *self = Self::new(Revision { index, ..before.revision_at(before.index).clone() });
+        *self = Self::new(Revision {
+            index,
+            ..before.revision_at(before.index).clone()
+        });
         self.append(&latest);
     }
 
@@ -119,7 +138,11 @@ mod tests {
     use super::*;
 
     fn revision(index: u64, version: u64) -> Revision {
-        Revision { index, tree: json!({ "Version": version }).into(), ..Revision::default() }
+        Revision {
+            index,
+            tree: json!({ "Version": version }).into(),
+            ..Revision::default()
+        }
     }
 
     /// A log that sets `Version` to 1, 2, … up to `last`.

@@ -36,8 +36,7 @@ struct Participant<'a> {
 /// All replicated logs, by database and id. `problems` are sorted, the worst first.
 pub(crate) fn log_rows<'a>(tree: &'a Tree, problems: &[Problem]) -> Vec<LogRow<'a>> {
     let mut worst = HashMap::new();
-    for (index, problem) in problems.iter().enumerate().filter(|(_, problem)| problem.is_harmful())
-    {
+    for (index, problem) in problems.iter().enumerate().filter(|(_, problem)| problem.is_harmful()) {
         let paths = problem.finding.paths.iter();
         for log in paths.filter_map(|path| entry_below(path, "ReplicatedLogs")) {
             worst.entry(log).or_insert((problem.finding.impact, index));
@@ -65,8 +64,11 @@ pub(crate) fn log_rows<'a>(tree: &'a Tree, problems: &[Problem]) -> Vec<LogRow<'
 
 fn participant<'a>(log: &Log<'a>, id: &'a str) -> Participant<'a> {
     let server = log.tree().server(id);
-    let is_working =
-        if log.leader() == Some(id) { log.is_established() } else { log.is_in_sync(id) };
+    let is_working = if log.leader() == Some(id) {
+        log.is_established()
+    } else {
+        log.is_in_sync(id)
+    };
     let state = if server.is_lost() {
         "lost"
     } else if !log.flags(id).allowed_in_quorum {
@@ -76,7 +78,10 @@ fn participant<'a>(log: &Log<'a>, id: &'a str) -> Participant<'a> {
     } else {
         "behind"
     };
-    Participant { server: server.name(), state }
+    Participant {
+        server: server.name(),
+        state,
+    }
 }
 
 fn commit_index(log: &Log<'_>) -> Option<u64> {

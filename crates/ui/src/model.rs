@@ -79,9 +79,7 @@ impl Model {
             Ok(snapshot) => snapshot,
             // The page also shows a recorded log without a tree, and a tree that is not that of a cluster.
             Err(SourceError::Dump(_)) if history.is_some() => snapshot_of(&last_read),
-            Err(SourceError::Dump(_)) => {
-                Snapshot::of_dump(source.read(&[])?.0, None, Agents::default())
-            }
+            Err(SourceError::Dump(_)) => Snapshot::of_dump(source.read(&[])?.0, None, Agents::default()),
             Err(error) => return Err(error),
         };
 
@@ -140,7 +138,10 @@ impl Model {
             index: self.history.index,
             time: unix_millis(self.report.snapshot.now),
             entries: entries
-                .map(|entry| EntryTime { index: entry.index, time: entry.time })
+                .map(|entry| EntryTime {
+                    index: entry.index,
+                    time: entry.time,
+                })
                 .collect(),
             events: &self.events,
             history_gap: self.history_gap.as_ref(),
@@ -151,7 +152,9 @@ impl Model {
 
     /// The diagnosis after a log entry, or of the latest state.
     pub(crate) fn report_at(&self, index: Option<u64>) -> Arc<Report> {
-        let Some(index) = index else { return Arc::clone(&self.report) };
+        let Some(index) = index else {
+            return Arc::clone(&self.report);
+        };
 
         let revision = self.history.revision_at(index);
         let earlier = self.events.iter().filter(|event| event.index <= revision.index);
@@ -188,5 +191,8 @@ fn overlaid(replayed: &Value, recorded: &Value) -> Value {
 /// The log does not tell the state of the agents.
 fn snapshot_of(revision: &Revision) -> Snapshot {
     let snapshot = Snapshot::of_dump(revision.tree.clone(), revision.time, Agents::default());
-    Snapshot { index: Some(revision.index), ..snapshot }
+    Snapshot {
+        index: Some(revision.index),
+        ..snapshot
+    }
 }

@@ -3,9 +3,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use agencysh_doctor::{
-    CollectionHealth, Event, Impact, JobSummary, Overview, Problem, ServerHealth, overview,
-};
+use agencysh_doctor::{CollectionHealth, Event, Impact, JobSummary, Overview, Problem, ServerHealth, overview};
 use agencysh_model::{Agents, Gap, Snapshot, Tree};
 use serde::Serialize;
 
@@ -113,7 +111,11 @@ impl Report {
     /// Diagnoses a snapshot with the events up to it.
     pub(crate) fn new(snapshot: Snapshot, events: &[Event], is_latest: bool) -> Self {
         let overview = overview(&snapshot, events);
-        Self { snapshot, overview, is_latest }
+        Self {
+            snapshot,
+            overview,
+            is_latest,
+        }
     }
 
     pub(crate) fn summary(&self) -> Summary<'_> {
@@ -126,7 +128,10 @@ impl Report {
         Details {
             summary: self.summary_with(usize::MAX),
             collections: collections
-                .map(|health| CollectionRow { health, like: prototype_name(tree, health) })
+                .map(|health| CollectionRow {
+                    health,
+                    like: prototype_name(tree, health),
+                })
                 .collect(),
             logs: log_rows(tree, &self.overview.problems),
             jobs: &self.overview.jobs,
@@ -134,7 +139,11 @@ impl Report {
     }
 
     fn summary_with(&self, max_problems: usize) -> Summary<'_> {
-        let Self { snapshot, overview, is_latest } = self;
+        let Self {
+            snapshot,
+            overview,
+            is_latest,
+        } = self;
         let shards = || overview.collections.iter().flat_map(|collection| &collection.shards);
         let open_jobs = || overview.jobs.iter().filter(|job| job.waiting.is_some());
 
@@ -209,12 +218,17 @@ fn problem_rows(overview: &Overview, limit: usize) -> Vec<ProblemRow<'_>> {
             .filter_map(|path| names.get(&entry_below(path, "Collections")?).copied())
             .filter(|name| finding.explanation.contains(name));
         let words = finding.explanation.split([' ', ',', ';', ':', '(', ')']);
-        let collections =
-            by_path.chain(words.filter_map(|word| known.get(word).copied())).collect();
+        let collections = by_path
+            .chain(words.filter_map(|word| known.get(word).copied()))
+            .collect();
 
         let mut problem = problem.clone();
         problem.finding.paths.truncate(MAX_PATHS);
-        ProblemRow { problem, path_count: finding.paths.len(), collections }
+        ProblemRow {
+            problem,
+            path_count: finding.paths.len(),
+            collections,
+        }
     });
     rows.collect()
 }
@@ -227,6 +241,8 @@ pub(crate) fn entry_below<'a>(path: &'a str, parent: &str) -> Option<(&'a str, &
 }
 
 fn prototype_name(tree: &Tree, health: &CollectionHealth) -> Option<String> {
-    let prototype = tree.collection(&health.database, &health.id)?.distribute_shards_like()?;
+    let prototype = tree
+        .collection(&health.database, &health.id)?
+        .distribute_shards_like()?;
     Some(tree.collection(&health.database, prototype)?.full_name())
 }

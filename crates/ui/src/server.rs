@@ -8,8 +8,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::{Query, Request, State};
 use axum::http::header::{
-    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, REFERRER_POLICY,
-    X_CONTENT_TYPE_OPTIONS,
+    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
 };
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
@@ -61,7 +60,10 @@ impl Server {
             .route("/details", get(details))
             .route("/history", get(history))
             .route("/updates", get(updates))
-            .with_state(Arc::new(ServerState { feed, page: Page::new() }))
+            .with_state(Arc::new(ServerState {
+                feed,
+                page: Page::new(),
+            }))
             .layer(from_fn_with_state(access.clone(), guard));
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
@@ -74,7 +76,10 @@ impl Server {
             tokio::net::TcpListener::from_std(listener)?
         };
         runtime.spawn(async move { axum::serve(listener, router).await });
-        Ok(Self { _runtime: runtime, access })
+        Ok(Self {
+            _runtime: runtime,
+            access,
+        })
     }
 
     /// Address of the page.
@@ -92,8 +97,9 @@ struct Credentials {
 /// Rejects requests of foreign pages, whose host name can resolve to this machine, and requests without the token.
 async fn guard(State(access): State<Access>, request: Request, next: Next) -> Response {
     let is_allowed = match &access.token {
-        Some(token) => Query::<Credentials>::try_from_uri(request.uri())
-            .is_ok_and(|query| query.token.as_ref() == Some(token)),
+        Some(token) => {
+            Query::<Credentials>::try_from_uri(request.uri()).is_ok_and(|query| query.token.as_ref() == Some(token))
+        }
         None => request.headers().get(HOST).is_some_and(is_this_machine),
     };
     let mut response = match is_allowed {
@@ -141,11 +147,17 @@ async fn timeline(State(state): State<Arc<ServerState>>) -> Response {
 }
 
 async fn overview(State(state): State<Arc<ServerState>>, Query(moment): Query<Moment>) -> Response {
-    document(&state, move |model| serde_json::to_vec(&model.report_at(moment.at).summary())).await
+    document(&state, move |model| {
+        serde_json::to_vec(&model.report_at(moment.at).summary())
+    })
+    .await
 }
 
 async fn details(State(state): State<Arc<ServerState>>, Query(moment): Query<Moment>) -> Response {
-    document(&state, move |model| serde_json::to_vec(&model.report_at(moment.at).details())).await
+    document(&state, move |model| {
+        serde_json::to_vec(&model.report_at(moment.at).details())
+    })
+    .await
 }
 
 async fn history(State(state): State<Arc<ServerState>>) -> Response {
@@ -177,7 +189,9 @@ async fn updates(
     Query(position): Query<Position>,
     headers: HeaderMap,
 ) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
-    let received = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
+    let received = headers
+        .get("last-event-id")
+        .and_then(|id| id.to_str().ok()?.parse().ok());
     let subscription = state.feed.subscribe(received.unwrap_or(position.after));
     let stream = unfold((state, subscription), async |(state, mut subscription)| {
         let update = state.feed.next(&mut subscription).await?;
@@ -190,7 +204,10 @@ fn event(update: &Update) -> Event {
     match update {
         Update::Entries(entries) => {
             let last = entries.last().map_or(0, |entry| entry.index);
-            Event::default().event("entries").id(last.to_string()).data(json(entries))
+            Event::default()
+                .event("entries")
+                .id(last.to_string())
+                .data(json(entries))
         }
         Update::Events(events) => Event::default().event("events").data(json(events)),
         Update::Diagnosis(number) => Event::default().event("diagnosis").data(json(number)),

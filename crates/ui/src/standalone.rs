@@ -26,7 +26,10 @@ pub fn standalone_page(model: &Model) -> io::Result<String> {
     let (history, reports) = std::thread::scope(|scope| {
         let history = scope.spawn(|| document("history", &model.history));
         let reports = reports(model, MAX_MOMENTS_BYTES);
-        (history.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), reports)
+        (
+            history.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+            reports,
+        )
     });
     Ok(Page::with_data(&(reports? + &history?)))
 }
@@ -39,8 +42,7 @@ fn reports(model: &Model, max_moments_bytes: usize) -> io::Result<String> {
         if moments.contains(&index) {
             continue;
         }
-        let report =
-            document(&format!("details-{index}"), &model.report_at(Some(index)).details())?;
+        let report = document(&format!("details-{index}"), &model.report_at(Some(index)).details())?;
         if documents.len() + report.len() > max_moments_bytes {
             break;
         }
@@ -68,8 +70,9 @@ fn wanted_moments(model: &Model) -> Vec<u64> {
     let indexes = after.chain(before).map(|index| history.revision_at(index).index);
 
     // The beginning comes last, as it only stands for the moments before all others.
-    let indexes =
-        indexes.filter(|index| *index > history.oldest.index).chain([history.oldest.index]);
+    let indexes = indexes
+        .filter(|index| *index > history.oldest.index)
+        .chain([history.oldest.index]);
     indexes.filter(|index| *index < history.index).collect()
 }
 
@@ -102,9 +105,10 @@ mod tests {
             json!({ status: "GOOD" }),
             json!({ "/arango/Plan/Version": 2 }),
         ];
-        let log = requests.iter().zip(1_u64..).map(|(request, index)| {
-            json!({ "_key": index, "epoch_millis": index * 60_000, "request": request })
-        });
+        let log = requests
+            .iter()
+            .zip(1_u64..)
+            .map(|(request, index)| json!({ "_key": index, "epoch_millis": index * 60_000, "request": request }));
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("log.json");
         std::fs::write(&path, json!({ "log": log.collect::<Vec<_>>() }).to_string()).unwrap();

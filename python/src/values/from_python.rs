@@ -4,9 +4,7 @@ use std::fmt::Write;
 
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
-use pyo3::types::{
-    PyBool, PyByteArray, PyBytes, PyDict, PyFloat, PyInt, PyList, PyString, PyTuple,
-};
+use pyo3::types::{PyBool, PyByteArray, PyBytes, PyDict, PyFloat, PyInt, PyList, PyString, PyTuple};
 use rhai::Dynamic;
 use serde_json::{Map, Number, Value};
 
@@ -36,7 +34,10 @@ impl From<PyErr> for ConversionError {
 
 impl ConversionError {
     fn unsupported(problem: impl Into<String>) -> Self {
-        Self::Unsupported { problem: problem.into(), path: Vec::new() }
+        Self::Unsupported {
+            problem: problem.into(),
+            path: Vec::new(),
+        }
     }
 
     fn at(mut self, step: impl FnOnce() -> Step) -> Self {
@@ -122,8 +123,7 @@ fn convert<T: FromPython>(object: &Bound<'_, PyAny>, levels: usize) -> Result<T,
                 return Err(ConversionError::unsupported(problem));
             };
             let key = key.to_cow()?.into_owned();
-            let value =
-                convert(&value, below).map_err(|error| error.at(|| Step::Key(key.clone())))?;
+            let value = convert(&value, below).map_err(|error| error.at(|| Step::Key(key.clone())))?;
             object.push((key, value));
         }
         return Ok(T::object(object));
@@ -157,12 +157,17 @@ fn elements<'py, T: FromPython>(
 }
 
 fn type_name(object: &Bound<'_, PyAny>) -> String {
-    object.get_type().name().map_or_else(|_| "this".to_owned(), |name| name.to_string())
+    object
+        .get_type()
+        .name()
+        .map_or_else(|_| "this".to_owned(), |name| name.to_string())
 }
 
 fn too_large(number: &Bound<'_, PyInt>) -> ConversionError {
     // Python refuses to convert very large ones
-    let number = number.str().map_or_else(|_| "the integer".to_owned(), |text| text.to_string());
+    let number = number
+        .str()
+        .map_or_else(|_| "the integer".to_owned(), |text| text.to_string());
     ConversionError::unsupported(format!("{number} exceeds 64 bits"))
 }
 
@@ -213,12 +218,15 @@ impl FromPython for Value {
     fn integer(number: &Bound<'_, PyInt>) -> Result<Self, ConversionError> {
         // JSON in the agency may contain unsigned 64-bit integers
         let large = |_| number.extract::<u64>().map(Self::from);
-        number.extract::<i64>().map(Self::from).or_else(large).map_err(|_| too_large(number))
+        number
+            .extract::<i64>()
+            .map(Self::from)
+            .or_else(large)
+            .map_err(|_| too_large(number))
     }
 
     fn float(number: f64) -> Result<Self, ConversionError> {
-        let unsupported =
-            || ConversionError::unsupported(format!("{number} has no JSON representation"));
+        let unsupported = || ConversionError::unsupported(format!("{number} has no JSON representation"));
         Number::from_f64(number).map(Self::Number).ok_or_else(unsupported)
     }
 

@@ -88,7 +88,9 @@ fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bou
     if value.is::<DataHandle>() || of_tree(value).is_some() {
         return convert(py, &to_plain(value), below);
     }
-    let problem =
-        format!("a value of the script's type {} cannot be converted to Python", value.type_name());
+    let problem = format!(
+        "a value of the script's type {} cannot be converted to Python",
+        value.type_name()
+    );
     Err(PyTypeError::new_err(problem))
 }

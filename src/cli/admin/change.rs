@@ -88,10 +88,12 @@ impl Session<'_> {
         let outcome = match job {
             Some(job) if change.transaction().is_none() => {
                 self.say(&format!("job {job} does this already"));
-                self.emit(
-                    json!({ "applied": false, "actions": [], "jobs": [job], "changes": [] }),
-                )?;
-                if options.dry_run { ChangeOutcome::Shown } else { ChangeOutcome::Applied }
+                self.emit(json!({ "applied": false, "actions": [], "jobs": [job], "changes": [] }))?;
+                if options.dry_run {
+                    ChangeOutcome::Shown
+                } else {
+                    ChangeOutcome::Applied
+                }
             }
             _ => self.apply(&client, &change, options)?,
         };
@@ -156,11 +158,7 @@ impl Session<'_> {
     }
 
     /// Prints the first lines of a list, and the number of the others.
-    pub(in crate::cli) fn say_some(
-        &self,
-        lines: impl ExactSizeIterator<Item = String>,
-        rest: &str,
-    ) {
+    pub(in crate::cli) fn say_some(&self, lines: impl ExactSizeIterator<Item = String>, rest: &str) {
         let omitted = lines.len().saturating_sub(MAX_PREVIEW_LINES);
         for line in lines.take(MAX_PREVIEW_LINES) {
             self.say_wrapped(&line, 4);
@@ -183,18 +181,17 @@ impl Session<'_> {
             .iter()
             .flat_map(|step| &step.warnings)
             .map(|warning| format!("warning: {warning}"));
-        for line in
-            warnings.chain(irreversible.map(|reason| format!("this cannot be undone: {reason}")))
-        {
-            if self.is_text() { self.say_wrapped(&line, 4) } else { self.note(&line) }
+        for line in warnings.chain(irreversible.map(|reason| format!("this cannot be undone: {reason}"))) {
+            if self.is_text() {
+                self.say_wrapped(&line, 4)
+            } else {
+                self.note(&line)
+            }
         }
     }
 
     /// Returns the outcome if the change ends here, with a dry run or without the user's consent.
-    pub(in crate::cli) fn ask(
-        &self,
-        options: &ChangeOptions,
-    ) -> NativeResult<Option<ChangeOutcome>> {
+    pub(in crate::cli) fn ask(&self, options: &ChangeOptions) -> NativeResult<Option<ChangeOutcome>> {
         if options.dry_run {
             self.note("dry run: nothing is changed");
             return Ok(Some(ChangeOutcome::Shown));
@@ -216,7 +213,10 @@ impl Session<'_> {
     /// The path of the undo file, which must not exist: it may be the only way back from an earlier change.
     fn new_undo_path(&self, options: &ChangeOptions) -> NativeResult<PathBuf> {
         let millis = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis();
-        let path = options.undo.clone().unwrap_or_else(|| format!("undo_{millis}.json").into());
+        let path = options
+            .undo
+            .clone()
+            .unwrap_or_else(|| format!("undo_{millis}.json").into());
         if !options.dry_run && path.symlink_metadata().is_ok() {
             return Err(usage_error(
                 "undo",
@@ -252,9 +252,7 @@ impl Session<'_> {
             Ok(true) | Err(ClientError::UnknownOutcome { .. } | ClientError::Stopped(_))
         );
         match undo {
-            Some((_, path)) if may_be_applied => {
-                self.note(&format!("to undo: agencysh txn {}", path.display()))
-            }
+            Some((_, path)) if may_be_applied => self.note(&format!("to undo: agencysh txn {}", path.display())),
             // A file that stays does no harm: its preconditions do not hold.
             Some((_, path)) => drop(std::fs::remove_file(path)),
             None => {}
@@ -267,8 +265,9 @@ impl Session<'_> {
             .preview(&[transaction.clone().into()])
             .map(|preview| preview.failed)
             .unwrap_or_default();
-        let changed =
-            changed.first().map_or("the cluster", |path| path.trim_start_matches("/arango/"));
+        let changed = changed
+            .first()
+            .map_or("the cluster", |path| path.trim_start_matches("/arango/"));
         self.note(&format!("precondition failed: {changed} has changed since it was read"));
         self.note("nothing is changed; run the command again");
         Ok(ChangeOutcome::Outdated)
@@ -276,10 +275,7 @@ impl Session<'_> {
 }
 
 /// Sends a transaction; returns false if a precondition has failed.
-pub(in crate::cli) fn send(
-    client: &AgencyClient,
-    transaction: &Transaction,
-) -> Result<bool, ClientError> {
+pub(in crate::cli) fn send(client: &AgencyClient, transaction: &Transaction) -> Result<bool, ClientError> {
     match client.write(&[transaction.clone().into()])?.outcome(0) {
         Outcome::Applied { .. } => Ok(true),
         Outcome::PreconditionFailed => Ok(false),

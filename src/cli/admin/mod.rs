@@ -53,9 +53,7 @@ impl AdminCommand {
             Self::Shard(Move { from, to, .. }) => from.iter_mut().chain(to).collect(),
             Self::Server(Resign { server, .. } | Maintenance { server, .. }) => vec![server],
             Self::Shard(Resync { server, .. } | Failover { server, .. })
-            | Self::Server(CleanOut { server, .. } | Remove { server, .. }) => {
-                server.iter_mut().collect()
-            }
+            | Self::Server(CleanOut { server, .. } | Remove { server, .. }) => server.iter_mut().collect(),
             _ => Vec::new(),
         }
     }
@@ -69,9 +67,7 @@ impl AdminCommand {
         match &command {
             Self::Shard(command) => shard::run(session, command),
             Self::Server(command) => server::run(session, command),
-            Self::Collection(settings::CollectionCommand::Set(args)) => {
-                settings::set_collections(session, args)
-            }
+            Self::Collection(settings::CollectionCommand::Set(args)) => settings::set_collections(session, args),
             Self::Maintenance(command) => settings::maintenance(session, command),
         }
     }

@@ -28,7 +28,10 @@ pub(super) struct JobWatch<'a> {
 
 impl<'a> JobWatch<'a> {
     pub(super) fn new(client: &'a AgencyClient) -> Self {
-        Self { client, changes: client.subscribe(&["Target"]) }
+        Self {
+            client,
+            changes: client.subscribe(&["Target"]),
+        }
     }
 
     /// A tree with all jobs.
@@ -51,9 +54,9 @@ pub(super) fn job_end(jobs: &Tree, id: &str) -> Option<JobEnd> {
     match job.state {
         JobState::ToDo | JobState::Pending => None,
         JobState::Finished => Some(JobEnd::Finished),
-        JobState::Failed => {
-            Some(JobEnd::Failed(job.string("reason").unwrap_or("no reason given").to_owned()))
-        }
+        JobState::Failed => Some(JobEnd::Failed(
+            job.string("reason").unwrap_or("no reason given").to_owned(),
+        )),
     }
 }
 
@@ -63,23 +66,16 @@ pub(super) fn has_supervision(client: &AgencyClient) -> NativeResult<bool> {
 }
 
 /// Tells the user what an interrupt or an error leaves behind.
-pub(super) fn note_if_stopped<T>(
-    session: &Session<'_>,
-    result: NativeResult<T>,
-) -> NativeResult<T> {
-    result.inspect_err(|_| {
-        session.note("stopped; jobs that exist continue, and the same command resumes")
-    })
+pub(super) fn note_if_stopped<T>(session: &Session<'_>, result: NativeResult<T>) -> NativeResult<T> {
+    result.inspect_err(|_| session.note("stopped; jobs that exist continue, and the same command resumes"))
 }
 
 /// Shows the progress of a job and its parts until it ends.
-pub(super) fn follow(
-    session: &Session<'_>,
-    client: &AgencyClient,
-    id: &str,
-) -> NativeResult<JobEnd> {
+pub(super) fn follow(session: &Session<'_>, client: &AgencyClient, id: &str) -> NativeResult<JobEnd> {
     if !has_supervision(client)? {
-        session.note(&format!("job {id} does not run: the supervision of this agency is disabled"));
+        session.note(&format!(
+            "job {id} does not run: the supervision of this agency is disabled"
+        ));
         return Ok(JobEnd::NotRun);
     }
     let mut watch = JobWatch::new(client);
@@ -104,8 +100,7 @@ fn describe(jobs: &Tree, id: &str) -> String {
     if Job::find(jobs, JobState::ToDo, id).is_some() {
         return format!("job {id} is queued");
     }
-    let parts = JobState::ALL
-        .map(|state| Job::all(jobs, state).filter(|job| job.parent() == Some(id)).count());
+    let parts = JobState::ALL.map(|state| Job::all(jobs, state).filter(|job| job.parent() == Some(id)).count());
     match (parts, parts.iter().sum::<usize>()) {
         (_, 0) => format!("job {id} is running"),
         ([_, _, finished, 0], all) => {

@@ -81,8 +81,16 @@ pub(in crate::cli) enum Switch {
 
 pub(super) fn run(session: &Session<'_>, command: &ServerCommand) -> NativeResult<ExitCode> {
     match command {
-        ServerCommand::CleanOut { abort: Some(job), change, .. } => abort(session, job, change),
-        ServerCommand::CleanOut { server: Some(name), change, .. } => session.change(
+        ServerCommand::CleanOut {
+            abort: Some(job),
+            change,
+            ..
+        } => abort(session, job, change),
+        ServerCommand::CleanOut {
+            server: Some(name),
+            change,
+            ..
+        } => session.change(
             change,
             |snapshot| server::clean_out(snapshot, name),
             |client| has_none_left(session, client, name, false),
@@ -95,11 +103,17 @@ pub(super) fn run(session: &Session<'_>, command: &ServerCommand) -> NativeResul
             |snapshot| server::resign(snapshot, name),
             |client| has_none_left(session, client, name, true),
         ),
-        ServerCommand::Remove { server: Some(name), change } => {
-            session.change(change, |snapshot| server::remove(snapshot, name), |_| Ok(true))
-        }
+        ServerCommand::Remove {
+            server: Some(name),
+            change,
+        } => session.change(change, |snapshot| server::remove(snapshot, name), |_| Ok(true)),
         ServerCommand::Remove { .. } => list(session, "no server is FAILED", |one| one.is_failed()),
-        ServerCommand::Maintenance { server: name, mode, duration, change } => {
+        ServerCommand::Maintenance {
+            server: name,
+            mode,
+            duration,
+            change,
+        } => {
             let is_in_effect = |tree: &Tree| {
                 tree.find_server(name)
                     .is_none_or(|one| one.is_in_maintenance() == (*mode == Switch::On))
@@ -125,14 +139,11 @@ pub(super) fn run(session: &Session<'_>, command: &ServerCommand) -> NativeResul
 }
 
 /// A job also counts as finished if it had to leave some shards or logs where they are.
-fn has_none_left(
-    session: &Session<'_>,
-    client: &AgencyClient,
-    name: &str,
-    leaders_only: bool,
-) -> NativeResult<bool> {
+fn has_none_left(session: &Session<'_>, client: &AgencyClient, name: &str, leaders_only: bool) -> NativeResult<bool> {
     let tree = client.snapshot_of_tree()?.tree;
-    let Some(found) = tree.find_server(name) else { return Ok(true) };
+    let Some(found) = tree.find_server(name) else {
+        return Ok(true);
+    };
     let left = server::replicas_on(&tree, found.id, leaders_only);
     if !left.is_empty() {
         let verb = if leaders_only { "leads" } else { "has" };
@@ -145,14 +156,9 @@ fn has_none_left(
     Ok(left.is_empty())
 }
 
-pub(super) fn abort(
-    session: &Session<'_>,
-    id: &str,
-    options: &ChangeOptions,
-) -> NativeResult<ExitCode> {
+pub(super) fn abort(session: &Session<'_>, id: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
     let client = session.client()?;
-    let change = Change::of(&client.snapshot_of_tree()?, |snapshot| job::abort(snapshot, id))
-        .map_err(refusal_error)?;
+    let change = Change::of(&client.snapshot_of_tree()?, |snapshot| job::abort(snapshot, id)).map_err(refusal_error)?;
     match session.apply(&client, &change, options)? {
         ChangeOutcome::Applied => {}
         ChangeOutcome::Unneeded if !options.dry_run => {}
@@ -161,19 +167,13 @@ pub(super) fn abort(
 
     match progress::follow(session, &client, id)? {
         JobEnd::Failed(_) => session.report_done(&change),
-        JobEnd::Finished => {
-            session.say(&format!("job {id} has finished before it could be aborted"))
-        }
+        JobEnd::Finished => session.say(&format!("job {id} has finished before it could be aborted")),
         JobEnd::NotRun => return Ok(ExitCode::FAILED),
     }
     Ok(ExitCode::OK)
 }
 
-fn list(
-    session: &Session<'_>,
-    none: &str,
-    is_listed: impl Fn(&Server<'_>) -> bool,
-) -> NativeResult<ExitCode> {
+fn list(session: &Session<'_>, none: &str, is_listed: impl Fn(&Server<'_>) -> bool) -> NativeResult<ExitCode> {
     let snapshot = session.client()?.snapshot_of_tree()?;
     let mut ids = Vec::new();
     for server in snapshot.tree.known_servers().into_iter().filter(is_listed) {

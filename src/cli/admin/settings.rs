@@ -86,13 +86,9 @@ pub(super) fn set_collections(session: &Session<'_>, args: &SetArgs) -> NativeRe
     )
 }
 
-pub(super) fn maintenance(
-    session: &Session<'_>,
-    command: &MaintenanceCommand,
-) -> NativeResult<ExitCode> {
+pub(super) fn maintenance(session: &Session<'_>, command: &MaintenanceCommand) -> NativeResult<ExitCode> {
     let wait_for_mode = |client: &AgencyClient, mode: &str| {
-        let is_in_effect =
-            |tree: &Tree| tree.string("/arango/Supervision/State/Mode") == Some(mode);
+        let is_in_effect = |tree: &Tree| tree.string("/arango/Supervision/State/Mode") == Some(mode);
         wait_for_supervision(session, client, &["Supervision/State"], is_in_effect)
     };
     match command {

@@ -99,13 +99,20 @@ pub(in crate::cli) struct RebalanceArgs {
 
 pub(super) fn run(session: &Session<'_>, command: &ShardCommand) -> NativeResult<ExitCode> {
     match command {
-        ShardCommand::Move { abort: Some(job), change, .. } => {
-            super::server::abort(session, job, change)
-        }
-        ShardCommand::Move { shard, from, to, change, .. } => {
+        ShardCommand::Move {
+            abort: Some(job),
+            change,
+            ..
+        } => super::server::abort(session, job, change),
+        ShardCommand::Move {
+            shard,
+            from,
+            to,
+            change,
+            ..
+        } => {
             // without --abort, all three are required
-            let [shard, from, to] =
-                [shard, from, to].map(|name| name.as_deref().unwrap_or_default());
+            let [shard, from, to] = [shard, from, to].map(|name| name.as_deref().unwrap_or_default());
             session.change(
                 change,
                 |snapshot| shard::move_replica(snapshot, shard, from, to),
@@ -113,32 +120,33 @@ pub(super) fn run(session: &Session<'_>, command: &ShardCommand) -> NativeResult
             )
         }
         ShardCommand::Rebalance(args) => run_rebalance(session, args),
-        ShardCommand::Resync { shard: Some(shard), server: Some(server), change } => {
-            session.change(change, |snapshot| shard::resync(snapshot, shard, server), |_| Ok(true))
-        }
-        ShardCommand::Resync { .. } => {
-            list(session, "no follower lacks writes", |snapshot, shard| {
-                let stale = shard::stale_followers(shard);
-                (!stale.is_empty()).then(|| format!("not in sync: {}", names(snapshot, stale)))
-            })
-        }
-        ShardCommand::Failover { shard: Some(shard), server, change } => session.change(
+        ShardCommand::Resync {
+            shard: Some(shard),
+            server: Some(server),
+            change,
+        } => session.change(change, |snapshot| shard::resync(snapshot, shard, server), |_| Ok(true)),
+        ShardCommand::Resync { .. } => list(session, "no follower lacks writes", |snapshot, shard| {
+            let stale = shard::stale_followers(shard);
+            (!stale.is_empty()).then(|| format!("not in sync: {}", names(snapshot, stale)))
+        }),
+        ShardCommand::Failover {
+            shard: Some(shard),
+            server,
+            change,
+        } => session.change(
             change,
             |snapshot| shard::failover(snapshot, shard, server.as_deref()),
             |_| Ok(true),
         ),
-        ShardCommand::Failover { .. } => {
-            list(session, "no shard has lost its leader", |snapshot, shard| {
-                let leader = shard.leader().filter(|_| shard::needs_failover(shard))?;
-                let followers = names(snapshot, shard.planned().into_iter().skip(1));
-                let complete =
-                    names(snapshot, shard.complete_copies().into_iter().filter(|id| *id != leader));
-                Some(format!(
-                    "leader {}; followers: {followers}; with all writes: {complete}",
-                    server_with_state(snapshot, leader)
-                ))
-            })
-        }
+        ShardCommand::Failover { .. } => list(session, "no shard has lost its leader", |snapshot, shard| {
+            let leader = shard.leader().filter(|_| shard::needs_failover(shard))?;
+            let followers = names(snapshot, shard.planned().into_iter().skip(1));
+            let complete = names(snapshot, shard.complete_copies().into_iter().filter(|id| *id != leader));
+            Some(format!(
+                "leader {}; followers: {followers}; with all writes: {complete}",
+                server_with_state(snapshot, leader)
+            ))
+        }),
     }
 }
 
@@ -151,7 +159,9 @@ fn list(
     let snapshot = session.client()?.snapshot_of_tree()?;
     let mut rows = Vec::new();
     for shard in snapshot.tree.shards() {
-        let Some(state) = state(&snapshot, &shard) else { continue };
+        let Some(state) = state(&snapshot, &shard) else {
+            continue;
+        };
         let collection = shard.collection.full_name();
         session.say(&format!("{} of {collection}: {state}", shard.name));
         rows.push(json!({
@@ -168,9 +178,7 @@ fn list(
 
 fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<ExitCode> {
     let snapshot = match &args.dump {
-        Some(dump) => {
-            natives::open_source(session.run, Some(&dump.to_string_lossy()), None)?.snapshot()?
-        }
+        Some(dump) => natives::open_source(session.run, Some(&dump.to_string_lossy()), None)?.snapshot()?,
         None => session.client()?.snapshot_of_tree()?,
     };
     if !snapshot.tree.is_whole() {
@@ -179,10 +187,18 @@ fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<Ex
             "the dump has only a part of the tree; `agencysh doctor` says which",
         ));
     }
-    let Rebalancing { replicas, running, moves } = rebalance::plan(&snapshot, args.max.get());
+    let Rebalancing {
+        replicas,
+        running,
+        moves,
+    } = rebalance::plan(&snapshot, args.max.get());
 
     for (id, number) in &replicas {
-        session.say(&format!("{} has {}", names(&snapshot, [&**id]), count(*number, "replica")));
+        session.say(&format!(
+            "{} has {}",
+            names(&snapshot, [&**id]),
+            count(*number, "replica")
+        ));
     }
     if !running.is_empty() {
         session.say(&format!(
@@ -237,7 +253,8 @@ struct MoveQueue<'a> {
 impl MoveQueue<'_> {
     fn carry_out(&mut self, parallel: usize) -> NativeResult<ExitCode> {
         if !has_supervision(self.client)? {
-            self.session.note("nothing is moved: the supervision of this agency is disabled");
+            self.session
+                .note("nothing is moved: the supervision of this agency is disabled");
             return Ok(ExitCode::FAILED);
         }
         let mut watch = JobWatch::new(self.client);
@@ -252,10 +269,17 @@ impl MoveQueue<'_> {
             }
         }
 
-        let failed =
-            if self.failed == 0 { String::new() } else { format!(", {} not", self.failed) };
+        let failed = if self.failed == 0 {
+            String::new()
+        } else {
+            format!(", {} not", self.failed)
+        };
         self.session.say(&format!("{} done{failed}", count(self.moved, "move")));
-        Ok(if self.failed == 0 { ExitCode::OK } else { ExitCode::FAILED })
+        Ok(if self.failed == 0 {
+            ExitCode::OK
+        } else {
+            ExitCode::FAILED
+        })
     }
 
     fn start(&mut self, batch: &[Move]) -> NativeResult<()> {
@@ -266,8 +290,9 @@ impl MoveQueue<'_> {
             }
             let mut change = Change::new(&snapshot);
             let refusals = batch.iter().filter_map(|Move { shard, from, to, .. }| {
-                let refusal =
-                    change.add(|snapshot| shard::move_replica(snapshot, shard, from, to)).err()?;
+                let refusal = change
+                    .add(|snapshot| shard::move_replica(snapshot, shard, from, to))
+                    .err()?;
                 Some(format!("{shard} is not moved: {refusal}"))
             });
             let refusals: Vec<String> = refusals.collect();
@@ -276,14 +301,17 @@ impl MoveQueue<'_> {
                 .transaction()
                 .map_or(Ok(true), |transaction| change::send(self.client, &transaction))?
             {
-                self.running.extend(change.steps().iter().filter_map(|step| step.job.clone()));
+                self.running
+                    .extend(change.steps().iter().filter_map(|step| step.job.clone()));
                 self.failed += refusals.len();
                 refusals.iter().for_each(|refusal| self.session.note(refusal));
                 return Ok(());
             }
         }
-        self.session
-            .note(&format!("{} left out: the cluster keeps changing", count(batch.len(), "move")));
+        self.session.note(&format!(
+            "{} left out: the cluster keeps changing",
+            count(batch.len(), "move")
+        ));
         self.failed += batch.len();
         Ok(())
     }

@@ -6,18 +6,22 @@ use std::ffi::{OsStr, OsString};
 use crate::cli::config_file::ConfigFiles;
 
 /// Options that may be empty, which is their default.
-const OPTIONAL_VALUES: [&str; 7] =
-    ["gid", "log.file", "log.output", "pid-file", "ssl.cafile", "ssl.keyfile", "uid"];
+const OPTIONAL_VALUES: [&str; 7] = [
+    "gid",
+    "log.file",
+    "log.output",
+    "pid-file",
+    "ssl.cafile",
+    "ssl.keyfile",
+    "uid",
+];
 
 /// The names of all options; true for those whose value may be omitted.
 pub(super) type OptionNames = BTreeMap<String, bool>;
 
 /// Rewrites a command line as `--NAME=VALUE`, with the options of its configuration files before those of the command line,
 /// which replace them. An argument that belongs to no option is the database directory.
-pub(super) fn normalize_args(
-    args: Vec<OsString>,
-    names: &OptionNames,
-) -> Result<Vec<OsString>, String> {
+pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result<Vec<OsString>, String> {
     let mut rest = VecDeque::from(args);
     let (mut result, mut given) = (Vec::new(), BTreeSet::new());
     let mut config = ConfigFiles::default();
@@ -60,8 +64,9 @@ pub(super) fn normalize_args(
         given.insert(name);
     }
 
-    let tls_names =
-        names.keys().filter_map(|name| Some(format!("tls.{}", name.strip_prefix("ssl.")?)));
+    let tls_names = names
+        .keys()
+        .filter_map(|name| Some(format!("tls.{}", name.strip_prefix("ssl.")?)));
     let tls_names: Vec<String> = tls_names.collect();
     let known: Vec<&str> = names.keys().chain(&tls_names).map(String::as_str).collect();
     let mut from_files = config.read(&known)?;
@@ -69,14 +74,17 @@ pub(super) fn normalize_args(
         *name = canonical_name(name);
     }
     from_files.retain(|(name, _)| !given.contains(name));
-    let from_files = from_files.iter().map(|(name, value)| with_value(name, OsStr::new(value)));
+    let from_files = from_files
+        .iter()
+        .map(|(name, value)| with_value(name, OsStr::new(value)));
     let unset = OPTIONAL_VALUES.map(|name| with_value(name, OsStr::new("")));
     Ok(from_files.chain(result).filter(|arg| !unset.contains(arg)).collect())
 }
 
 /// ArangoDB 4 has renamed the options `ssl.*` to `tls.*`, and accepts both.
 fn canonical_name(name: &str) -> String {
-    name.strip_prefix("tls.").map_or_else(|| name.to_owned(), |rest| format!("ssl.{rest}"))
+    name.strip_prefix("tls.")
+        .map_or_else(|| name.to_owned(), |rest| format!("ssl.{rest}"))
 }
 
 fn with_value(name: &str, value: &OsStr) -> OsString {
@@ -110,7 +118,11 @@ mod tests {
 
     fn rewritten(line: &str) -> Result<String, String> {
         let args = normalize_args(line.split_whitespace().map(OsString::from).collect(), &names())?;
-        Ok(args.iter().map(|arg| arg.to_string_lossy()).collect::<Vec<_>>().join(" "))
+        Ok(args
+            .iter()
+            .map(|arg| arg.to_string_lossy())
+            .collect::<Vec<_>>()
+            .join(" "))
     }
 
     #[test]
@@ -145,7 +157,8 @@ mod tests {
         file("local.conf", "log.level = debug\n");
         let main = "; old\n# new\n\n[server]\nendpoint = tcp://@HOST@:1\nendpoint=b\nauthentication = false\n[log]\n@include local\n";
         let main = file("main.conf", main);
-        let from_file = "--server.endpoint=tcp://h:1 --server.endpoint=b --server.authentication=false --log.level=debug";
+        let from_file =
+            "--server.endpoint=tcp://h:1 --server.endpoint=b --server.authentication=false --log.level=debug";
         assert_eq!(rewritten(&format!("-c {main} --define HOST=h")).unwrap(), from_file);
         let replaced = "--server.authentication=false --log.level=debug --server.endpoint=c";
         assert_eq!(

@@ -21,14 +21,12 @@ use crate::emulator::agent::{LogControl, LogLevel, LogLevelError, LogMessages, T
 type BoxedLayer = Box<dyn Layer<Registry> + Send + Sync>;
 
 /// Starts logging to all given outputs, or to stderr.
-pub(super) fn init(
-    specs: &[String],
-    outputs: &[String],
-    file: Option<&Path>,
-) -> Result<LogControl, String> {
+pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) -> Result<LogControl, String> {
     let levels = with_settings(TopicLevels::default(), "--log.level", specs)?;
-    let mut outputs: Vec<Output> =
-        outputs.iter().map(|text| Output::parse(text)).collect::<Result<_, _>>()?;
+    let mut outputs: Vec<Output> = outputs
+        .iter()
+        .map(|text| Output::parse(text))
+        .collect::<Result<_, _>>()?;
     if let Some(path) = file {
         let destination = LogDestination::parse(&format!("file://{}", path.display()))?;
         outputs.push(Output::unfiltered(destination));
@@ -126,7 +124,11 @@ impl Output {
     fn unfiltered(destination: LogDestination) -> Self {
         let mut max_levels = TopicLevels::default();
         let _ = max_levels.set("all", LogLevel::Trace);
-        Self { destination, topic: None, max_levels }
+        Self {
+            destination,
+            topic: None,
+            max_levels,
+        }
     }
 
     /// Parses a destination, optionally as `TOPIC=DEST` and followed by `;TOPIC=LEVEL,…`.
@@ -138,13 +140,18 @@ impl Output {
             }
             _ => (None, destination),
         };
-        let destination = LogDestination::parse(destination)
-            .map_err(|problem| format!("--log.output: {problem}"))?;
-        let settings: Vec<&str> =
-            settings.split(',').filter(|setting| !setting.trim().is_empty()).collect();
+        let destination = LogDestination::parse(destination).map_err(|problem| format!("--log.output: {problem}"))?;
+        let settings: Vec<&str> = settings
+            .split(',')
+            .filter(|setting| !setting.trim().is_empty())
+            .collect();
         let all = Self::unfiltered(destination);
         let max_levels = with_settings(all.max_levels, "--log.output", &settings)?;
-        Ok(Self { topic, max_levels, ..all })
+        Ok(Self {
+            topic,
+            max_levels,
+            ..all
+        })
     }
 
     /// The filter of this output for the given global levels. Openraft's log has the topic `replication`; its level
@@ -173,7 +180,12 @@ impl Output {
             LogDestination::Stderr => layer.with_writer(io::stderr).boxed(),
             LogDestination::File(path) => {
                 let file = open_log_file(path)?;
-                layer.with_writer(Mutex::new(LogFile { path: path.clone(), file })).boxed()
+                layer
+                    .with_writer(Mutex::new(LogFile {
+                        path: path.clone(),
+                        file,
+                    }))
+                    .boxed()
             }
         })
     }

@@ -22,8 +22,7 @@ use super::report::Reporter;
 use crate::auth::{JwtSecret, JwtSecretError};
 use crate::cluster::processes::parent_lock;
 use crate::emulator::agent::{
-    AgentConfig, CompactionRule, JwtSecrets, LogControl, ServerCertificate, Storage,
-    SupervisionConfig,
+    AgentConfig, CompactionRule, JwtSecrets, LogControl, ServerCertificate, Storage, SupervisionConfig,
 };
 use crate::emulator::process::{AgentProcess, MemberProcess, ServerProcessError};
 use crate::emulator::{ARANGODB_VERSION, CreationPolicy, MemberConfig, MemberRole};
@@ -114,9 +113,7 @@ impl ArangodRole {
                 }
                 Ok(Self::Agent)
             }
-            (true, Some(_)) => {
-                usage_error("--agency.activate cannot be used with --cluster.my-role")
-            }
+            (true, Some(_)) => usage_error("--agency.activate cannot be used with --cluster.my-role"),
             (false, Some(role)) if !role.eq_ignore_ascii_case("SINGLE") => {
                 let role = role.parse().map_err(context("--cluster.my-role is invalid"))?;
                 check_member_options(options)?;
@@ -177,7 +174,11 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     }
     if options.auto_upgrade || options.check_version {
         // the starter and the operator wait for this exit before they start the server again
-        let option = if options.auto_upgrade { "auto-upgrade" } else { "check-version" };
+        let option = if options.auto_upgrade {
+            "auto-upgrade"
+        } else {
+            "check-version"
+        };
         tracing::info!("the data is up to date: restart the server without --database.{option}");
         return Ok(());
     }
@@ -210,9 +211,7 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetu
     };
     let certificate = match &options.ssl_keyfile {
         _ if !tls => None,
-        Some(file) => Some(
-            ServerCertificate::from_file(file).map_err(context("--ssl.keyfile cannot be used"))?,
-        ),
+        Some(file) => Some(ServerCertificate::from_file(file).map_err(context("--ssl.keyfile cannot be used"))?),
         None => {
             return usage_error(format!(
                 "--server.endpoint '{given}' needs --ssl.keyfile: a PEM file with certificate and private key"
@@ -238,20 +237,31 @@ fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetu
     }
     let scheme = if tls { "ssl" } else { "tcp" };
     let endpoint = advertised.cloned().unwrap_or_else(|| format!("{scheme}://{bound}"));
-    Ok(ServerSetup { listener, endpoint, authentication, certificate, log })
+    Ok(ServerSetup {
+        listener,
+        endpoint,
+        authentication,
+        certificate,
+        log,
+    })
 }
 
 fn agent(options: &ArangodOptions, setup: ServerSetup) -> AgentProcess {
     // id and pool are determined at the start
     let mut config = AgentConfig::new("", setup.endpoint, Vec::new());
-    config.storage = options.database_directory.clone().map_or(Storage::Memory, Storage::Disk);
+    config.storage = options
+        .database_directory
+        .clone()
+        .map_or(Storage::Memory, Storage::Disk);
     config.authentication = setup.authentication;
     config.certificate = setup.certificate;
     config.min_ping = options.election_timeout_min;
     config.max_ping = options.election_timeout_max;
     config.wait_for_sync = options.wait_for_sync;
-    config.compaction =
-        CompactionRule { step: options.compaction_step_size, keep: options.compaction_keep_size };
+    config.compaction = CompactionRule {
+        step: options.compaction_step_size,
+        keep: options.compaction_keep_size,
+    };
     config.log = setup.log;
     config.supervision = SupervisionConfig {
         enabled: options.supervision,
@@ -265,7 +275,13 @@ fn agent(options: &ArangodOptions, setup: ServerSetup) -> AgentProcess {
     };
     let (peers, size) = (options.agency_endpoint.clone(), options.agency_size);
     let recovery_id = options.recovery_id.clone().filter(|id| !id.is_empty());
-    AgentProcess { listener: setup.listener, peers, size, recovery_id, config }
+    AgentProcess {
+        listener: setup.listener,
+        peers,
+        size,
+        recovery_id,
+        config,
+    }
 }
 
 fn authentication(options: &ArangodOptions) -> Result<Option<JwtSecrets>, JwtSecretError> {
@@ -292,9 +308,13 @@ fn authentication(options: &ArangodOptions) -> Result<Option<JwtSecrets>, JwtSec
 
 /// Stops this server when the process that started it has ended, if that one holds a lock for it.
 fn stop_with_parent() {
-    let Some(lock) = parent_lock::from_environment() else { return };
+    let Some(lock) = parent_lock::from_environment() else {
+        return;
+    };
     let watch = move || {
-        let Ok(_locked) = parent_lock::lock_after_parent_exit(&lock) else { return };
+        let Ok(_locked) = parent_lock::lock_after_parent_exit(&lock) else {
+            return;
+        };
         tracing::warn!("the parent process has ended: shutting down");
         let _ = nix::sys::signal::raise(nix::sys::signal::Signal::SIGTERM);
         // the shutdown may wait for servers that have ended, too
@@ -337,14 +357,17 @@ fn listen_endpoint(given: &[String]) -> &str {
 
 fn check_member_options(options: &ArangodOptions) -> StartResult<()> {
     if options.cluster_agency_endpoint.is_empty() {
-        return usage_error(
-            "a DB-server or coordinator needs --cluster.agency-endpoint, the endpoint of an agent",
-        );
+        return usage_error("a DB-server or coordinator needs --cluster.agency-endpoint, the endpoint of an agent");
     }
     let agents = options.cluster_agency_endpoint.iter();
     let addresses = agents
         .map(|given| ("--cluster.agency-endpoint", given))
-        .chain(options.cluster_my_address.iter().map(|given| ("--cluster.my-address", given)))
+        .chain(
+            options
+                .cluster_my_address
+                .iter()
+                .map(|given| ("--cluster.my-address", given)),
+        )
         .chain(advertised(options).map(|given| ("--cluster.my-advertised-endpoint", given)));
     for (option, given) in addresses {
         if parse_endpoint(given).is_none() {
@@ -369,9 +392,7 @@ fn check_member_options(options: &ArangodOptions) -> StartResult<()> {
 fn creation_policy(options: &ArangodOptions) -> CreationPolicy {
     let min_replication_factor = options.min_replication_factor;
     CreationPolicy {
-        default_replication_factor: options
-            .default_replication_factor
-            .unwrap_or(min_replication_factor),
+        default_replication_factor: options.default_replication_factor.unwrap_or(min_replication_factor),
         min_replication_factor,
         max_replication_factor: options.max_replication_factor,
         max_number_of_shards: options.max_number_of_shards,
@@ -386,21 +407,30 @@ fn creation_policy(options: &ArangodOptions) -> CreationPolicy {
 
 /// The endpoint for clients outside the cluster; an empty value counts as unset.
 fn advertised(options: &ArangodOptions) -> Option<&String> {
-    options.cluster_my_advertised_endpoint.as_ref().filter(|given| !given.is_empty())
+    options
+        .cluster_my_advertised_endpoint
+        .as_ref()
+        .filter(|given| !given.is_empty())
 }
 
 fn member_process(options: &ArangodOptions, role: MemberRole, setup: ServerSetup) -> MemberProcess {
     let agency = options.cluster_agency_endpoint.clone();
     let mut config = MemberConfig::new(role, setup.endpoint, agency);
     config.advertised_endpoint = advertised(options).cloned().unwrap_or_default();
-    config.storage = options.database_directory.clone().map_or(Storage::Memory, Storage::Disk);
+    config.storage = options
+        .database_directory
+        .clone()
+        .map_or(Storage::Memory, Storage::Disk);
     config.authentication = setup.authentication;
     config.certificate = setup.certificate;
     config.log = setup.log;
     config.system_replication_factor = options.cluster_system_replication_factor;
     config.creation = creation_policy(options);
     config.failed_write_concern_status = options.failed_write_concern_status;
-    MemberProcess { listener: setup.listener, config }
+    MemberProcess {
+        listener: setup.listener,
+        config,
+    }
 }
 
 #[cfg(test)]
@@ -411,15 +441,16 @@ mod tests {
     fn options_for_new_collections_are_read_and_checked() {
         let policy = |more: &str| {
             let line = format!("--cluster.agency-endpoint tcp://a:1 {more}");
-            let (options, ignored) =
-                options::parse(line.split_whitespace().map(OsString::from).collect())?;
+            let (options, ignored) = options::parse(line.split_whitespace().map(OsString::from).collect())?;
             assert_eq!(ignored, [""; 0]);
             check_member_options(&options).map(|()| creation_policy(&options))
         };
 
         assert_eq!(policy("").unwrap(), CreationPolicy::default());
         assert_eq!(
-            policy("--cluster.min-replication-factor 2").unwrap().default_replication_factor,
+            policy("--cluster.min-replication-factor 2")
+                .unwrap()
+                .default_replication_factor,
             2
         );
         for invalid in [
@@ -449,8 +480,15 @@ mod tests {
         ] {
             assert_eq!(parse_endpoint(text), Some((address, tls)), "{text}");
         }
-        for text in ["", "h:1", "tcp://h", "ssl://:1", "tcp://h:70000", "unix:///x:1", "ftp://h:1"]
-        {
+        for text in [
+            "",
+            "h:1",
+            "tcp://h",
+            "ssl://:1",
+            "tcp://h:70000",
+            "unix:///x:1",
+            "ftp://h:1",
+        ] {
             assert_eq!(parse_endpoint(text), None, "{text}");
         }
     }

@@ -61,7 +61,11 @@ pub(super) struct ArangodOptions {
     #[arg(default_value_t = 10.0)]
     pub(super) supervision_grace_period: f64,
     /// Time after a heartbeat during which a server counts as good
-    #[arg(long = "agency.supervision-ok-threshold", value_name = "SECONDS", default_value_t = 5.0)]
+    #[arg(
+        long = "agency.supervision-ok-threshold",
+        value_name = "SECONDS",
+        default_value_t = 5.0
+    )]
     pub(super) supervision_ok_threshold: f64,
     /// Time until a removed server is forgotten
     #[arg(long = "agency.supervision-expired-servers-grace-period", value_name = "SECONDS")]
@@ -232,11 +236,9 @@ pub(super) fn parse(args: Vec<OsString>) -> StartResult<(ArangodOptions, Vec<Str
     .about("Run one emulated server: an agent, a DB-server or a coordinator")
     .after_help(crate::cli::help::examples(super::EXAMPLES))
     .mut_args(with_boolean_value);
-    let may_omit_value =
-        |arg: &Arg| arg.get_num_args().is_some_and(|number| number.min_values() == 0);
+    let may_omit_value = |arg: &Arg| arg.get_num_args().is_some_and(|number| number.min_values() == 0);
     let supported = command.get_arguments();
-    let supported =
-        supported.filter_map(|arg| Some((arg.get_long()?.to_owned(), may_omit_value(arg))));
+    let supported = supported.filter_map(|arg| Some((arg.get_long()?.to_owned(), may_omit_value(arg))));
     let mut names: OptionNames = supported.collect();
     let mut ignored = Vec::new();
     for line in KNOWN_OPTIONS.lines().skip(1) {
@@ -289,7 +291,10 @@ mod tests {
     #[test]
     fn an_unknown_option_names_the_nearest_known_one() {
         let text = parsed("--agency.sizes 3").unwrap_err().to_string();
-        assert!(text.contains("--agency.sizes") && text.contains("--agency.size"), "{text}");
+        assert!(
+            text.contains("--agency.sizes") && text.contains("--agency.size"),
+            "{text}"
+        );
         assert!(parsed("--agency.election-timeout-min 0").is_err());
         assert!(parsed("--server.jwt-secret a --server.jwt-secret-keyfile b").is_err());
     }

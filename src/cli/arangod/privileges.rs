@@ -7,12 +7,22 @@ pub(super) fn switch_user(user: Option<&str>, group: Option<&str>) -> Result<(),
     if let Some(name) = group {
         let gid = name.parse().map(|number| Ok(Some(Gid::from_raw(number))));
         let gid = gid.unwrap_or_else(|_| Ok(Group::from_name(name)?.map(|group| group.gid)));
-        switch("--gid", name, gid, |gid| if gid == getegid() { Ok(()) } else { setgid(gid) })?;
+        switch(
+            "--gid",
+            name,
+            gid,
+            |gid| if gid == getegid() { Ok(()) } else { setgid(gid) },
+        )?;
     }
     if let Some(name) = user {
         let uid = name.parse().map(|number| Ok(Some(Uid::from_raw(number))));
         let uid = uid.unwrap_or_else(|_| Ok(User::from_name(name)?.map(|user| user.uid)));
-        switch("--uid", name, uid, |uid| if uid == geteuid() { Ok(()) } else { setuid(uid) })?;
+        switch(
+            "--uid",
+            name,
+            uid,
+            |uid| if uid == geteuid() { Ok(()) } else { setuid(uid) },
+        )?;
     }
     Ok(())
 }

@@ -15,9 +15,7 @@ use crate::agency::timestamp;
 use crate::agency::{Store, Value as Tree, absolute_path};
 use crate::client::truncated;
 use crate::deadline::Stop;
-use crate::dump::{
-    Dump, DumpError, DumpLogEntry, LoggedOperation, TreeChange, diff_trees, dump_log_entries,
-};
+use crate::dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, TreeChange, diff_trees, dump_log_entries};
 use crate::natives::{escape_control_characters, from_json, with_causes};
 
 #[derive(Debug, Args)]
@@ -103,9 +101,7 @@ struct SourceAgent {
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     match &args.read {
         None => take::run(options, args),
-        Some(command) => {
-            Ok(show(options, command).unwrap_or_else(|error| report_error(options, &error)))
-        }
+        Some(command) => Ok(show(options, command).unwrap_or_else(|error| report_error(options, &error))),
     }
 }
 
@@ -125,9 +121,7 @@ const MAX_VALUE_CHARS: usize = 200;
 
 fn show(options: &GlobalOptions, command: &ReadCommand) -> Result<ExitCode, DumpError> {
     match command {
-        ReadCommand::Diff { before, after, source } => {
-            Ok(diff(options, &tree(before, source)?, &tree(after, source)?))
-        }
+        ReadCommand::Diff { before, after, source } => Ok(diff(options, &tree(before, source)?, &tree(after, source)?)),
         ReadCommand::Get { file, path, source } => Ok(get(options, tree(file, source)?, path)),
         ReadCommand::Log { file, path, source } => {
             let log = open(file)?.log(source.agent.as_deref(), &never_stop)?;
@@ -175,7 +169,10 @@ fn diff(options: &GlobalOptions, before: &Tree, after: &Tree) -> ExitCode {
 
 fn change_line(change: &TreeChange) -> String {
     let path = &change.path;
-    match (change.before.as_ref().map(short_json), change.after.as_ref().map(short_json)) {
+    match (
+        change.before.as_ref().map(short_json),
+        change.after.as_ref().map(short_json),
+    ) {
         (Some(before), Some(after)) => format!("changed  {path}: {before} -> {after}"),
         (Some(before), None) => format!("removed  {path}: {before}"),
         (None, after) => format!("added    {path}: {}", after.unwrap_or_default()),
@@ -242,7 +239,11 @@ fn time(entry: &DumpLogEntry) -> Option<String> {
 }
 
 fn entry_lines(entry: &DumpLogEntry) -> Vec<String> {
-    let client = if entry.client_id.is_empty() { "-" } else { &entry.client_id };
+    let client = if entry.client_id.is_empty() {
+        "-"
+    } else {
+        &entry.client_id
+    };
     let time = time(entry).unwrap_or_else(|| "-".to_owned());
     let mut lines = vec![format!("{}  {time}  {client}", entry.index)];
     for LoggedOperation { path, name, value } in &entry.operations {
@@ -275,7 +276,10 @@ fn show_agents(options: &GlobalOptions, dump: &Dump) -> ExitCode {
             ));
             lines.extend(agent.skipped.iter().map(|reason| format!("    {reason}")));
             lines.extend(
-                agent.errors.iter().map(|error| format!("    {}: {}", error.file, error.message)),
+                agent
+                    .errors
+                    .iter()
+                    .map(|error| format!("    {}: {}", error.file, error.message)),
             );
         }
         lines

@@ -10,8 +10,8 @@ use crate::client::{AgencyClient, Agent, ClientOptions};
 use crate::cluster::Cluster;
 use crate::deadline::Deadline;
 use crate::dump::{
-    self, AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions,
-    DumpTarget, Manifest, discover_agents, dump_agency, timestamped_dump_stem,
+    self, AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget, Manifest,
+    discover_agents, dump_agency, timestamped_dump_stem,
 };
 use crate::host::Target;
 use crate::natives::escape_control_characters;
@@ -55,27 +55,50 @@ fn take(
 ) -> Result<(CompletedDump, bool), DumpError> {
     let client = AgencyClient::new(client, deadline.clone())?;
     let is_discovered = known.is_empty();
-    let mut agents =
-        if is_discovered { discover_agents(&client, dump_options.total_timeout) } else { known };
+    let mut agents = if is_discovered {
+        discover_agents(&client, dump_options.total_timeout)
+    } else {
+        known
+    };
     let is_whole_agency = args.agent.is_empty() && is_discovered;
-    let missing = if is_whole_agency { agents_out_of_reach(&client, &agents) } else { Vec::new() };
-    for Agent { id, endpoint, is_leader } in &missing {
-        let advice = if *is_leader { "; it is the leader: forward its port" } else { "" };
-        output::note(&format!("{id} ({endpoint}) is out of reach, and not in the dump{advice}"));
+    let missing = if is_whole_agency {
+        agents_out_of_reach(&client, &agents)
+    } else {
+        Vec::new()
+    };
+    for Agent {
+        id,
+        endpoint,
+        is_leader,
+    } in &missing
+    {
+        let advice = if *is_leader {
+            "; it is the leader: forward its port"
+        } else {
+            ""
+        };
+        output::note(&format!(
+            "{id} ({endpoint}) is out of reach, and not in the dump{advice}"
+        ));
     }
 
-    let is_called =
-        |agent: &DumpTarget, name: &str| agent.name == name || agent.id.as_deref() == Some(name);
+    let is_called = |agent: &DumpTarget, name: &str| agent.name == name || agent.id.as_deref() == Some(name);
     for name in &args.agent {
         if !agents.iter().any(|agent| is_called(agent, name)) {
             let known = agents.iter().map(|agent| &*agent.name).collect::<Vec<_>>().join(", ");
-            return Err(DumpError::UnknownAgent { agent: name.clone(), known });
+            return Err(DumpError::UnknownAgent {
+                agent: name.clone(),
+                known,
+            });
         }
     }
-    agents.retain(|agent| {
-        args.agent.is_empty() || args.agent.iter().any(|name| is_called(agent, name))
-    });
-    let secrets = options.connection.secrets().into_iter().map(String::into_bytes).collect();
+    agents.retain(|agent| args.agent.is_empty() || args.agent.iter().any(|name| is_called(agent, name)));
+    let secrets = options
+        .connection
+        .secrets()
+        .into_iter()
+        .map(String::into_bytes)
+        .collect();
     let mut progress = Progress::new();
     let check = || deadline.check();
     let dump = dump_agency(&client, &agents, secrets, dump_options, &check, &mut |state| {
@@ -87,8 +110,7 @@ fn take(
 
 /// The agents that are not among the targets, because the endpoints are forwarded ports.
 fn agents_out_of_reach(client: &AgencyClient, targets: &[DumpTarget]) -> Vec<Agent> {
-    let is_given =
-        |target: &DumpTarget| target.id.is_some() && client.endpoint_index(&target.url).is_some();
+    let is_given = |target: &DumpTarget| target.id.is_some() && client.endpoint_index(&target.url).is_some();
     if !targets.iter().all(is_given) {
         return Vec::new();
     }
@@ -104,8 +126,7 @@ fn dump_options(options: &GlobalOptions, args: &DumpArgs) -> DumpOptions {
         ArchiveFormat::Gzip => DumpFormat::Gzip,
         ArchiveFormat::Folder => DumpFormat::Folder,
     };
-    let is_folder =
-        |path: &PathBuf| path.is_dir() || path.as_os_str().to_string_lossy().ends_with('/');
+    let is_folder = |path: &PathBuf| path.is_dir() || path.as_os_str().to_string_lossy().ends_with('/');
     let destination = match &args.output {
         Some(path) if !is_folder(path) => DumpDestination::Exactly(path.clone()),
         folder => DumpDestination::Folder {
@@ -143,7 +164,11 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
     let mut errors = agents.iter().flat_map(|agent| &agent.errors);
     let mut files = agents.iter().flat_map(|agent| &agent.files);
     if errors.any(|error| error.kind == "dump.timeout") {
-        return fail("the deadline has passed, the dump is incomplete", None, ExitCode::DEADLINE);
+        return fail(
+            "the deadline has passed, the dump is incomplete",
+            None,
+            ExitCode::DEADLINE,
+        );
     }
     if files.any(|file| !file.name.ends_with(".error.json")) {
         return ExitCode::OK;
@@ -162,13 +187,14 @@ fn report(options: &GlobalOptions, dump: &CompletedDump) -> ExitCode {
 /// Returns whether all errors concern credentials or certificates.
 fn is_unauthorized(manifest: &Manifest) -> bool {
     let mut errors = manifest.agents.iter().flat_map(|agent| &agent.errors).peekable();
-    errors.peek().is_some()
-        && errors.all(|error| matches!(error.status, Some(401 | 403)) || error.kind.contains("tls"))
+    errors.peek().is_some() && errors.all(|error| matches!(error.status, Some(401 | 403)) || error.kind.contains("tls"))
 }
 
 /// The agents of a cluster that `cluster up` started, with the states of their processes; empty if it has ended.
 fn topology_agents(file: &Path) -> Vec<DumpTarget> {
-    Cluster::adopt(file).and_then(|cluster| cluster.dump_targets()).unwrap_or_default()
+    Cluster::adopt(file)
+        .and_then(|cluster| cluster.dump_targets())
+        .unwrap_or_default()
 }
 
 const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
@@ -183,7 +209,11 @@ pub(super) struct Progress {
 impl Progress {
     pub(super) fn new() -> Self {
         let is_shown = std::io::stderr().is_terminal();
-        Self { is_shown, next_refresh: Instant::now() + REFRESH_INTERVAL, has_line: false }
+        Self {
+            is_shown,
+            next_refresh: Instant::now() + REFRESH_INTERVAL,
+            has_line: false,
+        }
     }
 
     pub(super) fn show(&mut self, progress: dump::DumpProgress<'_>) {
@@ -191,8 +221,7 @@ impl Progress {
             return;
         }
         self.next_refresh = Instant::now() + REFRESH_INTERVAL;
-        let width = terminal_size::terminal_size_of(std::io::stderr())
-            .map_or(80, |(width, _)| usize::from(width.0));
+        let width = terminal_size::terminal_size_of(std::io::stderr()).map_or(80, |(width, _)| usize::from(width.0));
         let line = escape_control_characters(&line(progress));
         let line: String = line.chars().take(width.saturating_sub(1)).collect();
         self.has_line = true;
@@ -211,8 +240,9 @@ impl Progress {
 fn line(progress: dump::DumpProgress<'_>) -> String {
     let agents = progress.agents.iter().zip(progress.received);
     let alive = agents.filter(|(agent, _)| agent.state == AgentProcessState::Alive);
-    let parts: Vec<String> =
-        alive.map(|(agent, bytes)| format!("{} {}", agent.name, megabytes(*bytes))).collect();
+    let parts: Vec<String> = alive
+        .map(|(agent, bytes)| format!("{} {}", agent.name, megabytes(*bytes)))
+        .collect();
     format!("dumping: {}", parts.join(", "))
 }
 
@@ -238,7 +268,10 @@ mod tests {
             agent("b", AgentProcessState::Suspended),
             agent("c", AgentProcessState::Alive),
         ];
-        let shown = line(dump::DumpProgress { agents: &agents, received: &[1_250_000, 0, 40] });
+        let shown = line(dump::DumpProgress {
+            agents: &agents,
+            received: &[1_250_000, 0, 40],
+        });
         assert_eq!(shown, "dumping: a 1.2 MB, c 0.0 MB");
     }
 }

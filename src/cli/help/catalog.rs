@@ -77,8 +77,11 @@ const RESTRICTIONS_TOPIC: Topic = Topic {
     heading: Some(crate::cli::restrictions::HELP_HEADING),
 };
 
-pub(super) const OPTIONS_TOPIC: Topic =
-    Topic { name: "options", about: "All options that commands share", heading: None };
+pub(super) const OPTIONS_TOPIC: Topic = Topic {
+    name: "options",
+    about: "All options that commands share",
+    heading: None,
+};
 
 pub(super) const TOPICS: [&Topic; 3] = [&CONNECTION_TOPIC, &RESTRICTIONS_TOPIC, &OPTIONS_TOPIC];
 
@@ -95,7 +98,10 @@ const AGENCY: OptionGroup = OptionGroup {
     topic: Some(&CONNECTION_TOPIC),
 };
 /// For commands that work through a coordinator; agents have no users.
-const USER: OptionGroup = OptionGroup { shown: &["username", "password-file"], topic: None };
+const USER: OptionGroup = OptionGroup {
+    shown: &["username", "password-file"],
+    topic: None,
+};
 const OWN_SERVERS: OptionGroup = OptionGroup {
     shown: &["embedded", "simulated", "processes", "seed"],
     topic: Some(&CONNECTION_TOPIC),
@@ -105,23 +111,59 @@ const TEST_SERVERS: OptionGroup = OptionGroup {
     shown: &["seed", "endpoint", "topology", "deadline"],
     topic: Some(&CONNECTION_TOPIC),
 };
-const RESTRICTIONS: OptionGroup = OptionGroup { shown: &[], topic: Some(&RESTRICTIONS_TOPIC) };
-const TOPOLOGY: OptionGroup = OptionGroup { shown: &["topology"], topic: None };
-const JWT_SECRET: OptionGroup = OptionGroup { shown: &["jwt-secret-file"], topic: None };
-const MODULES: OptionGroup = OptionGroup { shown: &["module-path"], topic: None };
-const DEADLINE: OptionGroup = OptionGroup { shown: &["deadline"], topic: None };
-const LOG: OptionGroup = OptionGroup { shown: &["log-level"], topic: None };
-const FORMAT: OptionGroup = OptionGroup { shown: &["format"], topic: None };
+const RESTRICTIONS: OptionGroup = OptionGroup {
+    shown: &[],
+    topic: Some(&RESTRICTIONS_TOPIC),
+};
+const TOPOLOGY: OptionGroup = OptionGroup {
+    shown: &["topology"],
+    topic: None,
+};
+const JWT_SECRET: OptionGroup = OptionGroup {
+    shown: &["jwt-secret-file"],
+    topic: None,
+};
+const MODULES: OptionGroup = OptionGroup {
+    shown: &["module-path"],
+    topic: None,
+};
+const DEADLINE: OptionGroup = OptionGroup {
+    shown: &["deadline"],
+    topic: None,
+};
+const LOG: OptionGroup = OptionGroup {
+    shown: &["log-level"],
+    topic: None,
+};
+const FORMAT: OptionGroup = OptionGroup {
+    shown: &["format"],
+    topic: None,
+};
 
 /// Commands, and the shared options that they use. A subcommand without an entry uses those of its parent.
 pub(super) const USED_OPTIONS: &[(&[&str], &[OptionGroup])] = &[
-    (&["run"], &[AGENCY, USER, OWN_SERVERS, MODULES, DEADLINE, LOG, RESTRICTIONS]),
+    (
+        &["run"],
+        &[AGENCY, USER, OWN_SERVERS, MODULES, DEADLINE, LOG, RESTRICTIONS],
+    ),
     (&["test"], &[TEST_SERVERS, RESTRICTIONS]),
-    (&["eval"], &[AGENCY, USER, OWN_SERVERS, MODULES, DEADLINE, LOG, FORMAT, RESTRICTIONS]),
+    (
+        &["eval"],
+        &[AGENCY, USER, OWN_SERVERS, MODULES, DEADLINE, LOG, FORMAT, RESTRICTIONS],
+    ),
     (&["check", "port"], &[MODULES, FORMAT]),
     (&["lsp"], &[MODULES]),
     (
-        &["status", "doctor", "servers", "shards", "jobs", "events", "size", "can-restart"],
+        &[
+            "status",
+            "doctor",
+            "servers",
+            "shards",
+            "jobs",
+            "events",
+            "size",
+            "can-restart",
+        ],
         &[AGENCY, USER, FORMAT],
     ),
     (&["ui", "dump"], &[AGENCY, USER, DEADLINE]),
@@ -131,7 +173,19 @@ pub(super) const USED_OPTIONS: &[(&[&str], &[OptionGroup])] = &[
     (&["set", "rm", "cas", "txn"], &[AGENCY, FORMAT]),
     (&["cluster"], &[TOPOLOGY]),
     (&["cluster up"], &[TOPOLOGY, JWT_SECRET, DEADLINE]),
-    (&["fmt", "init", "doc", "replay", "arangod", "completions", "man", "definitions"], &[]),
+    (
+        &[
+            "fmt",
+            "init",
+            "doc",
+            "replay",
+            "arangod",
+            "completions",
+            "man",
+            "definitions",
+        ],
+        &[],
+    ),
 ];
 
 /// Commands, and words that people try instead of their names. These get a hint; they run nothing.

@@ -33,7 +33,9 @@ const OVERVIEW_EXAMPLES: &[&str] = &[
 
 /// The section with the examples of a command; each is what follows `agencysh`.
 pub(super) fn examples(lines: &[&str]) -> String {
-    lines.iter().fold("Examples:".to_owned(), |text, line| format!("{text}\n  agencysh {line}"))
+    lines.iter().fold("Examples:".to_owned(), |text, line| {
+        format!("{text}\n  agencysh {line}")
+    })
 }
 
 /// Gives the program and its commands their pages, and adds the topics. Too slow for a start that shows no help.
@@ -42,12 +44,13 @@ pub(super) fn add_pages(program: Command) -> Command {
     let shared: Vec<Arg> = root_command().get_arguments().cloned().collect();
 
     let overview = overview(&program);
-    let topics = TOPICS
-        .map(|topic| Command::new(topic.name).hide(true).override_help(topic_page(topic, &shared)));
+    let topics = TOPICS.map(|topic| {
+        Command::new(topic.name)
+            .hide(true)
+            .override_help(topic_page(topic, &shared))
+    });
     program
-        .mut_subcommands(|command| {
-            with_page(command, "", &|command, path| command_page(command, path, &shared))
-        })
+        .mut_subcommands(|command| with_page(command, "", &|command, path| command_page(command, path, &shared)))
         .subcommands(topics)
         .override_help(overview)
 }
@@ -55,21 +58,18 @@ pub(super) fn add_pages(program: Command) -> Command {
 /// Gives a command of the REPL its page. It takes no shared options: those of the REPL apply.
 pub(super) fn add_repl_page(command: Command) -> Command {
     with_page(command, "", &|command, path| {
-        let footer =
-            "Shared options such as --endpoint and --format are given when the REPL is started.";
+        let footer = "Shared options such as --endpoint and --format are given when the REPL is started.";
         render(command.clone().bin_name(format!(":{path}")), footer)
     })
 }
 
 /// Replaces the help of a command and of its subcommands; `page` gets each with its path, such as `shard move`.
-fn with_page(
-    command: Command,
-    parent: &str,
-    page: &dyn Fn(&Command, &str) -> StyledStr,
-) -> Command {
+fn with_page(command: Command, parent: &str, page: &dyn Fn(&Command, &str) -> StyledStr) -> Command {
     let path = format!("{parent} {}", command.get_name()).trim_start().to_owned();
     let text = page(&command, &path);
-    command.override_help(text).mut_subcommands(|child| with_page(child, &path, page))
+    command
+        .override_help(text)
+        .mut_subcommands(|child| with_page(child, &path, page))
 }
 
 /// The text of `agencysh --help`.
@@ -100,8 +100,7 @@ fn overview(program: &Command) -> StyledStr {
         .override_usage(OVERVIEW_USAGE)
         .help_template("{about}\n\n{usage-heading} {usage}{after-help}")
         .after_help(text);
-    let footer =
-        "`agencysh COMMAND --help` explains a command; `agencysh --version` prints the version.";
+    let footer = "`agencysh COMMAND --help` explains a command; `agencysh --version` prints the version.";
     render(page, &format!("{footer}\n{}", topics_line(&TOPICS)))
 }
 
@@ -117,14 +116,16 @@ fn command_page(command: &Command, path: &str, shared: &[Arg]) -> StyledStr {
     let names = groups.iter().flat_map(|group| group.shown);
     let options = names.filter_map(|name| shared.iter().find(|arg| arg.get_long() == Some(name)));
     let options = options.enumerate().map(|(position, option)| {
-        option.clone().help_heading("Shared options").display_order(position).hide_env(true)
+        option
+            .clone()
+            .help_heading("Shared options")
+            .display_order(position)
+            .hide_env(true)
     });
     let page = command.clone().bin_name(format!("agencysh {path}")).args(options);
 
     let mut topics = TOPICS.to_vec();
-    topics.retain(|topic| {
-        **topic == OPTIONS_TOPIC || groups.iter().any(|group| group.topic == Some(topic))
-    });
+    topics.retain(|topic| **topic == OPTIONS_TOPIC || groups.iter().any(|group| group.topic == Some(topic)));
     render(page, &topics_line(&topics))
 }
 
@@ -134,7 +135,11 @@ fn topic_page(topic: &Topic, shared: &[Arg]) -> StyledStr {
         .iter()
         .filter(|option| topic.heading.is_none() || option.get_help_heading() == topic.heading);
     let options = options.map(|option| {
-        let aliases = option.get_all_aliases().unwrap_or_default().into_iter().map(str::to_owned);
+        let aliases = option
+            .get_all_aliases()
+            .unwrap_or_default()
+            .into_iter()
+            .map(str::to_owned);
         option.clone().alias(Resettable::Reset).visible_aliases(aliases)
     });
 
@@ -151,16 +156,25 @@ fn topic_page(topic: &Topic, shared: &[Arg]) -> StyledStr {
 
 /// The line that names help topics.
 fn topics_line(topics: &[&Topic]) -> String {
-    let commands: Vec<String> =
-        topics.iter().map(|topic| format!("`agencysh help {}`", topic.name)).collect();
+    let commands: Vec<String> = topics
+        .iter()
+        .map(|topic| format!("`agencysh help {}`", topic.name))
+        .collect();
     format!("More options: {}", commands.join(", "))
 }
 
 /// Renders the whole text of a command in the compact layout of `-h`, followed by `footer`.
 fn render(command: Command, footer: &str) -> StyledStr {
-    let about = command.get_long_about().or(command.get_about()).cloned().unwrap_or_default();
-    let mut after_help =
-        command.get_after_long_help().or(command.get_after_help()).cloned().unwrap_or_default();
+    let about = command
+        .get_long_about()
+        .or(command.get_about())
+        .cloned()
+        .unwrap_or_default();
+    let mut after_help = command
+        .get_after_long_help()
+        .or(command.get_after_help())
+        .cloned()
+        .unwrap_or_default();
     if after_help != StyledStr::new() {
         after_help.push_str("\n\n");
     }
@@ -178,8 +192,10 @@ fn render(command: Command, footer: &str) -> StyledStr {
     if !command.is_disable_help_flag_set() {
         // clap's own flag would promise more with `--help`
         let flag = Arg::new("help").short('h').long("help").action(ArgAction::Help);
-        let flag =
-            flag.help("Print help").help_heading(Resettable::Reset).display_order(usize::MAX);
+        let flag = flag
+            .help("Print help")
+            .help_heading(Resettable::Reset)
+            .display_order(usize::MAX);
         command = command.disable_help_flag(true).arg(flag);
     }
     command.render_help()
@@ -219,5 +235,8 @@ pub(super) fn similar_command(word: &str) -> Option<String> {
         .find(|known| *known == word)
         .or_else(|| nearest(&word, names.iter().copied()))
         .or_else(|| nearest(&word, words()))?;
-    known.iter().find(|(known, _)| *known == found).map(|(_, command)| command.clone())
+    known
+        .iter()
+        .find(|(known, _)| *known == found)
+        .map(|(_, command)| command.clone())
 }

@@ -24,7 +24,10 @@ fn command_lines(text: &str) -> Vec<Vec<String>> {
     let (_, section) = text.split_once("Examples:\n").unwrap_or_default();
     let mut all = Vec::new();
     for line in section.lines().take_while(|line| !line.is_empty()) {
-        assert!(line.chars().count() <= MAX_COLUMNS, "wrapping would break this example: {line}");
+        assert!(
+            line.chars().count() <= MAX_COLUMNS,
+            "wrapping would break this example: {line}"
+        );
 
         let words = shlex::split(line).unwrap_or_else(|| panic!("a quote is not closed: {line}"));
         let words = words.into_iter().skip_while(|word| word != "agencysh");
@@ -55,8 +58,11 @@ fn parse(words: &[String], program: &Command) -> String {
 fn every_command_is_in_exactly_one_group() {
     let program = full_command();
     let mut declared: Vec<&str> = program.get_subcommands().map(Command::get_name).collect();
-    let mut grouped: Vec<&str> =
-        COMMAND_GROUPS.iter().flat_map(|group| group.commands).copied().collect();
+    let mut grouped: Vec<&str> = COMMAND_GROUPS
+        .iter()
+        .flat_map(|group| group.commands)
+        .copied()
+        .collect();
 
     declared.sort_unstable();
     grouped.sort_unstable();
@@ -77,8 +83,15 @@ fn every_command_declares_its_shared_options_once() {
     }
 
     let program = root_command();
-    for name in USED_OPTIONS.iter().flat_map(|(_, groups)| *groups).flat_map(|group| group.shown) {
-        assert!(program.get_arguments().any(|option| option.get_long() == Some(name)), "{name}");
+    for name in USED_OPTIONS
+        .iter()
+        .flat_map(|(_, groups)| *groups)
+        .flat_map(|group| group.shown)
+    {
+        assert!(
+            program.get_arguments().any(|option| option.get_long() == Some(name)),
+            "{name}"
+        );
     }
 }
 
@@ -90,7 +103,10 @@ fn topics_and_related_words_hide_no_command() {
     }
     for (name, words) in RELATED_WORDS {
         assert!(program.find_subcommand(name).is_some(), "{name}");
-        assert!(words.iter().all(|word| program.find_subcommand(word).is_none()), "{name}");
+        assert!(
+            words.iter().all(|word| program.find_subcommand(word).is_none()),
+            "{name}"
+        );
     }
 }
 
@@ -99,9 +115,14 @@ fn every_command_has_examples_that_parse() {
     let program = full_command();
     for (path, command) in commands() {
         let text = command.get_after_help().map(ToString::to_string).unwrap_or_default();
-        let used: Vec<String> =
-            command_lines(&text).iter().map(|words| parse(words, &program)).collect();
-        assert!(used.iter().any(|used| used.starts_with(&path)), "no example of `{path}`");
+        let used: Vec<String> = command_lines(&text)
+            .iter()
+            .map(|words| parse(words, &program))
+            .collect();
+        assert!(
+            used.iter().any(|used| used.starts_with(&path)),
+            "no example of `{path}`"
+        );
     }
 
     for words in command_lines(&examples(OVERVIEW_EXAMPLES)) {

@@ -37,7 +37,9 @@ pub(super) fn run(options: &GlobalOptions, args: &InitArgs) -> ExitCode {
     }
 
     let folder = folder.to_string_lossy();
-    let words = ["agencysh", "test", &folder].into_iter().filter(|word| !word.is_empty());
+    let words = ["agencysh", "test", &folder]
+        .into_iter()
+        .filter(|word| !word.is_empty());
     output::note(&format!("next: {}", shlex::try_join(words).unwrap_or_default()));
     ExitCode::OK
 }

@@ -60,13 +60,12 @@ pub(super) fn run(session: &Session<'_>, args: &CanRestartArgs) -> NativeResult<
         {
             Some(id) => ids.push(id),
             // It may be in the part that was not read.
-            None if !snapshot.tree.is_whole() && snapshot.tree.known_servers().is_empty() => {
-                ids.push(name)
-            }
+            None if !snapshot.tree.is_whole() && snapshot.tree.known_servers().is_empty() => ids.push(name),
             None => {
                 let servers = snapshot.tree.known_servers().into_iter().map(|server| server.name());
-                let known: Vec<&str> =
-                    servers.chain(snapshot.agents.agents.iter().map(|agent| &*agent.id)).collect();
+                let known: Vec<&str> = servers
+                    .chain(snapshot.agents.agents.iter().map(|agent| &*agent.id))
+                    .collect();
                 session.note(&format!(
                     "unknown server '{name}', expected one of {}",
                     known.join(", ")
@@ -82,7 +81,11 @@ pub(super) fn run(session: &Session<'_>, args: &CanRestartArgs) -> NativeResult<
     };
     report(session, &listed(given), &ids, &verdict)?;
 
-    let code = if verdict == Verdict::Yes { ExitCode::OK } else { ExitCode::FINDINGS };
+    let code = if verdict == Verdict::Yes {
+        ExitCode::OK
+    } else {
+        ExitCode::FINDINGS
+    };
     Ok(session.report_gaps(&snapshot.gaps, code))
 }
 
@@ -107,10 +110,16 @@ fn live_verdict(
 
     // Others notice the death of an agent only when something is written.
     let is_unasked = |agent: &&AgentState| agent.term.is_none() && agent.error.is_none();
-    let unasked = agents.agents.iter().filter(is_unasked).find(|agent| !ids.contains(&&*agent.id));
+    let unasked = agents
+        .agents
+        .iter()
+        .filter(is_unasked)
+        .find(|agent| !ids.contains(&&*agent.id));
     if let Some(agent) = unasked.filter(|_| agents.is_indirect && ids.iter().any(is_agent)) {
-        let reason =
-            format!("{} cannot be asked from here; give an --endpoint for each agent", agent.id);
+        let reason = format!(
+            "{} cannot be asked from here; give an --endpoint for each agent",
+            agent.id
+        );
         return Ok(Verdict::Unknown(reason));
     }
     if by_records != Verdict::Yes || ids.iter().all(is_agent) {
@@ -131,7 +140,10 @@ fn live_verdict(
 
     // Either it has just died, and its failover is still to come, or nothing can be reached from this machine.
     if let Some(id) = ids.iter().find(|id| silent.contains(id)) {
-        return Ok(Verdict::Unknown(format!("{} itself does not respond", names(snapshot, [*id]))));
+        return Ok(Verdict::Unknown(format!(
+            "{} itself does not respond",
+            names(snapshot, [*id])
+        )));
     }
     Ok(can_restart(snapshot, ids, &silent))
 }
@@ -145,7 +157,9 @@ fn verdict_of_supervision(
 ) -> NativeResult<Verdict> {
     let setting = |key: &str| {
         let config = &snapshot.agents.leader()?.config;
-        let seconds = config.read::<f64>(&format!("/configuration/supervision {key}")).ok()??;
+        let seconds = config
+            .read::<f64>(&format!("/configuration/supervision {key}"))
+            .ok()??;
         Duration::try_from_secs_f64(seconds).ok()
     };
     let configured = setting("ok threshold").zip(setting("frequency"));

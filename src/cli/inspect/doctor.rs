@@ -96,7 +96,11 @@ pub(super) fn run(session: &Session<'_>, args: &DoctorArgs) -> NativeResult<Exit
         session.emit(json!(findings))?
     }
 
-    let code = if findings.is_empty() { ExitCode::OK } else { ExitCode::FINDINGS };
+    let code = if findings.is_empty() {
+        ExitCode::OK
+    } else {
+        ExitCode::FINDINGS
+    };
     Ok(session.report_gaps(&snapshot.gaps, code))
 }
 
@@ -108,13 +112,13 @@ fn show(session: &Session<'_>, findings: &[Finding]) {
         *by_impact.entry(finding.impact).or_insert(0) += 1;
     }
 
-    let impacts: Vec<_> =
-        by_impact.iter().map(|(impact, number)| format!("{number} {}", impact.label())).collect();
+    let impacts: Vec<_> = by_impact
+        .iter()
+        .map(|(impact, number)| format!("{number} {}", impact.label()))
+        .collect();
     match findings.len() {
         0 => session.say("no problems found"),
-        all => {
-            session.say_wrapped(&format!("{}: {}", count(all, "finding"), impacts.join(", ")), 4)
-        }
+        all => session.say_wrapped(&format!("{}: {}", count(all, "finding"), impacts.join(", ")), 4),
     }
 }
 
@@ -129,7 +133,12 @@ fn show_finding(session: &Session<'_>, finding: &Finding) {
     session.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
     session.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
     session.say_wrapped(
-        &format!("    [{}] {}, at {}{others}", finding.id, finding.impact.label(), finding.path),
+        &format!(
+            "    [{}] {}, at {}{others}",
+            finding.id,
+            finding.impact.label(),
+            finding.path
+        ),
         DETAIL_INDENT,
     );
 }
@@ -164,9 +173,7 @@ fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> Nati
     }
     Ok(match outcome {
         ChangeOutcome::Declined => ExitCode::FINDINGS,
-        ChangeOutcome::Applied | ChangeOutcome::Unneeded if !remaining.is_empty() => {
-            ExitCode::FINDINGS
-        }
+        ChangeOutcome::Applied | ChangeOutcome::Unneeded if !remaining.is_empty() => ExitCode::FINDINGS,
         other => other.exit_code(),
     })
 }

@@ -100,8 +100,14 @@ impl History {
 }
 
 pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<ExitCode> {
-    let options = SourceOptions { dump: args.dump.clone(), at: None };
-    let source = session.source(&SourceArgs { file: args.file.clone(), options })?;
+    let options = SourceOptions {
+        dump: args.dump.clone(),
+        at: None,
+    };
+    let source = session.source(&SourceArgs {
+        file: args.file.clone(),
+        options,
+    })?;
     let (mut history, gap) = History::read(&source)?;
     if history.last.is_none() && !args.follow {
         history.recorder = EventRecorder::from_timestamps(&source.snapshot()?.tree);
@@ -134,12 +140,7 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
     Ok(session.report_gaps(&gap, ExitCode::OK))
 }
 
-fn follow(
-    source: &Source,
-    history: History,
-    filter: &EventFilter,
-    mut printer: Printer<'_>,
-) -> NativeResult<ExitCode> {
+fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: Printer<'_>) -> NativeResult<ExitCode> {
     let History { mut recorder, last, .. } = history;
     let environment = printer.session.run.deadline.environment();
     let mut latest = (last.as_ref().map(|last| last.index), environment.system_now());
@@ -161,7 +162,11 @@ fn follow(
 
         let idle = now.duration_since(latest.1).unwrap_or_default();
         printed = printer.stream(&recorder.take_settled(filter, idle));
-        if printed.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        if printed.is_ok() {
+            ControlFlow::Continue(())
+        } else {
+            ControlFlow::Break(())
+        }
     });
 
     // The deadline or an interrupt must not swallow the last seconds.
@@ -170,15 +175,14 @@ fn follow(
     printed.map(|()| ExitCode::OK)
 }
 
-fn filter(
-    session: &Session<'_>,
-    args: &EventsArgs,
-    source: &Source,
-    history: &History,
-) -> NativeResult<EventFilter> {
+fn filter(session: &Session<'_>, args: &EventsArgs, source: &Source, history: &History) -> NativeResult<EventFilter> {
     let mut filter = EventFilter::default();
     for name in &args.server {
-        let name = if source.is_live() { session.agency_name(name) } else { name.clone() };
+        let name = if source.is_live() {
+            session.agency_name(name)
+        } else {
+            name.clone()
+        };
         filter.servers.extend(find_servers(&history.recorder, &name)?);
     }
     for name in &args.collection {
@@ -188,10 +192,7 @@ fn filter(
     let position = |moment: Moment| -> NativeResult<LogPosition> {
         let now = match (moment, source) {
             (Moment::Index(_), _) if history.last.is_none() => {
-                return Err(usage_error(
-                    "moment",
-                    "without a log there are no indexes; give a time",
-                ));
+                return Err(usage_error("moment", "without a log there are no indexes; give a time"));
             }
             (Moment::Index(_) | Moment::Time(_), _) => None,
             (_, Source::Live(client)) => Some(client.deadline().environment().system_now()),
@@ -200,13 +201,19 @@ fn filter(
         let now = now.max(history.last.as_ref().and_then(|last| last.time));
         Ok(moment.position(history.first_time, now.unwrap_or(SystemTime::UNIX_EPOCH)))
     };
-    let (since, until) =
-        (args.since.map(position).transpose()?, args.until.map(position).transpose()?);
+    let (since, until) = (
+        args.since.map(position).transpose()?,
+        args.until.map(position).transpose()?,
+    );
 
-    let has_time_limit =
-        [since, until].iter().any(|limit| matches!(limit, Some(LogPosition::Time(_))));
+    let has_time_limit = [since, until]
+        .iter()
+        .any(|limit| matches!(limit, Some(LogPosition::Time(_))));
     if has_time_limit && history.last.is_some() && history.first_time.is_none() {
-        return Err(usage_error("moment", "the entries of this log have no times; give an index"));
+        return Err(usage_error(
+            "moment",
+            "the entries of this log have no times; give an index",
+        ));
     }
     match since {
         Some(LogPosition::Index(index)) => filter.indexes.0 = Bound::Included(index),
@@ -218,8 +225,7 @@ fn filter(
         Some(position @ LogPosition::Time(time)) => {
             // A time without a fraction is all of its second.
             let end = time + Duration::from_millis(999);
-            let is_whole_second =
-                position.compare_entry(0, Some(end)).is_some_and(|order| order.is_eq());
+            let is_whole_second = position.compare_entry(0, Some(end)).is_some_and(|order| order.is_eq());
             filter.times.1 = Bound::Included(if is_whole_second { end } else { time });
         }
         None => {}
@@ -232,7 +238,9 @@ fn find_servers(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String
     // Commands print the same endpoint with `tcp://` and with `http://`.
     let is_name = |known: &String| without_scheme(known).eq_ignore_ascii_case(without_scheme(name));
     let servers = recorder.server_names();
-    let matching = servers.iter().filter(|(id, names)| is_name(id) || names.iter().any(is_name));
+    let matching = servers
+        .iter()
+        .filter(|(id, names)| is_name(id) || names.iter().any(is_name));
     let ids: Vec<String> = matching.map(|(id, _)| id.clone()).collect();
     if !ids.is_empty() {
         return Ok(ids);
@@ -243,7 +251,8 @@ fn find_servers(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String
 }
 
 fn without_scheme(name: &str) -> &str {
-    name.split_once("://").map_or(name, |(_, address)| address.trim_end_matches('/'))
+    name.split_once("://")
+        .map_or(name, |(_, address)| address.trim_end_matches('/'))
 }
 
 /// The full names of the collections with a name, which may be in several databases.
@@ -254,21 +263,20 @@ fn find_collections(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<St
         short.map_or(full_name.as_str(), |(_, short)| short).to_owned()
     };
 
-    let found: Vec<String> =
-        known.iter().filter(|known| spelling(known) == name).cloned().collect();
+    let found: Vec<String> = known.iter().filter(|known| spelling(known) == name).cloned().collect();
     if found.is_empty() {
         let spellings: Vec<String> = known.iter().map(spelling).collect();
-        return Err(unknown("collection", name, spellings.iter().map(String::as_str), "shards"));
+        return Err(unknown(
+            "collection",
+            name,
+            spellings.iter().map(String::as_str),
+            "shards",
+        ));
     }
     Ok(found)
 }
 
-fn unknown<'a>(
-    noun: &str,
-    name: &str,
-    known: impl Iterator<Item = &'a str>,
-    command: &str,
-) -> natives::NativeError {
+fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a str>, command: &str) -> natives::NativeError {
     let hint = agencysh_runtime::did_you_mean(name, known);
     let hint = hint.unwrap_or_else(|| format!("`agencysh {command}` lists the present ones"));
     usage_error("name", format!("the log knows no {noun} '{name}'; {hint}"))
@@ -299,7 +307,11 @@ impl Printer<'_> {
             }
             None => format!("#{}", event.index),
         };
-        let severity = if event.severity == Severity::Notice { "" } else { event.severity.label() };
+        let severity = if event.severity == Severity::Notice {
+            ""
+        } else {
+            event.severity.label()
+        };
         self.session.say(&format!("{when:8}  {severity:7}  {}", event.text));
     }
 

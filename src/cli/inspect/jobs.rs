@@ -77,11 +77,14 @@ fn list(
     if let Some(name) = &args.server {
         // Old jobs may name a server that has left the cluster.
         let is_named = jobs.iter().any(|job| job.servers.contains(name));
-        let id = if is_named { name } else { session.named_server(snapshot, name, None)?.id };
+        let id = if is_named {
+            name
+        } else {
+            session.named_server(snapshot, name, None)?.id
+        };
         jobs.retain(|job| job.servers.iter().any(|server| server == id));
     }
-    let is_wanted =
-        |wanted: &[String], value: &str| wanted.is_empty() || wanted.iter().any(|it| it == value);
+    let is_wanted = |wanted: &[String], value: &str| wanted.is_empty() || wanted.iter().any(|it| it == value);
     jobs.retain(|job| is_wanted(&args.state, &job.state) && is_wanted(&args.kind, &job.kind));
 
     let (matching, mut numbers) = (jobs.len(), HashMap::new());
@@ -101,7 +104,11 @@ fn list(
     let states = STATES.iter().filter(|state| is_wanted(&args.state, state));
     let paths: Vec<String> = states.map(|state| format!("Target/{state}")).collect();
     let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
-    Ok(if session.note_missing(snapshot, &paths) { ExitCode::FINDINGS } else { ExitCode::OK })
+    Ok(if session.note_missing(snapshot, &paths) {
+        ExitCode::FINDINGS
+    } else {
+        ExitCode::OK
+    })
 }
 
 /// Open jobs get a paragraph each, the others a row.
@@ -136,13 +143,20 @@ fn show_list(session: &Session<'_>, jobs: &[JobSummary], matching: usize) -> Nat
 
 fn show_job(session: &Session<'_>, job: &JobSummary) {
     let since = |time: SystemTime| format!(" since {} UTC", date_and_time(time));
-    let since = job.finished.or(job.started).or(job.created).map(since).unwrap_or_default();
+    let since = job
+        .finished
+        .or(job.started)
+        .or(job.created)
+        .map(since)
+        .unwrap_or_default();
     session.say_wrapped(&format!("job {}: {} {}", job.id, job.kind, job.subject), DETAIL_INDENT);
     session.say(&format!("    state: {}{since}", job.state));
 
-    for (label, text) in
-        [("waits:", &job.waiting), ("next:", &job.next_step), ("cause:", &job.reason)]
-    {
+    for (label, text) in [
+        ("waits:", &job.waiting),
+        ("next:", &job.next_step),
+        ("cause:", &job.reason),
+    ] {
         if let Some(text) = text {
             session.say_wrapped(&format!("    {label:6} {text}"), DETAIL_INDENT);
         }

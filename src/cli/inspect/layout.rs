@@ -18,7 +18,11 @@ impl Session<'_> {
             return Ok(());
         }
         let is_used = |column: &&&str| rows.iter().any(|row| !row[**column].is_null());
-        let columns = columns.iter().filter(is_used).map(|column| (*column).to_owned()).collect();
+        let columns = columns
+            .iter()
+            .filter(is_used)
+            .map(|column| (*column).to_owned())
+            .collect();
 
         let rows = rows.into_iter().map(natives::from_json).collect();
         self.run.write(&format!("{}\n", natives::table(&rows, Some(columns))?));
@@ -43,13 +47,9 @@ impl Session<'_> {
     pub(super) fn note_stale_health(&self, snapshot: &Snapshot) {
         let agents = &snapshot.agents;
         if !agents.agents.is_empty() && agents.leader_id.is_none() {
-            self.note(
-                "the agency has no leader, so that a failure of another server is not noticed",
-            );
+            self.note("the agency has no leader, so that a failure of another server is not noticed");
         } else if snapshot.tree.maintenance(snapshot.now).is_active() {
-            self.note(
-                "the supervision is in maintenance, so that a failure of a server is not noticed",
-            );
+            self.note("the supervision is in maintenance, so that a failure of a server is not noticed");
         }
     }
 
@@ -60,8 +60,7 @@ impl Session<'_> {
         name: &str,
         role: Option<Role>,
     ) -> NativeResult<Server<'a>> {
-        find_server(snapshot, &self.agency_name(name), role)
-            .map_err(|refusal| usage_error("name", refusal.to_string()))
+        find_server(snapshot, &self.agency_name(name), role).map_err(|refusal| usage_error("name", refusal.to_string()))
     }
 }
 

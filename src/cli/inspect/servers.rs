@@ -22,8 +22,9 @@ Exit codes:
     3  no server can be reached, or the leader's tree cannot be read
     5  a listed server is not GOOD, or the dump has no health records";
 
-const COLUMNS: [&str; 9] =
-    ["name", "role", "status", "shards", "logs", "endpoint", "version", "id", "notes"];
+const COLUMNS: [&str; 9] = [
+    "name", "role", "status", "shards", "logs", "endpoint", "version", "id", "notes",
+];
 
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -37,14 +38,22 @@ pub(in crate::cli) struct ServersArgs {
 
 pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<ExitCode> {
     let snapshot = session.source(&args.source)?.snapshot()?;
-    let is_wanted =
-        |row: &Json| args.role.is_empty() || args.role.iter().any(|it| row["role"] == **it);
+    let is_wanted = |row: &Json| args.role.is_empty() || args.role.iter().any(|it| row["role"] == **it);
 
     let servers = server_health(&snapshot);
-    let agents =
-        || snapshot.agents.agents.iter().map(|agent| agent_record(&snapshot.agents, agent));
-    let records: Vec<Json> =
-        servers.iter().map(|server| json!(server)).chain(agents()).filter(is_wanted).collect();
+    let agents = || {
+        snapshot
+            .agents
+            .agents
+            .iter()
+            .map(|agent| agent_record(&snapshot.agents, agent))
+    };
+    let records: Vec<Json> = servers
+        .iter()
+        .map(|server| json!(server))
+        .chain(agents())
+        .filter(is_wanted)
+        .collect();
     let rows = servers.iter().map(server_row).chain(agents().map(agent_row));
     let rows: Vec<Json> = rows.filter(is_wanted).collect();
 
@@ -54,11 +63,12 @@ pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<Exi
         session.say_table(&COLUMNS, rows)?;
     }
     // An agent that cannot be asked through a forwarded port may well be working.
-    let is_healthy = records.iter().all(|it| it["status"] == "GOOD" || it["status"] == "UNKNOWN");
+    let is_healthy = records
+        .iter()
+        .all(|it| it["status"] == "GOOD" || it["status"] == "UNKNOWN");
     session.emit(Json::Array(records))?;
 
-    let lacks_agents =
-        snapshot.agents.agents.is_empty() && args.role.iter().any(|it| it == "agent");
+    let lacks_agents = snapshot.agents.agents.is_empty() && args.role.iter().any(|it| it == "agent");
     if lacks_agents {
         session.note("the state of the agents is not known; only a dump of agents has it, and only without --at");
     }
@@ -68,7 +78,11 @@ pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<Exi
     };
 
     let is_known = !lacks_agents && !lacks_health;
-    let code = if is_healthy && is_known { ExitCode::OK } else { ExitCode::FINDINGS };
+    let code = if is_healthy && is_known {
+        ExitCode::OK
+    } else {
+        ExitCode::FINDINGS
+    };
     Ok(session.report_gaps(&snapshot.gaps, code))
 }
 

@@ -3,9 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use agencysh_doctor::words::count;
-use agencysh_doctor::{
-    CollectionHealth, Impact, Overview, Replica, ReplicaState, ShardHealth, overview,
-};
+use agencysh_doctor::{CollectionHealth, Impact, Overview, Replica, ReplicaState, ShardHealth, overview};
 use agencysh_model::{Role, Snapshot};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
@@ -84,8 +82,11 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
     select(session, &snapshot, &mut overview, args)?;
 
     let is_filtered = args.collection.is_some() || args.server.is_some();
-    let grouping =
-        args.by.unwrap_or(if is_filtered { Grouping::Shard } else { Grouping::Collection });
+    let grouping = args.by.unwrap_or(if is_filtered {
+        Grouping::Shard
+    } else {
+        Grouping::Collection
+    });
     let is_named = args.collection.as_ref().is_some_and(|name| !name.ends_with('/'));
     let selected = overview.collections.len();
     if session.is_text() && !args.system && !is_named && grouping != Grouping::Server {
@@ -93,9 +94,16 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
     }
 
     let is_whole = snapshot.tree.is_whole();
-    let limit = args.limit.unwrap_or(if session.is_text() { DEFAULT_LIMIT } else { usize::MAX });
+    let limit = args
+        .limit
+        .unwrap_or(if session.is_text() { DEFAULT_LIMIT } else { usize::MAX });
     let unharmed = if is_whole { "ok" } else { "unknown" };
-    let listing = Listing { session, overview: &overview, unharmed, limit };
+    let listing = Listing {
+        session,
+        overview: &overview,
+        unharmed,
+        limit,
+    };
     match grouping {
         _ if selected == 0 && session.is_text() => session.say("no shards"),
         Grouping::Collection => listing.by_collection()?,
@@ -109,9 +117,7 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
 
     session.note_stale_health(&snapshot);
     if !is_whole {
-        session.note(
-            "only a part of the tree was read; `agencysh doctor --only tree-incomplete` says which",
-        );
+        session.note("only a part of the tree was read; `agencysh doctor --only tree-incomplete` says which");
     }
     let is_healthy = is_whole && overview.collections.iter().all(|it| it.harm.is_none());
     let code = if is_healthy { ExitCode::OK } else { ExitCode::FINDINGS };
@@ -119,12 +125,7 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
 }
 
 /// Keeps the collections and shards that the arguments ask for.
-fn select(
-    session: &Session<'_>,
-    snapshot: &Snapshot,
-    overview: &mut Overview,
-    args: &ShardsArgs,
-) -> NativeResult<()> {
+fn select(session: &Session<'_>, snapshot: &Snapshot, overview: &mut Overview, args: &ShardsArgs) -> NativeResult<()> {
     let collections = &mut overview.collections;
     if let Some(name) = &args.collection {
         collections.retain(|it| {
@@ -133,8 +134,7 @@ fn select(
                 || it.name.split_once('/').is_some_and(|(_, own)| own == name)
         });
         if collections.is_empty() {
-            let message =
-                format!("unknown collection '{name}'; `agencysh shards --system` lists them");
+            let message = format!("unknown collection '{name}'; `agencysh shards --system` lists them");
             return Err(usage_error("name", message));
         }
     }
@@ -143,11 +143,12 @@ fn select(
     let server = session.named_server(snapshot, name, Some(Role::DbServer))?.name();
     for collection in collections.iter_mut() {
         let is_of_shard = collection.shards.iter().any(|it| it.problem == collection.problem);
-        collection.shards.retain(|shard| shard.replicas.iter().any(|it| it.server == server));
+        collection
+            .shards
+            .retain(|shard| shard.replicas.iter().any(|it| it.server == server));
         if is_of_shard {
             collection.problem = collection.shards.iter().filter_map(|shard| shard.problem).min();
-            collection.harm =
-                collection.problem.map(|index| overview.problems[index].finding.impact);
+            collection.harm = collection.problem.map(|index| overview.problems[index].finding.impact);
         }
     }
     collections.retain(|collection| !collection.shards.is_empty());
@@ -163,8 +164,7 @@ impl Listing<'_> {
             let record = |collection: &CollectionHealth| {
                 let mut record = self.with_cause(json!(collection), collection.problem);
                 let shards = collection.shards.iter();
-                record["shards"] =
-                    shards.map(|it| self.with_cause(json!(it), it.problem)).collect();
+                record["shards"] = shards.map(|it| self.with_cause(json!(it), it.problem)).collect();
                 record
             };
             return self.session.emit(shown.iter().map(record).collect());
@@ -180,9 +180,19 @@ impl Listing<'_> {
                 "write_concern": collection.write_concern,
             })
         };
-        let columns =
-            ["collection", "state", "shards", "harmed", "replication_factor", "write_concern"];
-        self.say_rows(&columns, shown.iter().map(row).collect(), all.iter().map(|it| it.problem))
+        let columns = [
+            "collection",
+            "state",
+            "shards",
+            "harmed",
+            "replication_factor",
+            "write_concern",
+        ];
+        self.say_rows(
+            &columns,
+            shown.iter().map(row).collect(),
+            all.iter().map(|it| it.problem),
+        )
     }
 
     fn by_shard(&self) -> NativeResult<()> {
@@ -212,39 +222,60 @@ impl Listing<'_> {
     }
 
     fn by_server(&self) -> NativeResult<()> {
-        let servers = self.overview.servers.iter().filter(|it| it.role == Some(Role::DbServer));
+        let servers = self
+            .overview
+            .servers
+            .iter()
+            .filter(|it| it.role == Some(Role::DbServer));
         let mut loads: HashMap<&str, ServerLoad<'_>> = servers
             .map(|it| {
                 (
                     &*it.name,
-                    ServerLoad { server: &it.name, status: &it.status, ..ServerLoad::default() },
+                    ServerLoad {
+                        server: &it.name,
+                        status: &it.status,
+                        ..ServerLoad::default()
+                    },
                 )
             })
             .collect();
 
-        for shard in self.overview.collections.iter().flat_map(|collection| &collection.shards) {
+        for shard in self
+            .overview
+            .collections
+            .iter()
+            .flat_map(|collection| &collection.shards)
+        {
             for (position, Replica { server, state }) in shard.replicas.iter().enumerate() {
-                let removed = || ServerLoad { server, status: "removed", ..ServerLoad::default() };
+                let removed = || ServerLoad {
+                    server,
+                    status: "removed",
+                    ..ServerLoad::default()
+                };
                 let load = loads.entry(server).or_insert_with(removed);
                 load.leaders += usize::from(position == 0);
                 load.followers += usize::from(position > 0);
-                load.not_in_sync +=
-                    usize::from(matches!(state, ReplicaState::Behind | ReplicaState::Lost));
+                load.not_in_sync += usize::from(matches!(state, ReplicaState::Behind | ReplicaState::Lost));
                 load.unavailable += usize::from(shard.harm == Some(Impact::Unavailable));
                 load.degraded += usize::from(shard.harm > Some(Impact::Unavailable));
             }
         }
 
         let mut loads: Vec<_> = loads.into_values().collect();
-        loads.sort_by_key(|it| {
-            (it.unavailable == 0, it.status == "GOOD", it.not_in_sync == 0, it.server)
-        });
+        loads.sort_by_key(|it| (it.unavailable == 0, it.status == "GOOD", it.not_in_sync == 0, it.server));
         let rows: Vec<Json> = loads.iter().take(self.limit).map(|load| json!(load)).collect();
         if !self.session.is_text() {
             return self.session.emit(Json::Array(rows));
         }
-        let columns =
-            ["server", "status", "leaders", "followers", "not_in_sync", "unavailable", "degraded"];
+        let columns = [
+            "server",
+            "status",
+            "leaders",
+            "followers",
+            "not_in_sync",
+            "unavailable",
+            "degraded",
+        ];
         self.say_rows(&columns, rows, loads.iter().map(|_| None))
     }
 
@@ -276,10 +307,15 @@ impl Listing<'_> {
         }
         if !omitted.is_empty() {
             let (more, harmed) = (omitted.len(), omitted.iter().flatten().count());
-            let harmed =
-                if harmed > 0 { format!(", {harmed} of them harmed") } else { String::new() };
-            self.session
-                .say(&format!("and {more} more{harmed}; --limit {} shows all", problems.len()));
+            let harmed = if harmed > 0 {
+                format!(", {harmed} of them harmed")
+            } else {
+                String::new()
+            };
+            self.session.say(&format!(
+                "and {more} more{harmed}; --limit {} shows all",
+                problems.len()
+            ));
         }
 
         let numbers: BTreeSet<usize> = shown.iter().flatten().copied().collect();
@@ -287,9 +323,9 @@ impl Listing<'_> {
             self.session.say("");
         }
         for index in numbers {
-            let (label, finding) =
-                (format!("[{}] ", index + 1), &self.overview.problems[index].finding);
-            self.session.say_wrapped(&format!("{label}{}", finding.cause), label.len());
+            let (label, finding) = (format!("[{}] ", index + 1), &self.overview.problems[index].finding);
+            self.session
+                .say_wrapped(&format!("{label}{}", finding.cause), label.len());
         }
         Ok(())
     }

@@ -76,9 +76,7 @@ pub(super) fn run(session: &Session<'_>, args: &SizeArgs) -> NativeResult<ExitCo
     ));
     match &log {
         Some(log) => show_log(session, log),
-        None if args.path.is_none() => {
-            session.say("the length of the log is unknown, as no agent has reported it")
-        }
+        None if args.path.is_none() => session.say("the length of the log is unknown, as no agent has reported it"),
         None => {}
     }
     show_subtrees(session, &size, &omitted)?;
@@ -89,12 +87,19 @@ pub(super) fn run(session: &Session<'_>, args: &SizeArgs) -> NativeResult<ExitCo
 
 fn log_length(snapshot: &Snapshot) -> Option<LogLength> {
     let agents = &snapshot.agents;
-    let agent =
-        agents.leader().into_iter().chain(&agents.agents).find(|it| it.commit_index.is_some())?;
+    let agent = agents
+        .leader()
+        .into_iter()
+        .chain(&agents.agents)
+        .find(|it| it.commit_index.is_some())?;
     let keep_size = agent.config.number("/configuration/compaction keep size")?;
     let first = agent.config.number("/lastCompactionAt")?.saturating_sub(keep_size);
     let commit_index = agent.commit_index?;
-    Some(LogLength { commit_index, entries: commit_index.saturating_sub(first), keep_size })
+    Some(LogLength {
+        commit_index,
+        entries: commit_index.saturating_sub(first),
+        keep_size,
+    })
 }
 
 fn show_log(session: &Session<'_>, log: &LogLength) {
@@ -124,8 +129,7 @@ fn show_subtrees(session: &Session<'_>, size: &TreeSize, omitted: &[Subtree]) ->
     }
 
     let mut given = Vec::new();
-    let is_large =
-        |it: &&Subtree| size.bytes >= MIN_ADVISED_BYTES && percent(it) >= MIN_ADVISED_PERCENT;
+    let is_large = |it: &&Subtree| size.bytes >= MIN_ADVISED_BYTES && percent(it) >= MIN_ADVISED_PERCENT;
     for subtree in size.subtrees.iter().filter(is_large) {
         if let Some(advice) = subtree.advice.filter(|advice| !given.contains(advice)) {
             session.say("");

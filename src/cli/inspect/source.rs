@@ -45,7 +45,13 @@ impl SourceOptions {
             (None, [others @ .., last]) if is_dump(last) => (Some(last.into()), others),
             _ => (None, arguments),
         };
-        (SourceArgs { file, options: self.clone() }, others)
+        (
+            SourceArgs {
+                file,
+                options: self.clone(),
+            },
+            others,
+        )
     }
 }
 
@@ -62,11 +68,7 @@ impl Session<'_> {
     }
 
     /// Prints what could not be read to stderr. Returns `code`, but never success after a gap.
-    pub(in crate::cli) fn report_gaps<'a>(
-        &self,
-        gaps: impl IntoIterator<Item = &'a Gap>,
-        code: ExitCode,
-    ) -> ExitCode {
+    pub(in crate::cli) fn report_gaps<'a>(&self, gaps: impl IntoIterator<Item = &'a Gap>, code: ExitCode) -> ExitCode {
         let mut reported: Vec<&Gap> = Vec::new();
         for gap in gaps {
             if !reported.contains(&gap) {
@@ -74,6 +76,10 @@ impl Session<'_> {
                 reported.push(gap);
             }
         }
-        if code == ExitCode::OK && !reported.is_empty() { ExitCode::UNREACHABLE } else { code }
+        if code == ExitCode::OK && !reported.is_empty() {
+            ExitCode::UNREACHABLE
+        } else {
+            code
+        }
     }
 }

@@ -62,7 +62,11 @@ pub(super) fn run(session: &Session<'_>, args: &StatusArgs) -> NativeResult<Exit
     }
     show(session, &snapshot, &overview)?;
 
-    let code = if has_problems(&snapshot, &overview) { ExitCode::FINDINGS } else { ExitCode::OK };
+    let code = if has_problems(&snapshot, &overview) {
+        ExitCode::FINDINGS
+    } else {
+        ExitCode::OK
+    };
     Ok(session.report_gaps(&snapshot.gaps, code))
 }
 
@@ -107,8 +111,7 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
             Err(error) if is_first => return Err(error),
             _ if !has_changed && !redraws => {}
             Err(error) => {
-                let headline =
-                    format!("Cannot tell whether anything is unavailable: {}", error.message());
+                let headline = format!("Cannot tell whether anything is unavailable: {}", error.message());
                 begin_report();
                 session.say(&headline);
                 session.emit(json!({ "headline": headline, "healthy": false }))?;
@@ -139,8 +142,14 @@ fn essence(snapshot: &Snapshot, overview: &Overview) -> Json {
             .map(|finding| json!([finding.id, finding.impact, finding.paths]))
             .collect::<Json>(),
         agents.map(|agent| agent.reachable).collect::<Json>(),
-        overview.servers.iter().map(|server| json!([server.id, server.status])).collect::<Json>(),
-        open_jobs(overview).map(|job| json!([job.id, job.state])).collect::<Json>(),
+        overview
+            .servers
+            .iter()
+            .map(|server| json!([server.id, server.status]))
+            .collect::<Json>(),
+        open_jobs(overview)
+            .map(|job| json!([job.id, job.state]))
+            .collect::<Json>(),
     ])
 }
 
@@ -183,7 +192,10 @@ fn show_problem(session: &Session<'_>, snapshot: &Snapshot, problem: &Problem) {
     let since = match (problem.since, problem.after) {
         (Some(since), _) => time_and_age(snapshot, since),
         (None, Some(after)) => {
-            format!("not recorded; after the last event, at {}", time_and_age(snapshot, after))
+            format!(
+                "not recorded; after the last event, at {}",
+                time_and_age(snapshot, after)
+            )
         }
         (None, None) => "unknown".to_owned(),
     };
@@ -200,7 +212,11 @@ fn show_problem(session: &Session<'_>, snapshot: &Snapshot, problem: &Problem) {
 /// The lines about the agency, the servers, the collections and the jobs, each with its label.
 fn summary(snapshot: &Snapshot, overview: &Overview) -> Vec<(&'static str, String)> {
     let mut lines = Vec::new();
-    lines.extend(overview.time.map(|time| ("as of", format!("{} UTC", date_and_time(time)))));
+    lines.extend(
+        overview
+            .time
+            .map(|time| ("as of", format!("{} UTC", date_and_time(time)))),
+    );
 
     // A dump of the tree alone has no agents.
     if !snapshot.agents.agents.is_empty() {
@@ -221,14 +237,20 @@ fn summary(snapshot: &Snapshot, overview: &Overview) -> Vec<(&'static str, Strin
         lines.push(("job", format!("{} {} {}: {reason}", job.id, job.kind, job.subject)));
     }
     if jobs.next().is_some() {
-        lines.push(("jobs", format!("{} are open: agencysh jobs", open_jobs(overview).count())));
+        lines.push((
+            "jobs",
+            format!("{} are open: agencysh jobs", open_jobs(overview).count()),
+        ));
     }
     lines
 }
 
 fn leader_line(snapshot: &Snapshot) -> String {
     let mut line = snapshot.agents.leader_id.clone().unwrap_or_else(|| "none".to_owned());
-    let progress = snapshot.agents.leader().and_then(|leader| leader.term.zip(leader.commit_index));
+    let progress = snapshot
+        .agents
+        .leader()
+        .and_then(|leader| leader.term.zip(leader.commit_index));
     if let Some((term, index)) = progress {
         line += &format!(", term {term}, commit index {index}");
     }
@@ -246,15 +268,24 @@ fn agents_line(snapshot: &Snapshot) -> String {
 }
 
 fn servers_line(overview: &Overview, role: Role) -> Option<String> {
-    let all: Vec<_> = overview.servers.iter().filter(|server| server.role == Some(role)).collect();
+    let all: Vec<_> = overview
+        .servers
+        .iter()
+        .filter(|server| server.role == Some(role))
+        .collect();
     let others = all.iter().filter(|server| server.status != "GOOD");
-    let others: Vec<_> =
-        others.map(|server| format!("{} is {}", server.name, server.status)).collect();
+    let others: Vec<_> = others
+        .map(|server| format!("{} is {}", server.name, server.status))
+        .collect();
 
     let is_stale = overview.supervision.as_ref().is_some_and(|state| state != "running");
     let doubt = if is_stale { " when last checked" } else { "" };
     let line = format!("{} of {} GOOD{doubt}", all.len() - others.len(), all.len());
-    let line = if others.is_empty() { line } else { format!("{line}; {}", listed(others)) };
+    let line = if others.is_empty() {
+        line
+    } else {
+        format!("{line}; {}", listed(others))
+    };
     (!all.is_empty()).then_some(line)
 }
 
@@ -285,12 +316,18 @@ fn harm_counts(overview: &Overview) -> BTreeMap<Impact, usize> {
 fn report(snapshot: &Snapshot, overview: &Overview) -> Json {
     let mut servers: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
     for server in &overview.servers {
-        let role = if server.role == Some(Role::DbServer) { "dbservers" } else { "coordinators" };
+        let role = if server.role == Some(Role::DbServer) {
+            "dbservers"
+        } else {
+            "coordinators"
+        };
         *servers.entry(role).or_default().entry(&server.status).or_default() += 1;
     }
 
     let leader = snapshot.agents.leader();
-    let time = overview.time.and_then(|time| time.duration_since(std::time::UNIX_EPOCH).ok());
+    let time = overview
+        .time
+        .and_then(|time| time.duration_since(std::time::UNIX_EPOCH).ok());
     json!({
         "headline": overview.headline,
         "healthy": !has_problems(snapshot, overview) && snapshot.gaps.is_empty(),

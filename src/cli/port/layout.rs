@@ -40,11 +40,7 @@ impl Layout {
     ///
     /// # Errors
     /// The script has no place below --output, or that of another one.
-    pub(super) fn script_path(
-        &mut self,
-        source: &Path,
-        module_path: &[PathBuf],
-    ) -> Result<PathBuf, String> {
+    pub(super) fn script_path(&mut self, source: &Path, module_path: &[PathBuf]) -> Result<PathBuf, String> {
         let script = script_path(source);
         let path = match &self.output {
             None => shortest_path(&script),
@@ -54,8 +50,7 @@ impl Layout {
                 let remedy = "name a folder that contains this module, too";
                 below(
                     output,
-                    relative
-                        .ok_or_else(|| format!("its script is outside of --output; {remedy}"))?,
+                    relative.ok_or_else(|| format!("its script is outside of --output; {remedy}"))?,
                 )?
             }
         };
@@ -75,9 +70,7 @@ impl Layout {
     /// Returns the folders below --output that have the scripts of the modules in `module_path`.
     pub(super) fn output_module_path(&self, module_path: &[PathBuf]) -> Vec<PathBuf> {
         let Some(output) = &self.output else { return Vec::new() };
-        let place = |folder: &PathBuf| {
-            output.join(relative_to(&self.folders, folder).unwrap_or(Path::new("")))
-        };
+        let place = |folder: &PathBuf| output.join(relative_to(&self.folders, folder).unwrap_or(Path::new("")));
         module_path.iter().map(place).collect()
     }
 }

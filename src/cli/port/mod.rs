@@ -85,7 +85,10 @@ pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
     let mut written: Vec<Vec<PortedFile>> = Vec::new();
     for Batch { files, module_path, .. } in &mut batches {
         written.push(
-            files.drain(..).map(|file| write(file, args, &mut layout, module_path)).collect(),
+            files
+                .drain(..)
+                .map(|file| write(file, args, &mut layout, module_path))
+                .collect(),
         );
     }
 
@@ -100,7 +103,11 @@ pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
 
     let has_failed = files.iter().any(|file| file.script.is_err());
     let is_incomplete = args.strict && files.iter().any(|file| !file.findings.is_empty());
-    Ok(if has_failed || is_incomplete { ExitCode::FAILED } else { ExitCode::OK })
+    Ok(if has_failed || is_incomplete {
+        ExitCode::FAILED
+    } else {
+        ExitCode::OK
+    })
 }
 
 /// Translates the files of the command line and their modules, each once.
@@ -110,10 +117,11 @@ fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batc
     // all files of a folder have the same settings
     let mut of_folder: HashMap<Option<PathBuf>, ModuleSettings> = HashMap::new();
     for path in paths {
-        let found = files_below(path, "js")
-            .map_err(|error| format!("FILE: '{}': {error}", path.display()))?;
-        for file in
-            found.iter().map(|file| absolute_file(file)).filter(|file| roots.insert(file.clone()))
+        let found = files_below(path, "js").map_err(|error| format!("FILE: '{}': {error}", path.display()))?;
+        for file in found
+            .iter()
+            .map(|file| absolute_file(file))
+            .filter(|file| roots.insert(file.clone()))
         {
             let folder = file.parent().map(Path::to_owned);
             if !of_folder.contains_key(&folder) {
@@ -128,26 +136,27 @@ fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batc
     for (settings, own_roots) in groups {
         let builder = settings.apply(builder.clone());
         let search = options::build(builder.clone())?.javascript_search();
-        let mut files =
-            agencysh_port::translate(&own_roots, &search, &SourceFiles::new(&|_| Ok(())));
+        let mut files = agencysh_port::translate(&own_roots, &search, &SourceFiles::new(&|_| Ok(())));
 
         // a file that is a root of another batch gets the settings of its own project
-        files.retain(|file| {
-            file.is_root || !roots.contains(&file.source) && modules.insert(file.source.clone())
+        files.retain(|file| file.is_root || !roots.contains(&file.source) && modules.insert(file.source.clone()));
+        batches.push(Batch {
+            builder,
+            module_path: search.module_path,
+            files,
         });
-        batches.push(Batch { builder, module_path: search.module_path, files });
     }
     Ok(batches)
 }
 
 /// Writes or prints the script of a file, unless it has one that is to be kept.
-fn write(
-    file: TranslatedFile,
-    args: &PortOptions,
-    layout: &mut Layout,
-    module_path: &[PathBuf],
-) -> PortedFile {
-    let TranslatedFile { source, is_root, lines, result } = file;
+fn write(file: TranslatedFile, args: &PortOptions, layout: &mut Layout, module_path: &[PathBuf]) -> PortedFile {
+    let TranslatedFile {
+        source,
+        is_root,
+        lines,
+        result,
+    } = file;
 
     let outcome = result.map_err(|error| error.to_string()).and_then(|translation| {
         if args.stdout {
@@ -178,20 +187,33 @@ fn write(
         Ok((script, findings)) => (Ok(script), findings),
         Err(problem) => (Err(problem), Vec::new()),
     };
-    PortedFile { source: shortest_path(&source), lines, script, findings }
+    PortedFile {
+        source: shortest_path(&source),
+        lines,
+        script,
+        findings,
+    }
 }
 
 fn new_script(path: Option<PathBuf>, translation: Translation) -> (Script, Vec<Finding>) {
-    let Translation { text, findings, source_lines } = translation;
-    (Script { path, text, source_lines, status: ScriptStatus::Translated }, findings)
+    let Translation {
+        text,
+        findings,
+        source_lines,
+    } = translation;
+    (
+        Script {
+            path,
+            text,
+            source_lines,
+            status: ScriptStatus::Translated,
+        },
+        findings,
+    )
 }
 
 /// Reads the existing script of a module. The findings of its source count until somebody has completed the script.
-fn kept_script(
-    source: &Path,
-    path: PathBuf,
-    translation: Translation,
-) -> Result<(Script, Vec<Finding>), String> {
+fn kept_script(source: &Path, path: PathBuf, translation: Translation) -> Result<(Script, Vec<Finding>), String> {
     if !path.is_file() {
         return Err(format!("'{}' is not a regular file", path.display()));
     }
@@ -199,7 +221,13 @@ fn kept_script(
 
     if text == translation.text {
         let (script, findings) = new_script(Some(path), translation);
-        return Ok((Script { status: ScriptStatus::Kept, ..script }, findings));
+        return Ok((
+            Script {
+                status: ScriptStatus::Kept,
+                ..script
+            },
+            findings,
+        ));
     }
 
     let modified = |file: &Path| file.metadata().and_then(|data| data.modified()).ok();
@@ -215,12 +243,19 @@ fn kept_script(
         findings if findings.is_empty() => vec![Finding {
             line: 1,
             construct: format!("a place in the existing '{}'", path.display()),
-            advice: "complete it, or remove the script to have the module translated again"
-                .to_owned(),
+            advice: "complete it, or remove the script to have the module translated again".to_owned(),
         }],
         findings => findings,
     };
-    Ok((Script { path: Some(path), text, source_lines: Vec::new(), status }, findings))
+    Ok((
+        Script {
+            path: Some(path),
+            text,
+            source_lines: Vec::new(),
+            status,
+        },
+        findings,
+    ))
 }
 
 impl PortedFile {
@@ -238,8 +273,9 @@ impl PortedFile {
             }
         };
 
-        for diagnostic in
-            diagnostics.into_iter().filter(|diagnostic| !diagnostic.error.is_warning())
+        for diagnostic in diagnostics
+            .into_iter()
+            .filter(|diagnostic| !diagnostic.error.is_warning())
         {
             // its location may be in a module, its range is in this script
             let before = script.text.bytes().take(diagnostic.range.start);

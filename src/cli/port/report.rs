@@ -54,9 +54,17 @@ pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[
 
     // `run` refers to --stdout for the whole list
     let is_shortened = summary.findings > MAX_LISTED_FINDINGS && !has_scripts_on_stdout;
-    let lines =
-        [finding_lines(files, is_shortened), file_lines(files), vec![summary.line()]].concat();
-    let print = if has_scripts_on_stdout { output::note } else { output::write_line };
+    let lines = [
+        finding_lines(files, is_shortened),
+        file_lines(files),
+        vec![summary.line()],
+    ]
+    .concat();
+    let print = if has_scripts_on_stdout {
+        output::note
+    } else {
+        output::write_line
+    };
     lines.iter().for_each(|line| print(line));
 }
 
@@ -71,13 +79,22 @@ impl Summary {
                 .filter(|file| file.script.is_ok() && file.findings.is_empty())
                 .count(),
             failed: files.len() - scripts().count(),
-            kept: scripts().filter(|script| script.status != ScriptStatus::Translated).count(),
+            kept: scripts()
+                .filter(|script| script.status != ScriptStatus::Translated)
+                .count(),
             findings: files.iter().map(|file| file.findings.len()).sum(),
         }
     }
 
     fn line(&self) -> String {
-        let Self { files, lines, complete, failed, kept, findings } = *self;
+        let Self {
+            files,
+            lines,
+            complete,
+            failed,
+            kept,
+            findings,
+        } = *self;
         let mut line = format!(
             "{} with {}: {complete} translated completely, {} to complete by hand ({}), {failed} failed",
             plural(files, "file"),
@@ -117,16 +134,27 @@ fn file_json(file: &PortedFile) -> Value {
 fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
     let mut groups: BTreeMap<(&str, &str), Places<'_>> = BTreeMap::new();
     for file in files {
-        for Finding { line, construct, advice } in &file.findings {
-            groups.entry((construct, advice)).or_default().push((&file.source, *line));
+        for Finding {
+            line,
+            construct,
+            advice,
+        } in &file.findings
+        {
+            groups
+                .entry((construct, advice))
+                .or_default()
+                .push((&file.source, *line));
         }
     }
     let mut groups: Vec<_> = groups.into_iter().collect();
     groups.iter_mut().for_each(|(_, places)| places.sort_unstable());
     groups.sort_by_key(|(_, places)| (Reverse(places.len()), places.first().copied()));
 
-    let (max_groups, max_places) =
-        if is_shortened { (MAX_GROUPS, MAX_PLACES) } else { (usize::MAX, usize::MAX) };
+    let (max_groups, max_places) = if is_shortened {
+        (MAX_GROUPS, MAX_PLACES)
+    } else {
+        (usize::MAX, usize::MAX)
+    };
     let (listed, omitted) = groups.split_at(max_groups.min(groups.len()));
 
     let mut lines = Vec::new();
@@ -135,7 +163,9 @@ fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
         let mut shown = shown.iter().map(|(file, line)| format!("{}:{line}", file.display()));
 
         lines.extend(
-            shown.next().map(|first| format!("{first}: {construct} has no translation: {advice}")),
+            shown
+                .next()
+                .map(|first| format!("{first}: {construct} has no translation: {advice}")),
         );
         lines.extend(shown.map(|place| format!("  also at {place}")));
         if !others.is_empty() {
@@ -145,7 +175,11 @@ fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
 
     if !omitted.is_empty() {
         let places: Places<'_> = omitted.iter().flat_map(|(_, places)| places).copied().collect();
-        lines.push(format!("{}: {}", plural(omitted.len(), "rarer finding"), count_of(&places)));
+        lines.push(format!(
+            "{}: {}",
+            plural(omitted.len(), "rarer finding"),
+            count_of(&places)
+        ));
     }
     if is_shortened {
         lines.push("--format json lists all places".to_owned());
@@ -155,7 +189,11 @@ fn finding_lines(files: &[PortedFile], is_shortened: bool) -> Vec<String> {
 
 fn count_of(places: &[(&Path, usize)]) -> String {
     let files: BTreeSet<&Path> = places.iter().map(|(file, _)| *file).collect();
-    format!("{} in {}", plural(places.len(), "more place"), plural(files.len(), "file"))
+    format!(
+        "{} in {}",
+        plural(places.len(), "more place"),
+        plural(files.len(), "file")
+    )
 }
 
 /// The files that have no script, or an outdated one.

@@ -13,12 +13,20 @@ use agencysh_runtime::nearest;
 
 /// Name, argument and description for `:help`.
 const COMMANDS: &[(&str, &str, &str)] = &[
-    (":doc", "[NAME]", "the reference of a function or namespace, as `agencysh doc` shows it"),
+    (
+        ":doc",
+        "[NAME]",
+        "the reference of a function or namespace, as `agencysh doc` shows it",
+    ),
     (":help", "", "this list"),
     (":load", "FILE", "runs a script as if it had been typed"),
     (":page", "[CODE]", "shows the last value, or that of CODE, in $PAGER"),
     (":save", "FILE", "writes all entries without an error into a new script"),
-    (":target", "[URL]", "endpoints and leader of the agency; with URL, connects to another one"),
+    (
+        ":target",
+        "[URL]",
+        "endpoints and leader of the agency; with URL, connects to another one",
+    ),
     (":time", "CODE", "runs CODE and shows how long it took"),
     (":type", "CODE", "the type of the value of CODE"),
     (":vars", "", "the variables and their values"),
@@ -50,7 +58,9 @@ impl<'a> ReplCommand<'a> {
 
     /// The code in the argument.
     pub(super) fn code(&self) -> Option<&'a str> {
-        [":page", ":time", ":type"].contains(&self.name).then_some(self.argument)
+        [":page", ":time", ":type"]
+            .contains(&self.name)
+            .then_some(self.argument)
     }
 
     /// Name of the required argument, if it is missing.
@@ -77,15 +87,21 @@ pub(super) fn help_text() -> String {
 /// Names of the commands of the program that work in the REPL, with the colon.
 pub(super) fn program_commands() -> Vec<String> {
     let scripts = stdlib::command_names().into_iter().map(str::to_owned);
-    let mut names: Vec<String> =
-        scripts.chain(SessionCommand::names()).map(|name| format!(":{name}")).collect();
+    let mut names: Vec<String> = scripts
+        .chain(SessionCommand::names())
+        .map(|name| format!(":{name}"))
+        .collect();
     names.sort();
     names
 }
 
 /// Names of all commands, with the colon.
 fn names() -> Vec<String> {
-    COMMANDS.iter().map(|(name, ..)| (*name).to_owned()).chain(program_commands()).collect()
+    COMMANDS
+        .iter()
+        .map(|(name, ..)| (*name).to_owned())
+        .chain(program_commands())
+        .collect()
 }
 
 /// The most similar command.
@@ -130,8 +146,9 @@ fn script(entries: &[String]) -> String {
         script.push_str(entry);
         if !entry.ends_with(';') {
             // a semicolon in a comment has no effect
-            let comment =
-                tokenize(entry).last().is_some_and(|last| last.kind == TokenKind::Comment);
+            let comment = tokenize(entry)
+                .last()
+                .is_some_and(|last| last.kind == TokenKind::Comment);
             script.push_str(if comment { "\n;" } else { ";" });
         }
         script.push('\n');

@@ -24,7 +24,10 @@ static METHODS: LazyLock<BTreeMap<String, BTreeSet<String>>> = LazyLock::new(met
 /// A candidate that is inserted as it is shown.
 pub(super) fn candidate(name: impl Into<String>) -> Pair {
     let name = name.into();
-    Pair { display: name.clone(), replacement: name }
+    Pair {
+        display: name.clone(),
+        replacement: name,
+    }
 }
 
 fn call(name: &str) -> Pair {
@@ -40,24 +43,17 @@ pub(super) struct CompletionSources<'a> {
 
 impl CompletionSources<'_> {
     /// Candidates that begin with `prefix`, sorted; `is_first` at the beginning of an entry, where commands are valid.
-    pub(super) fn matching(
-        &self,
-        context: &CursorContext<'_>,
-        prefix: &str,
-        is_first: bool,
-    ) -> Vec<Pair> {
+    pub(super) fn matching(&self, context: &CursorContext<'_>, prefix: &str, is_first: bool) -> Vec<Pair> {
         let mut candidates = match context {
             CursorContext::ModuleItem { module } => self.module_items(module),
             CursorContext::Member { receiver } => self.members(receiver),
-            CursorContext::StringArgument { receiver: Some(receiver), function, .. }
-                if takes_path(function) =>
-            {
-                self.agency_paths(receiver, prefix)
-            }
+            CursorContext::StringArgument {
+                receiver: Some(receiver),
+                function,
+                ..
+            } if takes_path(function) => self.agency_paths(receiver, prefix),
             CursorContext::StringArgument { .. } => Vec::new(),
-            CursorContext::Import => {
-                stdlib::public_module_names().into_iter().map(candidate).collect()
-            }
+            CursorContext::Import => stdlib::public_module_names().into_iter().map(candidate).collect(),
             CursorContext::Name => self.names(is_first),
         };
         candidates.retain(|candidate| candidate.replacement.starts_with(prefix));
@@ -86,7 +82,9 @@ impl CompletionSources<'_> {
             return documented.into_iter().map(|doc| call(&doc.name)).collect();
         }
 
-        let Some(value) = value_of(self.session, receiver) else { return Vec::new() };
+        let Some(value) = value_of(self.session, receiver) else {
+            return Vec::new();
+        };
         let of = match self.session.type_name(&value) {
             "i64" => "integer",
             "f64" => "float",
@@ -104,12 +102,10 @@ impl CompletionSources<'_> {
 
     fn agency_paths(&self, receiver: &Receiver<'_>, prefix: &str) -> Vec<Pair> {
         let client = match value_of(self.session, receiver) {
-            Some(value) => {
-                value.try_cast::<AgencyClient>().map(|client| client.probe(REQUEST_TIMEOUT))
-            }
-            None if predefined_name(receiver) == Some("agency") => {
-                self.probe.client(REQUEST_TIMEOUT)
-            }
+            Some(value) => value
+                .try_cast::<AgencyClient>()
+                .map(|client| client.probe(REQUEST_TIMEOUT)),
+            None if predefined_name(receiver) == Some("agency") => self.probe.client(REQUEST_TIMEOUT),
             None => None,
         };
         let Some(client) = client else { return Vec::new() };
@@ -118,7 +114,10 @@ impl CompletionSources<'_> {
         let candidate = |(name, has_children): (String, bool)| {
             let name = if has_children { format!("{name}/") } else { name };
             let replacement = format!("{parent}{}", escape_control_characters(&escaped(&name)));
-            Pair { replacement, display: escape_control_characters(&name) }
+            Pair {
+                replacement,
+                display: escape_control_characters(&name),
+            }
         };
         children.into_iter().map(candidate).collect()
     }
@@ -175,12 +174,12 @@ fn documented_methods(session: &Session, receiver: &Receiver<'_>) -> Vec<&'stati
     let docs = doc::functions().iter();
 
     match (of, predefined_name(receiver)) {
-        (None | Some("Object"), Some(name @ ("arango" | "db"))) => {
-            docs.filter(|doc| doc.namespace.strip_prefix("arangosh/") == Some(name)).collect()
-        }
-        (Some(of), _) | (None, Some(of)) => {
-            docs.filter(|doc| doc.is_method && doc.namespace.eq_ignore_ascii_case(of)).collect()
-        }
+        (None | Some("Object"), Some(name @ ("arango" | "db"))) => docs
+            .filter(|doc| doc.namespace.strip_prefix("arangosh/") == Some(name))
+            .collect(),
+        (Some(of), _) | (None, Some(of)) => docs
+            .filter(|doc| doc.is_method && doc.namespace.eq_ignore_ascii_case(of))
+            .collect(),
         (None, None) => Vec::new(),
     }
 }
@@ -191,11 +190,17 @@ pub(super) fn help_topics(prefix: &str) -> Vec<Pair> {
         true => doc::functions().iter().map(NativeDoc::full_name).collect(),
         false => doc::namespaces().iter().map(|name| (*name).to_owned()).collect(),
     };
-    topics.into_iter().filter(|topic| topic.starts_with(prefix)).map(candidate).collect()
+    topics
+        .into_iter()
+        .filter(|topic| topic.starts_with(prefix))
+        .map(candidate)
+        .collect()
 }
 
 fn agency_methods() -> impl Iterator<Item = &'static NativeDoc> {
-    doc::functions().iter().filter(|doc| doc.namespace == "agency" && doc.is_method)
+    doc::functions()
+        .iter()
+        .filter(|doc| doc.namespace == "agency" && doc.is_method)
 }
 
 /// Escapes a string for a literal in double quotes.
@@ -215,7 +220,9 @@ fn takes_path(method: &str) -> bool {
 /// Returns whether a map key can be written after a dot.
 fn is_identifier(key: &str) -> bool {
     let mut letters = key.chars();
-    letters.next().is_some_and(|first| first.is_alphabetic() || first == '_')
+    letters
+        .next()
+        .is_some_and(|first| first.is_alphabetic() || first == '_')
         && letters.all(|letter| letter.is_alphanumeric() || letter == '_')
         && !KEYWORDS.contains(&key)
 }
@@ -249,9 +256,14 @@ impl PathCache {
 
 fn fetch_children(client: &AgencyClient, path: &str) -> ChildKeys {
     // completion shows no errors
-    let Ok(Some(Value::Object(members))) = client.get(path) else { return ChildKeys::new() };
+    let Ok(Some(Value::Object(members))) = client.get(path) else {
+        return ChildKeys::new();
+    };
     let has_children = |value: Value| value.as_object().is_some_and(|members| !members.is_empty());
-    members.into_iter().map(|(name, value)| (name, has_children(value))).collect()
+    members
+        .into_iter()
+        .map(|(name, value)| (name, has_children(value)))
+        .collect()
 }
 
 /// The rest of the signature for the unfinished call at the end of `line`.
@@ -268,11 +280,7 @@ pub(super) fn signature_hint(line: &str, session: &Session) -> Option<String> {
 }
 
 /// The parameters of a function, and the result type as `-> TYPE`.
-fn signature(
-    context: &CursorContext<'_>,
-    function: &str,
-    session: &Session,
-) -> Option<(Vec<String>, String)> {
+fn signature(context: &CursorContext<'_>, function: &str, session: &Session) -> Option<(Vec<String>, String)> {
     let module = match context {
         CursorContext::ModuleItem { module } => Some(*module),
         _ => None,

@@ -30,11 +30,7 @@ pub(super) struct LineHelper {
 }
 
 impl LineHelper {
-    pub(super) fn new(
-        session: Rc<RefCell<Session>>,
-        probe: AgencyProbe,
-        indentation: Indentation,
-    ) -> Self {
+    pub(super) fn new(session: Rc<RefCell<Session>>, probe: AgencyProbe, indentation: Indentation) -> Self {
         Self {
             session,
             probe,
@@ -60,19 +56,18 @@ impl Validator for LineHelper {
                 Some(command) => command.code().is_none_or(|code| self.is_complete(code)),
                 None => self.is_complete(text),
             };
-        Ok(if is_complete { ValidationResult::Valid(None) } else { ValidationResult::Incomplete })
+        Ok(if is_complete {
+            ValidationResult::Valid(None)
+        } else {
+            ValidationResult::Incomplete
+        })
     }
 }
 
 impl Completer for LineHelper {
     type Candidate = Pair;
 
-    fn complete(
-        &self,
-        line: &str,
-        position: usize,
-        context: &Context<'_>,
-    ) -> rustyline::Result<(usize, Vec<Pair>)> {
+    fn complete(&self, line: &str, position: usize, context: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
         let before = &line[..position];
         if let Some(replacement) = self.indentation.take_replacement() {
             let start = before.rfind('\n').map_or(0, |end| end + 1);
@@ -98,8 +93,11 @@ impl Completer for LineHelper {
             return self.files.complete(line, position, context);
         }
         let session = self.session.borrow();
-        let sources =
-            CompletionSources { session: &session, probe: &self.probe, paths: &self.paths };
+        let sources = CompletionSources {
+            session: &session,
+            probe: &self.probe,
+            paths: &self.paths,
+        };
         let is_first = before[..start].trim().is_empty();
         Ok((start, sources.matching(&cursor, &before[start..], is_first)))
     }

@@ -40,7 +40,10 @@ impl History {
             let _ = File::options().append(true).create(true).mode(0o600).open(file);
             let _ = editor.load_history(file);
         }
-        let secrets = secrets.into_iter().filter(|one| one.len() >= MIN_SECRET_LENGTH).collect();
+        let secrets = secrets
+            .into_iter()
+            .filter(|one| one.len() >= MIN_SECRET_LENGTH)
+            .collect();
         Self { file, secrets }
     }
 

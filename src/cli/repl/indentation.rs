@@ -3,9 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use agencysh_runtime::lock;
-use rustyline::{
-    Cmd, ConditionalEventHandler, Event, EventContext, KeyCode, KeyEvent, Modifiers, RepeatCount,
-};
+use rustyline::{Cmd, ConditionalEventHandler, Event, EventContext, KeyCode, KeyEvent, Modifiers, RepeatCount};
 
 use super::command::ReplCommand;
 use super::tokens::{TokenKind, tokenize};
@@ -34,13 +32,7 @@ impl Indentation {
 }
 
 impl ConditionalEventHandler for Indentation {
-    fn handle(
-        &self,
-        event: &Event,
-        _: RepeatCount,
-        _: bool,
-        context: &EventContext,
-    ) -> Option<Cmd> {
+    fn handle(&self, event: &Event, _: RepeatCount, _: bool, context: &EventContext) -> Option<Cmd> {
         let text = context.line();
         if context.pos() < text.len() {
             return None;
@@ -48,8 +40,7 @@ impl ConditionalEventHandler for Indentation {
 
         if let KeyCode::Char(bracket) = event.get(0)?.0 {
             text.rsplit_once('\n').filter(|(_, line)| line.trim().is_empty())?;
-            *lock(&self.replacement) =
-                Some(format!("{}{bracket}", INDENT.repeat(depth(text)? - 1)));
+            *lock(&self.replacement) = Some(format!("{}{bracket}", INDENT.repeat(depth(text)? - 1)));
             return Some(Cmd::Complete);
         }
         if ends_with_empty_lines(text) {

@@ -35,12 +35,7 @@ pub(super) struct Prompt {
 }
 
 impl Prompt {
-    pub(super) fn new(
-        template: Option<String>,
-        target: TargetSummary,
-        probe: AgencyProbe,
-        color: bool,
-    ) -> Self {
+    pub(super) fn new(template: Option<String>, target: TargetSummary, probe: AgencyProbe, color: bool) -> Self {
         let status = Arc::new(Mutex::new(AgencyStatus::NotConnected));
         let (refresh, requests) = mpsc::channel();
         let (shared, summary) = (Arc::clone(&status), target.clone());
@@ -53,9 +48,18 @@ impl Prompt {
             }
         };
         // without the thread the prompt shows the target only
-        let thread = std::thread::Builder::new().name("agencysh-prompt".to_owned()).spawn(poll);
+        let thread = std::thread::Builder::new()
+            .name("agencysh-prompt".to_owned())
+            .spawn(poll);
         let refresh = thread.is_ok().then_some(refresh);
-        Self { template, target, status, refresh, start: Instant::now(), color }
+        Self {
+            template,
+            target,
+            status,
+            refresh,
+            start: Instant::now(),
+            color,
+        }
     }
 
     /// Requests the status of the agency in the background; the text shows it once it is known.
@@ -73,7 +77,11 @@ impl Prompt {
             None => self.default_text(),
         };
         let color = if has_failed { "\x1b[1;31m" } else { "\x1b[1;32m" };
-        let colored = if self.color { format!("{color}{plain}\x1b[0m") } else { plain.clone() };
+        let colored = if self.color {
+            format!("{color}{plain}\x1b[0m")
+        } else {
+            plain.clone()
+        };
         (plain, colored)
     }
 
@@ -133,19 +141,24 @@ impl Prompt {
 }
 
 fn fetch_status(probe: &AgencyProbe, target: &TargetSummary) -> AgencyStatus {
-    let Some(client) = probe.client(REQUEST_TIMEOUT) else { return AgencyStatus::NotConnected };
+    let Some(client) = probe.client(REQUEST_TIMEOUT) else {
+        return AgencyStatus::NotConnected;
+    };
     match client.leader_and_term() {
         Err(_) => AgencyStatus::NoResponse,
         Ok((None, _)) => AgencyStatus::NoLeader,
-        Ok((Some(leader), term)) => {
-            AgencyStatus::Leader { name: leader_name(&leader, &client, target), term }
-        }
+        Ok((Some(leader), term)) => AgencyStatus::Leader {
+            name: leader_name(&leader, &client, target),
+            term,
+        },
     }
 }
 
 /// The leader's name in the target, or else its host and port.
 pub(super) fn leader_name(leader: &Agent, client: &AgencyClient, target: &TargetSummary) -> String {
-    let name = client.endpoint_index(&leader.endpoint).and_then(|index| target.agents.get(index));
+    let name = client
+        .endpoint_index(&leader.endpoint)
+        .and_then(|index| target.agents.get(index));
     if let Some(name) = name.filter(|name| !name.is_empty()) {
         return name.clone();
     }

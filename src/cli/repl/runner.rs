@@ -12,9 +12,7 @@ use super::command::{self, ReplCommand, expand_path, save_entries};
 use super::completion::REQUEST_TIMEOUT;
 use super::{prompt, show};
 use crate::cli::connection::TargetSummary;
-use crate::cli::{
-    ExitCode, GlobalOptions, Reporter, doc, interrupt, output, script_commands, session,
-};
+use crate::cli::{ExitCode, GlobalOptions, Reporter, doc, interrupt, output, script_commands, session};
 use crate::client::{AgencyClient, truncated};
 use crate::host::{AgencyProbe, RunResult, Session, Target, stdlib};
 use crate::natives::{self, DataHandle};
@@ -57,7 +55,17 @@ impl<'o> EntryRunner<'o> {
     ) -> Self {
         let (reporter, color) = (options.reporter(), options.colors_stdout());
         let (entries, code, last) = (Vec::new(), ExitCode::OK, Duration::ZERO);
-        Self { options, session, reporter, probe, target, color, entries, code, last }
+        Self {
+            options,
+            session,
+            reporter,
+            probe,
+            target,
+            color,
+            entries,
+            code,
+            last,
+        }
     }
 
     /// Runs `~/.agencyshrc`; an error in it does not affect the exit code.
@@ -277,8 +285,7 @@ impl<'o> EntryRunner<'o> {
                 lines.push_str(&format!("endpoints: {}\n", endpoints.join(" ")));
                 lines.push_str(&match client.leader_and_term() {
                     Err(error) => {
-                        let reason =
-                            natives::escape_control_characters(&natives::with_causes(&error));
+                        let reason = natives::escape_control_characters(&natives::with_causes(&error));
                         format!("no response: {reason}\n")
                     }
                     Ok((leader, term)) => {
@@ -296,12 +303,9 @@ impl<'o> EntryRunner<'o> {
 
 /// Returns whether the value prints as its type name only, such as an agency.
 fn is_opaque(value: &Dynamic) -> bool {
-    let is_data =
-        value.is_string() || value.is::<DataHandle>() || natives::of_tree(value).is_some();
+    let is_data = value.is_string() || value.is::<DataHandle>() || natives::of_tree(value).is_some();
     // clusters, servers and shards print with their names
-    !is_data
-        && value.to_string() == value.type_name()
-        && natives::compact(value) == value.type_name()
+    !is_data && value.to_string() == value.type_name() && natives::compact(value) == value.type_name()
 }
 
 fn help(name: &str) -> ExitCode {

@@ -40,7 +40,9 @@ pub(super) fn print_paged(value: &Dynamic, color: bool) {
     let pager = std::env::var("PAGER").ok().filter(|pager| !pager.trim().is_empty());
     let pager = pager.unwrap_or_else(|| "less -R".to_owned());
     let child = Command::new("sh").args(["-c", &pager]).stdin(Stdio::piped()).spawn();
-    let Ok(mut child) = child else { return output::write(&text) };
+    let Ok(mut child) = child else {
+        return output::write(&text);
+    };
     if let Some(mut input) = child.stdin.take() {
         // fails when the user quits the pager early
         let _ = input.write_all(text.as_bytes());
@@ -55,9 +57,16 @@ pub(super) fn print_paged(value: &Dynamic, color: bool) {
 fn truncate(text: &str, max_lines: usize) -> (String, Option<String>) {
     let mut omitted_bytes = 0;
     let short = |line: &str| {
-        let end = line.char_indices().nth(MAX_LINE_CHARS).map_or(line.len(), |(end, _)| end);
+        let end = line
+            .char_indices()
+            .nth(MAX_LINE_CHARS)
+            .map_or(line.len(), |(end, _)| end);
         omitted_bytes += line.len() - end;
-        if end < line.len() { format!("{}…", &line[..end]) } else { line.to_owned() }
+        if end < line.len() {
+            format!("{}…", &line[..end])
+        } else {
+            line.to_owned()
+        }
     };
     let lines: Vec<String> = text.lines().take(max_lines).map(short).collect();
     let omitted = match (text.lines().count() - lines.len(), omitted_bytes) {
@@ -80,8 +89,9 @@ fn max_lines() -> usize {
 pub(super) fn highlight_json(text: &str) -> String {
     colorize(text, |tokens, index| {
         let is_key = || {
-            let mut next =
-                tokens[index + 1..].iter().filter(|next| next.kind != TokenKind::Whitespace);
+            let mut next = tokens[index + 1..]
+                .iter()
+                .filter(|next| next.kind != TokenKind::Whitespace);
             next.next().is_some_and(|next| next.text(text) == ":")
         };
         match (tokens[index].kind, tokens[index].text(text)) {
@@ -122,7 +132,10 @@ mod tests {
     #[test]
     fn long_values_are_truncated_with_a_note() {
         assert_eq!(truncate("a\nb", 2), ("a\nb".to_owned(), None));
-        assert_eq!(truncate("a\nb\nc", 1), ("a".to_owned(), Some("2 more lines".to_owned())));
+        assert_eq!(
+            truncate("a\nb\nc", 1),
+            ("a".to_owned(), Some("2 more lines".to_owned()))
+        );
         let (line, omitted) = truncate(&"x".repeat(MAX_LINE_CHARS + 5), 3);
         assert_eq!(line.chars().count(), MAX_LINE_CHARS + 1);
         assert_eq!(omitted.as_deref(), Some("5 more bytes"));

@@ -11,10 +11,7 @@ const BRACKET: &str = "\x1b[1;34m";
 pub(super) const RESET: &str = "\x1b[0m";
 
 /// Colours the tokens of a text; `color` gets all tokens and an index.
-pub(super) fn colorize(
-    text: &str,
-    color: impl Fn(&[Token], usize) -> Option<&'static str>,
-) -> String {
+pub(super) fn colorize(text: &str, color: impl Fn(&[Token], usize) -> Option<&'static str>) -> String {
     let tokens = tokenize(text);
     let mut colored = String::with_capacity(text.len() * 2);
     for (index, token) in tokens.iter().enumerate() {
@@ -36,9 +33,7 @@ pub(super) fn highlight(text: &str, brackets: Option<(usize, usize)>, modules: &
         match token.kind {
             TokenKind::Word if KEYWORDS.contains(&word) => Some(KEYWORD),
             TokenKind::Word if is_path(index + 1) && is_module(index) => Some(BUILT_IN),
-            TokenKind::Word if index >= 2 && is_path(index - 1) && is_module(index - 2) => {
-                Some(BUILT_IN)
-            }
+            TokenKind::Word if index >= 2 && is_path(index - 1) && is_module(index - 2) => Some(BUILT_IN),
             TokenKind::Number => Some(NUMBER),
             TokenKind::String => Some(STRING),
             TokenKind::Comment => Some(FAINT),
@@ -59,8 +54,7 @@ pub(super) fn dimmed(text: &str) -> String {
 pub(super) fn bracket_pair(text: &str, cursor: usize) -> Option<(usize, usize)> {
     let tokens = tokenize(text);
     let index = tokens.iter().position(|token| {
-        matches!(token.kind, TokenKind::Open | TokenKind::Close)
-            && (token.start == cursor || token.end == cursor)
+        matches!(token.kind, TokenKind::Open | TokenKind::Close) && (token.start == cursor || token.end == cursor)
     })?;
     let mut depth = 0_i32;
     let mut is_balanced = |token: &&Token| {
@@ -86,7 +80,13 @@ mod tests {
     fn a_line_keeps_its_text_under_the_colours() {
         let text = "let a = fs::read(\"x\") + 1; // why";
         let colored = highlight(text, Some((16, 20)), &["fs"]);
-        for part in ["\x1b[1;33mlet", "\x1b[36mread", "\x1b[35m\"x\"", "\x1b[32m1", "\x1b[90m//"] {
+        for part in [
+            "\x1b[1;33mlet",
+            "\x1b[36mread",
+            "\x1b[35m\"x\"",
+            "\x1b[32m1",
+            "\x1b[90m//",
+        ] {
             assert!(colored.contains(part), "{part:?}: {colored:?}");
         }
         let mut plain = colored;

@@ -18,11 +18,10 @@ pub(super) struct JsonLines {
 
 impl JsonLines {
     /// Creates the file of the option, or returns a message for the user.
-    pub(super) fn open(
-        option: &ReportOption,
-        restrictions: &NativeContext,
-    ) -> Result<Self, String> {
-        let Some(path) = &option.file else { return Ok(Self { file: None }) };
+    pub(super) fn open(option: &ReportOption, restrictions: &NativeContext) -> Result<Self, String> {
+        let Some(path) = &option.file else {
+            return Ok(Self { file: None });
+        };
         let file = checked_path(path, restrictions).and_then(|path| {
             path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
             File::create(path)
@@ -32,7 +31,9 @@ impl JsonLines {
     }
 
     fn write(&self, text: &str) {
-        let Some(mut file) = self.file.as_ref() else { return output::write(text) };
+        let Some(mut file) = self.file.as_ref() else {
+            return output::write(text);
+        };
         if let Err(error) = file.write_all(text.as_bytes()) {
             output::eprintln(&format!("warning: cannot write a line of the report: {error}"));
         }

@@ -10,7 +10,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Returns after Ctrl-C or at `ends_at`; at once if there is no such cluster.
 pub(super) fn wait(run: &TestRun, ends_at: Option<Instant>) {
     let kept = run.files.iter().filter_map(|file| Some((file, file.kept.as_ref()?)));
-    let text: String = kept.map(|(file, kept)| instructions(&file.display_name(), kept)).collect();
+    let text: String = kept
+        .map(|(file, kept)| instructions(&file.display_name(), kept))
+        .collect();
 
     let is_over = || interrupt::is_pressed() || ends_at.is_some_and(|end| Instant::now() >= end);
     if text.is_empty() || is_over() {
@@ -27,8 +29,7 @@ fn instructions(file: &str, kept: &KeptCluster) -> String {
     let mut lines = vec![
         format!("\nthe cluster of {file} keeps running; in another terminal:"),
         format!("    export AGENCYSH_ENDPOINT={}", kept.agents.join(",")),
-        "    agencysh status    # or shards, events, ui; `agencysh` alone starts the REPL"
-            .to_owned(),
+        "    agencysh status    # or shards, events, ui; `agencysh` alone starts the REPL".to_owned(),
     ];
     if kept.cluster.backend().jwt_secret().is_some() {
         lines.push("  it needs its JWT secret: --jwt-secret-file FILE".to_owned());

@@ -60,8 +60,10 @@ pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext)
     match failed.is_empty() {
         true if existed => std::fs::remove_file(path(folder)),
         true => Ok(()),
-        false => {
-            write_file(&path(folder), &format!("{:#}\n", json!({"failed": failed})), restrictions)
-        }
+        false => write_file(
+            &path(folder),
+            &format!("{:#}\n", json!({"failed": failed})),
+            restrictions,
+        ),
     }
 }

@@ -7,7 +7,9 @@ use crate::host::testing::FileResult;
 pub(super) fn print(options: &GlobalOptions, files: &[FileResult]) -> ExitCode {
     let mut count = 0;
     for file in files {
-        file.failures.iter().for_each(|failure| options.reporter().script_error(&failure.error));
+        file.failures
+            .iter()
+            .for_each(|failure| options.reporter().script_error(&failure.error));
 
         if let Some(reason) = &file.skip_reason {
             output::note(&format!("note: {} is skipped: {reason}", file.name()));

@@ -22,8 +22,7 @@ use super::watch::FileWatch;
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::host::HostBuilder;
 use crate::host::testing::{
-    Event, FileResult, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner,
-    TestTarget,
+    Event, FileResult, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner, TestTarget,
 };
 use jsonl::JsonLines;
 use paths::TestPaths;
@@ -59,8 +58,9 @@ pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
     let watch = FileWatch::new(&files);
     loop {
         let imports = watch.clone();
-        let builder =
-            options.builder()?.on_import(move |importer, file| imports.add_import(importer, file));
+        let builder = options
+            .builder()?
+            .on_import(move |importer, file| imports.add_import(importer, file));
         files.iter().for_each(|file| watch.add_project_files(file));
         let selection = args.selection(&paths, &files, failed.as_ref());
         run_files(options, args, &paths, builder, servers.clone(), &files, &selection)?;
@@ -116,21 +116,22 @@ fn run_files(
             .map_err(|error| format!("--legacy-reports: '{}': {error}", folder.display()))?;
     }
     let jsonl = args.report.iter().filter(|report| report.format == ReportFormat::Jsonl);
-    let jsonl: Result<Vec<JsonLines>, String> =
-        jsonl.map(|report| JsonLines::open(report, restrictions)).collect();
+    let jsonl: Result<Vec<JsonLines>, String> = jsonl.map(|report| JsonLines::open(report, restrictions)).collect();
     let jsonl = jsonl.map_err(|problem| format!("--report: {problem}"))?;
     // a report on stdout must not be mixed with readable text
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
-    let repeat =
-        RepeatCommand::new(args, args.failed || paths.names_tests(), options.connection.seed);
+    let repeat = RepeatCommand::new(args, args.failed || paths.names_tests(), options.connection.seed);
     let text = TextReport::new(options, args, repeat, to_stderr);
     let reports = LiveReports { text, jsonl };
 
     let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
 
     reports.jsonl.iter().for_each(|report| report.end(&run));
-    let mut problems: Vec<String> =
-        args.report.iter().filter_map(|report| report.write(&run, restrictions).err()).collect();
+    let mut problems: Vec<String> = args
+        .report
+        .iter()
+        .filter_map(|report| report.write(&run, restrictions).err())
+        .collect();
     let legacy = args
         .legacy_reports
         .iter()
@@ -146,8 +147,7 @@ fn run_files(
         let message = "cannot save the list of failed tests for --failed";
         output::eprintln(&format!("warning: {message}: {error}"));
     }
-    let has_missing_tests =
-        run.stopped.is_none() && report_missing_tests(options, args, paths, files, &run.files);
+    let has_missing_tests = run.stopped.is_none() && report_missing_tests(options, args, paths, files, &run.files);
 
     keep::wait(&run, ends_at);
     Ok(match exit_code(&run) {
@@ -170,16 +170,14 @@ fn report_missing_tests(
     }
 
     let messages = paths.missing_tests(files, results);
-    messages.iter().for_each(|message| options.reporter().message(message, None));
+    messages
+        .iter()
+        .for_each(|message| options.reporter().message(message, None));
     !messages.is_empty()
 }
 
 /// The settings of a file's project, below those of the command line.
-fn file_settings(
-    options: &GlobalOptions,
-    builder: &HostBuilder,
-    file: &Path,
-) -> CommandResult<FileSettings> {
+fn file_settings(options: &GlobalOptions, builder: &HostBuilder, file: &Path) -> CommandResult<FileSettings> {
     let Project { modules, mut cluster } = Project::of(file, builder)?;
 
     if let Some(size) = options.connection.cluster_size() {
@@ -192,7 +190,10 @@ fn file_settings(
             .get_or_insert_default()
             .extend(counts.map(|(role, count)| (role.to_owned(), count.into())));
     }
-    Ok(FileSettings { builder: modules.apply(builder.clone()), cluster })
+    Ok(FileSettings {
+        builder: modules.apply(builder.clone()),
+        cluster,
+    })
 }
 
 fn exit_code(run: &TestRun) -> ExitCode {

@@ -125,7 +125,10 @@ fn common_tests(one: &BTreeSet<String>, other: &BTreeSet<String>) -> BTreeSet<St
     let is_in = |name: &str, set: &BTreeSet<String>| {
         set.contains(name) || name.match_indices("::").any(|(at, _)| set.contains(&name[..at]))
     };
-    one.union(other).filter(|name| is_in(name, one) && is_in(name, other)).cloned().collect()
+    one.union(other)
+        .filter(|name| is_in(name, one) && is_in(name, other))
+        .cloned()
+        .collect()
 }
 
 impl TestArgs {
@@ -161,13 +164,21 @@ impl TestArgs {
         }
         let backend = backend.or(arangod.is_some().then_some(BackendKind::Processes));
         let idle_clusters = self.watch.then(IdleClusters::default);
-        let overrides = LaunchOverrides { backend, arangod, idle_clusters, program: None };
+        let overrides = LaunchOverrides {
+            backend,
+            arangod,
+            idle_clusters,
+            program: None,
+        };
         Ok(TestTarget::Launched(overrides))
     }
 
     /// The tests and files for `--failed`; `None` without that option.
     pub(super) fn last_failed(&self) -> CommandResult<Option<BTreeSet<String>>> {
-        let failed = self.failed.then(|| last_failed::read(&self.output_directory)).transpose();
+        let failed = self
+            .failed
+            .then(|| last_failed::read(&self.output_directory))
+            .transpose();
         failed.map_err(|problem| format!("--failed: {problem}"))
     }
 
@@ -192,9 +203,18 @@ impl TestArgs {
         let tags = |tags: &[String]| -> Vec<String> {
             tags.iter().map(|tag| tag.trim_start_matches('-').to_owned()).collect()
         };
-        let file_tags = FileTags { skipped: tags(&self.skip), only: tags(&self.only) };
+        let file_tags = FileTags {
+            skipped: tags(&self.skip),
+            only: tags(&self.only),
+        };
         let named = paths.named_files();
-        Selection { filters, only, shard: self.shard.or(self.buckets), file_tags, named }
+        Selection {
+            filters,
+            only,
+            shard: self.shard.or(self.buckets),
+            file_tags,
+            named,
+        }
     }
 
     pub(super) fn settings(&self, options: &GlobalOptions) -> TestSettings {

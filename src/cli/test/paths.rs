@@ -22,10 +22,15 @@ impl TestPaths {
     /// An argument is a word that is no path.
     pub(super) fn parse(arguments: &[PathBuf]) -> CommandResult<Self> {
         if arguments.is_empty() {
-            return Ok(Self { entries: vec![(PathBuf::from("."), None)] });
+            return Ok(Self {
+                entries: vec![(PathBuf::from("."), None)],
+            });
         }
         Ok(Self {
-            entries: arguments.iter().map(|argument| entry(argument)).collect::<Result<_, _>>()?,
+            entries: arguments
+                .iter()
+                .map(|argument| entry(argument))
+                .collect::<Result<_, _>>()?,
         })
     }
 
@@ -37,7 +42,12 @@ impl TestPaths {
 
     /// The files that were not found in a folder.
     pub(super) fn named_files(&self) -> BTreeSet<PathBuf> {
-        self.entries.iter().map(|(path, _)| path).filter(|path| path.is_file()).cloned().collect()
+        self.entries
+            .iter()
+            .map(|(path, _)| path)
+            .filter(|path| path.is_file())
+            .cloned()
+            .collect()
     }
 
     /// Returns whether an argument is `FILE::TEST`.
@@ -53,8 +63,11 @@ impl TestPaths {
 
         let whole = self.entries.iter().filter(|(_, test)| test.is_none());
         let whole: Vec<PathBuf> = whole.map(|(path, _)| path.clone()).collect();
-        let whole: BTreeSet<PathBuf> =
-            find_files(&whole).unwrap_or_default().iter().map(|file| real(file)).collect();
+        let whole: BTreeSet<PathBuf> = find_files(&whole)
+            .unwrap_or_default()
+            .iter()
+            .map(|file| real(file))
+            .collect();
 
         let mut only = BTreeSet::new();
         for file in files {
@@ -72,23 +85,19 @@ impl TestPaths {
         for file in files {
             let result = results.iter().find(|result| result.file == *file);
             // the tests of a file that could not be loaded are not known
-            if result
-                .is_some_and(|result| !result.failures.is_empty() || result.skip_reason.is_some())
-            {
+            if result.is_some_and(|result| !result.failures.is_empty() || result.skip_reason.is_some()) {
                 continue;
             }
 
-            let has_result = |name: &str| {
-                result.is_some_and(|result| result.tests.iter().any(|test| test.name == name))
-            };
+            let has_result =
+                |name: &str| result.is_some_and(|result| result.tests.iter().any(|test| test.name == name));
             for name in self.tests_in(file).filter(|name| !has_result(name)) {
                 let functions = list_tests(file).unwrap_or_default();
                 let remedy = match nearest(name, functions.iter().map(|(name, _)| name)) {
                     Some(near) => format!("did you mean '{near}'?"),
                     None => "--list shows the names".to_owned(),
                 };
-                messages
-                    .push(format!("there is no test '{name}' in '{}'; {remedy}", file.display()));
+                messages.push(format!("there is no test '{name}' in '{}'; {remedy}", file.display()));
             }
         }
         messages
@@ -111,8 +120,9 @@ fn entry(argument: &Path) -> CommandResult<(PathBuf, Option<String>)> {
     }
 
     // both a path and the name of an added test may contain the separator
-    let mut splits =
-        text.match_indices("::").map(|(at, _)| (Path::new(&text[..at]), &text[at + 2..]));
+    let mut splits = text
+        .match_indices("::")
+        .map(|(at, _)| (Path::new(&text[..at]), &text[at + 2..]));
     if let Some((file, test)) = splits.find(|(file, _)| file.is_file()) {
         return Ok((file.to_owned(), Some(test.to_owned())));
     }

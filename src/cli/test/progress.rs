@@ -28,9 +28,11 @@ impl Progress {
     pub(super) fn record(&mut self, event: Event<'_>, now: Instant) {
         match event {
             Event::RunBegan { .. } => self.began = Some(now),
-            Event::FileBegan { file } => {
-                self.running.push(RunningFile { name: file.to_owned(), test: None, since: now })
-            }
+            Event::FileBegan { file } => self.running.push(RunningFile {
+                name: file.to_owned(),
+                test: None,
+                since: now,
+            }),
             Event::TestBegan { file, test } => self.replace_test(file, None, Some(test), now),
             Event::TestEnded { file, result } => {
                 self.finished += 1;
@@ -55,8 +57,11 @@ impl Progress {
 
     fn replace_test(&mut self, file: &str, old: Option<&str>, new: Option<&str>, now: Instant) {
         if let Some(position) = self.position(file, old) {
-            self.running[position] =
-                RunningFile { name: file.to_owned(), test: new.map(str::to_owned), since: now };
+            self.running[position] = RunningFile {
+                name: file.to_owned(),
+                test: new.map(str::to_owned),
+                since: now,
+            };
         }
     }
 
@@ -65,9 +70,16 @@ impl Progress {
         self.began.filter(|began| now - *began >= MIN_DURATION)?;
         let longest = self.running.iter().min_by_key(|running| running.since)?;
 
-        let failed =
-            if self.failed > 0 { format!(", {} failed", self.failed) } else { String::new() };
-        let test = longest.test.as_ref().map(|test| format!("::{test}")).unwrap_or_default();
+        let failed = if self.failed > 0 {
+            format!(", {} failed", self.failed)
+        } else {
+            String::new()
+        };
+        let test = longest
+            .test
+            .as_ref()
+            .map(|test| format!("::{test}"))
+            .unwrap_or_default();
         let others = match self.running.len() - 1 {
             0 => String::new(),
             count => format!(", and {count} more"),
@@ -96,7 +108,13 @@ mod tests {
         assert_eq!(progress.line(at(0)), None);
         assert_eq!(progress.line(at(1)).unwrap(), "[0 done] running for 1 s: a");
 
-        progress.record(Event::TestBegan { file: "a", test: "test_x" }, at(1));
+        progress.record(
+            Event::TestBegan {
+                file: "a",
+                test: "test_x",
+            },
+            at(1),
+        );
         progress.record(Event::FileBegan { file: "b" }, at(2));
         assert_eq!(
             progress.line(at(4)).unwrap(),
@@ -104,7 +122,13 @@ mod tests {
         );
 
         let result = TestResult::new("test_x", Verdict::Failed);
-        progress.record(Event::TestEnded { file: "a", result: &result }, at(5));
+        progress.record(
+            Event::TestEnded {
+                file: "a",
+                result: &result,
+            },
+            at(5),
+        );
         assert_eq!(
             progress.line(at(6)).unwrap(),
             "[1 done, 1 failed] running for 4 s: b, and 1 more"

@@ -4,8 +4,7 @@ use super::TestArgs;
 use crate::host::testing::{FileResult, TestRun, Verdict};
 
 /// Options with a value that select files or seeds; each command has its own.
-const SELECTING_OPTIONS: [&str; 6] =
-    ["--seed", "--seeds", "--repeat", "--shard", "--buckets", "--testBuckets"];
+const SELECTING_OPTIONS: [&str; 6] = ["--seed", "--seeds", "--repeat", "--shard", "--buckets", "--testBuckets"];
 
 /// Options whose value may be the same as one of the paths with tests.
 const PATH_LIKE_OPTIONS: [&str; 7] = [
@@ -39,15 +38,13 @@ pub(super) struct RepeatCommand {
 impl RepeatCommand {
     pub(super) fn new(args: &TestArgs, names_tests: bool, seed: Option<u64>) -> Self {
         let mut words = vec!["agencysh".to_owned()];
-        let mut arguments =
-            std::env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned());
+        let mut arguments = std::env::args_os()
+            .skip(1)
+            .map(|argument| argument.to_string_lossy().into_owned());
         while let Some(argument) = arguments.next() {
             let option = argument.split('=').next().unwrap_or_default();
             let is_secret = SECRET_OPTIONS.contains(&option);
-            if is_secret
-                || SELECTING_OPTIONS.contains(&option)
-                || option == "--filter" && names_tests
-            {
+            if is_secret || SELECTING_OPTIONS.contains(&option) || option == "--filter" && names_tests {
                 if option == argument {
                     arguments.next();
                 }
@@ -58,27 +55,36 @@ impl RepeatCommand {
             }
 
             // a folder may have the name of the command, or be the value of an option, too
-            let is_value =
-                words.last().is_some_and(|last| PATH_LIKE_OPTIONS.contains(&last.as_str()));
+            let is_value = words
+                .last()
+                .is_some_and(|last| PATH_LIKE_OPTIONS.contains(&last.as_str()));
             let is_path = args.paths.iter().any(|path| path.as_os_str() == argument.as_str());
             let is_path = is_path && !is_value && words.iter().any(|word| word == "test");
             if !matches!(option, "--watch" | "--failed") && !is_path {
                 words.push(without_credentials(argument));
             }
         }
-        Self { words, names_tests, seed }
+        Self {
+            words,
+            names_tests,
+            seed,
+        }
     }
 
     /// The part of the summary with the commands; empty if nothing has failed.
     pub(super) fn section(&self, run: &TestRun) -> String {
         let failed = run.files.iter().filter(|file| file.has_failed_once());
-        let (simulated, others): (Vec<&FileResult>, Vec<&FileResult>) =
-            failed.partition(|file| file.seed.is_some());
+        let (simulated, others): (Vec<&FileResult>, Vec<&FileResult>) = failed.partition(|file| file.seed.is_some());
 
         let others = others.into_iter().flat_map(|file| self.commands_for_tests(file));
-        let simulated =
-            simulated.into_iter().map(|file| self.command(self.all_tests(file), file.seed));
-        [list("to repeat", others), list("to repeat with the same seed", simulated)].concat()
+        let simulated = simulated
+            .into_iter()
+            .map(|file| self.command(self.all_tests(file), file.seed));
+        [
+            list("to repeat", others),
+            list("to repeat with the same seed", simulated),
+        ]
+        .concat()
     }
 
     /// A command for each failed test. A simulation is repeated with all tests of its file instead, as those before
@@ -88,13 +94,15 @@ impl RepeatCommand {
             .tests
             .iter()
             .filter(|test| matches!(test.verdict, Verdict::Failed | Verdict::Flaky));
-        let names: Vec<String> =
-            failed.map(|test| format!("{}::{}", file.name(), test.name)).collect();
+        let names: Vec<String> = failed.map(|test| format!("{}::{}", file.name(), test.name)).collect();
 
         if !file.failures.is_empty() || names.len() > MAX_COMMANDS_PER_FILE {
             return vec![self.command(self.all_tests(file), self.seed)];
         }
-        names.into_iter().map(|name| self.command(vec![name], self.seed)).collect()
+        names
+            .into_iter()
+            .map(|name| self.command(vec![name], self.seed))
+            .collect()
     }
 
     /// The arguments that select the same tests of a file as in this run.
@@ -102,20 +110,30 @@ impl RepeatCommand {
         if !self.names_tests || file.tests.is_empty() {
             return vec![file.name()];
         }
-        file.tests.iter().map(|test| format!("{}::{}", file.name(), test.name)).collect()
+        file.tests
+            .iter()
+            .map(|test| format!("{}::{}", file.name(), test.name))
+            .collect()
     }
 
     fn command(&self, mut own: Vec<String>, seed: Option<u64>) -> String {
-        own.extend(seed.into_iter().flat_map(|seed| ["--seed".to_owned(), seed.to_string()]));
+        own.extend(
+            seed.into_iter()
+                .flat_map(|seed| ["--seed".to_owned(), seed.to_string()]),
+        );
         shlex::try_join(self.words.iter().chain(&own).map(String::as_str)).unwrap_or_default()
     }
 }
 
 /// Masks user and password in an argument such as `http://root:secret@localhost:8529`.
 fn without_credentials(argument: String) -> String {
-    let Some((scheme, rest)) = argument.split_once("://") else { return argument };
+    let Some((scheme, rest)) = argument.split_once("://") else {
+        return argument;
+    };
     let authority = rest.split('/').next().unwrap_or_default();
-    let Some(at) = authority.rfind('@') else { return argument };
+    let Some(at) = authority.rfind('@') else {
+        return argument;
+    };
     format!("{scheme}://{MASK}{}", &rest[at..])
 }
 
@@ -128,5 +146,9 @@ fn list(heading: &str, commands: impl Iterator<Item = String>) -> String {
         }
     }
 
-    if lines.is_empty() { String::new() } else { format!("\n{heading}:\n{}", lines.concat()) }
+    if lines.is_empty() {
+        String::new()
+    } else {
+        format!("\n{heading}:\n{}", lines.concat())
+    }
 }

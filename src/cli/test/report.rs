@@ -60,27 +60,20 @@ impl ReportOption {
             output::write(&text);
             return Ok(());
         };
-        write_file(file, &text, restrictions)
-            .map_err(|error| format!("'{}': {error}", file.display()))
+        write_file(file, &text, restrictions).map_err(|error| format!("'{}': {error}", file.display()))
     }
 }
 
 /// Writes the files of arangosh's test framework that remain if the run does not finish.
-pub(super) fn write_initial_legacy(
-    folder: &Path,
-    options: &str,
-    restrictions: &NativeContext,
-) -> io::Result<()> {
+pub(super) fn write_initial_legacy(folder: &Path, options: &str, restrictions: &NativeContext) -> io::Result<()> {
     let files = legacy::initial_files(options);
-    files.iter().try_for_each(|(name, text)| write_file(&folder.join(name), text, restrictions))
+    files
+        .iter()
+        .try_for_each(|(name, text)| write_file(&folder.join(name), text, restrictions))
 }
 
 /// Writes the results as arangosh's test framework does.
-pub(super) fn write_legacy(
-    folder: &Path,
-    run: &TestRun,
-    restrictions: &NativeContext,
-) -> io::Result<()> {
+pub(super) fn write_legacy(folder: &Path, run: &TestRun, restrictions: &NativeContext) -> io::Result<()> {
     for (name, text) in legacy::summary_files(run, render) {
         write_file(&folder.join(name), &text, restrictions)?;
     }
@@ -102,7 +95,9 @@ fn render(error: &ScriptError) -> String {
 /// Returns the path to use for a file of the runner.
 pub(super) fn checked_path(file: &Path, restrictions: &NativeContext) -> io::Result<PathBuf> {
     let checked = restrictions.permitted_host_path(file);
-    checked.map(PathBuf::from).map_err(|error| io::Error::other(error.message().to_owned()))
+    checked
+        .map(PathBuf::from)
+        .map_err(|error| io::Error::other(error.message().to_owned()))
 }
 
 /// Writes a file; creates missing folders. Fails if a restricted test has put a link to elsewhere in its place.

@@ -45,13 +45,12 @@ pub(super) struct TextReport {
 }
 
 impl TextReport {
-    pub(super) fn new(
-        options: &GlobalOptions,
-        args: &TestArgs,
-        repeat: RepeatCommand,
-        to_stderr: bool,
-    ) -> Self {
-        let is_colored = if to_stderr { options.colors_stderr() } else { options.colors_stdout() };
+    pub(super) fn new(options: &GlobalOptions, args: &TestArgs, repeat: RepeatCommand, to_stderr: bool) -> Self {
+        let is_colored = if to_stderr {
+            options.colors_stderr()
+        } else {
+            options.colors_stdout()
+        };
         Self {
             reporter: Reporter::new(is_colored),
             is_colored,
@@ -74,7 +73,10 @@ impl TextReport {
             scope.spawn(move || {
                 while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                     let progress = lock(&self.progress);
-                    progress.line(Instant::now()).iter().for_each(|line| output::show_status(line));
+                    progress
+                        .line(Instant::now())
+                        .iter()
+                        .for_each(|line| output::show_status(line));
                 }
             });
             run()
@@ -103,7 +105,11 @@ impl TextReport {
     }
 
     fn painted(&self, text: &str, color: u8) -> String {
-        if self.is_colored { format!("\x1b[{color}m{text}\x1b[0m") } else { text.to_owned() }
+        if self.is_colored {
+            format!("\x1b[{color}m{text}\x1b[0m")
+        } else {
+            text.to_owned()
+        }
     }
 
     fn test(&self, file: &str, result: &TestResult) -> String {
@@ -150,8 +156,7 @@ impl TextReport {
             text += &self.failures(&own);
         }
         if let Some(reason) = &result.skip_reason {
-            text +=
-                &format!("{} {}: {reason}\n", self.label(Verdict::Skipped), result.display_name());
+            text += &format!("{} {}: {reason}\n", self.label(Verdict::Skipped), result.display_name());
         }
         if self.show_output || !result.failures.is_empty() {
             text += &printed(&result.output);
@@ -226,8 +231,9 @@ fn failed(run: &TestRun) -> impl Iterator<Item = String> {
         let tests = file.tests.iter().filter(|test| test.verdict == Verdict::Failed);
         let name = file.display_name();
         let tests: Vec<String> = tests.map(|test| format!("{name}::{}", test.name)).collect();
-        let own =
-            file.failures_outside_tests().map(|failure| format!("{name} ({})", failure.phase));
+        let own = file
+            .failures_outside_tests()
+            .map(|failure| format!("{name} ({})", failure.phase));
         tests.into_iter().chain(own).collect::<Vec<_>>()
     })
 }
@@ -238,9 +244,9 @@ fn slow_tests(run: &TestRun) -> String {
         .files
         .iter()
         .flat_map(|file| {
-            file.tests.iter().map(|test| {
-                (test.total_duration(), format!("{}::{}", file.display_name(), test.name))
-            })
+            file.tests
+                .iter()
+                .map(|test| (test.total_duration(), format!("{}::{}", file.display_name(), test.name)))
         })
         .filter(|(took, _)| *took >= MIN_SLOW_DURATION)
         .collect();
@@ -259,8 +265,10 @@ fn events(events: &[ClusterEvent]) -> String {
         return String::new();
     }
 
-    let mut lines: Vec<String> =
-        events.iter().map(|event| escape_control_characters(&event.to_string())).collect();
+    let mut lines: Vec<String> = events
+        .iter()
+        .map(|event| escape_control_characters(&event.to_string()))
+        .collect();
     if lines.len() > 2 * SHOWN_EVENTS + 1 {
         let omitted = SHOWN_EVENTS..lines.len() - SHOWN_EVENTS;
         let note = format!("… {} more events …", omitted.len());
@@ -271,7 +279,11 @@ fn events(events: &[ClusterEvent]) -> String {
 
 /// The output of a script, with a heading.
 fn printed(text: &str) -> String {
-    if text.is_empty() { String::new() } else { format!("  output:\n{}", indented(text)) }
+    if text.is_empty() {
+        String::new()
+    } else {
+        format!("  output:\n{}", indented(text))
+    }
 }
 
 fn indented(text: &str) -> String {

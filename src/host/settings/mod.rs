@@ -101,9 +101,7 @@ impl HostSettings {
     pub fn from_json(object: &Value) -> Result<Self, SettingsError> {
         // serde would also accept an array with the values in the order of the fields
         match object {
-            Value::Object(members) => {
-                Self::deserialize(members).map_err(|source| malformed(members, source))
-            }
+            Value::Object(members) => Self::deserialize(members).map_err(|source| malformed(members, source)),
             _ => Err(SettingsError::Invalid("the settings must be a JSON object".to_owned())),
         }
     }
@@ -115,9 +113,9 @@ impl HostSettings {
     pub fn builder(self) -> Result<HostBuilder, SettingsError> {
         let log_levels = LogLevels::default();
         for level in &self.log_levels {
-            log_levels.set(level).map_err(|error| {
-                SettingsError::Invalid(format!("log_levels: {}", error.message()))
-            })?;
+            log_levels
+                .set(level)
+                .map_err(|error| SettingsError::Invalid(format!("log_levels: {}", error.message())))?;
         }
         let builder = HostBuilder {
             target: self.target()?,
@@ -174,17 +172,28 @@ impl HostSettings {
             return Ok(Target::Launched(Box::new(LaunchOptions::from_map(launch)?)));
         }
         if let Some(endpoints) = &self.endpoints {
-            let endpoints: Result<Vec<_>, _> =
-                endpoints.iter().map(|text| endpoint("endpoints", text)).collect();
+            let endpoints: Result<Vec<_>, _> = endpoints.iter().map(|text| endpoint("endpoints", text)).collect();
             let agency = Box::new(self.client(endpoints?, None, None)?);
             let coordinator = self.coordinator.as_deref();
             let coordinator = coordinator.map(|text| endpoint("coordinator", text)).transpose()?;
-            return Ok(Target::Running { agency, coordinator, topology: None });
+            return Ok(Target::Running {
+                agency,
+                coordinator,
+                topology: None,
+            });
         }
-        let Some(file) = &self.topology else { return Ok(Target::None) };
-        let TopologyFile { agents, coordinators, jwt_secret_file, ca_file } =
-            TopologyFile::read(file)
-                .map_err(|source| SettingsError::Topology { path: file.clone(), source })?;
+        let Some(file) = &self.topology else {
+            return Ok(Target::None);
+        };
+        let TopologyFile {
+            agents,
+            coordinators,
+            jwt_secret_file,
+            ca_file,
+        } = TopologyFile::read(file).map_err(|source| SettingsError::Topology {
+            path: file.clone(),
+            source,
+        })?;
         let agents = agents.into_iter().map(|agent| agent.endpoint).collect();
         Ok(Target::Running {
             agency: Box::new(self.client(agents, jwt_secret_file, ca_file)?),
@@ -195,8 +204,7 @@ impl HostSettings {
 
     /// Fails if a setting would have no effect.
     fn check_needs(&self) -> Result<(), SettingsError> {
-        let missing =
-            |setting, needed| Err(SettingsError::Invalid(format!("{setting} needs {needed}")));
+        let missing = |setting, needed| Err(SettingsError::Invalid(format!("{setting} needs {needed}")));
         if self.coordinator.is_some() && self.endpoints.is_none() {
             return missing("coordinator", "endpoints");
         }
@@ -244,7 +252,10 @@ impl HostSettings {
         ca_file: Option<PathBuf>,
     ) -> Result<ClientOptions, SettingsError> {
         let ca_file = self.ca_file.clone().or(ca_file);
-        let tls = TlsOptions { insecure: self.insecure, ca_file };
+        let tls = TlsOptions {
+            insecure: self.insecure,
+            ca_file,
+        };
         tls.check().map_err(SettingsError::Authorities)?;
         let defaults = ClientOptions::default();
         let connect = self.connect_timeout.map(|limit| seconds("connect_timeout", limit));
@@ -265,7 +276,10 @@ impl HostSettings {
         }
         if let Some(username) = &self.username {
             let password = self.password.clone().unwrap_or_default();
-            return Ok(ClientAuth::Basic { username: username.clone(), password });
+            return Ok(ClientAuth::Basic {
+                username: username.clone(),
+                password,
+            });
         }
         if let Some(secret) = &self.jwt_secret {
             return Ok(ClientAuth::secret(JwtSecret::new(secret.as_bytes())?));
@@ -300,9 +314,12 @@ fn parse_endpoint<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Endpoint
 impl TopologyFile {
     fn read(file: &Path) -> Result<Self, Box<dyn std::error::Error + Send + Sync>> {
         let text = std::fs::read(file)?;
-        let topology: Self =
-            serde_json::from_slice(text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&text))?;
-        if topology.agents.is_empty() { Err("it lists no agents".into()) } else { Ok(topology) }
+        let topology: Self = serde_json::from_slice(text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&text))?;
+        if topology.agents.is_empty() {
+            Err("it lists no agents".into())
+        } else {
+            Ok(topology)
+        }
     }
 }
 
@@ -348,10 +365,16 @@ pub enum SettingsError {
     Invalid(String),
     /// An endpoint is invalid.
     #[error("{setting} contains an invalid endpoint")]
-    Endpoint { setting: &'static str, source: EndpointError },
+    Endpoint {
+        setting: &'static str,
+        source: EndpointError,
+    },
     /// The topology file cannot be read, is malformed, or lists no agents.
     #[error("cannot use the topology file '{}'", .path.display())]
-    Topology { path: PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
+    Topology {
+        path: PathBuf,
+        source: Box<dyn std::error::Error + Send + Sync>,
+    },
     /// The JWT secret is invalid.
     #[error("cannot use the JWT secret")]
     JwtSecret(#[from] JwtSecretError),

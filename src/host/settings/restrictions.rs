@@ -93,7 +93,10 @@ impl PermissionSettings {
         for (is_granted, permission) in [
             (matches!(granted.files, AllowList::Any(true)), Permission::Files),
             (matches!(granted.network, AllowList::Any(true)), Permission::Network),
-            (matches!(granted.environment, AllowList::Any(true)), Permission::Environment),
+            (
+                matches!(granted.environment, AllowList::Any(true)),
+                Permission::Environment,
+            ),
             (granted.ports, Permission::Ports),
             (granted.processes, Permission::Processes),
         ] {
@@ -111,7 +114,11 @@ impl PermissionSettings {
             check_variable(name)?;
             permissions = permissions.variable(name);
         }
-        Ok(if granted.read_only { permissions.read_only() } else { permissions })
+        Ok(if granted.read_only {
+            permissions.read_only()
+        } else {
+            permissions
+        })
     }
 }
 

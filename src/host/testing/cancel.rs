@@ -21,7 +21,10 @@ impl TestRunCancelHandle {
     /// Cancels the run.
     pub fn cancel(&self) {
         self.0.is_set.store(true, Ordering::SeqCst);
-        lock(&self.0.hosts).iter().filter_map(Weak::upgrade).for_each(|host| host.interrupt());
+        lock(&self.0.hosts)
+            .iter()
+            .filter_map(Weak::upgrade)
+            .for_each(|host| host.interrupt());
     }
 
     /// Returns whether the run has been cancelled.

@@ -38,11 +38,7 @@ impl TestTarget {
 
     /// Target for a file, or the reason why it cannot run.
     #[cfg_attr(not(feature = "emulator"), expect(unused_variables, reason = "no launched servers"))]
-    pub(super) fn target(
-        &self,
-        request: ServerRequest<'_>,
-        run: &NativeContext,
-    ) -> NativeResult<Target> {
+    pub(super) fn target(&self, request: ServerRequest<'_>, run: &NativeContext) -> NativeResult<Target> {
         match self {
             #[cfg(feature = "emulator")]
             Self::Launched(overrides) => overrides.test_target(request, run),

@@ -54,7 +54,11 @@ impl Harness {
     /// Scripts have all permissions, and each file has its own servers in this process.
     pub fn new(folder: impl AsRef<Path>) -> Self {
         let builder = Host::builder().permissions(Permissions::all());
-        Self { folder: folder.as_ref().to_owned(), builder, settings: TestSettings::default() }
+        Self {
+            folder: folder.as_ref().to_owned(),
+            builder,
+            settings: TestSettings::default(),
+        }
     }
 
     /// Sets the configuration of the hosts: target, permissions, added functions, …
@@ -75,11 +79,7 @@ impl Harness {
     }
 
     /// As [`Self::main`], with these arguments and output. Returns 0, or 101 if a test failed.
-    pub fn run(
-        &self,
-        arguments: impl IntoIterator<Item = String>,
-        output: &mut (dyn Write + Send),
-    ) -> u8 {
+    pub fn run(&self, arguments: impl IntoIterator<Item = String>, output: &mut (dyn Write + Send)) -> u8 {
         match self.try_run(arguments, output) {
             Ok(true) => 0,
             Ok(false) => EXIT_FAILED,
@@ -99,8 +99,7 @@ impl Harness {
         let options = HarnessOptions::parse(arguments)?;
         let all = self.find()?;
         let total = all.len();
-        let is_selected =
-            |(file, test): &(PathBuf, String)| options.selects(&self.name(file, test));
+        let is_selected = |(file, test): &(PathBuf, String)| options.selects(&self.name(file, test));
         let selected: Vec<_> = all.into_iter().filter(is_selected).collect();
         if options.list {
             for (file, test) in &selected {
@@ -117,11 +116,18 @@ impl Harness {
         settings.jobs = options.threads.unwrap_or(settings.jobs);
         let key = |(file, test): &(PathBuf, String)| format!("{}::{test}", file.to_string_lossy());
         let only = Some(selected.iter().map(key).collect());
-        let selection = Selection { only, ..Selection::default() };
+        let selection = Selection {
+            only,
+            ..Selection::default()
+        };
         let mut files: Vec<PathBuf> = selected.into_iter().map(|(file, _)| file).collect();
         files.dedup();
         let show_output = options.show_output;
-        let reporter = HarnessReporter { output: Mutex::new(output), harness: self, show_output };
+        let reporter = HarnessReporter {
+            output: Mutex::new(output),
+            harness: self,
+            show_output,
+        };
         let host = self.builder.clone().build()?;
         let run = host.tests(&files, settings, &selection, &reporter)?;
         let mut output = lock(&reporter.output);
@@ -140,8 +146,7 @@ impl Harness {
 
     /// All tests with their files. A file that cannot be read is listed with an empty name of the test.
     fn find(&self) -> Result<Vec<(PathBuf, String)>, HostError> {
-        let hosts =
-            TestRunner::new(self.builder.clone(), TestTarget::default(), self.settings.clone());
+        let hosts = TestRunner::new(self.builder.clone(), TestTarget::default(), self.settings.clone());
         let mut found = Vec::new();
         for file in find_files(std::slice::from_ref(&self.folder))? {
             match hosts.runner().test_names(&file) {
@@ -158,7 +163,11 @@ impl Harness {
             Ok(rest) if rest != Path::new("") => rest.to_string_lossy(),
             _ => file.file_name().unwrap_or_default().to_string_lossy(),
         };
-        if test.is_empty() { file.into_owned() } else { format!("{file}::{test}") }
+        if test.is_empty() {
+            file.into_owned()
+        } else {
+            format!("{file}::{test}")
+        }
     }
 }
 
@@ -203,9 +212,7 @@ impl HarnessReporter<'_> {
 impl Observer for HarnessReporter<'_> {
     fn on_event(&self, event: Event<'_>) {
         let text = match event {
-            Event::TestEnded { file, result } => {
-                self.test(&self.harness.name(file.as_ref(), &result.name), result)
-            }
+            Event::TestEnded { file, result } => self.test(&self.harness.name(file.as_ref(), &result.name), result),
             Event::FileEnded { result } => self.file(result),
             _ => return,
         };
@@ -217,7 +224,11 @@ impl Observer for HarnessReporter<'_> {
 
 fn failure_text(failure: &Failure) -> String {
     let sections: String = failure.sections.iter().map(|one| indented(&one.to_string())).collect();
-    format!("  in {}:\n{}{sections}", failure.phase, indented(&failure.error.report()))
+    format!(
+        "  in {}:\n{}{sections}",
+        failure.phase,
+        indented(&failure.error.report())
+    )
 }
 
 fn indented(text: &str) -> String {

@@ -22,9 +22,7 @@ impl HarnessOptions {
         let mut arguments = arguments.into_iter();
         while let Some(argument) = arguments.next() {
             let (name, value) = match argument.split_once('=') {
-                Some((name, value)) if argument.starts_with("--") => {
-                    (name.to_owned(), Some(value.to_owned()))
-                }
+                Some((name, value)) if argument.starts_with("--") => (name.to_owned(), Some(value.to_owned())),
                 _ => (argument, None),
             };
             let mut value = || {
@@ -81,12 +79,18 @@ mod tests {
             (&["one", "two"], [true, true, true]),
             (&["--exact", "a::one"], [true, false, false]),
             (&["--skip", "one"], [false, false, true]),
-            (&["one", "--skip=more", "--nocapture", "--test-threads=2"], [true, false, false]),
+            (
+                &["one", "--skip=more", "--nocapture", "--test-threads=2"],
+                [true, false, false],
+            ),
             (&["--ignored"], [false, false, false]),
             (&["--include-ignored", "-q", "--color", "never"], [true, true, true]),
         ] {
             let words = parse(words).unwrap();
-            assert_eq!(["a::one", "a::one_more", "a::two"].map(|name| words.selects(name)), wanted);
+            assert_eq!(
+                ["a::one", "a::one_more", "a::two"].map(|name| words.selects(name)),
+                wanted
+            );
         }
     }
 

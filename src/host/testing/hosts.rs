@@ -6,9 +6,7 @@ use std::time::Duration;
 
 use agencysh_client::lock;
 use agencysh_runtime::script::translation::is_javascript;
-use agencysh_testing::{
-    ClusterRequirements, Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest,
-};
+use agencysh_testing::{ClusterRequirements, Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};
 use rhai::{AST, EvalAltResult, Position};
 use serde_json::{Map, Value};
 
@@ -29,21 +27,22 @@ pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>>
 }
 
 impl HostFactory for TestRunner {
-    fn create(
-        &self,
-        file: &Path,
-        servers: Option<ServerRequest<'_>>,
-    ) -> HostResult<Box<dyn ScriptHost>> {
+    fn create(&self, file: &Path, servers: Option<ServerRequest<'_>>) -> HostResult<Box<dyn ScriptHost>> {
         let builder = self.file_settings.get(file).map_or(&self.builder, |own| &own.builder);
         let target = match servers {
             Some(request) => self.target.target(request, &builder.restrictions()),
             None => Ok(Target::None),
         };
-        let builder =
-            builder.clone().target(target.map_err(rejected_cluster)?).cancel(&self.cancel);
+        let builder = builder
+            .clone()
+            .target(target.map_err(rejected_cluster)?)
+            .cancel(&self.cancel);
 
         let origin = servers.map(|request| (self.target.clone(), request.requirements.clone()));
-        Ok(Box::new(RecordingHost { origin, ..RecordingHost::build(builder)? }))
+        Ok(Box::new(RecordingHost {
+            origin,
+            ..RecordingHost::build(builder)?
+        }))
     }
 
     fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>> {
@@ -78,7 +77,11 @@ impl RecordingHost {
         let builder = builder
             .output(move |text| lock(&printed).push_str(text))
             .log_sink(move |record| lock(&logged).push_str(&format!("{}\n", record.line())));
-        Ok(Self { host: builder.build().map_err(to_script_error)?, output, origin: None })
+        Ok(Self {
+            host: builder.build().map_err(to_script_error)?,
+            output,
+            origin: None,
+        })
     }
 }
 
@@ -98,29 +101,33 @@ impl ScriptHost for RecordingHost {
         let result = match code {
             Code::File(path, text) => {
                 // the host needs the modules and the lines that belong to a translation
-                let text =
-                    if is_javascript(path) { host.script_text(path) } else { Ok(text.to_owned()) };
+                let text = if is_javascript(path) {
+                    host.script_text(path)
+                } else {
+                    Ok(text.to_owned())
+                };
                 let name = path.to_string_lossy();
-                text.and_then(|text| {
-                    host.run_with_timeout(&name, &text, Some(path), Vec::new(), timeout)
-                })
+                text.and_then(|text| host.run_with_timeout(&name, &text, Some(path), Vec::new(), timeout))
             }
             Code::Function(name, arguments) => host.call_with_timeout(name, arguments, timeout),
-            Code::Closure(closure, arguments) => {
-                host.call_closure_with_timeout(closure, arguments, timeout)
-            }
+            Code::Closure(closure, arguments) => host.call_closure_with_timeout(closure, arguments, timeout),
         };
         let outcome = result.map_err(to_script_error)?;
-        Ok(outcome.exit_code.map_or(Completion::Returned(outcome.value), Completion::Exited))
+        Ok(outcome
+            .exit_code
+            .map_or(Completion::Returned(outcome.value), Completion::Exited))
     }
 
     fn agency(&self, timeout: Duration) -> HostResult<Option<AgencyClient>> {
         self.host.start_run(None, Some(timeout));
         let context = &self.host.context;
-        context.extension::<AgencyTarget>().client(&context.deadline).map_err(|error| {
-            let error = error.into_engine_error(Position::NONE);
-            self.adapt_hint(self.host.linter().explain_run(&error, "").into())
-        })
+        context
+            .extension::<AgencyTarget>()
+            .client(&context.deadline)
+            .map_err(|error| {
+                let error = error.into_engine_error(Position::NONE);
+                self.adapt_hint(self.host.linter().explain_run(&error, "").into())
+            })
     }
 
     fn probe_agency(&self, timeout: Duration) -> Option<AgencyClient> {
@@ -182,7 +189,10 @@ mod tests {
     fn tests_are_listed_with_their_lines_and_nothing_runs() {
         let text = "throw 1;\n// fn test_x() {}\nfn test_b() { throw 2; }\n\nprivate fn test_c() {}\n\
                     fn cluster() { throw 3; }\nfn set_up(name) {}\nfn test_a() {}\n";
-        assert_eq!(listed(text).unwrap(), [("test_b".to_owned(), 3), ("test_a".to_owned(), 8)]);
+        assert_eq!(
+            listed(text).unwrap(),
+            [("test_b".to_owned(), 3), ("test_a".to_owned(), 8)]
+        );
         assert_eq!(listed("fn other() {}").unwrap(), []);
     }
 
@@ -194,7 +204,11 @@ mod tests {
             ("\n\nfn test_a() { let }", "script.syntax", 3),
         ] {
             let error = listed(text).unwrap_err();
-            assert_eq!((error.kind.as_str(), error.location.unwrap().line), (kind, line), "{text}");
+            assert_eq!(
+                (error.kind.as_str(), error.location.unwrap().line),
+                (kind, line),
+                "{text}"
+            );
         }
     }
 }

@@ -37,9 +37,10 @@ impl LaunchOverrides {
     pub(super) fn from_target(target: &Target) -> Option<Self> {
         match target {
             Target::None => Some(Self::default()),
-            Target::Embedded { .. } => {
-                Some(Self { backend: Some(BackendKind::Embedded), ..Self::default() })
-            }
+            Target::Embedded { .. } => Some(Self {
+                backend: Some(BackendKind::Embedded),
+                ..Self::default()
+            }),
             Target::Launched(options) => Some(Self {
                 backend: Some(options.backend),
                 arangod: options.arangod.clone(),
@@ -51,11 +52,7 @@ impl LaunchOverrides {
     }
 
     /// The servers for a test file.
-    pub(super) fn test_target(
-        &self,
-        request: ServerRequest<'_>,
-        run: &NativeContext,
-    ) -> NativeResult<Target> {
+    pub(super) fn test_target(&self, request: ServerRequest<'_>, run: &NativeContext) -> NativeResult<Target> {
         let mut target = self.target(request.requirements, run, Some(request.seed))?;
         if let Target::Launched(options) = &mut target
             && options.backend == BackendKind::Simulated
@@ -98,11 +95,7 @@ impl LaunchOverrides {
     }
 
     /// The choices of the file are subject to the restrictions of `run`, the overrides are not.
-    fn options(
-        &self,
-        requirements: &ClusterRequirements,
-        run: &NativeContext,
-    ) -> NativeResult<LaunchOptions> {
+    fn options(&self, requirements: &ClusterRequirements, run: &NativeContext) -> NativeResult<LaunchOptions> {
         let mut chosen = requirements.options()?;
         chosen.arangod.take_if(|_| self.arangod.is_some());
         chosen.program.take_if(|_| self.program.is_some());
@@ -111,14 +104,20 @@ impl LaunchOverrides {
         }
 
         let needs_processes = self.arangod.is_some() && !requirements.has_backend();
-        let backend = if needs_processes { BackendKind::Processes } else { chosen.backend };
+        let backend = if needs_processes {
+            BackendKind::Processes
+        } else {
+            chosen.backend
+        };
         let mut options = LaunchOptions {
             backend: self.backend.unwrap_or(backend),
             arangod: self.arangod.clone().or(chosen.arangod.clone()),
             program: self.program.clone().or(chosen.program.clone()),
             ..chosen.clone()
         };
-        options.check().map_err(|error| NativeError::internal(SKIPPED_KIND, error.to_string()))?;
+        options
+            .check()
+            .map_err(|error| NativeError::internal(SKIPPED_KIND, error.to_string()))?;
 
         if self.backend.is_some() {
             chosen.backend = BackendKind::Embedded;

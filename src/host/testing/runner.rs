@@ -36,7 +36,14 @@ impl TestRunner {
     pub fn new(builder: HostBuilder, target: TestTarget, settings: TestSettings) -> Self {
         let seed = builder.context.seed.unwrap_or_else(random_seed);
         let (file_settings, cancel) = (HashMap::new(), TestRunCancelHandle::default());
-        Self { builder, file_settings, target, settings, seed, cancel }
+        Self {
+            builder,
+            file_settings,
+            target,
+            settings,
+            seed,
+            cancel,
+        }
     }
 
     /// Gives a file settings of its own; `file` is spelled as in [`Self::run`].
@@ -50,12 +57,7 @@ impl TestRunner {
     }
 
     /// Runs the selected tests of these files: files concurrently, the tests of a file one after the other.
-    pub fn run(
-        &self,
-        files: &[PathBuf],
-        selection: &Selection,
-        observer: &dyn Observer,
-    ) -> TestRun {
+    pub fn run(&self, files: &[PathBuf], selection: &Selection, observer: &dyn Observer) -> TestRun {
         self.runner().run(files, selection, observer)
     }
 
@@ -119,7 +121,10 @@ mod tests {
         let run = runner.run(&[file], &Selection::default(), &Choosy("test_b"));
         let result = &run.files[0];
         let skipped = (Verdict::Skipped, Some("not requested"));
-        let seen = result.tests.iter().map(|test| (test.verdict, test.skip_reason.as_deref()));
+        let seen = result
+            .tests
+            .iter()
+            .map(|test| (test.verdict, test.skip_reason.as_deref()));
         assert_eq!(seen.collect::<Vec<_>>(), [skipped, (Verdict::Passed, None), skipped]);
         assert_eq!(
             (result.output.as_str(), result.tests[1].output.as_str()),
@@ -136,11 +141,18 @@ mod tests {
             std::fs::write(&file, format!("fn test_{name}() {{}}")).unwrap();
             file
         });
-        let settings = TestSettings { jobs: 1, ..TestSettings::default() };
+        let settings = TestSettings {
+            jobs: 1,
+            ..TestSettings::default()
+        };
         let runner = TestRunner::new(Host::builder(), TestTarget::Existing(Target::None), settings);
         let run = runner.run(&files, &Selection::default(), &Faulty("test_a"));
-        let verdicts: Vec<Verdict> =
-            run.files.iter().flat_map(|file| &file.tests).map(|test| test.verdict).collect();
+        let verdicts: Vec<Verdict> = run
+            .files
+            .iter()
+            .flat_map(|file| &file.tests)
+            .map(|test| test.verdict)
+            .collect();
         assert_eq!(verdicts, [Verdict::Failed, Verdict::Passed]);
         let failure = &run.files[0].tests[0].failures[0].error;
         assert_eq!(failure.kind, "test.panicked");

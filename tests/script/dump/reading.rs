@@ -45,10 +45,17 @@ fn all_dump_formats_are_read() {
         r#"{"arango":{"a":0}}"#,
     );
     let client = client(&leader.url, ClientAuth::None);
-    let agents = [agent("one", Some(11), &follower.url), agent("two", Some(22), &leader.url)];
+    let agents = [
+        agent("one", Some(11), &follower.url),
+        agent("two", Some(22), &leader.url),
+    ];
     let folder = tempfile::tempdir().unwrap();
     for format in [DumpFormat::Zip, DumpFormat::Gzip, DumpFormat::Folder] {
-        let options = DumpOptions { format, number: Some(3), ..options(folder.path()) };
+        let options = DumpOptions {
+            format,
+            number: Some(3),
+            ..options(folder.path())
+        };
         let taken = take(&client, &agents, &options).unwrap();
         let dump = open(&taken.archive);
         assert_eq!(dump.manifest().unwrap(), &taken.manifest);
@@ -57,13 +64,20 @@ fn all_dump_formats_are_read() {
         assert_eq!(dump.agent(None).unwrap().name, "two");
         for agent in ["one", "B", "11", &follower.url] {
             let tree = dump.tree(Some(agent), &go_on).unwrap();
-            assert_eq!(Json::from(&tree), serde_json::json!({ "arango": { "a": 0 } }), "{agent}");
+            assert_eq!(
+                Json::from(&tree),
+                serde_json::json!({ "arango": { "a": 0 } }),
+                "{agent}"
+            );
         }
         assert_eq!(
             dump.tree(None, &go_on).map(Json::from).unwrap(),
             serde_json::json!({ "arango": { "a": 1 } })
         );
-        assert_eq!(dump.log(Some("one"), &go_on).unwrap().as_array().map(<[Value]>::len), Some(1));
+        assert_eq!(
+            dump.log(Some("one"), &go_on).unwrap().as_array().map(<[Value]>::len),
+            Some(1)
+        );
         let config = dump.config(None, &go_on).map(Json::from).unwrap();
         assert_eq!(config["configuration"]["id"], "A");
         let error = dump.tree(Some("three"), &go_on).unwrap_err();
@@ -96,10 +110,8 @@ fn a_recorded_state_is_a_dump_as_well() {
     let plain = folder.path().join("state.json");
     std::fs::write(&plain, STATE).unwrap();
     let packed = folder.path().join("state.json.gz");
-    let mut encoder = flate2::write::GzEncoder::new(
-        std::fs::File::create(&packed).unwrap(),
-        flate2::Compression::fast(),
-    );
+    let mut encoder =
+        flate2::write::GzEncoder::new(std::fs::File::create(&packed).unwrap(), flate2::Compression::fast());
     encoder.write_all(STATE.as_bytes()).unwrap();
     encoder.finish().unwrap();
     for path in [plain, packed] {
@@ -136,12 +148,20 @@ fn archives_may_have_a_folder_or_a_single_response() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("dump.zip");
     for (names, content) in [
-        (&["dump/agencyPlan_7.json", "dump/notes.txt"][..], r#"[{"arango":{"a":7}}]"#),
-        (&["response.json", "__MACOSX/._response.json"], r#"{"agency":{"arango":{"a":7}}}"#),
+        (
+            &["dump/agencyPlan_7.json", "dump/notes.txt"][..],
+            r#"[{"arango":{"a":7}}]"#,
+        ),
+        (
+            &["response.json", "__MACOSX/._response.json"],
+            r#"{"agency":{"arango":{"a":7}}}"#,
+        ),
     ] {
         let mut archive = zip::ZipWriter::new(std::fs::File::create(&path).unwrap());
         for name in names {
-            archive.start_file(*name, zip::write::SimpleFileOptions::default()).unwrap();
+            archive
+                .start_file(*name, zip::write::SimpleFileOptions::default())
+                .unwrap();
             archive.write_all(content.as_bytes()).unwrap();
         }
         archive.finish().unwrap();
@@ -177,8 +197,7 @@ fn differences_have_a_path_and_both_values() {
     let found: Vec<_> = found
         .iter()
         .map(|change| {
-            let text =
-                |side: &Option<Value>| side.as_ref().map(|side| Json::from(side).to_string());
+            let text = |side: &Option<Value>| side.as_ref().map(|side| Json::from(side).to_string());
             (&*change.path, text(&change.before), text(&change.after))
         })
         .collect();
@@ -228,7 +247,12 @@ fn log_entries_have_index_time_client_and_operations_below_a_path() {
     assert_eq!(
         found,
         [
-            (1, Some(1000), "c1", vec![("/arango/Plan/x", "set", Some("{\"y\":1}".to_owned()))]),
+            (
+                1,
+                Some(1000),
+                "c1",
+                vec![("/arango/Plan/x", "set", Some("{\"y\":1}".to_owned()))]
+            ),
             (3, Some(1500), "c3", vec![("/arango/Plan", "delete", None)]),
         ]
     );
@@ -248,7 +272,9 @@ fn recorded_dumps_are_read() {
         let dump = open(&path);
         let tree = dump.tree(None, &go_on).unwrap();
         assert!(
-            tree.get("arango").and_then(|root| root.get("Plan")?.get("Version")).is_some(),
+            tree.get("arango")
+                .and_then(|root| root.get("Plan")?.get("Version"))
+                .is_some(),
             "{name}"
         );
         let log = dump.log(None, &go_on);
@@ -260,7 +286,9 @@ fn recorded_dumps_are_read() {
         if let Ok(log) = log {
             let lines = dump_log_entries(&log, "/arango/Plan/Version");
             assert!(
-                lines.iter().any(|line| line.operations.iter().any(|one| one.name == "increment"))
+                lines
+                    .iter()
+                    .any(|line| line.operations.iter().any(|one| one.name == "increment"))
             );
             assert!(lines.iter().all(|line| line.millis.is_some()), "{name}");
         }
@@ -272,8 +300,7 @@ fn recorded_dumps_are_read() {
 
 #[test]
 fn a_folder_with_one_dump_is_that_dump_and_a_byte_order_mark_is_skipped() {
-    let agent_server =
-        mock_agent(r#"{"configuration":{"id":"A"}}"#, STATE, r#"{"arango":{"a":1}}"#);
+    let agent_server = mock_agent(r#"{"configuration":{"id":"A"}}"#, STATE, r#"{"arango":{"a":1}}"#);
     let client = client(&agent_server.url, ClientAuth::None);
     let folder = tempfile::tempdir().unwrap();
     let agents = [agent("one", Some(11), &agent_server.url)];
@@ -281,7 +308,10 @@ fn a_folder_with_one_dump_is_that_dump_and_a_byte_order_mark_is_skipped() {
     assert_eq!(open(folder.path()).manifest().unwrap(), &first.manifest);
     take(&client, &agents, &options(folder.path())).unwrap();
     let error = Dump::open(folder.path(), &go_on).unwrap_err().to_string();
-    assert!(error.contains("a folder of 2 dumps") && error.contains(".zip"), "{error}");
+    assert!(
+        error.contains("a folder of 2 dumps") && error.contains(".zip"),
+        "{error}"
+    );
     let file = folder.path().join("tree.json");
     std::fs::write(&file, "\u{feff}{\"arango\":{\"Plan\":{\"Version\":7}}}").unwrap();
     let tree = open(&file).tree(None, &go_on).map(Json::from).unwrap();

@@ -85,7 +85,10 @@ fn m73_a_disabled_dump_sends_and_writes_nothing() {
         [dump::if_not_yet(a, "shutdown", off), dump::if_not_yet(a, "forced", off), dump::if_not_yet(a, "test_failed", off),
          dump::if_not_yet(a, "shutdown", #{ output: dir, dump_agency_on_shutdown: false })] == [(), (), (), ()]
     "#;
-    assert_eq!(run(&host().build().unwrap(), &folder, &server.url, script).unwrap(), "true");
+    assert_eq!(
+        run(&host().build().unwrap(), &folder, &server.url, script).unwrap(),
+        "true"
+    );
     assert!(server.requests().is_empty());
     assert!(file_names(folder.path()).is_empty());
 }
@@ -103,7 +106,10 @@ fn d102_there_is_one_dump_per_reason_and_failed_test() {
         }
         made
     "#;
-    assert_eq!(run(&host().build().unwrap(), &folder, &server.url, script).unwrap(), "4");
+    assert_eq!(
+        run(&host().build().unwrap(), &folder, &server.url, script).unwrap(),
+        "4"
+    );
     assert_eq!(file_names(folder.path()).len(), 4);
 }
 
@@ -151,7 +157,10 @@ fn invalid_arguments_are_rejected_before_any_request() {
         ("dump::agency(a, #{ number: -1 })", "negative"),
         ("dump::agency(7)", "Cluster or an Agency"),
         ("dump::if_not_yet(a, \"boredom\")", "shutdown, test_failed or forced"),
-        ("dump::if_not_yet(a, \"forced\", #{ timeout: 1 })", "unknown option 'timeout'"),
+        (
+            "dump::if_not_yet(a, \"forced\", #{ timeout: 1 })",
+            "unknown option 'timeout'",
+        ),
         ("dump::diff(1, 2)", "unless it is a Dump"),
         ("dump::open(dir + \"/none\")", "cannot read the dump"),
     ] {
@@ -180,5 +189,8 @@ fn read_only_runs_may_create_dumps() {
     let folder = tempfile::tempdir().unwrap();
     let host = host().permissions(Permissions::all().read_only()).build().unwrap();
     let script = "dump::agency(a, #{ output: dir }).errors.len()";
-    assert_eq!(run(&host, &folder, &agency.agent_urls().unwrap()[0], script).unwrap(), "0");
+    assert_eq!(
+        run(&host, &folder, &agency.agent_urls().unwrap()[0], script).unwrap(),
+        "0"
+    );
 }

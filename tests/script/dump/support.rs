@@ -8,8 +8,7 @@ use std::time::Duration;
 use agencysh::client::{AgencyClient, ClientAuth, ClientOptions};
 use agencysh::deadline::Deadline;
 use agencysh::dump::{
-    AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions,
-    DumpTarget, dump_agency,
+    AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget, dump_agency,
 };
 use agencysh::http::Endpoint;
 
@@ -17,7 +16,11 @@ use crate::server::{MockResponse, MockServer, ReceivedRequest, json};
 
 pub(crate) fn client(url: &str, auth: ClientAuth) -> AgencyClient {
     let endpoints = vec![Endpoint::parse(url).unwrap()];
-    let options = ClientOptions { endpoints, auth, ..ClientOptions::default() };
+    let options = ClientOptions {
+        endpoints,
+        auth,
+        ..ClientOptions::default()
+    };
     AgencyClient::new(options, Deadline::default()).unwrap()
 }
 
@@ -32,9 +35,14 @@ pub(crate) fn agent(name: &str, pid: Option<u32>, url: &str) -> DumpTarget {
 }
 
 pub(crate) fn options(folder: &Path) -> DumpOptions {
-    let destination =
-        DumpDestination::Folder { folder: folder.to_owned(), stem: "agencydump_1".to_owned() };
-    DumpOptions { request_timeout: Duration::from_secs(20), ..DumpOptions::new(destination) }
+    let destination = DumpDestination::Folder {
+        folder: folder.to_owned(),
+        stem: "agencydump_1".to_owned(),
+    };
+    DumpOptions {
+        request_timeout: Duration::from_secs(20),
+        ..DumpOptions::new(destination)
+    }
 }
 
 pub(crate) fn take(
@@ -51,12 +59,7 @@ pub(crate) fn mock_agent(config: &str, state: &str, tree: &str) -> MockServer {
     MockServer::start(move |request| respond_as_agent(request, &config, &state, &tree))
 }
 
-fn respond_as_agent(
-    request: &ReceivedRequest,
-    config: &str,
-    state: &str,
-    tree: &str,
-) -> MockResponse {
+fn respond_as_agent(request: &ReceivedRequest, config: &str, state: &str, tree: &str) -> MockResponse {
     match &*request.target {
         "/_api/agency/config" => json(200, config),
         "/_api/agency/state" => json(200, state),
@@ -84,8 +87,7 @@ pub(crate) fn files(archive: &Path, format: DumpFormat) -> BTreeMap<String, Stri
         }
         DumpFormat::Gzip => {
             let file = std::fs::File::open(archive).unwrap();
-            let whole: serde_json::Value =
-                serde_json::from_reader(flate2::read::MultiGzDecoder::new(file)).unwrap();
+            let whole: serde_json::Value = serde_json::from_reader(flate2::read::MultiGzDecoder::new(file)).unwrap();
             let members = whole.as_object().unwrap().iter();
             let text = |value: &serde_json::Value| match value {
                 serde_json::Value::String(text) => text.clone(),

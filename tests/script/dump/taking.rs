@@ -7,17 +7,15 @@ use agencysh::auth::JwtSecret;
 use agencysh::client::ClientAuth;
 use agencysh::deadline::Stop;
 use agencysh::dump::{
-    AgentProcessState, CompletedDump, DumpDestination, DumpFormat, DumpOptions, DumpTarget,
-    discover_agents, dump_agency,
+    AgentProcessState, CompletedDump, DumpDestination, DumpFormat, DumpOptions, DumpTarget, discover_agents,
+    dump_agency,
 };
 use serde_json::Value;
 
 use crate::dump::support::{agent, client, files, mock_agent, options, take};
 use crate::files::file_names;
 use crate::mock_network::MockNetwork;
-use crate::server::{
-    MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond,
-};
+use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond};
 use crate::wait::with_doubled_timeout;
 
 const FORMATS: [DumpFormat; 3] = [DumpFormat::Zip, DumpFormat::Gzip, DumpFormat::Folder];
@@ -39,13 +37,17 @@ fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
     assert_eq!(agents.len(), 3);
     let folder = tempfile::tempdir().unwrap();
     for format in FORMATS {
-        let options = DumpOptions { format, ..options(folder.path()) };
+        let options = DumpOptions {
+            format,
+            ..options(folder.path())
+        };
         let taken = take(&client, &agents, &options).unwrap();
         assert_eq!(taken.responding_agents, 3);
         let files = files(&taken.archive, format);
         let expected = ["agencyConfig", "agencyPlan", "agencyState"];
-        let expected =
-            expected.iter().flat_map(|what| (1..=3).map(move |n| format!("{what}_agent{n}.json")));
+        let expected = expected
+            .iter()
+            .flat_map(|what| (1..=3).map(move |n| format!("{what}_agent{n}.json")));
         let expected: Vec<String> = expected.chain(["manifest.json".to_owned()]).collect();
         assert_eq!(files.keys().cloned().collect::<Vec<_>>(), expected);
         let manifest = parse(&files["manifest.json"]);
@@ -70,8 +72,11 @@ fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
 
 #[test]
 fn m71_failing_agents_do_not_affect_the_files_of_others() {
-    let good =
-        mock_agent(r#"{"leaderId":"A","configuration":{"id":"A"}}"#, r#"{"log":[]}"#, r#"{"a":1}"#);
+    let good = mock_agent(
+        r#"{"leaderId":"A","configuration":{"id":"A"}}"#,
+        r#"{"log":[]}"#,
+        r#"{"a":1}"#,
+    );
     let html = MockServer::start(|_| respond(200, &[], "<html>busy</html>"));
     let rejecting = MockServer::start(|_| json(503, r#"{"error":true,"code":503}"#));
     let cutting = MockServer::start(|_| {
@@ -79,7 +84,9 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
     });
     let client = client(&good.url, ClientAuth::None);
     let mut dead = agent("dead", Some(5), "http://127.0.0.1:1");
-    dead.state = AgentProcessState::Dead { end: "signal 9".to_owned() };
+    dead.state = AgentProcessState::Dead {
+        end: "signal 9".to_owned(),
+    };
     let agents = [
         agent("gone", Some(1), &closed_port()),
         agent("html", Some(2), &html.url),
@@ -90,8 +97,11 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
     ];
     let folder = tempfile::tempdir().unwrap();
     for format in FORMATS {
-        let options =
-            DumpOptions { format, reason: "why not".to_owned(), ..options(folder.path()) };
+        let options = DumpOptions {
+            format,
+            reason: "why not".to_owned(),
+            ..options(folder.path())
+        };
         let taken = take(&client, &agents, &options).unwrap();
         assert_eq!(taken.responding_agents, 3, "{:?}", taken.manifest);
         let files = files(&taken.archive, format);
@@ -114,20 +124,29 @@ fn m71_failing_agents_do_not_affect_the_files_of_others() {
         );
         assert_eq!(files["agencyState_2.txt"], "<html>busy</html>");
         let rejected = parse(&files["agencyState_3.error.json"]);
-        assert_eq!((&rejected["status"], &rejected["body"]["code"]), (&503.into(), &503.into()));
+        assert_eq!(
+            (&rejected["status"], &rejected["body"]["code"]),
+            (&503.into(), &503.into())
+        );
         assert!(rejected["headers"]["content-type"].is_string());
         let manifest = parse(&files["manifest.json"]);
         assert_eq!(manifest["reason"], "why not");
         let agents = manifest["agents"].as_array().unwrap();
         let kinds = |index: usize| {
             let errors = agents[index]["errors"].as_array().unwrap();
-            errors.iter().map(|error| error["kind"].as_str().unwrap()).collect::<Vec<_>>()
+            errors
+                .iter()
+                .map(|error| error["kind"].as_str().unwrap())
+                .collect::<Vec<_>>()
         };
         assert_eq!(kinds(0), ["http.unreachable"; 3]);
         assert_eq!(kinds(1), ["agency.bad_answer"; 3]);
         assert_eq!(kinds(2), ["agency.refused"; 3]);
         assert_eq!(kinds(3), ["http.truncated"; 3]);
-        assert_eq!((&agents[4]["state"], &agents[4]["exit"]), (&"dead".into(), &"signal 9".into()));
+        assert_eq!(
+            (&agents[4]["state"], &agents[4]["exit"]),
+            (&"dead".into(), &"signal 9".into())
+        );
         assert!(agents[5]["errors"].as_array().unwrap().is_empty());
     }
 }
@@ -149,8 +168,13 @@ fn an_agent_that_loses_leadership_is_dumped_from_its_store() {
     let taken = take(&client, &agents, &options(folder.path())).unwrap();
     let files = files(&taken.archive, DumpFormat::Zip);
     assert_eq!(files["agencyPlan_losing.json"], r#"[{"a":1}]"#);
-    let [losing, failing] = &taken.manifest.agents[..] else { panic!("two agents") };
-    assert_eq!((losing.plan_source.as_deref(), losing.errors.len()), (Some("stores"), 0));
+    let [losing, failing] = &taken.manifest.agents[..] else {
+        panic!("two agents")
+    };
+    assert_eq!(
+        (losing.plan_source.as_deref(), losing.errors.len()),
+        (Some("stores"), 0)
+    );
     let statuses: Vec<_> = failing.errors.iter().map(|error| error.status).collect();
     assert_eq!(statuses, [Some(500), Some(500), Some(307)]);
     assert_eq!(parse(&files["agencyPlan_failing.error.json"])["status"], 307);
@@ -178,10 +202,14 @@ fn m70_a_dump_never_replaces_another_one() {
     let agents = [agent("a", None, &agent_server.url)];
     for format in FORMATS {
         let folder = tempfile::tempdir().unwrap();
-        let options = DumpOptions { format, ..options(folder.path()) };
+        let options = DumpOptions {
+            format,
+            ..options(folder.path())
+        };
         let taken: Vec<_> = std::thread::scope(|scope| {
-            let threads: Vec<_> =
-                (0..4).map(|_| scope.spawn(|| take(&client, &agents, &options).unwrap())).collect();
+            let threads: Vec<_> = (0..4)
+                .map(|_| scope.spawn(|| take(&client, &agents, &options).unwrap()))
+                .collect();
             threads.into_iter().map(|thread| thread.join().unwrap()).collect()
         });
         let ending = format.file_suffix();
@@ -228,11 +256,13 @@ fn m13_a_dump_has_no_secrets_of_the_run() {
     let folder = tempfile::tempdir().unwrap();
     let client = client(&echoing.url, auth);
     for format in FORMATS {
-        let options = DumpOptions { format, ..options(folder.path()) };
+        let options = DumpOptions {
+            format,
+            ..options(folder.path())
+        };
         let taken = take(&client, &[agent("a", None, &echoing.url)], &options).unwrap();
         let files = files(&taken.archive, format);
-        let token =
-            echoing.requests()[0].header("authorization").unwrap()["bearer ".len()..].to_owned();
+        let token = echoing.requests()[0].header("authorization").unwrap()["bearer ".len()..].to_owned();
         assert_eq!(files.len(), 4);
         for (name, text) in &files {
             assert!(!text.contains(&token), "{name}");
@@ -252,8 +282,7 @@ fn m27_a_redirect_is_a_response() {
     let redirecting = MockServer::start(move |_| redirect(307, &location));
     let folder = tempfile::tempdir().unwrap();
     let client = client(&redirecting.url, ClientAuth::None);
-    let taken =
-        take(&client, &[agent("a", None, &redirecting.url)], &options(folder.path())).unwrap();
+    let taken = take(&client, &[agent("a", None, &redirecting.url)], &options(folder.path())).unwrap();
     assert!(other.requests().is_empty());
     let files = files(&taken.archive, DumpFormat::Zip);
     assert_eq!(parse(&files["agencyState_a.error.json"])["status"], 307);
@@ -262,9 +291,8 @@ fn m27_a_redirect_is_a_response() {
 #[test]
 fn m72_unresponsive_agents_are_limited_by_the_total_timeout() {
     let silent = MockServer::start(|_| MockResponse::Hang);
-    let trickling = MockServer::start(|_| {
-        MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n".to_vec())
-    });
+    let trickling =
+        MockServer::start(|_| MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n".to_vec()));
     let good = mock_agent("{}", "{}", "{}");
     let agents = [
         agent("silent", None, &silent.url),
@@ -275,7 +303,10 @@ fn m72_unresponsive_agents_are_limited_by_the_total_timeout() {
     let client = client(&good.url, ClientAuth::None);
     let attempt = |total_timeout: Duration| {
         let begin = Instant::now();
-        let options = DumpOptions { total_timeout, ..options(folder.path()) };
+        let options = DumpOptions {
+            total_timeout,
+            ..options(folder.path())
+        };
         let taken = take(&client, &agents, &options).unwrap();
         assert!(begin.elapsed() < Duration::from_secs(15), "{:?}", begin.elapsed());
         taken
@@ -305,7 +336,10 @@ fn each_request_has_its_own_timeout() {
     let folder = tempfile::tempdir().unwrap();
     let client = network.client(&[&silent.url], Duration::from_secs(60));
     let request_timeout = Duration::from_secs(3);
-    let options = DumpOptions { request_timeout, ..options(folder.path()) };
+    let options = DumpOptions {
+        request_timeout,
+        ..options(folder.path())
+    };
 
     let taken = take(&client, &[agent("a", None, &silent.url)], &options).unwrap();
     assert_eq!(network.elapsed(), request_timeout);
@@ -321,15 +355,17 @@ fn a_cancelled_dump_leaves_no_files() {
     let folder = tempfile::tempdir().unwrap();
     let client = client(&silent.url, ClientAuth::None);
     for format in FORMATS {
-        let options = DumpOptions { format, ..options(folder.path()) };
+        let options = DumpOptions {
+            format,
+            ..options(folder.path())
+        };
         let agents = [agent("a", None, &silent.url)];
         let before = silent.requests().len();
         let is_over = || match silent.requests().len() > before {
             true => Err(Stop::Interrupted),
             false => Ok(()),
         };
-        let error =
-            dump_agency(&client, &agents, Vec::new(), &options, &is_over, &mut |_| {}).unwrap_err();
+        let error = dump_agency(&client, &agents, Vec::new(), &options, &is_over, &mut |_| {}).unwrap_err();
         assert!(
             matches!(error, agencysh::dump::DumpError::Stopped(Stop::Interrupted)),
             "{error:?}"
@@ -341,11 +377,9 @@ fn a_cancelled_dump_leaves_no_files() {
 #[test]
 fn d104_files_of_agents_with_similar_names_do_not_collide() {
     let server = mock_agent("{}", "{}", "{}");
-    let agents: Vec<DumpTarget> =
-        ["a/b", "a b", "a_b"].map(|name| agent(name, None, &server.url)).into();
+    let agents: Vec<DumpTarget> = ["a/b", "a b", "a_b"].map(|name| agent(name, None, &server.url)).into();
     let folder = tempfile::tempdir().unwrap();
-    let taken =
-        take(&client(&server.url, ClientAuth::None), &agents, &options(folder.path())).unwrap();
+    let taken = take(&client(&server.url, ClientAuth::None), &agents, &options(folder.path())).unwrap();
     assert_eq!(files(&taken.archive, DumpFormat::Zip).len(), 10);
 }
 

@@ -10,7 +10,10 @@ use crate::server::{MockResponse, MockServer, respond};
 
 /// Returns a call of `http::download` to a file in `directory`.
 fn download(directory: &Path, name: &str, options: &str) -> String {
-    format!("http::download(url, `{}`, #{{ {options} }})", directory.join(name).display())
+    format!(
+        "http::download(url, `{}`, #{{ {options} }})",
+        directory.join(name).display()
+    )
 }
 
 #[test]
@@ -26,8 +29,7 @@ fn h22_a_failed_download_keeps_the_existing_file() {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("old"), "old").unwrap();
         for name in ["old", "new"] {
-            let found =
-                eval_response(&server.url, &download(directory.path(), name, "overwrite: true"));
+            let found = eval_response(&server.url, &download(directory.path(), name, "overwrite: true"));
             assert_eq!(text(&found, "transport_error"), "closed", "{found:?}");
             assert!(!found.contains_key("body"));
         }
@@ -43,7 +45,11 @@ fn h22_directories_and_links_count_as_existing_files() {
     std::fs::create_dir(directory.path().join("directory")).unwrap();
     std::os::unix::fs::symlink("nowhere", directory.path().join("link")).unwrap();
     for name in ["directory", "link"] {
-        assert_eq!(raised(&server.url, &download(directory.path(), name, "")).0, 16, "{name}");
+        assert_eq!(
+            raised(&server.url, &download(directory.path(), name, "")).0,
+            16,
+            "{name}"
+        );
     }
     let into = download(directory.path(), "directory", "overwrite: true");
     assert_eq!(raised(&server.url, &into).0, 15);
@@ -62,8 +68,7 @@ fn h22_a_file_created_during_the_download_is_not_replaced() {
     });
     assert_eq!(raised(&server.url, &download(directory.path(), "file", "")).0, 16);
     assert_eq!(std::fs::read(&path).unwrap(), b"theirs");
-    let found: Map =
-        eval_response(&server.url, &download(directory.path(), "file", "overwrite: true"));
+    let found: Map = eval_response(&server.url, &download(directory.path(), "file", "overwrite: true"));
     assert_eq!(found["code"].as_int(), Ok(200));
     assert_eq!(std::fs::read(&path).unwrap(), b"ours");
     assert_eq!(file_names(directory.path()), ["file"]);
@@ -88,16 +93,16 @@ fn h22_a_replaced_file_keeps_its_mode_and_a_link_its_target() {
 fn h22_the_body_of_an_error_is_stored_on_request() {
     let server = MockServer::start(|_| respond(503, &[], "why"));
     let directory = tempfile::tempdir().unwrap();
-    let found =
-        eval_response(&server.url, &download(directory.path(), "file", "body_on_error: true"));
+    let found = eval_response(&server.url, &download(directory.path(), "file", "body_on_error: true"));
     assert_eq!(found["code"].as_int(), Ok(503));
     assert_eq!(std::fs::read(directory.path().join("file")).unwrap(), b"why");
 }
 
 #[test]
 fn h22_large_bodies_are_identical_with_every_framing() {
-    let body: Vec<u8> =
-        (0..3_000_000_u32).map(|n| (n.wrapping_mul(2_654_435_761) >> 24) as u8).collect();
+    let body: Vec<u8> = (0..3_000_000_u32)
+        .map(|n| (n.wrapping_mul(2_654_435_761) >> 24) as u8)
+        .collect();
     let sent = body.clone();
     let server = MockServer::start(move |request| {
         let mut bytes = Vec::new();

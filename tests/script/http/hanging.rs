@@ -60,14 +60,21 @@ impl Caller {
         let deadline = Deadline::default();
         let mut engine = Engine::new();
         register(&mut engine, NativeContext::builder().deadline(deadline.clone()).build());
-        Self { engine, deadline, directory: tempfile::tempdir().unwrap() }
+        Self {
+            engine,
+            deadline,
+            directory: tempfile::tempdir().unwrap(),
+        }
     }
 
     /// Runs `script`, which blocks, and checks when and how it ends.
     fn assert_stops(&self, cause: StopCause, url: &str, script: &str) {
         let mut scope = Scope::new();
         scope.push("url", url.to_owned());
-        scope.push("path", self.directory.path().join("file").to_string_lossy().into_owned());
+        scope.push(
+            "path",
+            self.directory.path().join("file").to_string_lossy().into_owned(),
+        );
         if script.contains("body") {
             scope.push("body", Blob::from(vec![b'x'; 16 << 20]));
         }
@@ -104,8 +111,12 @@ const CALLS: &[&str] = &["http::get(url)", "http::download(url, path)"];
 
 #[test]
 fn h24_a_server_that_never_responds() {
-    let calls =
-        ["http::get(url)", "http::head(url)", "http::post(url, `x`)", "http::download(url, path)"];
+    let calls = [
+        "http::get(url)",
+        "http::head(url)",
+        "http::post(url, `x`)",
+        "http::download(url, path)",
+    ];
     Caller::new().assert_all_stop(&silent(), &calls);
 }
 

@@ -19,10 +19,12 @@ fn run_within(deadline: Deadline, url: &str, script: &str) -> Result<Dynamic, Ma
     register(&mut engine, NativeContext::builder().deadline(deadline).build());
     let mut scope = Scope::new();
     scope.push("url", url.to_owned());
-    engine.eval_with_scope::<Dynamic>(&mut scope, script).map_err(|error| match *error {
-        rhai::EvalAltResult::ErrorRuntime(value, _) => value.cast::<Map>(),
-        other => panic!("{other}"),
-    })
+    engine
+        .eval_with_scope::<Dynamic>(&mut scope, script)
+        .map_err(|error| match *error {
+            rhai::EvalAltResult::ErrorRuntime(value, _) => value.cast::<Map>(),
+            other => panic!("{other}"),
+        })
 }
 
 fn run(url: &str, script: &str) -> Dynamic {
@@ -72,16 +74,19 @@ fn h1_h2_h3_responses_have_all_members_for_every_status() {
         _ => respond(200, &[], ""),
     });
     let found = eval_response(&server.url, "http::get(url + `/404`)");
-    assert_eq!((found["code"].as_int().unwrap(), text(&found, "body")), (404, "gone".to_owned()));
+    assert_eq!(
+        (found["code"].as_int().unwrap(), text(&found, "body")),
+        (404, "gone".to_owned())
+    );
     assert_eq!(found["headers"].as_map_ref().unwrap()["x-a"].to_string(), "b");
     assert!(found["transport_error"].is_unit());
-    assert!(
-        eval_response(&server.url, "http::get(url + `/404`, #{ body_on_error: false })")["body"]
-            .is_unit()
-    );
+    assert!(eval_response(&server.url, "http::get(url + `/404`, #{ body_on_error: false })")["body"].is_unit());
     for path in ["/204", "/200"] {
         assert_eq!(
-            text(&eval_response(&format!("{}{path}", server.url), "http::get(url)"), "body"),
+            text(
+                &eval_response(&format!("{}{path}", server.url), "http::get(url)"),
+                "body"
+            ),
             ""
         );
     }
@@ -95,7 +100,10 @@ fn h4_a_closed_port_is_code_500_with_the_system_error() {
         (500, "connect".to_owned())
     );
     let message = text(&found, "message");
-    assert!(message.contains("Could not connect to 'http+tcp://127.0.0.1:"), "{message}");
+    assert!(
+        message.contains("Could not connect to 'http+tcp://127.0.0.1:"),
+        "{message}"
+    );
     assert!(
         message.contains(&format!("failed with #{}", nix::errno::Errno::ECONNREFUSED as i32)),
         "{message}"
@@ -106,7 +114,11 @@ fn h4_a_closed_port_is_code_500_with_the_system_error() {
 #[test]
 fn h5_a_timeout_is_code_500() {
     let server = MockServer::start(|_| MockResponse::Hang);
-    assert_times_out(&server.url, "http::get(url, #{ timeout: LIMIT })", "timeout during read");
+    assert_times_out(
+        &server.url,
+        "http::get(url, #{ timeout: LIMIT })",
+        "timeout during read",
+    );
 }
 
 #[test]
@@ -142,8 +154,7 @@ fn h6_a_request_on_a_reused_connection_is_not_retried() {
 fn h8_a_timeout_of_zero_is_code_504_without_a_connection() {
     let server = MockServer::start(|_| respond(200, &[], ""));
     for timeout in ["0", "0.0", "-1", "-0.5"] {
-        let found =
-            eval_response(&server.url, &format!("http::get(url, #{{ timeout: {timeout} }})"));
+        let found = eval_response(&server.url, &format!("http::get(url, #{{ timeout: {timeout} }})"));
         assert_eq!(
             (found["code"].as_int().unwrap(), text(&found, "message")),
             (504, "Request timeout reached".to_owned())
@@ -156,12 +167,17 @@ fn h8_a_timeout_of_zero_is_code_504_without_a_connection() {
 fn h10_h12_the_number_of_redirects_is_limited() {
     let server = MockServer::start(|_| redirect(307, "/again"));
     assert_eq!(
-        run(&server.url, "http::get(url, #{ follow_redirects: false }).headers.location")
-            .to_string(),
+        run(
+            &server.url,
+            "http::get(url, #{ follow_redirects: false }).headers.location"
+        )
+        .to_string(),
         "/again"
     );
     assert_eq!(
-        run(&server.url, "http::get(url, #{ max_redirects: 0 }).code").as_int().unwrap(),
+        run(&server.url, "http::get(url, #{ max_redirects: 0 }).code")
+            .as_int()
+            .unwrap(),
         307
     );
     assert_eq!(raised(&server.url, "http::get(url, #{ max_redirects: 2 })").0, 4);
@@ -195,11 +211,12 @@ fn h16_a_token_takes_precedence_over_a_user_name() {
 
 #[test]
 fn h18_blobs_hold_the_exact_bytes() {
-    let server = MockServer::start(|_| {
-        MockResponse::Raw(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n\xff\x00".to_vec())
-    });
+    let server =
+        MockServer::start(|_| MockResponse::Raw(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n\xff\x00".to_vec()));
     assert_eq!(
-        run(&server.url, "http::get(url, #{ as_blob: true }).body").into_blob().unwrap(),
+        run(&server.url, "http::get(url, #{ as_blob: true }).body")
+            .into_blob()
+            .unwrap(),
         [0xff, 0]
     );
     assert_eq!(run(&server.url, "http::get(url).body").to_string(), "\u{fffd}\0");
@@ -281,7 +298,9 @@ fn h22_downloads_are_written_completely_or_not_at_all() {
     let path = directory.path().join("file");
     let script = |call: &str| call.replace("PATH", &format!("`{}`", path.display()));
     assert_eq!(
-        run(&server.url, &script("http::download(url + `/404`, PATH).code")).as_int().unwrap(),
+        run(&server.url, &script("http::download(url + `/404`, PATH).code"))
+            .as_int()
+            .unwrap(),
         404
     );
     assert!(!path.exists());
@@ -314,14 +333,18 @@ fn arango_verifies_certificates_according_to_the_options_of_the_run() {
         "by default any certificate is accepted"
     );
     let target = Target::agency(vec![Endpoint::parse(&url).unwrap()], ClientAuth::None);
-    let host = Host::builder().target(target).permissions(Permissions::all()).build().unwrap();
-    let found = host.eval("let r = arango::get_raw(`/x`); [r.error_num, r.error_message]").unwrap();
+    let host = Host::builder()
+        .target(target)
+        .permissions(Permissions::all())
+        .build()
+        .unwrap();
+    let found = host
+        .eval("let r = arango::get_raw(`/x`); [r.error_num, r.error_message]")
+        .unwrap();
     let found = found.to_json().unwrap();
     assert_eq!(found[0], 2001);
     assert!(found[1].as_str().unwrap().contains("SSL"), "{found}");
-    let script = format!(
-        "let said = ``; try {{ arango::reconnect(`{url}`) }} catch (e) {{ said = e.message; }} said"
-    );
+    let script = format!("let said = ``; try {{ arango::reconnect(`{url}`) }} catch (e) {{ said = e.message; }} said");
     let said = host.eval(&script).unwrap().value.to_string();
     assert!(said.contains("SSL"), "{said}");
 }
@@ -342,7 +365,10 @@ fn h23_http_to_a_tls_port_and_the_reverse_are_reported() {
     let plain = start_endless("HTTP/1.1 400 Bad Request\r\n\r\n", b"x", Duration::from_millis(3));
     let found = eval_response(&plain.replace("http://", "https://"), "http::get(url)");
     assert_eq!(text(&found, "transport_error"), "tls", "{found:?}");
-    assert!(text(&found, "message").contains("SSL: the server does not speak TLS"), "{found:?}");
+    assert!(
+        text(&found, "message").contains("SSL: the server does not speak TLS"),
+        "{found:?}"
+    );
     let secure = start_tls(|_| respond(200, &[], "hi"));
     let found = eval_response(&secure.replace("https://", "http://"), "http::get(url)");
     assert_eq!(text(&found, "transport_error"), "protocol", "{found:?}");
@@ -381,7 +407,10 @@ fn h25_every_framing_is_read_and_large_bodies_are_rejected() {
         assert_eq!(text(&found, "body"), "abcde");
     }
     let found = eval_response(&server.url, "http::head(url)");
-    assert_eq!((found["code"].as_int().unwrap(), text(&found, "body")), (200, String::new()));
+    assert_eq!(
+        (found["code"].as_int().unwrap(), text(&found, "body")),
+        (200, String::new())
+    );
     for script in ["http::get(url)", "http::get(url, #{ as_blob: true })"] {
         let found = eval_response(&server.url, script);
         assert_eq!(text(&found, "transport_error"), "too_large", "{found:?}");
@@ -422,14 +451,21 @@ fn agency_errors_have_kind_number_and_status() {
 
     let error = run_within(network.deadline(), &server.url, script).unwrap_err();
     assert_eq!(error["kind"].to_string(), "agency.no_leader");
-    assert_eq!((error["error_num"].as_int().unwrap(), error["code"].as_int().unwrap()), (503, 503));
-    assert_eq!(error["context"].as_map_ref().unwrap()["func"].to_string(), "agency::get");
+    assert_eq!(
+        (error["error_num"].as_int().unwrap(), error["code"].as_int().unwrap()),
+        (503, 503)
+    );
+    assert_eq!(
+        error["context"].as_map_ref().unwrap()["func"].to_string(),
+        "agency::get"
+    );
 }
 
 #[test]
 fn errors_in_callbacks_are_unchanged() {
     let server = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
-    let script = "try { agency::connect(#{ endpoints: url }).update(`x`, |old| { throw `mine ${old}` }) } catch (e) { e }";
+    let script =
+        "try { agency::connect(#{ endpoints: url }).update(`x`, |old| { throw `mine ${old}` }) } catch (e) { e }";
     let script = format!("let found = (); {}; found", script.replace("{ e }", "{ found = e; }"));
     assert_eq!(run(&server.url, &script).to_string(), "mine 1");
 }
@@ -464,9 +500,10 @@ fn h24_an_endless_response_ends_at_the_deadline() {
         start_endless("HTTP/1.1 200 OK\r\nX-A: ", b"x", Duration::from_millis(300)),
         start_endless("", b"HTTP/1.1 100 Continue\r\n\r\n", short),
     ] {
-        for script in
-            ["time::set_deadline(LIMIT); http::get(url)", "http::get(url, #{ timeout: LIMIT })"]
-        {
+        for script in [
+            "time::set_deadline(LIMIT); http::get(url)",
+            "http::get(url, #{ timeout: LIMIT })",
+        ] {
             assert_times_out(&url, script, "");
         }
     }
@@ -561,7 +598,11 @@ fn h16_a_user_in_the_url_becomes_basic_credentials() {
     let server = MockServer::start(|_| json(200, "{}"));
     let url = server.url.replace("http://", "http://r%6Fot:pw@");
     let found = eval_response(&url, "http::get(url)");
-    assert_eq!(text(&found, "url"), server.url, "the URL in the response has no password");
+    assert_eq!(
+        text(&found, "url"),
+        server.url,
+        "the URL in the response has no password"
+    );
     let _ = run(&url, "http::get(url, #{ jwt: `T` })");
     let requests = server.requests();
     assert_eq!(requests[0].header("authorization"), Some("Basic cm9vdDpwdw=="));
@@ -585,8 +626,7 @@ fn h17_deflate_is_decoded_in_files_too_and_a_user_agent_is_sent() {
         });
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("file");
-        let found =
-            eval_response(&server.url, &format!("http::download(url, `{}`)", path.display()));
+        let found = eval_response(&server.url, &format!("http::download(url, `{}`)", path.display()));
         assert_eq!(std::fs::read(&path).unwrap(), b"packed");
         assert_eq!(
             found["headers"].as_map_ref().unwrap()["content-encoding"].to_string(),
@@ -630,7 +670,10 @@ fn h22_a_downloaded_file_has_the_default_mode() {
     let mode = |path| std::fs::metadata(path).unwrap().permissions().mode();
     assert_eq!(mode(path), mode(other));
     let nowhere = directory.path().join("none/file");
-    assert_eq!(raised(&server.url, &format!("http::download(url, `{}`)", nowhere.display())).0, 15);
+    assert_eq!(
+        raised(&server.url, &format!("http::download(url, `{}`)", nowhere.display())).0,
+        15
+    );
     assert_eq!(raised(&server.url, "http::download(url, ``)").0, 10);
     assert_eq!(raised(&server.url, "http::get(url, #{ overwrite: true })").0, 10);
 }
@@ -642,7 +685,10 @@ fn queries_are_percent_encoded() {
         &server.url,
         "http::get(url + `/a?z=1#part`, #{ query: #{ \"q !'()*\": `x y&ü`, n: 5 } })",
     );
-    assert_eq!(server.requests()[0].target, "/a?z=1&n=5&q%20%21%27%28%29%2A=x%20y%26%C3%BC");
+    assert_eq!(
+        server.requests()[0].target,
+        "/a?z=1&n=5&q%20%21%27%28%29%2A=x%20y%26%C3%BC"
+    );
 }
 
 #[test]

@@ -15,15 +15,12 @@ use serde_json::json;
 
 use crate::engine::TestEngine;
 use crate::server::{
-    MockResponse, MockServer, ReceivedRequest, closed_port, json as respond_json, reserve_ports,
-    respond,
+    MockResponse, MockServer, ReceivedRequest, closed_port, json as respond_json, reserve_ports, respond,
 };
 use crate::wait::{assert_eq_with_doubled_timeout, wait_until};
 
 /// Starts a server that handles login and version requests; `handler` handles all others.
-pub(crate) fn server(
-    handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync + 'static,
-) -> MockServer {
+pub(crate) fn server(handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + Sync + 'static) -> MockServer {
     MockServer::start(move |request| match request.target.as_str() {
         "/_open/auth" => respond_json(404, "{}"),
         target if target.ends_with("/_api/version?details=true") => respond_json(
@@ -36,10 +33,12 @@ pub(crate) fn server(
 
 /// Returns all requests except those for login and version.
 pub(crate) fn api_requests(server: &MockServer) -> Vec<ReceivedRequest> {
-    let first = |request: &ReceivedRequest| {
-        request.target == "/_open/auth" || request.target.contains("/_api/version")
-    };
-    server.requests().into_iter().filter(|request| !first(request)).collect()
+    let first = |request: &ReceivedRequest| request.target == "/_open/auth" || request.target.contains("/_api/version");
+    server
+        .requests()
+        .into_iter()
+        .filter(|request| !first(request))
+        .collect()
 }
 
 /// Returns an engine connected to `server`.
@@ -91,10 +90,8 @@ fn a1_a_raw_response_has_the_parsed_and_the_original_body() {
             "json::equal(arango::post_raw(`{path}`, ()).parsed_body, #{{ a: [1, 2.5, ()] }})"
         ));
     }
-    engine
-        .assert_true("let r = arango::get_raw(`/text`); r.body == `words` && r.parsed_body == ()");
-    engine
-        .assert_true("let r = arango::get_raw(`/empty`); !(`body` in r) && !(`parsed_body` in r)");
+    engine.assert_true("let r = arango::get_raw(`/text`); r.body == `words` && r.parsed_body == ()");
+    engine.assert_true("let r = arango::get_raw(`/empty`); !(`body` in r) && !(`parsed_body` in r)");
     engine.assert_true("arango::get(`/text`) == `words` && arango::get(`/json`).a[0] == 1");
     engine.assert_true("let r = arango::get(`/empty`); r.code == 200 && !r.error && r.len() == 2");
 }
@@ -112,7 +109,10 @@ fn a2_an_error_body_sets_number_and_message_without_an_exception() {
     assert_eq!((int(&found, "code"), int(&found, "error_num")), (412, 1200));
     assert_eq!(found["error"].as_bool(), Ok(true));
     assert_eq!(found["error_message"].to_string(), "conflict");
-    assert_eq!(int(found["parsed_body"].as_map_ref().as_deref().unwrap(), "errorNum"), 1200);
+    assert_eq!(
+        int(found["parsed_body"].as_map_ref().as_deref().unwrap(), "errorNum"),
+        1200
+    );
     engine.assert_true("let r = arango::head_raw(`/bare`); r.error && r.error_num == 503");
 }
 
@@ -122,7 +122,10 @@ fn a3_a_verb_returns_the_error_body_and_check_raises_it() {
     let server = server(move |_| respond_json(404, body));
     let engine = connected_engine(&server);
     engine.assert_true("let r = arango::get(`/x`); r.error && r.errorNum == 1203 && r.code == 404");
-    for script in ["arango::check(arango::get(`/x`))", "arango::check(arango::get_raw(`/x`))"] {
+    for script in [
+        "arango::check(arango::get(`/x`))",
+        "arango::check(arango::get_raw(`/x`))",
+    ] {
         let error = engine.error(script);
         assert_eq!((int(&error, "error_num"), int(&error, "code")), (1203, 404), "{script}");
         assert_eq!(error["message"].to_string(), "not here");
@@ -148,9 +151,7 @@ fn a4_check_returns_the_result_without_error_and_keeps_its_argument() {
         "let r = #{ error: false, code: 200, x: 1 }; let c = arango::check(r);
          `error` in r && !(`error` in c) && c.x == 1 && c.code == 200",
     );
-    engine.assert_true(
-        "arango::check([1]) == [1] && arango::check(`text`) == `text` && arango::check(0) == 0",
-    );
+    engine.assert_true("arango::check([1]) == [1] && arango::check(`text`) == `text` && arango::check(0) == 0");
 }
 
 /// Responds to one request and closes the listener.
@@ -164,8 +165,7 @@ fn respond_once(listener: TcpListener) -> JoinHandle<()> {
             assert!(amount > 0);
             request.extend_from_slice(&buffer[..amount]);
         }
-        let response =
-            "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}";
+        let response = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}";
         stream.write_all(response.as_bytes()).unwrap();
 
         // a process that another test is starting holds copies of both sockets until its `exec`
@@ -188,9 +188,11 @@ fn a5_an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
     assert_eq!(found["error"].as_bool(), Ok(true));
     let message = found["error_message"].to_string();
     let refused = format!("failed with #{}", nix::errno::Errno::ECONNREFUSED as i32);
-    assert!(message.contains("Could not connect to") && message.contains(&refused), "{message}");
-    engine
-        .assert_true("let r = arango::get(`/x`); r.error && r.error_num == 2001 && r.code == 500");
+    assert!(
+        message.contains("Could not connect to") && message.contains(&refused),
+        "{message}"
+    );
+    engine.assert_true("let r = arango::get(`/x`); r.error && r.error_num == 2001 && r.code == 500");
     engine.assert_true("!arango::is_connected()");
     let error = engine.error("arango::check(arango::get_raw(`/x`))");
     assert_eq!(
@@ -207,15 +209,15 @@ fn a5_an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
 fn a5_a_request_is_retried_only_before_it_was_sent() {
     let server = server(|request| match request.target.as_str() {
         // the server closes the connection after its response
-        "/_db/_system/last" => {
-            MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nab".to_vec())
-        }
+        "/_db/_system/last" => MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nab".to_vec()),
         "/_db/_system/swallow" => MockResponse::RawClose(Vec::new()),
         _ => respond_json(200, "{}"),
     });
     let engine = connected_engine(&server);
     engine.assert_true("arango::get_raw(`/last`).code == 200");
-    wait_until("the server closes the connection", || server.has_closed_last_connection());
+    wait_until("the server closes the connection", || {
+        server.has_closed_last_connection()
+    });
     engine.assert_true("arango::post_raw(`/next`, `x`).code == 200");
     let requests = api_requests(&server);
     assert_eq!(
@@ -223,7 +225,11 @@ fn a5_a_request_is_retried_only_before_it_was_sent() {
         ["/_db/_system/last", "/_db/_system/next"]
     );
     assert_ne!(requests[0].connection, requests[1].connection);
-    for verb in ["post_raw(`/swallow`, `x`)", "put_raw(`/swallow`, `x`)", "get_raw(`/swallow`)"] {
+    for verb in [
+        "post_raw(`/swallow`, `x`)",
+        "put_raw(`/swallow`, `x`)",
+        "get_raw(`/swallow`)",
+    ] {
         // on a reused connection
         engine.assert_true("arango::get_raw(`/warm`).code == 200");
         let before = api_requests(&server).len();
@@ -270,8 +276,9 @@ fn a6_a_reconnect_to_an_unreachable_endpoint_raises_10_and_changes_nothing() {
 fn a6_a_failed_reconnect_is_logged_by_default() {
     let lines = Arc::new(Mutex::new(Vec::new()));
     let sink = Arc::clone(&lines);
-    let sink =
-        LogSink(Some(Arc::new(move |record: &LogRecord| sink.lock().unwrap().push(record.line()))));
+    let sink = LogSink(Some(Arc::new(move |record: &LogRecord| {
+        sink.lock().unwrap().push(record.line())
+    })));
     let engine = TestEngine::with(|builder| builder.extension(Arc::new(sink)));
     let url = closed_port();
     drop(engine.error(&format!("arango::reconnect(`{url}`, #{{ jwt: `T`, warn: false }})")));
@@ -329,7 +336,11 @@ fn a7_a_known_connection_is_reused_with_the_new_database() {
     let requests = api_requests(&server);
     assert_eq!(requests[0].connection, requests[1].connection);
     assert_eq!(requests[1].target, "/_db/d/b");
-    let logins = server.requests().iter().filter(|request| request.target == "/_open/auth").count();
+    let logins = server
+        .requests()
+        .iter()
+        .filter(|request| request.target == "/_open/auth")
+        .count();
     assert_eq!(logins, 1, "the token of the first login is reused");
 }
 
@@ -367,7 +378,10 @@ fn a9_strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
     assert_eq!(sent(0), (Some("application/json"), "{ \"a\" :1}"));
     assert_eq!(requests[0].header("accept"), Some("application/x-velocypack"));
     assert_eq!(sent(1).0, Some("application/x-velocypack"));
-    assert_eq!(agencysh::vpack::decode(&requests[1].bytes).unwrap(), json!({"a": [1]}).into());
+    assert_eq!(
+        agencysh::vpack::decode(&requests[1].bytes).unwrap(),
+        json!({"a": [1]}).into()
+    );
     assert_eq!(sent(2), (Some("application/json"), "{\"a\":[1]}"));
     assert_eq!(requests[2].header("accept"), Some("application/json"));
     assert_eq!((requests[3].method.as_str(), sent(3).1), ("DELETE", "[1]"));
@@ -378,7 +392,10 @@ fn a9_strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
     assert_eq!(sent(5), (None, ""));
     assert_eq!(requests[5].header("content-length"), Some("0"));
     assert_eq!(sent(6), (Some("text/x"), "x"));
-    assert_eq!((requests[6].header("accept"), requests[6].header("x-n")), (Some("a/b"), Some("5")));
+    assert_eq!(
+        (requests[6].header("accept"), requests[6].header("x-n")),
+        (Some("a/b"), Some("5"))
+    );
     assert_eq!((requests[7].method.as_str(), sent(7).1), ("DELETE", ""));
     assert_eq!(engine.error_num("arango::post(`/x`, |x| x)"), 10);
     assert_eq!(engine.error_num("arango::get(`/x`, #{ \"a b\": 1 })"), 10);
@@ -390,9 +407,7 @@ fn a9_files_are_sent_unchanged() {
     let server = server(|_| respond_json(200, "{}"));
     let engine = connected_engine(&server);
     std::fs::write(engine.directory.path().join("f"), [0, 159, 13, 10]).unwrap();
-    engine.exec(
-        "arango::send_file(`/x`, dir + `/f`); arango::send_file(`/x`, dir + `/f`, #{ a: 1 })",
-    );
+    engine.exec("arango::send_file(`/x`, dir + `/f`); arango::send_file(`/x`, dir + `/f`, #{ a: 1 })");
     let requests = api_requests(&server);
     assert_eq!(
         (requests[0].method.as_str(), requests[0].bytes.as_slice()),
@@ -410,8 +425,10 @@ fn a10_a_path_with_a_database_keeps_it() {
         "arango::get(`/_api/a?b=c`); arango::get(`/_db/x/_api/a`); arango::get(`_api/a`);
          arango::set_database(`ü/b c`); arango::get(`/a`); arango::get(`@evil.example/a`)",
     );
-    let targets: Vec<String> =
-        api_requests(&server).into_iter().map(|request| request.target).collect();
+    let targets: Vec<String> = api_requests(&server)
+        .into_iter()
+        .map(|request| request.target)
+        .collect();
     let expected = [
         "/_db/_system/_api/a?b=c",
         "/_db/x/_api/a",
@@ -446,14 +463,13 @@ fn a11_a_slow_request_is_408_after_the_timeout() {
 fn servers_return_version_role_and_mode() {
     let server = server(|_| respond_json(200, "{}"));
     let engine = connected_engine(&server);
-    engine.assert_true("arango::version() == `3.12.9` && arango::role() == `COORDINATOR` && arango::mode() == `server`");
+    engine
+        .assert_true("arango::version() == `3.12.9` && arango::role() == `COORDINATOR` && arango::mode() == `server`");
     engine.assert_true(&format!(
         "arango::endpoint() == `{}` && arango::protocol() == `http`",
         server.url
     ));
-    engine.assert_true(
-        "arango::is_connected() && arango::user() == `root` && arango::timeout() == 1200.0",
-    );
+    engine.assert_true("arango::is_connected() && arango::user() == `root` && arango::timeout() == 1200.0");
     let silent = MockServer::start(|request| match request.target.as_str() {
         "/_db/_system/_api/version?details=true" => respond_json(200, "{}"),
         _ => respond_json(403, "{}"),
@@ -476,7 +492,8 @@ fn compression_is_requested_only_when_enabled() {
 fn redirects_are_responses() {
     let server = server(|_| crate::server::redirect(307, "/elsewhere"));
     let engine = connected_engine(&server);
-    engine.assert_true("let r = arango::get_raw(`/x`); r.code == 307 && !r.error && r.headers.location == `/elsewhere`");
+    engine
+        .assert_true("let r = arango::get_raw(`/x`); r.code == 307 && !r.error && r.headers.location == `/elsewhere`");
     assert_eq!(api_requests(&server).len(), 1);
 }
 
@@ -502,7 +519,11 @@ fn h21_a_path_is_sent_to_the_current_server_without_its_credentials() {
 fn a_host_without_permissions_can_only_reach_its_own_server() {
     let server = server(|_| respond_json(200, "7"));
     let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], ClientAuth::None);
-    let host = Host::builder().target(target).permissions(Permissions::none()).build().unwrap();
+    let host = Host::builder()
+        .target(target)
+        .permissions(Permissions::none())
+        .build()
+        .unwrap();
     assert_eq!(host.eval("arango::get(`/x`)").unwrap().to_json().unwrap(), json!(7));
     assert_eq!(api_requests(&server)[0].header("authorization"), None);
     for (script, kind) in [

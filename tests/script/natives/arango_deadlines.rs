@@ -56,12 +56,7 @@ fn d4_arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
 }
 
 /// Runs `script`, which blocks on `hanging`, and returns the time from `cause` to its return.
-fn stop_delay(
-    script: &str,
-    current: &MockServer,
-    hanging: &MockServer,
-    cause: StopCause,
-) -> Duration {
+fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: StopCause) -> Duration {
     let limit = Duration::from_millis(200);
     let deadline = Deadline::default();
     let engine = TestEngine::with(|builder| builder.deadline(deadline.clone()));
@@ -89,7 +84,10 @@ fn stop_delay(
         }
         if cause != StopCause::ScriptDeadline {
             let error = outcome.expect_err(script);
-            assert!(matches!(*error, EvalAltResult::ErrorTerminated(..)), "{script} {cause:?}");
+            assert!(
+                matches!(*error, EvalAltResult::ErrorTerminated(..)),
+                "{script} {cause:?}"
+            );
         }
         let ended = interrupted.map_or(start + limit, |thread| thread.join().unwrap());
         stopped.saturating_duration_since(ended)
@@ -106,15 +104,12 @@ fn d4_blocked_requests_end_at_a_deadline_or_an_interrupt() {
     // takes much longer to parse than to send
     let large = format!("[{}0]", "0,".repeat(2_000_000));
     let current = server(move |request| match request.target.as_str() {
-        "/_db/_system/trickle" => {
-            MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nContent-Length: 99999\r\n\r\n".to_vec())
-        }
+        "/_db/_system/trickle" => MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nContent-Length: 99999\r\n\r\n".to_vec()),
         "/_db/_system/head" => MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nX-A: ".to_vec()),
         "/_db/_system/large" => respond_json(200, &large),
         _ => MockResponse::Hang,
     });
-    let reconnect =
-        |server: &MockServer| format!("try {{ arango::reconnect(`{}`) }} catch {{ }}", server.url);
+    let reconnect = |server: &MockServer| format!("try {{ arango::reconnect(`{}`) }} catch {{ }}", server.url);
     let scripts = [
         ("arango::get(`/x`)".to_owned(), &current),
         ("arango::post_raw(`/trickle`, 1)".to_owned(), &current),

@@ -22,8 +22,7 @@ fn with_tokens(status: u16, body: String) -> MockServer {
 }
 
 fn proofs(server: &MockServer) -> Vec<String> {
-    let proof =
-        |request: ReceivedRequest| request.header("authorization").unwrap_or("none").to_owned();
+    let proof = |request: ReceivedRequest| request.header("authorization").unwrap_or("none").to_owned();
     server
         .requests()
         .into_iter()
@@ -33,7 +32,11 @@ fn proofs(server: &MockServer) -> Vec<String> {
 }
 
 fn logins(server: &MockServer) -> Vec<ReceivedRequest> {
-    server.requests().into_iter().filter(|request| request.target == "/_open/auth").collect()
+    server
+        .requests()
+        .into_iter()
+        .filter(|request| request.target == "/_open/auth")
+        .collect()
 }
 
 #[test]
@@ -47,7 +50,10 @@ fn a_user_logs_in_once_for_a_token() {
     assert_eq!(proofs(&server), ["bearer a.b.c"; 3]);
     let logins = logins(&server);
     assert_eq!(logins.len(), 1);
-    assert_eq!((logins[0].method.as_str(), logins[0].header("authorization")), ("POST", None));
+    assert_eq!(
+        (logins[0].method.as_str(), logins[0].header("authorization")),
+        ("POST", None)
+    );
     assert_eq!(logins[0].body, r#"{"username":"u","password":"p"}"#);
 }
 
@@ -64,8 +70,7 @@ fn a_server_without_tokens_gets_user_and_password() {
 
 #[test]
 fn a_rejected_login_fails_a_reconnect_and_is_the_response_to_a_request() {
-    let body =
-        json!({"error": true, "code": 401, "errorNum": 401, "errorMessage": "wrong password"});
+    let body = json!({"error": true, "code": 401, "errorNum": 401, "errorMessage": "wrong password"});
     let server = with_tokens(401, body.to_string());
     let error = TestEngine::new().error(&format!("arango::reconnect(`{}`)", server.url));
     assert_eq!((error["error_num"].as_int(), error["code"].as_int()), (Ok(10), Ok(401)));
@@ -73,11 +78,13 @@ fn a_rejected_login_fails_a_reconnect_and_is_the_response_to_a_request() {
         (error["kind"].to_string(), error["message"].to_string()),
         ("arango.refused".to_owned(), "wrong password".to_owned())
     );
-    let auth = ClientAuth::Basic { username: "u".to_owned(), password: "p".to_owned() };
+    let auth = ClientAuth::Basic {
+        username: "u".to_owned(),
+        password: "p".to_owned(),
+    };
     let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], auth);
     let host = Host::builder().target(target).build().unwrap();
-    let found =
-        host.eval("let r = arango::get_raw(`/x`); [r.code, r.error_message, arango::user()]");
+    let found = host.eval("let r = arango::get_raw(`/x`); [r.code, r.error_message, arango::user()]");
     assert_eq!(found.unwrap().to_json().unwrap(), json!([401, "wrong password", "u"]));
     assert!(proofs(&server).is_empty(), "no request is sent without credentials");
 }
@@ -114,7 +121,14 @@ fn a_secret_signs_tokens_of_arangosh() {
         vec![Endpoint::parse(&server.url).unwrap()],
         ClientAuth::secret(JwtSecret::new(b"s3cret").unwrap()),
     );
-    drop(Host::builder().target(target).build().unwrap().eval("arango::get(`/y`)").unwrap());
+    drop(
+        Host::builder()
+            .target(target)
+            .build()
+            .unwrap()
+            .eval("arango::get(`/y`)")
+            .unwrap(),
+    );
     assert!(logins(&server).is_empty());
     assert_eq!(proofs(&server).len(), 3);
     for proof in proofs(&server) {
@@ -151,14 +165,18 @@ fn a12_a_missing_password_is_empty() {
 #[test]
 fn a_hanging_login_ends_at_the_timeout_of_the_request() {
     let server = MockServer::start(|_| MockResponse::Hang);
-    let auth = ClientAuth::Basic { username: "u".to_owned(), password: String::new() };
+    let auth = ClientAuth::Basic {
+        username: "u".to_owned(),
+        password: String::new(),
+    };
     let target = Target::agency(vec![Endpoint::parse(&server.url).unwrap()], auth);
     let host = Host::builder().target(target).build().unwrap();
     let attempt = |timeout: Duration| {
         let seconds = timeout.as_secs_f64();
         let begin = Instant::now();
-        let found =
-            host.eval(&format!("arango::set_timeout({seconds}); arango::get_raw(`/x`).error_num"));
+        let found = host.eval(&format!(
+            "arango::set_timeout({seconds}); arango::get_raw(`/x`).error_num"
+        ));
         assert!(begin.elapsed() < Duration::from_secs(30), "{:?}", begin.elapsed());
         found.unwrap().to_json().unwrap()
     };

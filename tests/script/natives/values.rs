@@ -52,8 +52,7 @@ const TREE: &str = r#"#{ Version: 7, list: [1, 2.5, (), true, "x", #{ deep: [[]]
 #[test]
 fn operations_give_the_same_for_small_and_large_responses_and_for_maps() {
     let host = Host::builder().target(Target::embedded(1)).build().unwrap();
-    let operations: Vec<String> =
-        OPERATIONS.iter().map(|code| format!("|v| {{ {code} }}")).collect();
+    let operations: Vec<String> = OPERATIONS.iter().map(|code| format!("|v| {{ {code} }}")).collect();
     let script = format!(
         r#"let a = agency::current();
            let tree = {TREE};

@@ -6,10 +6,17 @@ use agencysh::http::{Auth, HttpClient, HttpError, HttpOptions, Request, TlsOptio
 use super::*;
 use crate::tls::start_tls;
 
-const INSECURE: TlsOptions = TlsOptions { insecure: true, ca_file: None };
+const INSECURE: TlsOptions = TlsOptions {
+    insecure: true,
+    ca_file: None,
+};
 
 fn http() -> HttpClient {
-    HttpClient::new(HttpOptions { tls: INSECURE, ..HttpOptions::default() }).unwrap()
+    HttpClient::new(HttpOptions {
+        tls: INSECURE,
+        ..HttpOptions::default()
+    })
+    .unwrap()
 }
 
 /// A server with TLS that redirects to another server.
@@ -23,7 +30,10 @@ fn a_redirect_from_https_to_http_is_not_followed_with_credentials_or_a_body() {
     let plain = MockServer::start(|_| json(200, "[{}]"));
     let url = redirecting_to(&plain.url);
     let get = || Request::new("GET", &url).max_redirects(5);
-    let password = Auth::Basic { username: "root".to_owned(), password: "pw".to_owned() };
+    let password = Auth::Basic {
+        username: "root".to_owned(),
+        password: "pw".to_owned(),
+    };
     for request in [
         get().auth(Some(Auth::Bearer("T".to_owned()))),
         get().auth(Some(password)),
@@ -34,7 +44,10 @@ fn a_redirect_from_https_to_http_is_not_followed_with_credentials_or_a_body() {
         let error = http().send(request.clone(), &Deadline::default()).unwrap_err();
         assert_eq!(error.kind(), "http.plaintext_auth", "{request:?}: {error}");
         // also after a redirect within TLS
-        let request = Request { url: redirecting_to(&url), ..request };
+        let request = Request {
+            url: redirecting_to(&url),
+            ..request
+        };
         let error = http().send(request, &Deadline::default()).unwrap_err();
         assert_eq!(error.kind(), "http.plaintext_auth", "{error}");
     }
@@ -88,7 +101,10 @@ fn tokens_for_agents_with_tls_are_not_sent_to_agents_without() {
             assert_eq!(error.kind(), "http.plaintext_auth", "{error}");
         }
         let health = connect(&[&url]).health().unwrap();
-        assert!(health.agents[0].error.as_ref().unwrap().contains("has no TLS"), "{health:?}");
+        assert!(
+            health.agents[0].error.as_ref().unwrap().contains("has no TLS"),
+            "{health:?}"
+        );
     }
     assert!(plain.requests().is_empty(), "{:?}", plain.requests());
     // explicitly listed endpoints are trusted

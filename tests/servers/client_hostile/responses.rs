@@ -45,37 +45,49 @@ fn every_response_has_limits_for_memory_and_time() {
         move || MockResponse::RawClose([&head[..], b"[1]"].concat())
     };
     let chunked = "Transfer-Encoding: chunked\r\n";
-    let headers = |chunk: &'static [u8]| {
-        move || MockResponse::Endless(b"HTTP/1.1 200 OK\r\n".to_vec(), chunk.to_vec())
-    };
+    let headers = |chunk: &'static [u8]| move || MockResponse::Endless(b"HTTP/1.1 200 OK\r\n".to_vec(), chunk.to_vec());
     let cases: Vec<(&str, &str, MakeReply)> = vec![
         ("body", "http.too_large", Box::new(endless("", b"a"))),
         ("chunks", "http.too_large", Box::new(endless(chunked, b"4\r\naaaa\r\n"))),
         ("gzip", "http.too_large", Box::new(|| packed("gzip"))),
         ("deflate", "http.too_large", Box::new(|| packed("deflate"))),
-        ("stated length", "http.too_large", Box::new(raw("Content-Length: 1048577\r\n"))),
-        ("length beyond the body", "http.truncated", Box::new(raw("Content-Length: 99\r\n"))),
+        (
+            "stated length",
+            "http.too_large",
+            Box::new(raw("Content-Length: 1048577\r\n")),
+        ),
+        (
+            "length beyond the body",
+            "http.truncated",
+            Box::new(raw("Content-Length: 99\r\n")),
+        ),
         (
             "length of 30 digits",
             "http.protocol",
             Box::new(raw(&format!("Content-Length: {}\r\n", "9".repeat(30)))),
         ),
-        ("negative length", "http.protocol", Box::new(raw("Content-Length: -1\r\n"))),
+        (
+            "negative length",
+            "http.protocol",
+            Box::new(raw("Content-Length: -1\r\n")),
+        ),
         ("size of a chunk", "http.protocol", Box::new(endless(chunked, b"1"))),
         (
             "trailer line",
             "http.protocol",
             Box::new(endless(&format!("{chunked}\r\n0\r\nX: "), b"a")),
         ),
-        ("trailers", "http.timeout", Box::new(endless(&format!("{chunked}\r\n0"), b"X: a\r\n"))),
+        (
+            "trailers",
+            "http.timeout",
+            Box::new(endless(&format!("{chunked}\r\n0"), b"X: a\r\n")),
+        ),
         ("headers", "http.protocol", Box::new(headers(b"X: a\r\n"))),
         ("header line", "http.protocol", Box::new(headers(b"X"))),
         (
             "status 100",
             "http.protocol",
-            Box::new(|| {
-                MockResponse::Endless(Vec::new(), b"HTTP/1.1 100 Continue\r\n\r\n".to_vec())
-            }),
+            Box::new(|| MockResponse::Endless(Vec::new(), b"HTTP/1.1 100 Continue\r\n\r\n".to_vec())),
         ),
     ];
     let client = HttpClient::new(HttpOptions::default()).unwrap();
@@ -110,12 +122,13 @@ fn agency_responses_have_a_size_limit() {
         |one| one.health().unwrap_err(),
     ];
     // 256 MiB and one byte
-    let large =
-        MockServer::start(|_| MockResponse::RawClose(head("Content-Length: 268435457\r\n")));
+    let large = MockServer::start(|_| MockResponse::RawClose(head("Content-Length: 268435457\r\n")));
     let numbers = format!("[{}0]", "0,".repeat(1 << 24));
     let many = MockServer::start(move |_| json(200, &numbers));
-    let cases =
-        calls.iter().map(|call| (&large, call)).chain(calls[..2].iter().map(|call| (&many, call)));
+    let cases = calls
+        .iter()
+        .map(|call| (&large, call))
+        .chain(calls[..2].iter().map(|call| (&many, call)));
     for (server, call) in cases {
         // reading 16 million values takes long on a busy machine
         let error = call(&client_within(&[&server.url], 100_000));
@@ -126,8 +139,10 @@ fn agency_responses_have_a_size_limit() {
 #[test]
 fn health_is_not_checked_for_a_pool_with_too_many_agents() {
     let pool: Vec<String> = (0..1000).map(|n| format!(r#""A{n}":"tcp://127.0.0.1:1""#)).collect();
-    let config =
-        format!(r#"{{"leaderId":"A1","configuration":{{"pool":{{{}}}}}}}"#, pool.join(","));
+    let config = format!(
+        r#"{{"leaderId":"A1","configuration":{{"pool":{{{}}}}}}}"#,
+        pool.join(",")
+    );
     let server = MockServer::start(move |_| json(200, &config));
     let error = client(&server).health().unwrap_err();
     assert!(error.to_string().contains("the pool has 1000 agents"), "{error}");

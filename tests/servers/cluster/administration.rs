@@ -22,7 +22,9 @@ fn create(cluster: &TestCluster, database: &str, mut body: Value) -> Vec<(String
     let path = format!("{INFO}/get_collection_info/{database}/c");
     let planned = cluster.send_to_coordinator("GET", &path, None).body;
     let shards = planned["shards"].as_object().unwrap().iter();
-    shards.map(|(shard, servers)| (shard.clone(), sorted(servers))).collect()
+    shards
+        .map(|(shard, servers)| (shard.clone(), sorted(servers)))
+        .collect()
 }
 
 fn sorted(servers: &Value) -> Vec<String> {
@@ -64,7 +66,10 @@ fn ds4_dropping_does_not_wait_for_a_suspended_server() {
     cluster.control.suspend(&servers[0]).unwrap();
     for path in ["/_db/e/_api/collection/c", "/_api/database/e"] {
         let (dropped, taken) = timed(|| cluster.send_to_coordinator("DELETE", path, None));
-        assert!(dropped.status == 200 && taken < Duration::from_secs(2), "{dropped:?} {taken:?}");
+        assert!(
+            dropped.status == 200 && taken < Duration::from_secs(2),
+            "{dropped:?} {taken:?}"
+        );
     }
 
     cluster.control.resume(&servers[0]).unwrap();
@@ -76,7 +81,11 @@ fn ds4_dropping_does_not_wait_for_a_suspended_server() {
 fn cluster_for_moves() -> (TestCluster, String, [String; 3]) {
     let cluster = TestCluster::with_members(3, 1);
     let (shard, servers) = create(&cluster, "_system", json!({"replicationFactor": 2})).remove(0);
-    let spare = cluster.dbservers().into_iter().find(|id| !servers.contains(id)).unwrap();
+    let spare = cluster
+        .dbservers()
+        .into_iter()
+        .find(|id| !servers.contains(id))
+        .unwrap();
 
     let planned = planned(&cluster, &shard);
     let id = |position: usize| planned[position].as_str().unwrap().to_owned();
@@ -89,8 +98,7 @@ fn planned(cluster: &TestCluster, shard: &str) -> Value {
 }
 
 fn post(cluster: &TestCluster, route: &str, body: Value) -> Value {
-    let response =
-        cluster.send_to_coordinator("POST", &format!("/_admin/cluster/{route}"), Some(body));
+    let response = cluster.send_to_coordinator("POST", &format!("/_admin/cluster/{route}"), Some(body));
     assert!(response.status < 300, "{response:?}");
     response.body
 }
@@ -108,7 +116,9 @@ fn job(cluster: &TestCluster, id: &Value) -> Value {
 
 #[track_caller]
 fn wait_job(cluster: &TestCluster, id: &Value, status: &str) {
-    wait_until(&format!("job {id} is {status}"), || job(cluster, id)["status"] == status);
+    wait_until(&format!("job {id} is {status}"), || {
+        job(cluster, id)["status"] == status
+    });
 }
 
 #[test]
@@ -128,8 +138,7 @@ fn ds49_ds53_a_move_waits_for_the_copy_and_is_cancelled_when_the_maintenance_end
     sleep(Duration::from_secs(20));
     assert_eq!(job(&cluster, &id)["status"], "Pending");
 
-    let maintenance =
-        |mode| cluster.send_to_coordinator("PUT", "/_admin/cluster/maintenance", Some(json!(mode)));
+    let maintenance = |mode| cluster.send_to_coordinator("PUT", "/_admin/cluster/maintenance", Some(json!(mode)));
     maintenance("on");
     post(&cluster, "cancelAgencyJob", json!({"id": id}));
     maintenance("off");
@@ -159,7 +168,11 @@ fn ds53_a_resigned_leadership_returns_after_a_failure_with_delayed_failover() {
     let (cluster, shard, [leader, follower, _]) = cluster_for_moves();
     let delays = json!({"delayFailedFollower": 120, "delayAddFollower": 120});
     cluster.send_to(&cluster.agency_leader(), "PUT", "/_api/agency/config", Some(delays));
-    let id = post(&cluster, "resignLeadership", json!({"server": leader, "undoMoves": true}))["id"]
+    let id = post(
+        &cluster,
+        "resignLeadership",
+        json!({"server": leader, "undoMoves": true}),
+    )["id"]
         .take();
     wait_job(&cluster, &id, "Finished");
 
@@ -178,23 +191,24 @@ fn ds53_a_resigned_leadership_returns_after_a_failure_with_delayed_failover() {
 #[test]
 fn ds53_the_cluster_shrinks_from_the_greatest_id_and_grows_again() {
     let cluster = TestCluster::with_members(4, 1);
-    create(&cluster, "_system", json!({"numberOfShards": 4, "replicationFactor": 2}));
+    create(
+        &cluster,
+        "_system",
+        json!({"numberOfShards": 4, "replicationFactor": 2}),
+    );
     let servers = sorted(&json!(cluster.dbservers()));
     let path = "/_admin/cluster/numberOfServers";
 
     cluster.send_to_coordinator("PUT", path, Some(json!({"numberOfDBServers": 2})));
     let cleaned = || cluster.send_to_coordinator("GET", path, None).body["cleanedServers"].take();
-    wait_until("two servers are cleaned out", || cleaned() == json!([servers[3], servers[2]]));
+    wait_until("two servers are cleaned out", || {
+        cleaned() == json!([servers[3], servers[2]])
+    });
 
     let on_all = json!({"name": "all", "replicationFactor": 4});
-    let create_on_all =
-        || cluster.send_to_coordinator("POST", "/_api/collection", Some(on_all.clone()));
+    let create_on_all = || cluster.send_to_coordinator("POST", "/_api/collection", Some(on_all.clone()));
     create_on_all().assert_error(500, 1487);
-    cluster.send_to_coordinator(
-        "PUT",
-        path,
-        Some(json!({"numberOfDBServers": 4, "cleanedServers": []})),
-    );
+    cluster.send_to_coordinator("PUT", path, Some(json!({"numberOfDBServers": 4, "cleanedServers": []})));
     assert_eq!(create_on_all().status, 200);
 }
 
@@ -202,15 +216,20 @@ fn ds53_the_cluster_shrinks_from_the_greatest_id_and_grows_again() {
 fn ds61_each_server_has_its_own_failure_points() {
     let cluster = TestCluster::with_members(1, 1);
     for server in one_of_each_role(&cluster) {
-        let send = |method, rest: &str| {
-            cluster.send_to(&server, method, &format!("{FAIL_AT}{rest}"), None).body
-        };
-        assert_eq!((send("GET", ""), send("GET", "/all")), (json!(true), json!([])), "{server}");
+        let send = |method, rest: &str| cluster.send_to(&server, method, &format!("{FAIL_AT}{rest}"), None).body;
+        assert_eq!(
+            (send("GET", ""), send("GET", "/all")),
+            (json!(true), json!([])),
+            "{server}"
+        );
 
         for name in ["/A%3A%3Ab", "//c/", "/d"] {
             assert_eq!(send("PUT", name), true);
         }
-        assert_eq!((send("DELETE", "/d"), send("DELETE", "/unset")), (json!(true), json!(true)));
+        assert_eq!(
+            (send("DELETE", "/d"), send("DELETE", "/unset")),
+            (json!(true), json!(true))
+        );
         assert_eq!(send("GET", "/all"), json!(["A::b", "c"]));
 
         assert_eq!((send("DELETE", "/"), send("GET", "/all")), (json!(true), json!([])));
@@ -224,14 +243,19 @@ fn ds61_a_crash_ends_one_server_and_its_failure_points() {
     for (before, server) in one_of_each_role(&cluster).iter().enumerate() {
         cluster.send_to(server, "PUT", &format!("{FAIL_AT}/point"), None);
         let timeout = Duration::from_secs(5);
-        let response = cluster.control.request(server, "PUT", "/_admin/debug/crash", None, timeout);
+        let response = cluster
+            .control
+            .request(server, "PUT", "/_admin/debug/crash", None, timeout);
         assert!(response.is_err(), "{response:?}");
 
         let crashes = cluster.control.crashes();
         assert_eq!((crashes.len(), crashes[before].exit.signal), (before + 1, Some(9)));
 
         cluster.control.restart(server).unwrap();
-        assert_eq!(cluster.send_to(server, "GET", &format!("{FAIL_AT}/all"), None).body, json!([]));
+        assert_eq!(
+            cluster.send_to(server, "GET", &format!("{FAIL_AT}/all"), None).body,
+            json!([])
+        );
     }
 }
 
@@ -240,7 +264,9 @@ fn c8_only_coordinators_administer_the_cluster() {
     let cluster = TestCluster::with_members(1, 1);
     for server in &one_of_each_role(&cluster)[..2] {
         for path in ["/_admin/cluster/cleanOutServer", "/_api/cluster/cluster-info/flush"] {
-            cluster.send_to(server, "POST", path, Some(json!({}))).assert_error(403, 403);
+            cluster
+                .send_to(server, "POST", path, Some(json!({})))
+                .assert_error(403, 403);
         }
     }
 }
@@ -250,16 +276,14 @@ fn a_db_server_has_metrics_of_shards_and_heartbeats() {
     let cluster = TestCluster::with_members(1, 1);
     let [agent, server, _] = one_of_each_role(&cluster);
     let metric = |name: &str| {
-        let response = cluster.control.request(
-            &server,
-            "GET",
-            "/_admin/metrics/v2",
-            None,
-            Duration::from_secs(5),
-        );
+        let response = cluster
+            .control
+            .request(&server, "GET", "/_admin/metrics/v2", None, Duration::from_secs(5));
         let text = String::from_utf8(response.unwrap().body.to_vec()).unwrap();
-        let line =
-            text.lines().find(|line| line.starts_with(&format!("arangodb_{name}{{"))).unwrap();
+        let line = text
+            .lines()
+            .find(|line| line.starts_with(&format!("arangodb_{name}{{")))
+            .unwrap();
         line.rsplit_once(' ').unwrap().1.parse::<u64>().unwrap()
     };
 

@@ -12,7 +12,10 @@ fn s1_every_server_is_registered_and_good() {
     let cluster = TestCluster::with_members(3, 1);
     let tree = cluster.tree();
     assert_eq!(tree["Supervision"]["State"]["Mode"], "Normal");
-    let all = [("DBServers", cluster.dbservers()), ("Coordinators", cluster.coordinators())];
+    let all = [
+        ("DBServers", cluster.dbservers()),
+        ("Coordinators", cluster.coordinators()),
+    ];
     for (list, servers) in all {
         for id in servers {
             assert_eq!(tree["Plan"][list][&id], "none", "{id}");
@@ -20,7 +23,10 @@ fn s1_every_server_is_registered_and_good() {
             assert_eq!(tree["Current"]["ServersKnown"][&id], json!({ "rebootId": 1 }), "{id}");
             assert_eq!(tree["Supervision"]["Health"][&id]["Status"], "GOOD", "{id}");
             let registered = &tree["Current"]["ServersRegistered"][&id];
-            assert!(registered["endpoint"].as_str().unwrap().starts_with("tcp://"), "{registered}");
+            assert!(
+                registered["endpoint"].as_str().unwrap().starts_with("tcp://"),
+                "{registered}"
+            );
             assert!(registered["timestamp"].as_str().unwrap().ends_with('Z'), "{registered}");
             assert_eq!(registered["engine"], "rocksdb");
             let short = &tree["Target"]["MapUniqueToShortID"][&id];
@@ -39,19 +45,16 @@ fn s2_no_id_is_returned_twice() {
     // coordinators take the ids of new logs from the same counter
     let (mut ids, mut creations) = (Vec::new(), Vec::new());
     for _ in 0..3 {
-        creations.push(cluster.spawn_request(
-            "POST",
-            "/_db/d/_api/log",
-            json!({ "waitForReady": false }),
-            None,
-        ));
+        creations.push(cluster.spawn_request("POST", "/_db/d/_api/log", json!({ "waitForReady": false }), None));
         for _ in 0..20 {
             let first = cluster.client.unique_id(3).unwrap();
             ids.extend(first..first + 3);
         }
     }
     ids.extend(
-        creations.into_iter().map(|made| made.join().unwrap().result()["id"].as_u64().unwrap()),
+        creations
+            .into_iter()
+            .map(|made| made.join().unwrap().result()["id"].as_u64().unwrap()),
     );
 
     assert_eq!(BTreeSet::from_iter(&ids).len(), ids.len());
@@ -78,8 +81,7 @@ fn assert_system_collections(tree: &Value, replication_factor: usize) {
     let planned = tree["Plan"]["Collections"]["_system"].as_object().unwrap();
     let mut names: Vec<_> = planned.values().map(|entry| entry["name"].as_str().unwrap()).collect();
     names.sort_unstable();
-    let expected =
-        "_analyzers _appbundles _apps _aqlfunctions _frontend _graphs _jobs _queues _users";
+    let expected = "_analyzers _appbundles _apps _aqlfunctions _frontend _graphs _jobs _queues _users";
     assert_eq!(names.join(" "), expected);
 
     let graphs = planned.values().find(|entry| entry["name"] == "_graphs").unwrap();
@@ -93,7 +95,10 @@ fn assert_system_collections(tree: &Value, replication_factor: usize) {
 
         let shard = entry["shards"].as_object().unwrap().keys().next().unwrap();
         assert_eq!(entry["shards"], json!({ shard: servers }));
-        assert_eq!(tree["Current"]["Collections"]["_system"][id][shard]["servers"], *servers);
+        assert_eq!(
+            tree["Current"]["Collections"]["_system"][id][shard]["servers"],
+            *servers
+        );
     }
 }
 

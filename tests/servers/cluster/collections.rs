@@ -19,7 +19,11 @@ fn collection(cluster: &TestCluster, body: Value) -> String {
 
 /// Returns the collection in Plan.
 fn planned(cluster: &TestCluster, id: &str) -> Value {
-    cluster.client.get(&format!("Plan/Collections/{DATABASE}/{id}")).unwrap().unwrap_or_default()
+    cluster
+        .client
+        .get(&format!("Plan/Collections/{DATABASE}/{id}"))
+        .unwrap()
+        .unwrap_or_default()
 }
 
 fn group_of(cluster: &TestCluster, id: &str) -> Value {
@@ -50,12 +54,19 @@ fn s52_a_collection_has_a_group_logs_and_shards() {
     });
     let id = collection(&cluster, body);
     let plan = planned(&cluster, &id);
-    let shards: Vec<&str> =
-        plan["shardsR2"].as_array().unwrap().iter().map(|shard| shard.as_str().unwrap()).collect();
+    let shards: Vec<&str> = plan["shardsR2"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|shard| shard.as_str().unwrap())
+        .collect();
     assert_eq!(shards.len(), 3);
     let group = group_of(&cluster, &id);
     assert_eq!(group["Plan"]["shardSheaves"].as_array().unwrap().len(), 3);
-    assert_eq!(group["Current"]["supervision"]["targetVersion"], group["Target"]["version"]);
+    assert_eq!(
+        group["Current"]["supervision"]["targetVersion"],
+        group["Target"]["version"]
+    );
     for (log, shard) in logs_of(&cluster, &id).iter().zip(&shards) {
         let state = log.wait_established();
         let servers = plan["shards"][shard].as_array().unwrap();
@@ -64,15 +75,17 @@ fn s52_a_collection_has_a_group_logs_and_shards() {
         assert_eq!(state.plan["properties"]["implementation"]["type"], "document");
         let path = format!("Current/Collections/{DATABASE}/{id}/{shard}");
         let current = wait_for("the shard in Current", || cluster.client.get(&path).unwrap());
-        assert_eq!((&current["error"], &current["servers"][0]), (&json!(false), &servers[0]));
+        assert_eq!(
+            (&current["error"], &current["servers"][0]),
+            (&json!(false), &servers[0])
+        );
     }
 }
 
 #[test]
 fn s53_shards_follow_the_leaders_of_their_logs() {
     let cluster = TestCluster::with_members(3, 1);
-    let body =
-        json!({ "name": "c", "numberOfShards": 1, "replicationFactor": 3, "writeConcern": 2 });
+    let body = json!({ "name": "c", "numberOfShards": 1, "replicationFactor": 3, "writeConcern": 2 });
     let id = collection(&cluster, body);
     let shard = planned(&cluster, &id)["shardsR2"][0].as_str().unwrap().to_owned();
     let log = logs_of(&cluster, &id).remove(0);
@@ -82,7 +95,10 @@ fn s53_shards_follow_the_leaders_of_their_logs() {
         let path = format!("Current/Collections/{DATABASE}/{id}/{shard}/servers");
         let current = cluster.client.get(&path).unwrap().unwrap_or_default();
         let plan = planned(&cluster, &id)["shards"][&shard].clone();
-        (plan[0].as_str().map(str::to_owned), current[0].as_str().map(str::to_owned))
+        (
+            plan[0].as_str().map(str::to_owned),
+            current[0].as_str().map(str::to_owned),
+        )
     };
     assert_eq!(before.target["leader"], json!(leader));
     cluster.control.suspend(&leader).unwrap();
@@ -90,14 +106,18 @@ fn s53_shards_follow_the_leaders_of_their_logs() {
         state.leader().is_some_and(|id| id != leader) && state.is_established()
     });
     let second = state.leader().map(str::to_owned);
-    wait_until("the new leader of the shard", || first() == (second.clone(), second.clone()));
+    wait_until("the new leader of the shard", || {
+        first() == (second.clone(), second.clone())
+    });
     cluster.control.resume(&leader).unwrap();
     let state = log.wait("return of the leadership", |state| {
         state.leader() == Some(&*leader) && state.is_established()
     });
     assert_eq!(state.term(), before.term() + 3);
     let back = Some(leader);
-    wait_until("the former leader of the shard", || first() == (back.clone(), back.clone()));
+    wait_until("the former leader of the shard", || {
+        first() == (back.clone(), back.clone())
+    });
 }
 
 #[test]
@@ -135,15 +155,25 @@ fn s54_the_replication_factor_of_a_group_is_changed() {
 fn s55_collections_of_a_group_share_logs_until_the_last_one_is_dropped() {
     let cluster = TestCluster::with_members(3, 1);
     let (first, second) = (unique(&cluster, "c"), unique(&cluster, "c"));
-    let id =
-        collection(&cluster, json!({ "name": first, "numberOfShards": 2, "replicationFactor": 2 }));
+    let id = collection(
+        &cluster,
+        json!({ "name": first, "numberOfShards": 2, "replicationFactor": 2 }),
+    );
     let other = collection(&cluster, json!({ "name": second, "distributeShardsLike": first }));
     let logs: Vec<u64> = logs_of(&cluster, &id).iter().map(|log| log.id).collect();
-    assert_eq!(logs_of(&cluster, &other).iter().map(|log| log.id).collect::<Vec<_>>(), logs);
+    assert_eq!(
+        logs_of(&cluster, &other).iter().map(|log| log.id).collect::<Vec<_>>(),
+        logs
+    );
     let group = planned(&cluster, &id)["groupId"].clone();
     assert_eq!(planned(&cluster, &other)["groupId"], group);
     let shards = |id: &str| -> BTreeSet<String> {
-        planned(&cluster, id)["shards"].as_object().unwrap().keys().cloned().collect()
+        planned(&cluster, id)["shards"]
+            .as_object()
+            .unwrap()
+            .keys()
+            .cloned()
+            .collect()
     };
     assert!(shards(&id).is_disjoint(&shards(&other)));
     for name in [&second, &first] {
@@ -172,7 +202,10 @@ fn s56_the_hidden_collections_of_a_smart_edge_collection_have_the_shards() {
     });
     let id = collection(&cluster, body);
     let visible = planned(&cluster, &id);
-    assert!(visible["shards"].as_object().is_none_or(|shards| shards.is_empty()), "{visible}");
+    assert!(
+        visible["shards"].as_object().is_none_or(|shards| shards.is_empty()),
+        "{visible}"
+    );
     let shadows = visible["shadowCollections"].as_array().unwrap();
     assert_eq!(shadows.len(), 3, "{visible}");
     let names: BTreeSet<String> = shadows

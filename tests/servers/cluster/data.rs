@@ -7,7 +7,9 @@ use serde_json::{Value, json};
 use crate::cluster::support::{DATABASE, ReplicatedLog, TestCluster, wait_until};
 
 fn entries(log: &ReplicatedLog<'_>) -> Vec<Value> {
-    let response = log.cluster.send_to_coordinator("GET", &log.url("/head?limit=100"), None);
+    let response = log
+        .cluster
+        .send_to_coordinator("GET", &log.url("/head?limit=100"), None);
     response.result().as_array().unwrap().clone()
 }
 
@@ -26,13 +28,14 @@ fn s57_a_new_log_has_one_entry_and_flags_append_configurations() {
     );
     assert_eq!(meta["participants"]["generation"], 1);
     let follower = log.follower();
-    log.edit_and_wait(|target| {
-        target["participants"][&follower] = json!({ "allowedAsLeader": false })
-    });
+    log.edit_and_wait(|target| target["participants"][&follower] = json!({ "allowedAsLeader": false }));
     let now = entries(&log);
     assert_eq!(now.len(), 2, "{now:?}");
     let meta = &now[1]["meta"];
-    assert_eq!((&now[1]["logIndex"], &meta["type"]), (&json!(2), &json!("UpdateInnerTermConfig")));
+    assert_eq!(
+        (&now[1]["logIndex"], &meta["type"]),
+        (&json!(2), &json!("UpdateInnerTermConfig"))
+    );
     assert_eq!(meta["participants"]["generation"], 2);
     let safe: BTreeSet<&String> = meta["safeRebootIds"].as_object().unwrap().keys().collect();
     assert_eq!(safe.len(), 3);
@@ -41,8 +44,9 @@ fn s57_a_new_log_has_one_entry_and_flags_append_configurations() {
 #[test]
 fn s58_an_insert_returns_the_quorum() {
     let cluster = TestCluster::with_members(3, 1);
-    let log = cluster
-        .create_log(&cluster.dbservers(), |target| target["config"]["softWriteConcern"] = json!(3));
+    let log = cluster.create_log(&cluster.dbservers(), |target| {
+        target["config"]["softWriteConcern"] = json!(3)
+    });
     let all = |response: &Value| response["result"]["quorum"]["quorum"].as_array().unwrap().len();
     log.wait("write concern 3", |state| {
         state.effective_write_concern() == 3 && state.is_established()
@@ -50,7 +54,10 @@ fn s58_an_insert_returns_the_quorum() {
     let inserted = log.insert(json!({ "n": 1 }));
     assert_eq!(inserted.status, 201, "{inserted:?}");
     let result = inserted.result();
-    assert!(result["result"]["commitIndex"].as_u64() >= result["index"].as_u64(), "{result}");
+    assert!(
+        result["result"]["commitIndex"].as_u64() >= result["index"].as_u64(),
+        "{result}"
+    );
     assert_eq!(all(result), 3);
     let follower = log.follower();
     cluster.control.suspend(&follower).unwrap();
@@ -107,10 +114,12 @@ fn s59_committed_entries_survive_a_term_without_leader() {
 fn s60_a_log_is_ready_when_the_create_request_returns() {
     let cluster = TestCluster::with_members(4, 1);
     let path = format!("/_db/{DATABASE}/_api/log");
-    let body =
-        json!({ "config": { "writeConcern": 2, "softWriteConcern": 2, "waitForSync": false } });
+    let body = json!({ "config": { "writeConcern": 2, "softWriteConcern": 2, "waitForSync": false } });
     let made = cluster.send_to_coordinator("POST", &path, Some(body));
-    let log = ReplicatedLog { cluster: &cluster, id: made.result()["id"].as_u64().unwrap() };
+    let log = ReplicatedLog {
+        cluster: &cluster,
+        id: made.result()["id"].as_u64().unwrap(),
+    };
     let state = log.state();
     assert!(state.is_established());
     let servers: BTreeSet<String> = made.result()["servers"]
@@ -133,8 +142,11 @@ fn s60_a_log_is_ready_when_the_create_request_returns() {
     wait_until("reboot ids of all participants", &safe);
     // they are updated when a participant is replaced
     let old = log.follower();
-    let new =
-        cluster.dbservers().into_iter().find(|id| !state.participants().contains(id)).unwrap();
+    let new = cluster
+        .dbservers()
+        .into_iter()
+        .find(|id| !state.participants().contains(id))
+        .unwrap();
     let replaced = cluster.send_to_coordinator(
         "POST",
         &log.url(&format!("/participant/{old}/replace-with/{new}")),
@@ -155,10 +167,15 @@ fn s61_changes_are_visible_when_the_request_returns() {
     log.wait_established();
     let call = |method: &str, rest: &str| cluster.send_to_coordinator(method, &log.url(rest), None);
     let leader = call("POST", &format!("/leader/{}", servers[1]));
-    assert_eq!((leader.status, log.state().target["leader"].as_str()), (200, Some(&*servers[1])));
+    assert_eq!(
+        (leader.status, log.state().target["leader"].as_str()),
+        (200, Some(&*servers[1]))
+    );
     let version = log.state().target["version"].clone();
-    let replaced =
-        call("POST", &format!("/participant/{}/replace-with/{}", servers[1], servers[4]));
+    let replaced = call(
+        "POST",
+        &format!("/participant/{}/replace-with/{}", servers[1], servers[4]),
+    );
     assert_eq!(replaced.status, 200, "{replaced:?}");
     let target = log.state().target;
     assert_eq!((&target["leader"], &target["version"]), (&json!(servers[4]), &version));
@@ -168,8 +185,14 @@ fn s61_changes_are_visible_when_the_request_returns() {
     let before = log.state().target;
     for (method, rest) in [
         ("POST", format!("/leader/{}", servers[5])),
-        ("POST", format!("/participant/{}/replace-with/{}", servers[5], servers[3])),
-        ("POST", format!("/participant/{}/replace-with/{}", servers[0], servers[2])),
+        (
+            "POST",
+            format!("/participant/{}/replace-with/{}", servers[5], servers[3]),
+        ),
+        (
+            "POST",
+            format!("/participant/{}/replace-with/{}", servers[0], servers[2]),
+        ),
     ] {
         let rejected = call(method, &rest);
         assert_eq!(rejected.status, 412, "{rest}: {rejected:?}");

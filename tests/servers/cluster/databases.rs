@@ -34,20 +34,31 @@ fn request(cluster: &TestCluster, method: &str, path: &str, body: Value) -> Json
 
 /// Returns the servers of each shard, the leader first.
 fn rows(cluster: &TestCluster, collection: &str) -> Vec<Vec<String>> {
-    let shown = request(cluster, "GET", &format!("{collection}/shards?details=true"), Value::Null);
+    let shown = request(
+        cluster,
+        "GET",
+        &format!("{collection}/shards?details=true"),
+        Value::Null,
+    );
     let shards = shown.body["shards"].as_object().unwrap();
-    shards.values().map(|servers| serde_json::from_value(servers.clone()).unwrap()).collect()
+    shards
+        .values()
+        .map(|servers| serde_json::from_value(servers.clone()).unwrap())
+        .collect()
 }
 
 fn create_and_drop(version: &str) {
     let cluster = TestCluster::with_members(3, 1);
     let name = format!("v{version}-{}", cluster.unique());
     let options = json!({ "replicationVersion": version, "replicationFactor": 2 });
-    let made =
-        request(&cluster, "POST", "/_api/database", json!({ "name": name, "options": options }));
+    let made = request(
+        &cluster,
+        "POST",
+        "/_api/database",
+        json!({ "name": name, "options": options }),
+    );
     assert_eq!((made.status, made.result()), (201, &json!(true)));
-    let twice =
-        cluster.send_to_coordinator("POST", "/_api/database", Some(json!({ "name": name })));
+    let twice = cluster.send_to_coordinator("POST", "/_api/database", Some(json!({ "name": name })));
     twice.assert_error(409, 1207);
     let names = request(&cluster, "GET", "/_api/database", Value::Null);
     assert!(names.result().as_array().unwrap().contains(&json!(name)));
@@ -65,7 +76,10 @@ fn create_and_drop(version: &str) {
     let made = request(&cluster, "POST", &collections, body);
     let id = made.body["id"].as_str().unwrap();
     let shards = rows(&cluster, &format!("{collections}/c"));
-    assert!(shards.len() == 3 && shards.iter().all(|servers| servers.len() == 2), "{shards:?}");
+    assert!(
+        shards.len() == 3 && shards.iter().all(|servers| servers.len() == 2),
+        "{shards:?}"
+    );
     let reports = format!("Current/Collections/{name}/{id}");
     let reports = cluster.client.get(&reports).unwrap().unwrap_or_default();
     assert_eq!(reports.as_object().unwrap().len(), 3);
@@ -80,10 +94,14 @@ fn create_and_drop(version: &str) {
         rows.iter().all(|servers| servers.len() == 3)
     });
     request(&cluster, "DELETE", &format!("{collections}/c"), Value::Null);
-    cluster.send_to_coordinator("GET", &format!("{collections}/c"), None).assert_error(404, 1203);
+    cluster
+        .send_to_coordinator("GET", &format!("{collections}/c"), None)
+        .assert_error(404, 1203);
 
     request(&cluster, "DELETE", &format!("/_api/database/{name}"), Value::Null);
-    cluster.send_to_coordinator("GET", &collections, None).assert_error(404, 1228);
+    cluster
+        .send_to_coordinator("GET", &collections, None)
+        .assert_error(404, 1228);
     wait_until("removal of the database", || {
         let left = |path: &&str| cluster.client.exists(&format!("{path}/{name}")).unwrap();
         !DATABASE_PATHS.iter().any(left)
@@ -106,8 +124,7 @@ fn c6_1_a_database_is_completed_after_its_client_has_disconnected() {
     let server = cluster.dbservers()[0].clone();
     cluster.control.suspend(&server).unwrap();
     let body = json!({ "name": "late" });
-    let client =
-        cluster.spawn_request("POST", "/_api/database", body.clone(), Some(Duration::from_secs(2)));
+    let client = cluster.spawn_request("POST", "/_api/database", body.clone(), Some(Duration::from_secs(2)));
     cluster.wait("the database in the plan", |tree| {
         (tree["Plan"]["Databases"]["late"]["isBuilding"] == true).then_some(())
     });
@@ -117,7 +134,9 @@ fn c6_1_a_database_is_completed_after_its_client_has_disconnected() {
         let planned = tree["Plan"]["Databases"].get("late")?;
         planned.get("isBuilding").is_none().then_some(())
     });
-    cluster.send_to_coordinator("POST", "/_api/database", Some(body)).assert_error(409, 1207);
+    cluster
+        .send_to_coordinator("POST", "/_api/database", Some(body))
+        .assert_error(409, 1207);
     request(&cluster, "DELETE", "/_api/database/late", Value::Null);
 }
 

@@ -24,16 +24,16 @@ pub(crate) fn with_both_versions(properties: &Value, test: impl Fn(&Collection<'
 }
 
 impl<'a> Collection<'a> {
-    pub(crate) fn create(
-        cluster: &'a TestCluster,
-        database: &'static str,
-        mut properties: Value,
-    ) -> Self {
+    pub(crate) fn create(cluster: &'a TestCluster, database: &'static str, mut properties: Value) -> Self {
         properties["name"] = json!("c");
         let path = format!("/_db/{database}/_api/collection");
         let created = cluster.send_to_coordinator("POST", &path, Some(properties));
         assert_eq!(created.status, 200, "{created:?}");
-        Self { cluster, database, id: created.body["id"].as_str().unwrap().to_owned() }
+        Self {
+            cluster,
+            database,
+            id: created.body["id"].as_str().unwrap().to_owned(),
+        }
     }
 
     /// The path of its documents, followed by `rest`.
@@ -43,11 +43,8 @@ impl<'a> Collection<'a> {
 
     /// A request about its documents; null is no body.
     pub(crate) fn send(&self, method: &str, rest: &str, body: Value) -> JsonResponse {
-        self.cluster.send_to_coordinator(
-            method,
-            &self.path(rest),
-            Some(body).filter(|body| !body.is_null()),
-        )
+        self.cluster
+            .send_to_coordinator(method, &self.path(rest), Some(body).filter(|body| !body.is_null()))
     }
 
     /// A request about the collection.
@@ -58,15 +55,21 @@ impl<'a> Collection<'a> {
 
     fn with_header(&self, method: &str, rest: &str, header: (&str, &str), body: &str) -> Response {
         let url = self.cluster.control.find("coordinator1").unwrap().url + self.path(rest).as_str();
-        let request = Request::new(method, url).header(header.0, header.1).body(body.to_owned());
+        let request = Request::new(method, url)
+            .header(header.0, header.1)
+            .body(body.to_owned());
         let http = HttpClient::new(HttpOptions::default()).unwrap();
-        http.send(request.timeout(Duration::from_secs(10)), &simulated::deadline()).unwrap()
+        http.send(request.timeout(Duration::from_secs(10)), &simulated::deadline())
+            .unwrap()
     }
 
     /// The attributes of a document that do not begin with `_`.
     fn content(&self, key: &str) -> Value {
         let mut document = self.send("GET", &format!("/{key}"), Value::Null).body;
-        document.as_object_mut().unwrap().retain(|name, _| !name.starts_with('_'));
+        document
+            .as_object_mut()
+            .unwrap()
+            .retain(|name, _| !name.starts_with('_'));
         document
     }
 
@@ -76,11 +79,21 @@ impl<'a> Collection<'a> {
 }
 
 fn header<'a>(response: &'a Response, name: &str) -> &'a str {
-    response.headers.iter().find(|(own, _)| own == name).map_or("", |(_, value)| value)
+    response
+        .headers
+        .iter()
+        .find(|(own, _)| own == name)
+        .map_or("", |(_, value)| value)
 }
 
 fn error_numbers(response: &JsonResponse) -> Value {
-    response.body.as_array().unwrap().iter().map(|element| element["errorNum"].clone()).collect()
+    response
+        .body
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|element| element["errorNum"].clone())
+        .collect()
 }
 
 #[test]
@@ -91,24 +104,37 @@ fn ds8_a_document_is_inserted_read_replaced_updated_and_removed() {
         (body["_id"], body["_rev"]) = (json!("other/1"), json!("mine"));
         let inserted = c.send("POST", "", body);
         let (key, first) = (inserted.body["_key"].as_str().unwrap(), &inserted.body["_rev"]);
-        assert_eq!(inserted.body, json!({ "_id": format!("c/{key}"), "_key": key, "_rev": first }));
+        assert_eq!(
+            inserted.body,
+            json!({ "_id": format!("c/{key}"), "_key": key, "_rev": first })
+        );
         assert_eq!((inserted.status, c.content(key)), (202, content));
         assert_ne!(first, "mine");
 
-        let next =
-            c.send("POST", "", json!({})).body["_key"].as_str().unwrap().parse::<u64>().unwrap();
+        let next = c.send("POST", "", json!({})).body["_key"]
+            .as_str()
+            .unwrap()
+            .parse::<u64>()
+            .unwrap();
         assert!(next > key.parse::<u64>().unwrap());
 
         let path = format!("/{key}");
-        let replaced =
-            c.send("PUT", &format!("{path}?waitForSync=true"), json!({ "a": 1, "_key": "x" }));
+        let replaced = c.send(
+            "PUT",
+            &format!("{path}?waitForSync=true"),
+            json!({ "a": 1, "_key": "x" }),
+        );
         assert_eq!(
             (replaced.status, &replaced.body["_oldRev"], c.content(key)),
             (201, first, json!({ "a": 1 }))
         );
 
         let updated = c
-            .send("PATCH", &format!("{path}?returnOld=true&returnNew=true"), json!({ "b": 2 }))
+            .send(
+                "PATCH",
+                &format!("{path}?returnOld=true&returnNew=true"),
+                json!({ "b": 2 }),
+            )
             .body;
         assert_eq!(
             (&updated["old"]["_rev"], &updated["new"]["a"]),
@@ -116,7 +142,10 @@ fn ds8_a_document_is_inserted_read_replaced_updated_and_removed() {
         );
 
         let removed = c.send("DELETE", &path, Value::Null);
-        assert_eq!((removed.status, &removed.body["_rev"], c.count()), (202, &updated["_rev"], 1));
+        assert_eq!(
+            (removed.status, &removed.body["_rev"], c.count()),
+            (202, &updated["_rev"], 1)
+        );
         c.send("GET", &path, Value::Null).assert_error(404, 1202);
     });
 }
@@ -139,8 +168,7 @@ fn ds9_invalid_documents_are_refused() {
     c.send("POST", "?overwriteMode=merge", json!({})).assert_error(400, 10);
     JsonResponse::from(c.with_header("POST", "", ("a", "b"), "{")).assert_error(400, 600);
     JsonResponse::from(c.with_header("POST", "", ("a", "b"), &deep)).assert_error(400, 10);
-    JsonResponse::from(c.with_header("POST", "", ("x-arango-trx-id", "1"), "{}"))
-        .assert_error(501, 9);
+    JsonResponse::from(c.with_header("POST", "", ("x-arango-trx-id", "1"), "{}")).assert_error(501, 9);
     assert_eq!(c.count(), 1);
 }
 
@@ -149,7 +177,12 @@ fn ds9_properties_of_a_collection_restrict_its_documents() {
     let schema = json!({ "rule": { "type": "object" }, "level": "strict" });
     for (properties, document, status, number) in [
         (json!({ "type": 3 }), json!({ "_from": "v/1", "_to": "v" }), 400, 1233),
-        (json!({ "keyOptions": { "allowUserKeys": false } }), json!({ "_key": "a" }), 400, 1222),
+        (
+            json!({ "keyOptions": { "allowUserKeys": false } }),
+            json!({ "_key": "a" }),
+            400,
+            1222,
+        ),
         (json!({ "shardKeys": ["x"] }), json!({ "_key": "a" }), 400, 1466),
         (json!({ "schema": schema }), json!({}), 501, 9),
     ] {
@@ -169,7 +202,10 @@ fn ds10_an_update_merges_objects() {
     for (options, expected) in [
         ("", json!({ "a": { "x": null, "y": 2, "z": [null] }, "b": null })),
         ("?keepNull=false", json!({ "a": { "y": 2, "z": [null] } })),
-        ("?mergeObjects=false", json!({ "a": { "x": null, "z": [null] }, "b": null })),
+        (
+            "?mergeObjects=false",
+            json!({ "a": { "x": null, "z": [null] }, "b": null }),
+        ),
     ] {
         c.send(
             "POST",
@@ -192,8 +228,11 @@ fn ds12_the_overwrite_mode_decides_about_an_existing_key() {
         ("replace", json!({ "b": 2 })),
     ] {
         c.send("POST", "", json!({ "_key": mode, "a": 1 }));
-        let second =
-            c.send("POST", &format!("?overwriteMode={mode}"), json!({ "_key": mode, "b": 2 }));
+        let second = c.send(
+            "POST",
+            &format!("?overwriteMode={mode}"),
+            json!({ "_key": mode, "b": 2 }),
+        );
         assert_eq!(
             (c.content(mode), second.body["_oldRev"].is_null()),
             (expected, mode == "ignore")
@@ -209,16 +248,19 @@ fn ds13_a_revision_is_a_precondition() {
     let quoted = revision.to_string();
 
     let read = c.with_header("HEAD", "/k", ("if-none-match", "\"old\""), "");
-    assert_eq!((read.status, header(&read, "etag"), read.body.len()), (200, &*quoted, 0));
+    assert_eq!(
+        (read.status, header(&read, "etag"), read.body.len()),
+        (200, &*quoted, 0)
+    );
     assert_eq!(c.with_header("GET", "/k", ("if-none-match", &quoted), "").status, 304);
     for method in ["GET", "PUT", "PATCH", "DELETE"] {
-        let refused =
-            JsonResponse::from(c.with_header(method, "/k", ("if-match", "\"old\""), "{}"));
+        let refused = JsonResponse::from(c.with_header(method, "/k", ("if-match", "\"old\""), "{}"));
         refused.assert_error(412, 1200);
         assert_eq!(refused.body["_rev"], revision);
     }
 
-    c.send("PUT", "/k?ignoreRevs=false", json!({ "_rev": "old" })).assert_error(412, 1200);
+    c.send("PUT", "/k?ignoreRevs=false", json!({ "_rev": "old" }))
+        .assert_error(412, 1200);
     assert_eq!(c.with_header("PUT", "/k", ("if-match", &quoted), "{}").status, 202);
     assert_eq!(c.send("PUT", "/k", json!({ "_rev": "old" })).status, 202);
 }
@@ -228,8 +270,12 @@ fn ds15_a_list_keeps_its_order_across_shards_and_errors() {
     with_both_versions(&json!({ "numberOfShards": 4, "replicationFactor": 2 }), |c| {
         let keys: Vec<String> = (0..40).rev().map(|number| format!("k{number}")).collect();
         let inserted = c.send("POST", "", keys.iter().map(|key| json!({ "_key": key })).collect());
-        let listed =
-            inserted.body.as_array().unwrap().iter().map(|meta| meta["_key"].as_str().unwrap());
+        let listed = inserted
+            .body
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|meta| meta["_key"].as_str().unwrap());
         assert_eq!(listed.collect::<Vec<_>>(), keys);
 
         let body = r#"[{"_key": "n"}, {"_key": "n"}, 5, {"_key": "k1"}]"#;
@@ -281,7 +327,12 @@ fn ds18_documents_are_spread_evenly() {
     let counts = c.manage("GET", "count?details=true", None).body["count"].take();
     let is_even = |count: &Value| (900..1100).contains(&count.as_u64().unwrap());
     assert_eq!(
-        counts.as_object().unwrap().values().filter(|count| is_even(count)).count(),
+        counts
+            .as_object()
+            .unwrap()
+            .values()
+            .filter(|count| is_even(count))
+            .count(),
         4,
         "{counts}"
     );
@@ -290,9 +341,10 @@ fn ds18_documents_are_spread_evenly() {
 #[test]
 fn ds19_other_shard_keys_choose_the_shard_and_cannot_change() {
     let cluster = TestCluster::with_members(2, 1);
-    let c =
-        Collection::create(&cluster, "_system", json!({ "numberOfShards": 5, "shardKeys": ["x"] }));
-    let inserted = c.send("POST", "", json!([{ "x": 1 }, { "x": 1.0 }, { "x": 1, "y": 2 }])).body;
+    let c = Collection::create(&cluster, "_system", json!({ "numberOfShards": 5, "shardKeys": ["x"] }));
+    let inserted = c
+        .send("POST", "", json!([{ "x": 1 }, { "x": 1.0 }, { "x": 1, "y": 2 }]))
+        .body;
     let path = format!("/{}", inserted[0]["_key"].as_str().unwrap());
 
     let shard = c.manage("PUT", "responsibleShard", Some(json!({ "x": 1 }))).body["shardId"].take();
@@ -300,7 +352,8 @@ fn ds19_other_shard_keys_choose_the_shard_and_cannot_change() {
         c.manage("GET", "count?details=true", None).body["count"][shard.as_str().unwrap()],
         3
     );
-    c.manage("PUT", "responsibleShard", Some(json!({}))).assert_error(400, 1468);
+    c.manage("PUT", "responsibleShard", Some(json!({})))
+        .assert_error(400, 1468);
 
     assert_eq!(c.send("PATCH", &path, json!({ "y": 1 })).status, 202);
     c.send("PATCH", &path, json!({ "x": 2 })).assert_error(400, 1469);

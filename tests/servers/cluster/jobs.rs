@@ -9,7 +9,9 @@ use crate::cluster::support::{DATABASE, ReplicatedLog, TestCluster, wait_until};
 /// Returns state and content of a job.
 fn job(tree: &Value, id: &str) -> Option<(&'static str, Value)> {
     let states = ["ToDo", "Pending", "Finished", "Failed"];
-    states.into_iter().find_map(|state| Some((state, tree["Target"][state].get(id)?.clone())))
+    states
+        .into_iter()
+        .find_map(|state| Some((state, tree["Target"][state].get(id)?.clone())))
 }
 
 fn wait_job(cluster: &TestCluster, id: &str, state: &str) -> Value {
@@ -43,7 +45,10 @@ fn s41_a_job_sets_a_leader() {
     let done = wait_job(&cluster, &id, "Finished");
     assert_eq!(done["expectedVersion"], 2);
     let state = log.state();
-    assert_eq!((&state.target["version"], &state.target["leader"]), (&json!(2), &json!(follower)));
+    assert_eq!(
+        (&state.target["version"], &state.target["leader"]),
+        (&json!(2), &json!(follower))
+    );
     assert_eq!(state.leader(), Some(&*follower));
     let pending = recorder.values(&format!("/arango/Target/Pending/{id}/expectedVersion"));
     assert_eq!(pending, [json!(null), json!(2), json!(null)]);
@@ -91,8 +96,7 @@ fn s43_jobs_for_unknown_logs_fail_and_two_for_one_log_both_finish() {
 fn s44_a_job_stays_pending_until_it_can_finish() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |target| {
-        target["config"] =
-            json!({ "writeConcern": 3, "softWriteConcern": 3, "waitForSync": false });
+        target["config"] = json!({ "writeConcern": 3, "softWriteConcern": 3, "waitForSync": false });
     });
     let state = log.wait_established();
     let leader = log.leader();
@@ -121,16 +125,11 @@ fn s45_resign_leadership_is_undone_afterwards() {
         .collect();
     logs.iter().for_each(|log| drop(log.wait_established()));
     let body = json!({ "server": servers[0] });
-    let response =
-        cluster.send_to_coordinator("POST", "/_admin/cluster/resignLeadership", Some(body));
+    let response = cluster.send_to_coordinator("POST", "/_admin/cluster/resignLeadership", Some(body));
     assert_eq!(response.status, 202, "{response:?}");
     let id = response.body["id"].as_str().unwrap().to_owned();
     wait_job(&cluster, &id, "Finished");
-    let job_status = cluster.send_to_coordinator(
-        "GET",
-        &format!("/_admin/cluster/queryAgencyJob?id={id}"),
-        None,
-    );
+    let job_status = cluster.send_to_coordinator("GET", &format!("/_admin/cluster/queryAgencyJob?id={id}"), None);
     assert_eq!(
         (&job_status.body["status"], &job_status.body["job"]),
         (&json!("Finished"), &json!(id))
@@ -161,8 +160,7 @@ fn s46_a_server_is_cleaned_out() {
     let leader = log.leader();
     let recorder = Recorder::start(&cluster.client);
     let body = json!({ "server": leader });
-    let response =
-        cluster.send_to_coordinator("POST", "/_admin/cluster/cleanOutServer", Some(body));
+    let response = cluster.send_to_coordinator("POST", "/_admin/cluster/cleanOutServer", Some(body));
     assert_eq!(response.status, 202, "{response:?}");
     let id = response.body["id"].as_str().unwrap().to_owned();
     wait_job(&cluster, &id, "Finished");
@@ -171,8 +169,9 @@ fn s46_a_server_is_cleaned_out() {
     assert_eq!(tree["Target"]["ToBeCleanedServers"], json!([]));
     let values = recorder.values("/arango/Target/ToBeCleanedServers");
     assert_eq!(values, [json!([]), json!([leader]), json!([])]);
-    let state =
-        log.wait("removal of the participant", |state| !state.participants().contains(&leader));
+    let state = log.wait("removal of the participant", |state| {
+        !state.participants().contains(&leader)
+    });
     assert_eq!(state.target_participants().len(), 2);
     let numbers = cluster.send_to_coordinator("GET", "/_admin/cluster/numberOfServers", None);
     assert_eq!(numbers.body["cleanedServers"], json!([leader]));
@@ -194,8 +193,7 @@ fn s47_jobs_for_unknown_servers_fail_and_those_for_unhealthy_ones_wait() {
     cluster.control.suspend(&server).unwrap();
     wait_until("a status other than GOOD", || cluster.status(&server) != "GOOD");
     let body = json!({ "server": server });
-    let response =
-        cluster.send_to_coordinator("POST", "/_admin/cluster/resignLeadership", Some(body));
+    let response = cluster.send_to_coordinator("POST", "/_admin/cluster/resignLeadership", Some(body));
     let id = response.body["id"].as_str().unwrap().to_owned();
     cluster.wait_status(&server, "FAILED");
     assert_eq!(job(&cluster.tree(), &id).map(|(state, _)| state), Some("ToDo"));

@@ -12,10 +12,17 @@ fn s14_a_new_leader_in_target_takes_over() {
     let (follower, before) = (log.follower(), Baseline::new(&log.state()));
     let state = log.edit_and_wait(|target| target["leader"] = json!(follower));
     assert_eq!(state.leader(), Some(&*follower));
-    let expected =
-        ["UpdateParticipantFlags", "SwitchLeader", "UpdateParticipantFlags", "ConvergedToTarget"];
+    let expected = [
+        "UpdateParticipantFlags",
+        "SwitchLeader",
+        "UpdateParticipantFlags",
+        "ConvergedToTarget",
+    ];
     assert_eq!(before.changes_to(&state), (1, 2, names(&expected)));
-    assert_eq!(state.plan["participantsConfig"]["participants"][&follower]["forced"], false);
+    assert_eq!(
+        state.plan["participantsConfig"]["participants"][&follower]["forced"],
+        false
+    );
 }
 
 #[test]
@@ -27,8 +34,9 @@ fn s15_an_invalid_leader_in_target_is_reported() {
     let (non_participant, follower) = (servers[3].clone(), log.follower());
     let before = log.state().plan;
     log.edit_target(|target| target["leader"] = json!(non_participant));
-    let state =
-        log.wait("a status report", |state| state.reports() == names(&["TargetLeaderInvalid"]));
+    let state = log.wait("a status report", |state| {
+        state.reports() == names(&["TargetLeaderInvalid"])
+    });
     assert_eq!(state.plan, before);
     // leaders are changed before flags: with both at once it would become leader first
     log.edit_and_wait(|target| {
@@ -58,7 +66,9 @@ fn s16_a_term_without_a_leader_causes_an_election() {
     // a quorum acknowledged the empty term first; the last server may be too late
     let attended = servers.iter().filter(|server| {
         let values = recorder.values(&format!("{}/localStatus/{server}", log.path("Current")));
-        values.iter().any(|status| status["term"] == 2 && status["state"] == "Connecting")
+        values
+            .iter()
+            .any(|status| status["term"] == 2 && status["state"] == "Connecting")
     });
     assert!(attended.count() >= 2);
     // the leader in Target takes over after the election
@@ -100,14 +110,16 @@ fn s18_an_excluded_server_is_never_elected() {
     for _ in 0..4 {
         let term = log.wait_established().term();
         log.empty_term();
-        let state =
-            log.wait("a new leader", |state| state.term() >= term + 2 && state.is_established());
+        let state = log.wait("a new leader", |state| {
+            state.term() >= term + 2 && state.is_established()
+        });
         assert_ne!(state.leader(), Some(&*servers[0]));
     }
     let state = log.wait_established();
     let election = state.current["actions"].as_array().unwrap().iter().rev();
-    let election =
-        election.map(|one| &one["desc"]).find(|desc| desc["type"] == "LeaderElectionAction");
+    let election = election
+        .map(|one| &one["desc"])
+        .find(|desc| desc["type"] == "LeaderElectionAction");
     let details = &election.unwrap()["election"]["details"];
     assert_eq!(
         (&details[&servers[0]]["code"], &details[&servers[2]]["code"]),
@@ -154,8 +166,6 @@ fn s20_a_leader_stays_after_losing_allowed_as_leader() {
         target["participants"][&leader] = json!({ "allowedAsLeader": false });
     });
     assert_eq!((state.leader(), state.term()), (Some(&*leader), before.term()));
-    let flags = |state: &LogState| {
-        state.plan["participantsConfig"]["participants"][&leader]["allowedAsLeader"].clone()
-    };
+    let flags = |state: &LogState| state.plan["participantsConfig"]["participants"][&leader]["allowedAsLeader"].clone();
     assert_eq!(flags(&state), false);
 }

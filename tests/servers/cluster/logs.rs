@@ -67,8 +67,11 @@ fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
     };
     let state = log.wait("write concern 3", reached);
     assert_eq!(state.term(), 1);
-    let updates =
-        state.trace().iter().filter(|one| *one == "UpdateEffectiveAndAssumedWriteConcern").count();
+    let updates = state
+        .trace()
+        .iter()
+        .filter(|one| *one == "UpdateEffectiveAndAssumedWriteConcern")
+        .count();
     assert_eq!(state.generation(), 1 + updates as u64);
     assert!(updates == 0 || updates == 2, "{:?}", state.trace());
     // again after a new term
@@ -80,17 +83,18 @@ fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
 fn s8_too_few_participants_are_reported_or_establish_no_leader() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
-    let few =
-        cluster.request_log(&servers[..1], |target| target["config"]["writeConcern"] = json!(3));
+    let few = cluster.request_log(&servers[..1], |target| target["config"]["writeConcern"] = json!(3));
     let state = few.wait("a status report", |state| !state.reports().is_empty());
     assert_eq!(state.reports(), names(&["TargetNotEnoughParticipants"]));
     assert_eq!(state.plan, Value::Null);
 
-    let almost =
-        cluster.request_log(&servers[..2], |target| target["config"]["writeConcern"] = json!(3));
+    let almost = cluster.request_log(&servers[..2], |target| target["config"]["writeConcern"] = json!(3));
     let state = almost.wait("a leader that is not established", |state| {
         state.current["leader"]["leadershipEstablished"] == false
-            && state.participants().iter().all(|id| state.current["localStatus"][id]["term"] == 1)
+            && state
+                .participants()
+                .iter()
+                .all(|id| state.current["localStatus"][id]["term"] == 1)
     });
     assert_eq!(state.term(), 1);
     // a third participant is sufficient
@@ -164,7 +168,9 @@ fn s10_a_log_without_target_is_executed_and_not_supervised() {
 
     let leaderless = plan(None);
     leaderless.wait("all participants without a leader", |state| {
-        servers.iter().all(|id| state.current["localStatus"][id]["state"] == "Connecting")
+        servers
+            .iter()
+            .all(|id| state.current["localStatus"][id]["state"] == "Connecting")
     });
 }
 
@@ -173,14 +179,10 @@ fn s11_deleting_a_target_removes_the_log_for_good() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
-    let versions = |tree: &Value| {
-        ["Plan", "Current", "Target"].map(|part| tree[part]["Version"].as_u64().unwrap())
-    };
+    let versions = |tree: &Value| ["Plan", "Current", "Target"].map(|part| tree[part]["Version"].as_u64().unwrap());
     let before = versions(&cluster.tree());
     cluster.client.remove(&log.path("Target")).unwrap();
-    let gone = |state: &LogState| {
-        state.target.is_null() && state.plan.is_null() && state.current.is_null()
-    };
+    let gone = |state: &LogState| state.target.is_null() && state.plan.is_null() && state.current.is_null();
     log.wait("removal of the log", gone);
     let after = versions(&cluster.tree());
     assert!(
@@ -235,9 +237,7 @@ fn s6_targets_are_reached_despite_leader_changes_of_the_agency() {
         let versions: Vec<u64> = logs
             .iter()
             .enumerate()
-            .map(|(at, log)| {
-                log.edit_target(|target| target["leader"] = json!(servers[(at + round) % 3]))
-            })
+            .map(|(at, log)| log.edit_target(|target| target["leader"] = json!(servers[(at + round) % 3])))
             .collect();
         cluster.control.stop(&cluster.agency_leader()).unwrap();
         for (at, (log, version)) in logs.iter().zip(versions).enumerate() {

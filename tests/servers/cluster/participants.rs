@@ -37,7 +37,11 @@ fn s33_a_follower_is_removed_with_two_generations() {
     let state = log.edit_and_wait(|target| {
         target["participants"].as_object_mut().unwrap().remove(&follower);
     });
-    let expected = ["UpdateParticipantFlags", "RemoveParticipantFromPlan", "ConvergedToTarget"];
+    let expected = [
+        "UpdateParticipantFlags",
+        "RemoveParticipantFromPlan",
+        "ConvergedToTarget",
+    ];
     assert_eq!(before.changes_to(&state), (0, 2, names(&expected)));
     assert_eq!(state.participants(), state.target_participants());
     assert!(state.current["localStatus"].get(&follower).is_some());
@@ -58,7 +62,10 @@ fn s34_a_leader_is_removed() {
             && state.current["supervision"]["targetVersion"] == state.target["version"]
     });
     let (terms, _, trace) = before.changes_to(&state);
-    assert_eq!((terms, &trace[..2]), (1, &names(&["UpdateParticipantFlags", "SwitchLeader"])[..]));
+    assert_eq!(
+        (terms, &trace[..2]),
+        (1, &names(&["UpdateParticipantFlags", "SwitchLeader"])[..])
+    );
     let forced = |flags: &Value| flags["forced"] == true;
     let participants = state.plan["participantsConfig"]["participants"].as_object().unwrap();
     assert!(!participants.values().any(forced), "{participants:?}");
@@ -85,14 +92,18 @@ fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
     });
     let values = recorder.values(&format!("{}/participantsConfig", log.path("Plan")));
     for config in &values {
-        let participants: BTreeSet<&String> =
-            config["participants"].as_object().unwrap().keys().collect();
+        let participants: BTreeSet<&String> = config["participants"].as_object().unwrap().keys().collect();
         let needed = config["config"]["effectiveWriteConcern"].as_u64().unwrap() as usize;
         assert!(participants.len() >= needed, "{config}");
     }
-    let sizes: Vec<usize> =
-        values.iter().map(|one| one["participants"].as_object().unwrap().len()).collect();
-    assert_eq!((sizes[0], *sizes.iter().max().unwrap(), *sizes.last().unwrap()), (3, 6, 3));
+    let sizes: Vec<usize> = values
+        .iter()
+        .map(|one| one["participants"].as_object().unwrap().len())
+        .collect();
+    assert_eq!(
+        (sizes[0], *sizes.iter().max().unwrap(), *sizes.last().unwrap()),
+        (3, 6, 3)
+    );
 }
 
 #[test]
@@ -134,17 +145,25 @@ fn s38_the_write_concern_is_increased_and_decreased() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
-    let concern =
-        |of: u64| json!({ "writeConcern": of, "softWriteConcern": of, "waitForSync": false });
+    let concern = |of: u64| json!({ "writeConcern": of, "softWriteConcern": of, "waitForSync": false });
     let version = log.edit_target(|target| target["config"] = concern(3));
     let assumed = |state: &LogState| state.current["supervision"]["assumedWriteConcern"].clone();
     let state = log.wait("write concern 3", |state| {
         assumed(state) == 3 && state.current["supervision"]["targetVersion"] == version
     });
-    let expected =
-        ["UpdateEffectiveAndAssumedWriteConcern", "SetAssumedWriteConcern", "ConvergedToTarget"];
+    let expected = [
+        "UpdateEffectiveAndAssumedWriteConcern",
+        "SetAssumedWriteConcern",
+        "ConvergedToTarget",
+    ];
     assert_eq!(before.changes_to(&state), (0, 1, names(&expected)));
-    let action = &state.current["actions"].as_array().unwrap().iter().rev().nth(2).unwrap()["desc"];
+    let action = &state.current["actions"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .rev()
+        .nth(2)
+        .unwrap()["desc"];
     assert_eq!(
         (&action["newEffectiveWriteConcern"], &action["newAssumedWriteConcern"]),
         (&json!(3), &json!(2))
@@ -199,8 +218,7 @@ fn s40_a_suspended_forced_participant_blocks_commits() {
     let before = log.wait_established();
     let follower = log.follower();
     cluster.control.suspend(&follower).unwrap();
-    let version =
-        log.edit_target(|target| target["participants"][&follower] = json!({ "forced": true }));
+    let version = log.edit_target(|target| target["participants"][&follower] = json!({ "forced": true }));
     let state = log.wait("the commit status", |state| {
         state.commit_status() == Some("ForcedParticipantNotInQuorum")
     });

@@ -64,9 +64,8 @@ fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_l
     cluster.control.heal().unwrap();
     wait_until("all agents in sync", || {
         let leader = leader_of(&cluster, &old);
-        let agreed = |agent: &String| {
-            leader_of(&cluster, agent) == leader && stored(&cluster, agent) == json!({ "kept": 1 })
-        };
+        let agreed =
+            |agent: &String| leader_of(&cluster, agent) == leader && stored(&cluster, agent) == json!({ "kept": 1 });
         !leader.is_empty() && agents.iter().all(agreed)
     });
     assert_eq!(cluster.client.get("Test").unwrap(), Some(json!({ "kept": 1 })));
@@ -76,7 +75,10 @@ fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_l
 async fn count(client: AsyncAgencyClient, path: String, ends: Arc<AtomicBool>) -> (u64, u64) {
     let (mut sure, mut unsure) = (0, 0);
     while !ends.load(Ordering::SeqCst) {
-        match client.write(&[Transaction::single(&path, json!({ "op": "increment" }))]).await {
+        match client
+            .write(&[Transaction::single(&path, json!({ "op": "increment" }))])
+            .await
+        {
             Ok(_) => sure += 1,
             Err(_) => unsure += 1,
         }
@@ -99,7 +101,10 @@ fn acknowledged_writes_survive_random_partitions() {
             ..ClientOptions::default()
         };
         let client = AsyncAgencyClient::new(options, simulated::transport()).unwrap();
-        (millis, Task::spawn(count(client, format!("/arango/Test/{millis}"), Arc::clone(&ends))))
+        (
+            millis,
+            Task::spawn(count(client, format!("/arango/Test/{millis}"), Arc::clone(&ends))),
+        )
     });
 
     for round in 0..ROUNDS {
@@ -134,7 +139,10 @@ fn a_dbserver_partitioned_from_the_agents_fails_and_recovers() {
     };
     let recorder = Recorder::start(&cluster.client);
     partition(&cluster, &[&["dbserver1"]]);
-    cluster.client.set(&format!("Current/ServersKnown/{server}/rebootId"), json!(9)).unwrap();
+    cluster
+        .client
+        .set(&format!("Current/ServersKnown/{server}/rebootId"), json!(9))
+        .unwrap();
     cluster.wait_status(&server, "FAILED");
     let values = recorder.values(&format!("/arango/Supervision/Health/{server}/Status"));
     assert_eq!(values, ["GOOD", "BAD", "FAILED"]);
@@ -168,8 +176,7 @@ fn a_second_partition_replaces_the_first() {
     partition(&cluster, &[&["dbserver1"]]);
     cluster.wait_status(&coordinator, "GOOD");
     cluster.wait_status(&server, "FAILED");
-    let response =
-        cluster.send_to_coordinator("PUT", "/_admin/cluster/maintenance", Some(json!("off")));
+    let response = cluster.send_to_coordinator("PUT", "/_admin/cluster/maintenance", Some(json!("off")));
     assert_eq!(response.status, 200, "{response:?}");
     cluster.control.heal().unwrap();
     cluster.wait_status(&server, "GOOD");
@@ -220,7 +227,10 @@ fn a_restarted_agent_is_still_partitioned() {
     // it cannot win an election, and the others still have their leader
     cluster.control.restart(&old).unwrap();
     sleep(Duration::from_secs(10));
-    assert_eq!((leader_of(&cluster, &old), leader_of(&cluster, &new)), (String::new(), new));
+    assert_eq!(
+        (leader_of(&cluster, &old), leader_of(&cluster, &new)),
+        (String::new(), new)
+    );
 
     cluster.control.heal().unwrap();
     wait_until("the agent with a leader", || !leader_of(&cluster, &old).is_empty());

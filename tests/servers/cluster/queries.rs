@@ -68,7 +68,10 @@ fn ds22_ds23_a_cursor_returns_batches_and_ends_with_the_last() {
 
     let defaults = query(&cluster, "FOR i IN 1..1001 RETURN i");
     assert_eq!(defaults.result().as_array().unwrap().len(), 1000);
-    assert_eq!((&defaults.body["hasMore"], defaults.body.get("count")), (&json!(true), None));
+    assert_eq!(
+        (&defaults.body["hasMore"], defaults.body.get("count")),
+        (&json!(true), None)
+    );
 }
 
 #[test]
@@ -93,7 +96,9 @@ fn ds23_a_cursor_expires_after_its_last_use_or_is_deleted() {
 
     next(&format!("/_db/{DATABASE}{endless}")).assert_error(404, 1600);
     assert_eq!(cluster.send_to_coordinator("DELETE", &endless, None).status, 202);
-    cluster.send_to_coordinator("DELETE", &endless, None).assert_error(404, 1600);
+    cluster
+        .send_to_coordinator("DELETE", &endless, None)
+        .assert_error(404, 1600);
 }
 
 #[test]
@@ -109,7 +114,13 @@ fn ds24_ds25_a_query_reads_all_shards_and_reports_what_it_did() {
     });
     let mut response = create_cursor(&cluster, body);
     assert_eq!(response.result(), &json!([28, null]));
-    assert!(response.body["extra"]["stats"]["executionTime"].take().as_f64().unwrap() > 0.0);
+    assert!(
+        response.body["extra"]["stats"]["executionTime"]
+            .take()
+            .as_f64()
+            .unwrap()
+            > 0.0
+    );
     let stats = json!({
         "writesExecuted": 0, "writesIgnored": 0, "scannedFull": 30, "scannedIndex": 0, "filtered": 10,
         "fullCount": 20, "executionTime": null,
@@ -124,8 +135,10 @@ fn ds24_ds25_a_query_reads_all_shards_and_reports_what_it_did() {
 #[test]
 fn ds30_queries_write_documents() {
     let cluster = cluster();
-    let inserted =
-        query(&cluster, "FOR i IN 1..4 INSERT {_key: CONCAT('k', i), i, o: {a: 1}} INTO c");
+    let inserted = query(
+        &cluster,
+        "FOR i IN 1..4 INSERT {_key: CONCAT('k', i), i, o: {a: 1}} INTO c",
+    );
     assert_eq!(inserted.result(), &json!([]));
     assert_eq!(inserted.body["extra"]["stats"]["writesExecuted"], 4);
 
@@ -139,22 +152,40 @@ fn ds30_queries_write_documents() {
              RETURN [LENGTH(NEW), NEW.o]",
             json!([4, {}]),
         ),
-        ("REPLACE 'k3' WITH {i: 30} IN c RETURN [NEW.i, NEW.o]", json!([30, null])),
+        (
+            "REPLACE 'k3' WITH {i: 30} IN c RETURN [NEW.i, NEW.o]",
+            json!([30, null]),
+        ),
         (
             "INSERT {_key: 'k1', i: 10} INTO c OPTIONS {overwriteMode: 'update'} RETURN OLD.i",
             json!(1),
         ),
-        ("INSERT {_key: 'k1'} INTO c OPTIONS {overwriteMode: 'ignore'} RETURN NEW", Value::Null),
-        ("REMOVE 'k4' IN c INSERT OLD INTO other RETURN NEW._id", json!("other/k4")),
+        (
+            "INSERT {_key: 'k1'} INTO c OPTIONS {overwriteMode: 'ignore'} RETURN NEW",
+            Value::Null,
+        ),
+        (
+            "REMOVE 'k4' IN c INSERT OLD INTO other RETURN NEW._id",
+            json!("other/k4"),
+        ),
     ] {
         assert_eq!(rows(&cluster, text), json!([expected]), "{text}");
     }
-    assert_eq!(rows(&cluster, "FOR d IN c SORT d._key RETURN d.i"), json!([10, null, 30]));
+    assert_eq!(
+        rows(&cluster, "FOR d IN c SORT d._key RETURN d.i"),
+        json!([10, null, 30])
+    );
 
     // The loop does not see the new documents, and NEW is what was stored, not the result of the trial.
-    let copies = rows(&cluster, "FOR d IN c INSERT {r: RAND()} INTO c SORT NEW._key RETURN NEW");
+    let copies = rows(
+        &cluster,
+        "FOR d IN c INSERT {r: RAND()} INTO c SORT NEW._key RETURN NEW",
+    );
     assert_eq!(copies.as_array().unwrap().len(), 3);
-    assert_eq!(rows(&cluster, "FOR d IN c FILTER d.r != null SORT d._key RETURN d"), copies);
+    assert_eq!(
+        rows(&cluster, "FOR d IN c FILTER d.r != null SORT d._key RETURN d"),
+        copies
+    );
 }
 
 #[test]
@@ -168,22 +199,31 @@ fn ds30_an_error_leaves_no_writes_unless_it_is_ignored() {
         ("FOR _key IN ['a', 'a'] INSERT {_key} INTO c", 409, 1210),
         ("FOR key IN ['old', 'missing'] REMOVE key IN c", 404, 1202),
         ("REMOVE 'c/old' IN c", 404, 1202),
-        ("REMOVE {_key: 'old', _rev: 'stale'} IN c OPTIONS {ignoreRevs: false}", 412, 1200),
+        (
+            "REMOVE {_key: 'old', _rev: 'stale'} IN c OPTIONS {ignoreRevs: false}",
+            412,
+            1200,
+        ),
         ("INSERT {} INTO c INSERT {_key: ''} INTO other", 400, 1221),
         ("INSERT {} INTO c FOR x IN NEW RETURN x", 400, 1563),
         ("INSERT {} INTO c INSERT {} INTO missing", 404, 1203),
     ] {
         query(&cluster, text).assert_error(status, number);
     }
-    let strict =
-        json!({ "query": "INSERT {n: 1 / 0} INTO c", "options": { "failOnWarning": true } });
+    let strict = json!({ "query": "INSERT {n: 1 / 0} INTO c", "options": { "failOnWarning": true } });
     create_cursor(&cluster, strict).assert_error(400, 1562);
     assert_eq!(rows(&cluster, "FOR d IN c RETURN d._key"), json!(["old"]));
 
-    let ignored = query(&cluster, &format!("{insert} OPTIONS {{ignoreErrors: true}} RETURN _key"));
+    let ignored = query(
+        &cluster,
+        &format!("{insert} OPTIONS {{ignoreErrors: true}} RETURN _key"),
+    );
     assert_eq!(ignored.result(), &json!(["a", "b", "c"]));
     let stats = &ignored.body["extra"]["stats"];
-    assert_eq!((&stats["writesExecuted"], &stats["writesIgnored"]), (&json!(3), &json!(1)));
+    assert_eq!(
+        (&stats["writesExecuted"], &stats["writesIgnored"]),
+        (&json!(3), &json!(1))
+    );
     assert_eq!(rows(&cluster, "RETURN LENGTH(c)"), json!([4]));
 }
 
@@ -213,9 +253,14 @@ fn ds47_a_query_waits_for_a_new_leader() {
     rows(&cluster, "FOR i IN 1..30 INSERT {i} INTO c");
     let path = "/_api/collection/c/shards?details=true";
     let shards = cluster.send_to_coordinator("GET", path, None).body["shards"].take();
-    let leader = shards.as_object().unwrap().values().next().unwrap()[0].as_str().unwrap();
+    let leader = shards.as_object().unwrap().values().next().unwrap()[0]
+        .as_str()
+        .unwrap();
 
     cluster.control.suspend(leader).unwrap();
-    assert_eq!(rows(&cluster, "FOR d IN c SORT d.i RETURN d.i"), json!(Vec::from_iter(1..=30)));
+    assert_eq!(
+        rows(&cluster, "FOR d IN c SORT d.i RETURN d.i"),
+        json!(Vec::from_iter(1..=30))
+    );
     assert_eq!(cluster.status(leader), "FAILED");
 }

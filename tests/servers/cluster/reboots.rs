@@ -5,7 +5,10 @@ use serde_json::json;
 use crate::cluster::support::{Baseline, TestCluster, names};
 
 fn bump(cluster: &TestCluster, server: &str) -> u64 {
-    cluster.client.increment(&format!("Current/ServersKnown/{server}/rebootId"), 1).unwrap();
+    cluster
+        .client
+        .increment(&format!("Current/ServersKnown/{server}/rebootId"), 1)
+        .unwrap();
     cluster.reboot_id(server)
 }
 
@@ -21,7 +24,10 @@ fn s21_a_leader_with_a_new_reboot_id_loses_its_term() {
     assert_eq!((terms, generations), (2, 1));
     assert_eq!(trace[..2], names(&["WriteEmptyTerm", "LeaderElection"]));
     let leading = state.leader().unwrap();
-    assert_eq!(state.plan["currentTerm"]["leader"]["rebootId"], cluster.reboot_id(leading));
+    assert_eq!(
+        state.plan["currentTerm"]["leader"]["rebootId"],
+        cluster.reboot_id(leading)
+    );
     let state = log.wait_established();
     assert_eq!(state.current["localStatus"][&leader]["rebootId"], number);
 }
@@ -44,7 +50,11 @@ fn s22_a_follower_with_a_new_reboot_id_changes_no_term() {
     let states = recorder.values(&path);
     assert_eq!(
         states,
-        [json!("ServiceOperational"), json!("Connecting"), json!("ServiceOperational")]
+        [
+            json!("ServiceOperational"),
+            json!("Connecting"),
+            json!("ServiceOperational")
+        ]
     );
 }
 
@@ -55,7 +65,9 @@ fn s23_the_reboot_ids_of_others_change_nothing() {
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
     let before = log.wait("the reboot ids of all participants", |state| {
-        state.current["safeRebootIds"].as_object().is_some_and(|ids| ids.len() == 3)
+        state.current["safeRebootIds"]
+            .as_object()
+            .is_some_and(|ids| ids.len() == 3)
     });
     bump(&cluster, &servers[3]);
     // a later log with the same servers is complete

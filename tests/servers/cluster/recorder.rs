@@ -17,7 +17,11 @@ impl<'a> Recorder<'a> {
     pub(crate) fn start(client: &'a AgencyClient) -> Self {
         let poll = client.poll(0, Duration::ZERO).unwrap();
         let tree = Store::from_value(Node::from(poll.snapshot.unwrap()));
-        Self { client, index: poll.commit_index, tree }
+        Self {
+            client,
+            index: poll.commit_index,
+            tree,
+        }
     }
 
     /// Calls `visit` with the tree after each entry.
@@ -27,7 +31,9 @@ impl<'a> Recorder<'a> {
         let poll = self.client.poll(self.index + 1, Duration::from_millis(10)).unwrap();
         assert!(poll.snapshot.is_none(), "the log has been compacted");
         for item in poll.log {
-            let Node::Object(operations) = Node::from(item.operations) else { continue };
+            let Node::Object(operations) = Node::from(item.operations) else {
+                continue;
+            };
             store.apply(&operations).unwrap();
             visit(&store);
         }

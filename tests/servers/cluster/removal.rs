@@ -7,7 +7,9 @@ use crate::simulated::timed;
 
 fn remove(cluster: &TestCluster, server: &str) -> u16 {
     let body = json!({ "server": server });
-    cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body)).status
+    cluster
+        .send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body))
+        .status
 }
 
 /// Stops a server and waits until it has failed.
@@ -24,12 +26,13 @@ fn s48_a_running_server_is_not_removed_and_an_unknown_one_is_404() {
     let response = cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));
     assert_eq!(response.status, 404);
     assert_eq!(
-        cluster.send_to_coordinator("GET", "/_admin/cluster/removeServer", None).status,
+        cluster
+            .send_to_coordinator("GET", "/_admin/cluster/removeServer", None)
+            .status,
         405
     );
     for body in [json!(1), json!({}), json!([])] {
-        let response =
-            cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));
+        let response = cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));
         assert_eq!(response.status, 400, "{response:?}");
     }
 
@@ -120,16 +123,15 @@ fn s51_a_removed_coordinator_is_not_an_endpoint() {
 #[test]
 fn s49_logs_of_a_group_replace_a_removed_server() {
     let cluster = TestCluster::with_members(4, 1);
-    let body =
-        json!({ "name": "c", "numberOfShards": 1, "replicationFactor": 3, "writeConcern": 2 });
-    let made = cluster.send_to_coordinator(
-        "POST",
-        &format!("/_db/{DATABASE}/_api/collection"),
-        Some(body),
-    );
+    let body = json!({ "name": "c", "numberOfShards": 1, "replicationFactor": 3, "writeConcern": 2 });
+    let made = cluster.send_to_coordinator("POST", &format!("/_db/{DATABASE}/_api/collection"), Some(body));
     assert_eq!(made.status, 200, "{made:?}");
     let target = |tree: &Value| -> Option<Value> {
-        tree["Target"]["ReplicatedLogs"][DATABASE].as_object()?.values().next().cloned()
+        tree["Target"]["ReplicatedLogs"][DATABASE]
+            .as_object()?
+            .values()
+            .next()
+            .cloned()
     };
     let log = target(&cluster.tree()).unwrap();
     let members = log["participants"].as_object().unwrap();

@@ -30,7 +30,13 @@ impl Collection<'_> {
     }
 
     fn shard(&self) -> String {
-        self.read("Plan")["shards"].as_object().unwrap().keys().next().unwrap().clone()
+        self.read("Plan")["shards"]
+            .as_object()
+            .unwrap()
+            .keys()
+            .next()
+            .unwrap()
+            .clone()
     }
 
     fn planned(&self) -> Vec<String> {
@@ -44,7 +50,11 @@ impl Collection<'_> {
 
     fn spare_server(&self) -> String {
         let planned = self.planned();
-        self.cluster.dbservers().into_iter().find(|id| !planned.contains(id)).unwrap()
+        self.cluster
+            .dbservers()
+            .into_iter()
+            .find(|id| !planned.contains(id))
+            .unwrap()
     }
 
     #[track_caller]
@@ -88,13 +98,18 @@ impl Collection<'_> {
             "database": self.database, "collection": self.id, "shard": self.shard(),
             "fromServer": from, "toServer": to, "remainsFollower": false,
         });
-        let response =
-            self.cluster.send_to_coordinator("POST", "/_admin/cluster/moveShard", Some(body));
+        let response = self
+            .cluster
+            .send_to_coordinator("POST", "/_admin/cluster/moveShard", Some(body));
         response.body["id"].as_str().unwrap().to_owned()
     }
 
     fn job_is(&self, job: &str, state: &str) -> bool {
-        self.cluster.client.get(&format!("Target/{state}/{job}")).unwrap().is_some()
+        self.cluster
+            .client
+            .get(&format!("Target/{state}/{job}"))
+            .unwrap()
+            .is_some()
     }
 
     fn failure_point(&self, method: &str, server: &str, name: &str) {
@@ -112,7 +127,13 @@ fn ds33_a_write_is_on_all_followers_when_it_is_acknowledged() {
     let cluster = TestCluster::with_members(4, 1);
     let c = replicated(&cluster, 3, 1);
     let servers = c.planned();
-    cluster.control.inject(Fault::Delay { server: servers[2].clone(), delay: SECOND }).unwrap();
+    cluster
+        .control
+        .inject(Fault::Delay {
+            server: servers[2].clone(),
+            delay: SECOND,
+        })
+        .unwrap();
 
     assert!(timed(|| c.insert("a")).1 > SECOND);
     for server in &servers {
@@ -180,11 +201,7 @@ fn ds35_without_the_agency_a_write_that_must_drop_a_follower_waits() {
 fn ds39_writes_are_refused_below_the_write_concern() {
     for database in ["_system", crate::cluster::support::DATABASE] {
         let cluster = TestCluster::with_members(2, 1);
-        let c = Collection::create(
-            &cluster,
-            database,
-            json!({ "replicationFactor": 2, "writeConcern": 2 }),
-        );
+        let c = Collection::create(&cluster, database, json!({ "replicationFactor": 2, "writeConcern": 2 }));
         let follower = c.planned().remove(1);
         c.insert("a");
         cluster.control.kill(&follower).unwrap();
@@ -205,7 +222,9 @@ fn ds39_a_new_leader_does_not_wait_for_ever_for_its_followers() {
     let cluster = TestCluster::with_members(3, 1);
     let c = replicated(&cluster, 3, 2);
     let servers = c.planned();
-    servers.iter().for_each(|server| c.failure_point("PUT", server, "SynchronizeShard::disable"));
+    servers
+        .iter()
+        .for_each(|server| c.failure_point("PUT", server, "SynchronizeShard::disable"));
     cluster.control.suspend(&servers[0]).unwrap();
     wait_until("another server leads", || c.listed("servers")[0] != servers[0]);
 
@@ -218,12 +237,18 @@ fn ds40_former_candidates_stay_until_the_first_write() {
     let cluster = TestCluster::with_members(3, 1);
     let c = replicated(&cluster, 3, 1);
     let servers = c.planned();
-    servers.iter().for_each(|server| c.failure_point("PUT", server, "SynchronizeShard::disable"));
+    servers
+        .iter()
+        .for_each(|server| c.failure_point("PUT", server, "SynchronizeShard::disable"));
     cluster.control.suspend(&servers[0]).unwrap();
     wait_until("another server leads", || c.listed("servers")[0] != servers[0]);
 
     assert_eq!(c.listed("servers").len(), 1);
-    assert!(servers[1..].iter().all(|server| c.listed("failoverCandidates").contains(server)));
+    assert!(
+        servers[1..]
+            .iter()
+            .all(|server| c.listed("failoverCandidates").contains(server))
+    );
     c.insert("a");
     assert_eq!(c.listed("failoverCandidates"), c.listed("servers"));
 }
@@ -250,8 +275,12 @@ fn ds43_killed_servers_keep_their_documents() {
     with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
         c.insert("a");
         let servers = c.planned();
-        servers.iter().for_each(|server| c.cluster.control.kill(server).unwrap());
-        servers.iter().for_each(|server| c.cluster.control.restart(server).unwrap());
+        servers
+            .iter()
+            .for_each(|server| c.cluster.control.kill(server).unwrap());
+        servers
+            .iter()
+            .for_each(|server| c.cluster.control.restart(server).unwrap());
 
         c.insert("b");
         c.assert_replicated(2);
@@ -274,7 +303,13 @@ fn a_power_failure_loses_only_writes_without_wait_for_sync() {
 fn ds46_a_write_whose_response_is_lost_takes_effect_once() {
     with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
         let server = c.planned().remove(0);
-        c.cluster.control.inject(Fault::LoseResponses { server, probability: 0.5 }).unwrap();
+        c.cluster
+            .control
+            .inject(Fault::LoseResponses {
+                server,
+                probability: 0.5,
+            })
+            .unwrap();
 
         for _ in 0..20 {
             c.insert("a");
@@ -291,8 +326,7 @@ fn ds48_without_a_leader_a_request_ends_with_an_error() {
     let c = replicated(&cluster, 1, 1);
     cluster.control.suspend("dbserver1").unwrap();
 
-    simulated::responds_after(300 * SECOND, || c.send("GET", "/a", Value::Null))
-        .assert_error(503, 1478);
+    simulated::responds_after(300 * SECOND, || c.send("GET", "/a", Value::Null)).assert_error(503, 1478);
 }
 
 #[test]
@@ -309,7 +343,9 @@ fn ds45_documents_follow_a_moved_leader_without_an_error() {
         }
         c.assert_replicated(count);
         assert_eq!(c.planned()[0], to);
-        wait_until("the old leader has deleted its copy", || c.of_copy(&from, "count").is_null());
+        wait_until("the old leader has deleted its copy", || {
+            c.of_copy(&from, "count").is_null()
+        });
     });
 }
 
@@ -345,9 +381,12 @@ fn ds63_a_failure_point_fails_a_write_on_a_leader_and_drops_a_follower() {
     c.failure_point("DELETE", &servers[1], "SynchronizeShard::disable");
     c.assert_replicated(1);
 
-    for (point, method) in
-        [("update", "PATCH"), ("replace", "PUT"), ("remove", "DELETE"), ("read", "GET")]
-    {
+    for (point, method) in [
+        ("update", "PATCH"),
+        ("replace", "PUT"),
+        ("remove", "DELETE"),
+        ("read", "GET"),
+    ] {
         c.failure_point("PUT", &servers[0], &format!("LogicalCollection::{point}"));
         c.send(method, "/a", json!({})).assert_error(500, 22);
     }

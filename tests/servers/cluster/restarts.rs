@@ -21,14 +21,9 @@ fn populate(cluster: &TestCluster, random: &mut StdRng) {
         let write_concern = random.random_range(1..=factor.min(2));
         let prototype = json!({"name": format!("c{number}"), "replicationFactor": factor,
             "writeConcern": write_concern});
-        let clone =
-            json!({"name": format!("like{number}"), "distributeShardsLike": format!("c{number}")});
+        let clone = json!({"name": format!("like{number}"), "distributeShardsLike": format!("c{number}")});
         for body in [prototype, clone] {
-            let response = cluster.send_to_coordinator(
-                "POST",
-                &format!("/_db/{database}/_api/collection"),
-                Some(body),
-            );
+            let response = cluster.send_to_coordinator("POST", &format!("/_db/{database}/_api/collection"), Some(body));
             assert_eq!(response.status, 200, "{response:?}");
         }
     }
@@ -37,8 +32,7 @@ fn populate(cluster: &TestCluster, random: &mut StdRng) {
     let participants: Vec<String> = servers.sample(random, number).cloned().collect();
     cluster.create_log(&participants, |target| {
         let write_concern = random.random_range(1..=number.min(3));
-        target["config"] =
-            json!({"writeConcern": write_concern, "waitForSync": random.random_bool(0.5)});
+        target["config"] = json!({"writeConcern": write_concern, "waitForSync": random.random_bool(0.5)});
     });
 }
 
@@ -50,8 +44,9 @@ fn disturb(cluster: &TestCluster, random: &mut StdRng) -> Vec<String> {
     };
     let tree = cluster.tree();
     let collections = tree["Plan"]["Collections"]["_system"].as_object().unwrap().values();
-    let shards: Vec<&String> =
-        collections.flat_map(|one| one["shards"].as_object().unwrap().keys()).collect();
+    let shards: Vec<&String> = collections
+        .flat_map(|one| one["shards"].as_object().unwrap().keys())
+        .collect();
 
     match random.random_range(0..8) {
         0 => set("Supervision/Maintenance", json!("2999-01-01T00:00:00Z")),
@@ -60,7 +55,10 @@ fn disturb(cluster: &TestCluster, random: &mut StdRng) -> Vec<String> {
             json!({"Until": "2999-01-01T00:00:00Z"}),
         ),
         2 => set(&format!("Supervision/DBServers/{server}"), json!("stale")),
-        3 => set(&format!("Supervision/Shards/{}", shards.choose(random).unwrap()), json!("stale")),
+        3 => set(
+            &format!("Supervision/Shards/{}", shards.choose(random).unwrap()),
+            json!("stale"),
+        ),
         4 | 5 => {
             cluster.control.suspend(&server).unwrap();
             if random.random_bool(0.5) {
@@ -78,11 +76,13 @@ fn with_leader(tree: &Value, down: &[String]) -> Vec<String> {
     let entries = |parent: &str| {
         let databases = tree["Plan"][parent].as_object().into_iter().flatten();
         databases.flat_map(|(name, all)| {
-            all.as_object().unwrap().iter().map(move |(id, entry)| (name, id, entry))
+            all.as_object()
+                .unwrap()
+                .iter()
+                .map(move |(id, entry)| (name, id, entry))
         })
     };
-    let is_running =
-        |leader: &Value| leader.as_str().is_some_and(|id| !down.iter().any(|down| down == id));
+    let is_running = |leader: &Value| leader.as_str().is_some_and(|id| !down.iter().any(|down| down == id));
 
     let mut led = Vec::new();
     for (database, id, collection) in entries("Collections") {
@@ -92,14 +92,12 @@ fn with_leader(tree: &Value, down: &[String]) -> Vec<String> {
         }
     }
     for (database, id, log) in entries("ReplicatedLogs") {
-        let (term, report) =
-            (&log["currentTerm"], &tree["Current"]["ReplicatedLogs"][database][id]["leader"]);
-        let is_established =
-            report["term"] == term["term"] && report["leadershipEstablished"] == true;
-        led.extend(
-            (is_running(&term["leader"]["serverId"]) && is_established)
-                .then(|| format!("log {id}")),
+        let (term, report) = (
+            &log["currentTerm"],
+            &tree["Current"]["ReplicatedLogs"][database][id]["leader"],
         );
+        let is_established = report["term"] == term["term"] && report["leadershipEstablished"] == true;
+        led.extend((is_running(&term["leader"]["serverId"]) && is_established).then(|| format!("log {id}")));
     }
     led
 }
@@ -124,9 +122,7 @@ fn run(seed: u64) -> Option<usize> {
     let servers = cluster.dbservers();
     let running = || servers.iter().filter(|id| !down.contains(id));
     let sets = running().flat_map(|one| running().map(move |other| [one.clone(), other.clone()]));
-    let allowed = sets.filter(|set| {
-        can_restart(&snapshot, &set.each_ref().map(|id| &**id), &silent) == Verdict::Yes
-    });
+    let allowed = sets.filter(|set| can_restart(&snapshot, &set.each_ref().map(|id| &**id), &silent) == Verdict::Yes);
     let restarting = allowed.min_by_key(|set| with_leader(&tree, set).len())?;
 
     for id in restarting {
@@ -144,8 +140,7 @@ fn run(seed: u64) -> Option<usize> {
 
 #[test]
 fn servers_that_can_restart_leave_no_shard_or_log_without_a_leader() {
-    let setting =
-        |name, default| std::env::var(name).map_or(default, |value| value.parse::<u64>().unwrap());
+    let setting = |name, default| std::env::var(name).map_or(default, |value| value.parse::<u64>().unwrap());
     let (first, runs) = (setting("AGENCYSH_RESTART_SEED", 0), setting("AGENCYSH_RESTART_RUNS", 3));
     let replaced: Vec<Option<usize>> = (first..first + runs).map(run).collect();
     println!("leaders replaced in each cluster: {replaced:?}");

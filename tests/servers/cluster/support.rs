@@ -31,7 +31,10 @@ pub(crate) struct JsonResponse {
 impl From<Response> for JsonResponse {
     fn from(response: Response) -> Self {
         let body = serde_json::from_slice(&response.body).unwrap_or(Value::Null);
-        Self { status: response.status, body }
+        Self {
+            status: response.status,
+            body,
+        }
     }
 }
 
@@ -45,7 +48,11 @@ impl JsonResponse {
 
     #[track_caller]
     pub(crate) fn assert_error(&self, status: u16, number: u64) {
-        assert_eq!((self.status, &self.body["errorNum"]), (status, &json!(number)), "{self:?}");
+        assert_eq!(
+            (self.status, &self.body["errorNum"]),
+            (status, &json!(number)),
+            "{self:?}"
+        );
     }
 }
 
@@ -66,7 +73,11 @@ impl TestCluster {
     pub(crate) fn start(options: LaunchOptions) -> Self {
         let control = simulated::launch(options, EmulatorSettings::default());
         let client = control.agency().unwrap();
-        let cluster = Self { control, client, next_unique: Cell::new(500_000_000) };
+        let cluster = Self {
+            control,
+            client,
+            next_unique: Cell::new(500_000_000),
+        };
 
         let database = json!({
             "name": DATABASE, "id": "77", "replicationVersion": "2", "replicationFactor": 3,
@@ -128,7 +139,9 @@ impl TestCluster {
     /// Returns the status in `Supervision/Health`.
     pub(crate) fn status(&self, server: &str) -> String {
         let status = self.client.get(&format!("Supervision/Health/{server}/Status")).unwrap();
-        status.and_then(|status| status.as_str().map(str::to_owned)).unwrap_or_default()
+        status
+            .and_then(|status| status.as_str().map(str::to_owned))
+            .unwrap_or_default()
     }
 
     #[track_caller]
@@ -142,22 +155,14 @@ impl TestCluster {
     }
 
     /// Sends a request to a server, selected by its id.
-    pub(crate) fn send_to(
-        &self,
-        server: &str,
-        method: &str,
-        path: &str,
-        body: Option<Value>,
-    ) -> JsonResponse {
-        self.control.request(server, method, path, body.as_ref(), REQUEST_TIMEOUT).unwrap().into()
+    pub(crate) fn send_to(&self, server: &str, method: &str, path: &str, body: Option<Value>) -> JsonResponse {
+        self.control
+            .request(server, method, path, body.as_ref(), REQUEST_TIMEOUT)
+            .unwrap()
+            .into()
     }
 
-    pub(crate) fn send_to_coordinator(
-        &self,
-        method: &str,
-        path: &str,
-        body: Option<Value>,
-    ) -> JsonResponse {
+    pub(crate) fn send_to_coordinator(&self, method: &str, path: &str, body: Option<Value>) -> JsonResponse {
         self.send_to(&self.coordinator(), method, path, body)
     }
 
@@ -170,9 +175,10 @@ impl TestCluster {
         timeout: Option<Duration>,
     ) -> Task<Result<JsonResponse, HttpError>> {
         let url = self.control.find(&self.coordinator()).unwrap().url;
-        let request = Request::new(method, format!("{url}{path}"))
-            .timeout(timeout.unwrap_or(REQUEST_TIMEOUT));
-        let request = request.header("content-type", "application/json").body(body.to_string());
+        let request = Request::new(method, format!("{url}{path}")).timeout(timeout.unwrap_or(REQUEST_TIMEOUT));
+        let request = request
+            .header("content-type", "application/json")
+            .body(body.to_string());
 
         let transport = simulated::transport();
         Task::spawn(async move { transport.send(request).await.map(JsonResponse::from) })
@@ -184,25 +190,16 @@ impl TestCluster {
     }
 
     /// Creates a log with version 1 on these servers, and waits until it is ready.
-    pub(crate) fn create_log(
-        &self,
-        servers: &[String],
-        change: impl FnOnce(&mut Value),
-    ) -> ReplicatedLog<'_> {
+    pub(crate) fn create_log(&self, servers: &[String], change: impl FnOnce(&mut Value)) -> ReplicatedLog<'_> {
         let log = self.request_log(servers, change);
         log.wait_converged(1);
         log
     }
 
     /// Writes the target of a log with version 1 on these servers.
-    pub(crate) fn request_log(
-        &self,
-        servers: &[String],
-        change: impl FnOnce(&mut Value),
-    ) -> ReplicatedLog<'_> {
+    pub(crate) fn request_log(&self, servers: &[String], change: impl FnOnce(&mut Value)) -> ReplicatedLog<'_> {
         let id = self.unique();
-        let participants: BTreeMap<_, _> =
-            servers.iter().map(|server| (server, json!({}))).collect();
+        let participants: BTreeMap<_, _> = servers.iter().map(|server| (server, json!({}))).collect();
         let mut target = json!({
             "id": id, "version": 1, "participants": participants,
             "config": { "writeConcern": 2, "softWriteConcern": 2, "waitForSync": false },
@@ -268,20 +265,28 @@ impl LogState {
     }
 
     pub(crate) fn effective_write_concern(&self) -> u64 {
-        self.plan["participantsConfig"]["config"]["effectiveWriteConcern"].as_u64().unwrap_or(0)
+        self.plan["participantsConfig"]["config"]["effectiveWriteConcern"]
+            .as_u64()
+            .unwrap_or(0)
     }
 
     /// Returns the types in the status report.
     pub(crate) fn reports(&self) -> Vec<String> {
         let reports = self.current["supervision"]["StatusReport"].as_array();
-        let names = reports.into_iter().flatten().filter_map(|report| report["type"].as_str());
+        let names = reports
+            .into_iter()
+            .flatten()
+            .filter_map(|report| report["type"].as_str());
         names.map(str::to_owned).collect()
     }
 
     /// Returns the types of all actions so far, without the suffix `Action`.
     pub(crate) fn trace(&self) -> Vec<String> {
         let actions = self.current["actions"].as_array();
-        let names = actions.into_iter().flatten().filter_map(|one| one["desc"]["type"].as_str());
+        let names = actions
+            .into_iter()
+            .flatten()
+            .filter_map(|one| one["desc"]["type"].as_str());
         names.map(|name| name.trim_end_matches("Action").to_owned()).collect()
     }
 
@@ -311,19 +316,18 @@ impl ReplicatedLog<'_> {
         let tree = self.cluster.client.read(&[&target, &plan, &current, health]).unwrap();
 
         let at = |path: &str| tree.pointer(path).cloned().unwrap_or_default();
-        LogState { target: at(&target), plan: at(&plan), current: at(&current), health: at(health) }
+        LogState {
+            target: at(&target),
+            plan: at(&plan),
+            current: at(&current),
+            health: at(health),
+        }
     }
 
     /// Polls the log until the condition is true.
     #[track_caller]
-    pub(crate) fn wait(
-        &self,
-        condition: &str,
-        mut reached: impl FnMut(&LogState) -> bool,
-    ) -> LogState {
-        let Some(state) =
-            try_wait_for(TREE_POLL_INTERVAL, || Some(self.state()).filter(&mut reached))
-        else {
+    pub(crate) fn wait(&self, condition: &str, mut reached: impl FnMut(&LogState) -> bool) -> LogState {
+        let Some(state) = try_wait_for(TREE_POLL_INTERVAL, || Some(self.state()).filter(&mut reached)) else {
             panic!("timeout: {condition}; last state: {:#?}", self.state());
         };
         state
@@ -420,7 +424,8 @@ impl ReplicatedLog<'_> {
 
     /// Appends an entry through the coordinator.
     pub(crate) fn insert(&self, value: Value) -> JsonResponse {
-        self.cluster.send_to_coordinator("POST", &self.url("/insert"), Some(value))
+        self.cluster
+            .send_to_coordinator("POST", &self.url("/insert"), Some(value))
     }
 }
 
@@ -433,7 +438,11 @@ pub(crate) struct Baseline {
 
 impl Baseline {
     pub(crate) fn new(state: &LogState) -> Self {
-        Self { term: state.term(), generation: state.generation(), actions: state.trace().len() }
+        Self {
+            term: state.term(),
+            generation: state.generation(),
+            actions: state.trace().len(),
+        }
     }
 
     /// Returns the increments of term and generation, and the new actions.

@@ -21,8 +21,7 @@ fn fail(cluster: &TestCluster, servers: &[&String]) {
     }
     cluster.wait("failure of the servers", |tree| {
         let failed = |server: &&String| {
-            tree["Supervision"]["Health"][server]["Status"] == "FAILED"
-                && finished_failed_server_job(tree, server)
+            tree["Supervision"]["Health"][server]["Status"] == "FAILED" && finished_failed_server_job(tree, server)
         };
         servers.iter().all(failed).then_some(())
     });
@@ -43,17 +42,24 @@ fn s24_a_suspended_server_becomes_bad_and_then_failed() {
     // in the first rounds that come more than 5 s and 10 s after the one that has seen its last heartbeat
     let ((), until_bad) = timed(|| cluster.wait_status(&server, "BAD"));
     let ((), until_failed) = timed(|| cluster.wait_status(&server, "FAILED"));
-    assert_eq!([until_bad, until_failed].map(|time| time.as_secs_f64().round()), [6.0, 5.0]);
+    assert_eq!(
+        [until_bad, until_failed].map(|time| time.as_secs_f64().round()),
+        [6.0, 5.0]
+    );
 
-    cluster
-        .wait("the end of its job", |tree| finished_failed_server_job(tree, &server).then_some(()));
+    cluster.wait("the end of its job", |tree| {
+        finished_failed_server_job(tree, &server).then_some(())
+    });
     let tree = cluster.tree();
     assert_eq!(tree["Target"]["FailedServers"][&server], json!([]));
     assert_eq!(cluster.reboot_id(&server), 2);
     let values = recorder.values(&format!("/arango/Supervision/Health/{server}/Status"));
     assert_eq!(values, ["GOOD", "BAD", "FAILED"]);
     resume(&cluster, &server);
-    assert_eq!(cluster.client.get(&format!("Target/FailedServers/{server}")).unwrap(), None);
+    assert_eq!(
+        cluster.client.get(&format!("Target/FailedServers/{server}")).unwrap(),
+        None
+    );
 }
 
 #[test]
@@ -85,11 +91,12 @@ fn s25_a_failed_leader_is_replaced() {
         state.leader().is_some_and(|id| id != leader) && state.is_established()
     });
     let (terms, _, trace) = before.changes_to(&state);
-    assert_eq!((terms, &trace[..2]), (2, &names(&["WriteEmptyTerm", "LeaderElection"])[..]));
-    assert_ne!(state.current["leader"]["serverId"], leader);
-    assert!(
-        state.target_participants().contains(&leader) && state.participants().contains(&leader)
+    assert_eq!(
+        (terms, &trace[..2]),
+        (2, &names(&["WriteEmptyTerm", "LeaderElection"])[..])
     );
+    assert_ne!(state.current["leader"]["serverId"], leader);
+    assert!(state.target_participants().contains(&leader) && state.participants().contains(&leader));
     assert_eq!(state.current["localStatus"][&leader]["term"], 1);
     // BAD changed nothing: the term was emptied when the server had failed
     let terms = recorder.values(&format!("{}/currentTerm/term", log.path("Plan")));
@@ -119,8 +126,7 @@ fn s26_a_failed_follower_lowers_the_effective_write_concern() {
 fn s27_a_resumed_server_becomes_a_follower() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
-    let log =
-        cluster.create_log(&servers, |target| target["config"]["softWriteConcern"] = json!(3));
+    let log = cluster.create_log(&servers, |target| target["config"]["softWriteConcern"] = json!(3));
     log.wait("write concern 3", |state| {
         state.effective_write_concern() == 3 && state.is_established()
     });
@@ -132,12 +138,13 @@ fn s27_a_resumed_server_becomes_a_follower() {
     let (second, term) = (state.leader().unwrap().to_owned(), state.term());
     resume(&cluster, &leader);
     let state = log.wait("the new follower", |state| {
-        state.is_operational(&leader)
-            && state.effective_write_concern() == 3
-            && state.is_established()
+        state.is_operational(&leader) && state.effective_write_concern() == 3 && state.is_established()
     });
     assert_eq!((state.leader(), state.term()), (Some(&*second), term));
-    assert_eq!(cluster.client.get(&format!("Target/FailedServers/{leader}")).unwrap(), None);
+    assert_eq!(
+        cluster.client.get(&format!("Target/FailedServers/{leader}")).unwrap(),
+        None
+    );
     // except when Target names it as the leader
     fail(&cluster, &[&second]);
     let third = log.wait("a third leader", |state| {
@@ -145,7 +152,9 @@ fn s27_a_resumed_server_becomes_a_follower() {
     });
     assert!(third.term() > term);
     log.edit_target(|target| target["leader"] = json!(second));
-    log.wait("a status report", |state| state.reports() == names(&["TargetLeaderFailed"]));
+    log.wait("a status report", |state| {
+        state.reports() == names(&["TargetLeaderFailed"])
+    });
     resume(&cluster, &second);
     log.wait("the former leader", |state| {
         state.leader() == Some(&*second) && state.is_established()
@@ -171,16 +180,18 @@ fn s28_an_election_needs_a_quorum_of_clean_participants_or_all_participants() {
     });
     assert_eq!(log.state().term(), 2);
     resume(&cluster, &leader);
-    let state = log
-        .wait("participation of all servers", |state| state.term() == 3 && state.is_established());
+    let state = log.wait("participation of all servers", |state| {
+        state.term() == 3 && state.is_established()
+    });
     assert_eq!(state.trace().last().map(String::as_str), Some("LeaderElection"));
 }
 
 #[test]
 fn s28_with_wait_for_sync_one_of_two_participants_is_sufficient() {
     let cluster = TestCluster::with_members(3, 0);
-    let log = cluster
-        .create_log(&cluster.dbservers(), |target| target["config"]["waitForSync"] = json!(true));
+    let log = cluster.create_log(&cluster.dbservers(), |target| {
+        target["config"]["waitForSync"] = json!(true)
+    });
     let state = log.wait_established();
     assert_eq!(state.current["supervision"]["assumedWaitForSync"], true);
     let (leader, follower) = (log.leader(), log.follower());
@@ -194,8 +205,7 @@ fn s28_with_wait_for_sync_one_of_two_participants_is_sufficient() {
 fn s29_a_new_leader_without_a_quorum_is_not_established() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |target| {
-        target["config"] =
-            json!({ "writeConcern": 3, "softWriteConcern": 3, "waitForSync": false });
+        target["config"] = json!({ "writeConcern": 3, "softWriteConcern": 3, "waitForSync": false });
     });
     log.wait_established();
     let leader = log.leader();
@@ -220,19 +230,18 @@ fn s30_a_leader_without_a_quorum_stays() {
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = log.wait_established();
     let leader = log.leader();
-    let others: Vec<String> =
-        before.participants().into_iter().filter(|id| *id != leader).collect();
+    let others: Vec<String> = before.participants().into_iter().filter(|id| *id != leader).collect();
     fail(&cluster, &[&others[0], &others[1]]);
-    log.edit_target(|target| {
-        target["participants"][&others[0]] = json!({ "allowedAsLeader": false })
-    });
+    log.edit_target(|target| target["participants"][&others[0]] = json!({ "allowedAsLeader": false }));
     let state = log.wait("the commit status", |state| state.commit_status().is_some());
     assert_eq!((state.leader(), state.term()), (Some(&*leader), before.term()));
     assert!(!state.is_established());
     assert!(state.generation() > before.generation());
     resume(&cluster, &others[0]);
     resume(&cluster, &others[1]);
-    log.wait("a commit", |state| state.is_established() && state.commit_status().is_none());
+    log.wait("a commit", |state| {
+        state.is_established() && state.commit_status().is_none()
+    });
 }
 
 #[test]

@@ -30,7 +30,13 @@ impl Agent {
         args.extend(server_arguments(settings));
         args.extend(more.iter().map(OsString::from));
         let (address, log) = (address.to_owned(), settings.home.join("log"));
-        let mut agent = Self { id, address, args, log, child: None };
+        let mut agent = Self {
+            id,
+            address,
+            args,
+            log,
+            child: None,
+        };
         agent.restart();
         agent
     }
@@ -127,7 +133,11 @@ fn get(address: &str, path: &str) -> Option<Value> {
         let timeout = Some(Duration::from_secs(10));
         // not `timeout_global`, with which ureq detaches a thread for each request: see `spawn_detached`
         let config = ureq::Agent::config_builder().timeout_connect(timeout);
-        config.timeout_recv_response(timeout).timeout_recv_body(timeout).build().new_agent()
+        config
+            .timeout_recv_response(timeout)
+            .timeout_recv_body(timeout)
+            .build()
+            .new_agent()
     });
     let mut response = CLIENT.get(format!("http://{address}{path}")).call().ok()?;
     let text = response.body_mut().with_config().limit(1 << 26).read_to_vec().ok()?;

@@ -44,28 +44,44 @@ pub fn violations(states: &[Value], events: &[Event]) -> Vec<String> {
 /// is left, and the check gets stricter: reads have to agree with the log.
 pub fn with_known_outcomes(states: &[Value], events: &[Event]) -> Vec<Event> {
     let log = states.iter().map(entries).max_by_key(Vec::len).unwrap_or_default();
-    let first = log.iter().map(|entry| entry.index).find(|index| *index > 0).unwrap_or(0);
-    let logged: HashMap<&str, u64> =
-        log.iter().map(|entry| (&*entry.client_id, entry.index)).collect();
+    let first = log
+        .iter()
+        .map(|entry| entry.index)
+        .find(|index| *index > 0)
+        .unwrap_or(0);
+    let logged: HashMap<&str, u64> = log.iter().map(|entry| (&*entry.client_id, entry.index)).collect();
     // The time at which all entries up to this index are known to be committed.
     let committed_by = |index: u64| {
-        events.iter().filter(|other| other.index >= Some(index)).map(|other| other.end).min()
+        events
+            .iter()
+            .filter(|other| other.index >= Some(index))
+            .map(|other| other.end)
+            .min()
     };
 
     let resolve = |event: &Event| {
-        let Some(id) = event.id.as_deref().filter(|_| matches!(event.outcome, Outcome::Unknown))
+        let Some(id) = event
+            .id
+            .as_deref()
+            .filter(|_| matches!(event.outcome, Outcome::Unknown))
         else {
             return event.clone();
         };
-        let may_be_compacted =
-            first > 1 && committed_by(first).is_none_or(|time| event.begin < time);
+        let may_be_compacted = first > 1 && committed_by(first).is_none_or(|time| event.begin < time);
         match logged.get(id) {
             Some(index) => {
                 let end = committed_by(*index).unwrap_or(u64::MAX).max(event.begin + 1);
-                Event { outcome: Outcome::Applied(None), end, ..event.clone() }
+                Event {
+                    outcome: Outcome::Applied(None),
+                    end,
+                    ..event.clone()
+                }
             }
             None if may_be_compacted => event.clone(),
-            None => Event { outcome: Outcome::NotApplied, ..event.clone() },
+            None => Event {
+                outcome: Outcome::NotApplied,
+                ..event.clone()
+            },
         }
     };
     events.iter().map(resolve).collect()
@@ -86,7 +102,8 @@ fn conflicting_entries(logs: &[Vec<Entry>]) -> Vec<String> {
 
 fn decreasing_terms(log: &[Entry]) -> Vec<String> {
     let back = log.windows(2).filter(|pair| pair[1].term < pair[0].term);
-    back.map(|pair| format!("the term decreases from {:?} to {:?}", pair[0], pair[1])).collect()
+    back.map(|pair| format!("the term decreases from {:?} to {:?}", pair[0], pair[1]))
+        .collect()
 }
 
 /// A leader begins its term with an entry for `.agency`; there is at most one per term.
@@ -94,7 +111,9 @@ fn multiple_leaders(log: &[Entry]) -> Vec<String> {
     let mut leaders: BTreeMap<u64, &Value> = BTreeMap::new();
     let mut found = Vec::new();
     for entry in log {
-        let Some(leader) = entry.request.get(".agency") else { continue };
+        let Some(leader) = entry.request.get(".agency") else {
+            continue;
+        };
         if let Some(other) = leaders.insert(entry.term, leader) {
             found.push(format!("term {} has two leaders: {other} and {leader}", entry.term));
         }
@@ -104,7 +123,11 @@ fn multiple_leaders(log: &[Entry]) -> Vec<String> {
 
 /// Transactions that were applied more or less often than their results say. Entries removed by compaction are ignored.
 fn lost_or_duplicate_writes(log: &[Entry], events: &[Event]) -> Vec<String> {
-    let first = log.iter().map(|entry| entry.index).find(|index| *index > 0).unwrap_or(0);
+    let first = log
+        .iter()
+        .map(|entry| entry.index)
+        .find(|index| *index > 0)
+        .unwrap_or(0);
     let mut logged: HashMap<&str, Vec<u64>> = HashMap::new();
     for entry in log {
         logged.entry(&entry.client_id).or_default().push(entry.index);

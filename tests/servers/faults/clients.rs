@@ -41,12 +41,7 @@ pub struct ClientGroup {
 
 impl Clients {
     /// Starts the clients; `first` is the number of the first one.
-    pub fn start(
-        history: &Arc<History>,
-        group: &ClientGroup,
-        first: u64,
-        random: &mut StdRng,
-    ) -> Self {
+    pub fn start(history: &Arc<History>, group: &ClientGroup, first: u64, random: &mut StdRng) -> Self {
         let budget = Arc::<OperationBudget>::default();
         let spawn = |(at, timeout): (usize, &Duration)| {
             let mut endpoints = group.endpoints.clone();
@@ -69,7 +64,11 @@ impl Clients {
             })
         };
         let threads = group.timeouts.iter().enumerate().map(spawn).collect();
-        Self { budget, numbers: first..first + group.timeouts.len() as u64, threads }
+        Self {
+            budget,
+            numbers: first..first + group.timeouts.len() as u64,
+            threads,
+        }
     }
 
     /// Stops the clients after their current operation.
@@ -103,7 +102,9 @@ pub fn connect(endpoints: Vec<Endpoint>, timeout: Duration) -> AgencyClient {
 /// Returns all keys that several clients use.
 pub fn keys() -> impl Iterator<Item = Key> {
     let kinds = [KeyKind::Counter, KeyKind::Register, KeyKind::List];
-    kinds.into_iter().flat_map(|kind| (0..KEYS).map(move |number| Key { kind, number }))
+    kinds
+        .into_iter()
+        .flat_map(|kind| (0..KEYS).map(move |number| Key { kind, number }))
 }
 
 pub struct OperationResult {
@@ -175,18 +176,19 @@ impl Client {
         let begin = self.history.now();
         let result = match self.client.write(&[transaction]) {
             Ok(response) => match response.outcome(0) {
-                WriteOutcome::Applied { index } => {
-                    OperationResult { outcome: Outcome::Applied(None), index: Some(index) }
-                }
-                WriteOutcome::PreconditionFailed => {
-                    OperationResult { outcome: Outcome::PreconditionFailed, index: None }
-                }
+                WriteOutcome::Applied { index } => OperationResult {
+                    outcome: Outcome::Applied(None),
+                    index: Some(index),
+                },
+                WriteOutcome::PreconditionFailed => OperationResult {
+                    outcome: Outcome::PreconditionFailed,
+                    index: None,
+                },
                 other => panic!("{other:?} of {operation:?}"),
             },
             Err(error) => result_of(&error),
         };
-        if let (Outcome::Applied(_), Operation::Set(new) | Operation::Swap { new, .. }) =
-            (&result.outcome, &operation)
+        if let (Outcome::Applied(_), Operation::Set(new) | Operation::Swap { new, .. }) = (&result.outcome, &operation)
         {
             self.known.insert(key, Content::Number(*new));
         }
@@ -196,7 +198,10 @@ impl Client {
     /// Reads a key, in half of the cases in one request with a write.
     fn read(&mut self, key: Key) {
         if self.random.random_bool(0.5) {
-            let own = Key { kind: KeyKind::Counter, number: OWN_COUNTERS + self.number };
+            let own = Key {
+                kind: KeyKind::Counter,
+                number: OWN_COUNTERS + self.number,
+            };
             self.increment_and_read(own, key);
             return;
         }
@@ -216,8 +221,10 @@ impl Client {
         let response = self.client.transact(&[increment, json!([key.path()])]);
         match response {
             Ok((_, results)) => {
-                let result =
-                    OperationResult { outcome: Outcome::Applied(None), index: results[0].as_u64() };
+                let result = OperationResult {
+                    outcome: Outcome::Applied(None),
+                    index: results[0].as_u64(),
+                };
                 self.log(counter, Operation::Increment, result, Some(id), begin);
                 let read = self.read_result(key, &results[1]);
                 self.log(key, Operation::Read, read, None, begin);
@@ -233,17 +240,13 @@ impl Client {
         if key.kind == KeyKind::Register {
             self.known.insert(key, value.clone());
         }
-        OperationResult { outcome: Outcome::Applied(Some(value)), index: None }
+        OperationResult {
+            outcome: Outcome::Applied(Some(value)),
+            index: None,
+        }
     }
 
-    fn log(
-        &self,
-        key: Key,
-        operation: Operation,
-        result: OperationResult,
-        id: Option<String>,
-        begin: u64,
-    ) {
+    fn log(&self, key: Key, operation: Operation, result: OperationResult, id: Option<String>, begin: u64) {
         self.history.add(Event {
             client: self.number,
             key,

@@ -46,8 +46,10 @@ impl Cluster {
         let addresses: Vec<String> = (0..options.agents).map(address).collect();
         let endpoints: Vec<String> = addresses.iter().map(|at| format!("tcp://{at}")).collect();
         let indexes = 0..options.agents;
-        let data: Vec<_> =
-            indexes.clone().map(|n| home_folder(folder.path(), n).join("data")).collect();
+        let data: Vec<_> = indexes
+            .clone()
+            .map(|n| home_folder(folder.path(), n).join("data"))
+            .collect();
         let ids: Vec<String> = data.iter().map(|data| agent_id(data).unwrap()).collect();
         let start = |number: usize| {
             let agent = ServerSettings {
@@ -65,7 +67,10 @@ impl Cluster {
             Agent::start(ids[number].clone(), &addresses[number], &agent, options.arguments)
         };
         let agents = indexes.map(start).collect();
-        let cluster = Self { agents, _folder: folder };
+        let cluster = Self {
+            agents,
+            _folder: folder,
+        };
         cluster.wait_in_sync();
         cluster
     }
@@ -84,8 +89,7 @@ impl Cluster {
     pub fn leader(&self) -> usize {
         wait_for("a leader", || {
             let responsive = self.all().into_iter().filter(|n| self.agents[*n].is_running());
-            let configs: Vec<(usize, Value)> =
-                responsive.filter_map(|n| Some((n, self.agents[n].config()?))).collect();
+            let configs: Vec<(usize, Value)> = responsive.filter_map(|n| Some((n, self.agents[n].config()?))).collect();
             let (leader, config) = configs.iter().find(|(_, config)| is_leader(config))?;
             let follow = |(_, other): &&(usize, Value)| other["leaderId"] == config["leaderId"];
             let followers = configs.iter().filter(follow).count();

@@ -33,8 +33,11 @@ pub struct Gateway {
 impl Gateway {
     pub fn start(agent: &str, random: StdRng) -> Self {
         let http = HttpClient::new(HttpOptions::default()).unwrap();
-        let network =
-            Arc::new(Network { agent: format!("http://{agent}"), http, late: Mutex::default() });
+        let network = Arc::new(Network {
+            agent: format!("http://{agent}"),
+            http,
+            late: Mutex::default(),
+        });
         let (shared, random) = (Arc::clone(&network), Mutex::new(random));
 
         let server = MockServer::start(move |request| {
@@ -42,8 +45,7 @@ impl Gateway {
             shared.deliver_late(1);
 
             let forward = || shared.forward(&request.method, &request.target, &request.body);
-            let is_write =
-                request.target.ends_with("/write") || request.target.ends_with("/transact");
+            let is_write = request.target.ends_with("/write") || request.target.ends_with("/transact");
             if !is_write || draw(WRITES_PER_FAULT) > 0 {
                 return forward();
             }
@@ -101,16 +103,12 @@ impl Network {
             self.http.send(request, &Deadline::default())
         };
 
-        let response = send(format!("{}{target}", self.agent)).and_then(|response| match response
-            .header("location")
-        {
+        let response = send(format!("{}{target}", self.agent)).and_then(|response| match response.header("location") {
             Some(leader) => send(leader.to_owned()),
             None => Ok(response),
         });
         match response {
-            Ok(response) if response.status != 307 => {
-                json(response.status, &String::from_utf8_lossy(&response.body))
-            }
+            Ok(response) if response.status != 307 => json(response.status, &String::from_utf8_lossy(&response.body)),
             _ => respond(502, &[], "<html>Bad Gateway</html>"),
         }
     }

@@ -33,9 +33,7 @@ impl Key {
         let found = tree.pointer(&self.path());
         match found {
             None => Content::Missing,
-            Some(Value::Array(list)) => {
-                Content::List(list.iter().map(|e| e.as_u64().unwrap()).collect())
-            }
+            Some(Value::Array(list)) => Content::List(list.iter().map(|e| e.as_u64().unwrap()).collect()),
             Some(other) => Content::Number(other.as_u64().unwrap()),
         }
     }
@@ -91,8 +89,19 @@ pub struct Event {
 
 impl fmt::Display for Event {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { client, key, operation, outcome, begin, end, .. } = self;
-        write!(f, "{begin:6} to {end:6}: client {client}: {key:?} {operation:?}: {outcome:?}")?;
+        let Self {
+            client,
+            key,
+            operation,
+            outcome,
+            begin,
+            end,
+            ..
+        } = self;
+        write!(
+            f,
+            "{begin:6} to {end:6}: client {client}: {key:?} {operation:?}: {outcome:?}"
+        )?;
         self.index.map_or(Ok(()), |index| write!(f, " at {index}"))?;
         self.id.as_ref().map_or(Ok(()), |id| write!(f, " as {id}"))
     }

@@ -11,7 +11,10 @@ pub struct Journal {
 
 impl Default for Journal {
     fn default() -> Self {
-        Self { begin: Instant::now(), lines: Mutex::default() }
+        Self {
+            begin: Instant::now(),
+            lines: Mutex::default(),
+        }
     }
 }
 

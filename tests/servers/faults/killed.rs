@@ -27,9 +27,17 @@ fn no_acknowledged_write_is_lost_when_all_agents_are_killed_at_once() {
 /// while an uncommitted write may precede a snapshot.
 #[test]
 fn killed_agents_restart_from_their_snapshots() {
-    let arguments = ["--agency.compaction-step-size", "100", "--agency.compaction-keep-size", "50"];
+    let arguments = [
+        "--agency.compaction-step-size",
+        "100",
+        "--agency.compaction-keep-size",
+        "50",
+    ];
     run(
-        &ClusterOptions { arguments: &arguments, ..ClusterOptions::default() },
+        &ClusterOptions {
+            arguments: &arguments,
+            ..ClusterOptions::default()
+        },
         |scenario: &mut Scenario| {
             let mut clients = scenario.clients();
             for _ in 0..3 {
@@ -54,7 +62,9 @@ fn killed_agents_restart_from_their_snapshots() {
 /// Returns true if the last compaction is at least 10 entries ago, and the next one at least 45 entries away.
 fn between_compactions(scenario: &Scenario) -> bool {
     let leader = scenario.cluster.leader();
-    let Some(config) = scenario.cluster.agents[leader].config() else { return false };
+    let Some(config) = scenario.cluster.agents[leader].config() else {
+        return false;
+    };
     let number = |what: &str| config[what].as_u64().unwrap();
     let commit = number("commitIndex");
     commit >= number("lastCompactionAt") + 10 && commit + 45 <= number("nextCompactionAfter")

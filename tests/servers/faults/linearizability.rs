@@ -18,10 +18,12 @@ pub fn violations(events: &[Event]) -> Vec<String> {
         keys.entry(event.key).or_default().push(event);
     }
     let violation = |(key, events): (Key, Vec<&Event>)| {
-        let (is_linearizable, is_exhausted) =
-            with_step_limit(MAX_STEPS, || is_linearizable(&events));
-        let problem =
-            if is_exhausted { "has too many possible orders" } else { "is not linearizable" };
+        let (is_linearizable, is_exhausted) = with_step_limit(MAX_STEPS, || is_linearizable(&events));
+        let problem = if is_exhausted {
+            "has too many possible orders"
+        } else {
+            "is not linearizable"
+        };
         (!is_linearizable).then(|| describe(key, problem, &events))
     };
     keys.into_iter().filter_map(violation).collect()
@@ -61,14 +63,30 @@ mod tests {
     use super::*;
     use crate::faults::history::{Content, KeyKind, Operation};
 
-    const KEY: Key = Key { kind: KeyKind::Counter, number: 0 };
+    const KEY: Key = Key {
+        kind: KeyKind::Counter,
+        number: 0,
+    };
 
     fn event(operation: Operation, outcome: Outcome, begin: u64, end: u64) -> Event {
-        Event { client: 0, key: KEY, operation, outcome, id: None, index: None, begin, end }
+        Event {
+            client: 0,
+            key: KEY,
+            operation,
+            outcome,
+            id: None,
+            index: None,
+            begin,
+            end,
+        }
     }
 
     fn read(number: u64, begin: u64, end: u64) -> Event {
-        let value = if number == 0 { Content::Missing } else { Content::Number(number) };
+        let value = if number == 0 {
+            Content::Missing
+        } else {
+            Content::Number(number)
+        };
         event(Operation::Read, Outcome::Applied(Some(value)), begin, end)
     }
 
@@ -88,16 +106,25 @@ mod tests {
     fn an_increment_with_unknown_outcome_is_applied_at_most_once() {
         let unknown = event(Operation::Increment, Outcome::Unknown, 0, 1);
         assert!(is_linearizable_history(&[unknown.clone(), read(0, 2, 3)]));
-        assert!(is_linearizable_history(&[unknown.clone(), read(0, 2, 3), read(1, 4, 5)]));
-        assert!(!is_linearizable_history(&[unknown.clone(), read(1, 2, 3), read(0, 4, 5)]));
+        assert!(is_linearizable_history(&[
+            unknown.clone(),
+            read(0, 2, 3),
+            read(1, 4, 5)
+        ]));
+        assert!(!is_linearizable_history(&[
+            unknown.clone(),
+            read(1, 2, 3),
+            read(0, 4, 5)
+        ]));
         assert!(!is_linearizable_history(&[unknown, read(2, 2, 3)]));
     }
 
     /// Any subset of the unknown writes could explain the read, and none does.
     #[test]
     fn the_search_is_bounded() {
-        let mut events: Vec<Event> =
-            (1..=40).map(|n| event(Operation::Set(n), Outcome::Unknown, n, n)).collect();
+        let mut events: Vec<Event> = (1..=40)
+            .map(|n| event(Operation::Set(n), Outcome::Unknown, n, n))
+            .collect();
         events.push(read(99, 50, 51));
         assert!(violations(&events)[0].contains("has too many possible orders"));
     }
@@ -121,8 +148,15 @@ mod tests {
             swap(Outcome::Applied(None)),
             read(8, 4, 5)
         ]));
-        assert!(!is_linearizable_history(&[set.clone(), swap(Outcome::PreconditionFailed)]));
+        assert!(!is_linearizable_history(&[
+            set.clone(),
+            swap(Outcome::PreconditionFailed)
+        ]));
         let set_before = event(Operation::Set(9), Outcome::Applied(None), 0, 3);
-        assert!(is_linearizable_history(&[set, set_before, swap(Outcome::PreconditionFailed)]));
+        assert!(is_linearizable_history(&[
+            set,
+            set_before,
+            swap(Outcome::PreconditionFailed)
+        ]));
     }
 }

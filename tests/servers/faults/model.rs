@@ -29,7 +29,9 @@ impl Specification for KeyModel {
 
     /// An operation with unknown outcome is always valid. If it was never applied, the checker can put it last.
     fn apply(event: &Event, before: &Content) -> (bool, Content) {
-        let Some(steps) = STEPS_LEFT.get().checked_sub(1) else { return (false, before.clone()) };
+        let Some(steps) = STEPS_LEFT.get().checked_sub(1) else {
+            return (false, before.clone());
+        };
         STEPS_LEFT.set(steps);
 
         let after = after(&event.operation, before);

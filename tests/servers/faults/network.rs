@@ -16,8 +16,10 @@ fn no_write_is_applied_twice_behind_gateways_that_delay_and_lose_requests() {
             .map(|agent| Gateway::start(&agent.address, StdRng::seed_from_u64(random.random())))
             .collect();
         let endpoints = gateways.iter().map(Gateway::endpoint).collect();
-        let mut clients =
-            scenario.start_clients(&ClientGroup { endpoints, timeouts: vec![LONG_TIMEOUT; 5] });
+        let mut clients = scenario.start_clients(&ClientGroup {
+            endpoints,
+            timeouts: vec![LONG_TIMEOUT; 5],
+        });
 
         for _ in 0..2 {
             clients.budget.grant(200);

@@ -54,7 +54,9 @@ impl OperationBudget {
     /// Waits until at most `remaining` permitted operations have not started yet.
     #[track_caller]
     pub fn wait_remaining(&self, remaining: u64) {
-        self.wait("start of operations", |state| state.granted - state.started <= remaining);
+        self.wait("start of operations", |state| {
+            state.granted - state.started <= remaining
+        });
     }
 
     /// Waits until all permitted operations have completed.

@@ -54,7 +54,12 @@ impl RaftMonitor {
             })
         };
         let threads = agents.iter().map(spawn).collect();
-        Self { agents, violations, is_stopped, threads }
+        Self {
+            agents,
+            violations,
+            is_stopped,
+            threads,
+        }
     }
 
     /// Must be called before an agent is killed or started.
@@ -68,14 +73,17 @@ impl RaftMonitor {
 
     pub fn last_sample(&self, agent: usize) -> String {
         let last = self.agents[agent].last.lock().unwrap_or_else(PoisonError::into_inner);
-        last.as_ref().map_or_else(|| "no response".to_owned(), |sample| sample.text.clone())
+        last.as_ref()
+            .map_or_else(|| "no response".to_owned(), |sample| sample.text.clone())
     }
 }
 
 impl MonitoredAgent {
     fn sample(&self, violations: &Mutex<Vec<String>>) {
         let process_count = self.process_count.load(Ordering::SeqCst);
-        let Some(config) = fetch_config(&self.address) else { return };
+        let Some(config) = fetch_config(&self.address) else {
+            return;
+        };
         if self.process_count.load(Ordering::SeqCst) != process_count {
             return;
         }
@@ -85,7 +93,12 @@ impl MonitoredAgent {
             "term {term}, commit index {commit_index}, leader {}",
             config["leaderId"].as_str().unwrap_or_default()
         );
-        let now = Sample { process_count, term, commit_index, text };
+        let now = Sample {
+            process_count,
+            term,
+            commit_index,
+            text,
+        };
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(before) = &*last {
             let commit_index_decreased =

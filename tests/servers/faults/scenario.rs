@@ -70,7 +70,10 @@ impl Scenario {
     /// Returns the number of writes that began after a logical time and have completed, with any outcome.
     pub fn completed_writes(&self, after: u64) -> usize {
         let events = self.history.events();
-        events.iter().filter(|event| event.id.is_some() && event.begin > after).count()
+        events
+            .iter()
+            .filter(|event| event.id.is_some() && event.begin > after)
+            .count()
     }
 
     /// Returns the successful writes of these clients that began after a logical time.
@@ -112,8 +115,9 @@ impl Scenario {
         let events = self.history.events();
         let mut violations = self.monitor.violations();
         violations.extend(audit::violations(&states, &events));
-        violations
-            .extend(linearizability::violations(&audit::with_known_outcomes(&states, &events)));
+        violations.extend(linearizability::violations(&audit::with_known_outcomes(
+            &states, &events,
+        )));
         assert!(violations.is_empty(), "{}", violations.join("\n"));
     }
 

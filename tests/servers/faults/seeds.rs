@@ -4,13 +4,17 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 
 fn variable(name: &str) -> Option<u64> {
-    Some(std::env::var(name).ok()?.parse().unwrap_or_else(|_| panic!("{name} must be a number")))
+    Some(
+        std::env::var(name)
+            .ok()?
+            .parse()
+            .unwrap_or_else(|_| panic!("{name} must be a number")),
+    )
 }
 
 fn seeds_from(first: u64, rounds: u64) -> impl Iterator<Item = u64> {
     let first = variable("AGENCYSH_FAULTS_SEED").unwrap_or(first);
-    (0..variable("AGENCYSH_FAULTS_ROUNDS").unwrap_or(rounds))
-        .map(move |round| first.wrapping_add(round))
+    (0..variable("AGENCYSH_FAULTS_ROUNDS").unwrap_or(rounds)).map(move |round| first.wrapping_add(round))
 }
 
 /// For processes; by default one random seed.

@@ -13,7 +13,9 @@ fn writes_are_not_acknowledged_before_a_majority_has_persisted_them() {
         clients.budget.wait_completed();
         let leader = scenario.cluster.leader();
         let pids = [1, 2].map(|n| scenario.cluster.agents[(leader + n) % 3].pid());
-        scenario.journal.log(format!("the disks of all agents but {leader} are blocked"));
+        scenario
+            .journal
+            .log(format!("the disks of all agents but {leader} are blocked"));
         disk::with_blocked_writer(pids[0], || {
             disk::with_blocked_writer(pids[1], || {
                 let before = scenario.history.now();

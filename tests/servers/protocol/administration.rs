@@ -8,7 +8,12 @@ use agencysh::emulator::agent::JwtSecrets;
 use crate::protocol::support::{Agency, Response, send, try_send, wait_for, wait_until};
 
 fn put(url: &str, body: &Value) -> Response {
-    send("PUT", &format!("{url}/_admin/log/level"), &[], body.to_string().as_bytes())
+    send(
+        "PUT",
+        &format!("{url}/_admin/log/level"),
+        &[],
+        body.to_string().as_bytes(),
+    )
 }
 
 #[test]
@@ -18,9 +23,12 @@ fn log_levels_are_returned_by_topic_in_upper_case() {
     let shown = send("GET", &format!("{url}/_admin/log/level"), &[], b"");
     assert_eq!(shown.status, 200);
     let levels = shown.json();
-    for (topic, level) in
-        [("agency", "INFO"), ("threads", "WARNING"), ("requests", "FATAL"), ("config", "DEFAULT")]
-    {
+    for (topic, level) in [
+        ("agency", "INFO"),
+        ("threads", "WARNING"),
+        ("requests", "FATAL"),
+        ("config", "DEFAULT"),
+    ] {
         assert_eq!(levels[topic], json!(level), "{topic}");
     }
     assert_eq!(levels.as_object().map(|o| o.len()), Some(47));
@@ -75,7 +83,9 @@ fn an_agent_responds_to_a_shutdown_request_and_exits() {
     wait_for("shutdown of the agent", || {
         try_send("GET", &format!("{url}/_api/version"), &[], b"").err()
     });
-    wait_for("another leader", || agency.current_leader_id().filter(|leader| *leader != id));
+    wait_for("another leader", || {
+        agency.current_leader_id().filter(|leader| *leader != id)
+    });
     assert!(!agency.ids().contains(&id));
     agency.write_once(json!({ "after": 1 }), "after");
 }

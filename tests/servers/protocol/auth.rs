@@ -46,14 +46,16 @@ fn a1_superuser_tokens_are_accepted_and_the_scheme_ignores_case() {
     let claims = json!({"iss": "arangodb", "server_id": 7, "iat": "whatever", "exp": 4e9});
     let (url, _) = &agency.members()[0];
     let token = token_of(ACTIVE, &claims);
-    assert_eq!(get(&format!("{url}/_api/version"), &format!("bearer {token}")).status, 200);
+    assert_eq!(
+        get(&format!("{url}/_api/version"), &format!("bearer {token}")).status,
+        200
+    );
     // agents need tokens for each other, too, to elect a leader
     wait_for("a successful write", || {
         let authorization = format!("bearer {}", sign(&secret(ACTIVE), "test", None).unwrap());
         agency.members().iter().find_map(|(url, _)| {
             let url = format!("{url}/_api/agency/write");
-            let response =
-                send("POST", &url, &[("authorization", &authorization)], br#"[[{"a":1}]]"#);
+            let response = send("POST", &url, &[("authorization", &authorization)], br#"[[{"a":1}]]"#);
             (response.status == 200 && response.results()[0] > 0).then_some(())
         })
     });
@@ -70,12 +72,12 @@ fn a2_all_other_requests_get_401() {
         claims[key] = value;
         format!("bearer {}", token_of(ACTIVE, &claims))
     };
-    let other_algorithm = jsonwebtoken::encode(
-        &Header::new(Algorithm::HS512),
-        &good,
-        &EncodingKey::from_secret(ACTIVE),
-    );
-    let untyped = Header { typ: None, ..Header::new(Algorithm::HS256) };
+    let other_algorithm =
+        jsonwebtoken::encode(&Header::new(Algorithm::HS512), &good, &EncodingKey::from_secret(ACTIVE));
+    let untyped = Header {
+        typ: None,
+        ..Header::new(Algorithm::HS256)
+    };
     let untyped = jsonwebtoken::encode(&untyped, &good, &EncodingKey::from_secret(ACTIVE));
     for authorization in [
         String::new(),
@@ -94,15 +96,20 @@ fn a2_all_other_requests_get_401() {
     ] {
         let response = send("POST", &read, &[("authorization", &authorization)], b"[[\"/\"]]");
         response.assert_error(401, 11);
-        assert_eq!(response.json()["errorMessage"], "not authorized to execute this request");
+        assert_eq!(
+            response.json()["errorMessage"],
+            "not authorized to execute this request"
+        );
         let ways: Vec<&str> = response
             .headers
             .get_all("www-authenticate")
             .iter()
             .map(|v| v.to_str().unwrap())
             .collect();
-        let expected =
-            [r#"Basic, realm="ArangoDB""#, r#"Bearer, token_type="JWT", realm="ArangoDB""#];
+        let expected = [
+            r#"Basic, realm="ArangoDB""#,
+            r#"Bearer, token_type="JWT", realm="ArangoDB""#,
+        ];
         assert_eq!(ways, expected);
     }
     send("POST", &read, &[], b"[[\"/\"]]").assert_error(401, 11);
@@ -128,8 +135,13 @@ fn a2_authentication_comes_before_all_other_checks() {
     }
     // an async request without a token is rejected immediately
     let deferred = [("x-arango-async", "store")];
-    send("POST", &format!("{url}/_api/agency/write"), &deferred, br#"[[{"a":1}]]"#)
-        .assert_error(401, 11);
+    send(
+        "POST",
+        &format!("{url}/_api/agency/write"),
+        &deferred,
+        br#"[[{"a":1}]]"#,
+    )
+    .assert_error(401, 11);
     assert_eq!(send("HEAD", &format!("{url}/_api/version"), &[], b"").body, b"");
 }
 
@@ -148,8 +160,14 @@ fn a3_allowed_paths_are_enforced_and_passive_secrets_accepted() {
 fn a4_options_and_public_paths_need_no_token() {
     let agency = guarded(1);
     let (url, _) = &agency.members()[0];
-    assert_eq!(send("OPTIONS", &format!("{url}/_api/agency/read"), &[], b"").status, 200);
-    assert_eq!(send("GET", &format!("{url}/_admin/server/availability"), &[], b"").status, 200);
+    assert_eq!(
+        send("OPTIONS", &format!("{url}/_api/agency/read"), &[], b"").status,
+        200
+    );
+    assert_eq!(
+        send("GET", &format!("{url}/_admin/server/availability"), &[], b"").status,
+        200
+    );
     send("GET", &format!("{url}/nothing"), &[], b"").assert_error(501, 9);
 }
 
@@ -168,12 +186,15 @@ fn secrets_are_never_returned() {
 
 #[test]
 fn without_a_secret_all_tokens_are_rejected() {
-    let agency =
-        Agency::start_configured(1, |config| config.authentication = Some(JwtSecrets::new(vec![])));
+    let agency = Agency::start_configured(1, |config| config.authentication = Some(JwtSecrets::new(vec![])));
     let (url, _) = &agency.members()[0];
     let authorization = format!("bearer {}", sign(&secret(b"x"), "x", None).unwrap());
-    let response =
-        try_send("GET", &format!("{url}/_api/version"), &[("authorization", &authorization)], b"");
+    let response = try_send(
+        "GET",
+        &format!("{url}/_api/version"),
+        &[("authorization", &authorization)],
+        b"",
+    );
     response.unwrap().assert_error(401, 11);
 }
 

@@ -60,8 +60,7 @@ fn malformed_requests_change_nothing() {
     ] {
         raw(&leader, request.as_bytes());
     }
-    let large =
-        "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: 2000000000\r\n\r\n[";
+    let large = "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: 2000000000\r\n\r\n[";
     assert!(raw(&leader, large.as_bytes()).starts_with("HTTP/1.1 413"));
     assert_eq!(agency.get("/_api/agency/stores").json(), before);
 }
@@ -76,23 +75,32 @@ fn a_smuggled_request_is_not_authenticated_by_the_outer_one() {
     });
     let leader = agency.leader();
     let body = r#"[[{"inner":1}]]"#;
-    let inner =
-        format!("POST /_api/agency/write HTTP/1.1\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+    let inner = format!(
+        "POST /_api/agency/write HTTP/1.1\r\nContent-Length: {}\r\n\r\n{body}",
+        body.len()
+    );
     let all = inner.len();
     for (framing, before) in [
-        (format!("Content-Length: {}\r\nTransfer-Encoding: chunked", all + 5), "0\r\n\r\n"),
-        (format!("Transfer-Encoding: chunked\r\nContent-Length: {}", all + 5), "0\r\n\r\n"),
+        (
+            format!("Content-Length: {}\r\nTransfer-Encoding: chunked", all + 5),
+            "0\r\n\r\n",
+        ),
+        (
+            format!("Transfer-Encoding: chunked\r\nContent-Length: {}", all + 5),
+            "0\r\n\r\n",
+        ),
         (format!("Content-Length: 0\r\nContent-Length: {all}"), ""),
         (format!("Content-Length: {all}\r\nContent-Length: 0"), ""),
         (format!("Content-Length: 0, {all}"), ""),
         (format!("Content-Length: +{all}"), ""),
         (format!("Content-Length: {all}\r\nTransfer-Encoding: identity"), ""),
-        (format!("Content-Length: {all}\r\nTransfer-Encoding : chunked"), "0\r\n\r\n"),
+        (
+            format!("Content-Length: {all}\r\nTransfer-Encoding : chunked"),
+            "0\r\n\r\n",
+        ),
         ("Content-Length: 0".to_owned(), ""),
     ] {
-        let outer = format!(
-            "POST /_api/agency/read HTTP/1.1\r\nAuthorization: bearer {token}\r\n{framing}\r\n\r\n"
-        );
+        let outer = format!("POST /_api/agency/read HTTP/1.1\r\nAuthorization: bearer {token}\r\n{framing}\r\n\r\n");
         let responses = raw(&leader, format!("{outer}{before}{inner}").as_bytes());
         let written = responses.contains("results");
         assert!(responses.starts_with("HTTP/1.1 ") && !written, "{framing}: {responses}");
@@ -114,9 +122,7 @@ fn compressed_bodies_are_accepted() {
     gzip.write_all(body.as_bytes()).unwrap();
     let mut deflate = ZlibEncoder::new(Vec::new(), Compression::fast());
     deflate.write_all(body.as_bytes()).unwrap();
-    for (encoding, body) in
-        [("gzip", gzip.finish().unwrap()), ("deflate", deflate.finish().unwrap())]
-    {
+    for (encoding, body) in [("gzip", gzip.finish().unwrap()), ("deflate", deflate.finish().unwrap())] {
         let headers = [("content-encoding", encoding)];
         let response = agency.send("POST", "/_api/agency/write", &headers, &body);
         assert_eq!(response.status, 200, "{encoding}");
@@ -134,8 +140,7 @@ fn the_nesting_depth_is_limited() {
             agency.post(endpoint, &body).assert_message(400, too_deep);
         }
     }
-    let nested =
-        |levels: usize| format!("[[{{\"n\":{}1{}}}]]", "[".repeat(levels), "]".repeat(levels));
+    let nested = |levels: usize| format!("[[{{\"n\":{}1{}}}]]", "[".repeat(levels), "]".repeat(levels));
     assert_eq!(agency.post_raw("write", &nested(100_000)).status, 400);
     assert_eq!(agency.read("/"), json!({}));
 
@@ -157,12 +162,15 @@ fn aborted_requests_do_no_harm() {
     for n in 0..50 {
         let mut stream = TcpStream::connect(leader.trim_start_matches("http://")).unwrap();
         let body = format!("[[{{\"left/{n}\":1}}]]");
-        let head =
-            format!("POST /_api/agency/write HTTP/1.1\r\nContent-Length: {}\r\n\r\n", body.len());
+        let head = format!(
+            "POST /_api/agency/write HTTP/1.1\r\nContent-Length: {}\r\n\r\n",
+            body.len()
+        );
         stream.write_all(head.as_bytes()).unwrap();
         stream.write_all(&body.as_bytes()[..n % body.len()]).unwrap();
         let mut poll = TcpStream::connect(leader.trim_start_matches("http://")).unwrap();
-        poll.write_all(b"GET /_api/agency/poll?index=999 HTTP/1.1\r\nHost: x\r\n\r\n").unwrap();
+        poll.write_all(b"GET /_api/agency/poll?index=999 HTTP/1.1\r\nHost: x\r\n\r\n")
+            .unwrap();
     }
     agency.write(json!([[{ "stayed": 1 }]]));
     assert_eq!(agency.read("/left"), json!({}));
@@ -278,8 +286,11 @@ impl InputGenerator {
     fn item(&mut self) -> Value {
         let mut operations = json!({});
         for _ in 0..self.below(3) {
-            operations[self.key()] =
-                if self.below(2) == 0 { self.operator() } else { self.value(2) };
+            operations[self.key()] = if self.below(2) == 0 {
+                self.operator()
+            } else {
+                self.value(2)
+            };
         }
         match self.below(8) {
             0 => self.value(3),
@@ -301,20 +312,15 @@ fn every_input_gets_a_response() {
     let mut generator = InputGenerator(42);
     for round in 0..2000 {
         let body: Value = (0..1 + generator.below(3)).map(|_| generator.item()).collect();
-        let endpoint = generator.one_of(&[
-            "write",
-            "write",
-            "transact",
-            "transient",
-            "read",
-            "inquire",
-            "store",
-        ]);
+        let endpoint = generator.one_of(&["write", "write", "transact", "transient", "read", "inquire", "store"]);
         let url = format!("{leader}/_api/agency/{endpoint}");
         let response = send("POST", &url, &[], body.to_string().as_bytes());
         let possible = [200, 400, 403, 404, 412, 418];
         let inquiry = endpoint == "inquire" && response.status == 500;
-        assert!(possible.contains(&response.status) || inquiry, "{round} {endpoint} {body}");
+        assert!(
+            possible.contains(&response.status) || inquiry,
+            "{round} {endpoint} {body}"
+        );
         response.json();
     }
     // all accepted writes are committed

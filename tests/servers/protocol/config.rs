@@ -170,9 +170,7 @@ fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
         announce(&agency.leader(), &id, &endpoint);
         assert_eq!(agency.commit_index(), before + 1, "it is already known");
         wait_until("all agents with the new endpoint", || {
-            let know = |(other, _): &(String, String)| {
-                config(other)["configuration"]["pool"][&id] == json!(endpoint)
-            };
+            let know = |(other, _): &(String, String)| config(other)["configuration"]["pool"][&id] == json!(endpoint);
             agency.members().iter().all(know)
         });
         let own = &config(&url)["configuration"]["endpoint"];
@@ -180,11 +178,14 @@ fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
     }
     assert!(config(&agency.leader())["configuration"]["version"].as_u64() > Some(1));
     let key = agency.read("/.agency")[".agency"].clone();
-    assert_eq!(key["agency size"], json!(3), "the log entry has the whole configuration");
+    assert_eq!(
+        key["agency size"],
+        json!(3),
+        "the log entry has the whole configuration"
+    );
     // replication and redirects use the new endpoints
     agency.write(json!([[{ "c4": 1 }]]));
-    let to =
-        format!("{}/_api/agency/read", agency.url_of(&leader)).replace("127.0.0.1", "localhost");
+    let to = format!("{}/_api/agency/read", agency.url_of(&leader)).replace("127.0.0.1", "localhost");
     wait_until("a redirect to the new endpoint", || {
         let follower = agency.follower();
         let response = send("POST", &format!("{follower}/_api/agency/read"), &[], b"[[]]");
@@ -199,7 +200,12 @@ fn c4_invalid_announcements_change_nothing() {
     let (_, id) = agency.members().remove(0);
     let before = (config(&leader)["configuration"].clone(), agency.commit_index());
     let post = |url: &str, body: Value| {
-        send("POST", &format!("{url}/_api/agency/config"), &[], body.to_string().as_bytes())
+        send(
+            "POST",
+            &format!("{url}/_api/agency/config"),
+            &[],
+            body.to_string().as_bytes(),
+        )
     };
     for endpoint in ["", "h:1", "http://h:1", "tcp://h", "tcp://h:1/x"] {
         post(&leader, json!({ &id: endpoint })).assert_error(500, 4);
@@ -210,7 +216,10 @@ fn c4_invalid_announcements_change_nothing() {
     let ignored = post(&follower, json!({ &id: "tcp://h:1" }));
     assert_eq!(ignored.status, 200, "only the leader appends it");
     assert_eq!(ignored.json()["configuration"]["pool"], pool);
-    assert_eq!((config(&leader)["configuration"].clone(), agency.commit_index()), before);
+    assert_eq!(
+        (config(&leader)["configuration"].clone(), agency.commit_index()),
+        before
+    );
 }
 
 #[test]

@@ -36,18 +36,22 @@ fn v1_velocypack_is_read_and_written() {
         "list": [true, [], {}, "x".repeat(300)],
     });
     let written = post("write", json!([[{ &key: value }]]));
-    let results = written.as_object().and_then(|o| o.get("results")).and_then(Value::as_array);
+    let results = written
+        .as_object()
+        .and_then(|o| o.get("results"))
+        .and_then(Value::as_array);
     assert!(matches!(results, Some([Value::Int(1..)])), "{written:?}");
     // equality of values is strict: 1.0 is not 1
     let expected = Value::from(json!([{ &key: value }]));
     assert_eq!(post("read", json!([[&key]])), expected);
     assert_eq!(agency.post("read", &json!([[&key]])).json()[0][&key]["text"], "ü");
     let transacted = post("transact", json!([[{ &key: { "op": "delete" } }], [&key]]));
-    assert!(
-        matches!(transacted.as_array(), Some([Value::Int(1..), Value::Object(o)]) if o.is_empty())
-    );
+    assert!(matches!(transacted.as_array(), Some([Value::Int(1..), Value::Object(o)]) if o.is_empty()));
     post("transient", json!([[{ &key: 1 }]]));
-    assert_eq!(post("inquire", json!([])), json!({ "results": [], "inquired": true }).into());
+    assert_eq!(
+        post("inquire", json!([])),
+        json!({ "results": [], "inquired": true }).into()
+    );
     assert!(post("store", json!(0)).as_object().is_some());
 }
 
@@ -79,10 +83,19 @@ fn v1_only_the_exact_media_type_is_velocypack() {
         let response = agency.send("POST", "/_api/agency/read", &headers, &body);
         assert_eq!(response.status, 400, "read as JSON: {near}");
     }
-    for near in ["application/x-velocypack, */*", "application/x-velocypack;q=1", "*/*", "x"] {
+    for near in [
+        "application/x-velocypack, */*",
+        "application/x-velocypack;q=1",
+        "*/*",
+        "x",
+    ] {
         let headers = [("content-type", VELOCYPACK), ("accept", near)];
         let response = agency.send("POST", "/_api/agency/read", &headers, &body);
-        assert_eq!((response.status, response.header("content-type")), (200, Some(JSON)), "{near}");
+        assert_eq!(
+            (response.status, response.header("content-type")),
+            (200, Some(JSON)),
+            "{near}"
+        );
     }
 }
 
@@ -92,7 +105,10 @@ fn v1_unsupported_velocypack_types_are_rejected() {
     for (body, text) in [
         (&b"\x13\x04\x31"[..], "is truncated"),
         (b"\x01\x01", "trailing bytes"),
-        (b"\x13\x0c\x14\x09\x41a\x31\x41a\x32\x02\x01", "duplicate attribute \"a\""),
+        (
+            b"\x13\x0c\x14\x09\x41a\x31\x41a\x32\x02\x01",
+            "duplicate attribute \"a\"",
+        ),
         (b"\x13\x0c\x1d\0\0\0\0\0\0\0\0\x01", "an external value"),
         (b"\x13\x05\xf0\x00\x01", "a custom type"),
         (b"\x13\x06\xee\x01\x31\x01", "a tagged value"),
@@ -122,9 +138,18 @@ fn c1_v1_times_are_doubles_even_if_they_are_integral() {
     assert_eq!(config.len(), 3);
     for (id, entry) in config.iter() {
         let entry = entry.as_object().unwrap();
-        assert!(matches!(entry.get("lastAckedTime"), Some(Value::Double(_))), "{id}: {entry:?}");
-        assert!(matches!(entry.get("lastAckedIndex"), Some(Value::Int(_))), "{id}: {entry:?}");
-        assert!(matches!(entry.get("lastAppend"), None | Some(Value::Double(_))), "{entry:?}");
+        assert!(
+            matches!(entry.get("lastAckedTime"), Some(Value::Double(_))),
+            "{id}: {entry:?}"
+        );
+        assert!(
+            matches!(entry.get("lastAckedIndex"), Some(Value::Int(_))),
+            "{id}: {entry:?}"
+        );
+        assert!(
+            matches!(entry.get("lastAppend"), None | Some(Value::Double(_))),
+            "{entry:?}"
+        );
     }
 }
 
@@ -157,9 +182,12 @@ fn v3_error_bodies_follow_accept() {
         ("GET", "/_api/job/7777777", b"", 404),
     ] {
         let plain = agency.send(method, path, &[], body);
-        assert_eq!((plain.status, plain.header("content-type")), (status, Some(JSON)), "{path}");
-        let expected =
-            Value::from(serde_json::from_slice::<serde_json::Value>(&plain.body).unwrap());
+        assert_eq!(
+            (plain.status, plain.header("content-type")),
+            (status, Some(JSON)),
+            "{path}"
+        );
+        let expected = Value::from(serde_json::from_slice::<serde_json::Value>(&plain.body).unwrap());
         let response = agency.send(method, path, &[BOTH[1]], body);
         assert_eq!((response.status, unpacked(&response)), (status, expected), "{path}");
     }

@@ -24,8 +24,16 @@ fn starts_with_the_initial_tree() {
     assert_eq!(tree["Supervision"]["Health"], json!({}));
     let mut keys: Vec<&String> = tree.as_object().unwrap().keys().collect();
     keys.sort();
-    let expected =
-        ["Agency", "Cluster", "Current", "InitDone", "Plan", "Supervision", "Sync", "Target"];
+    let expected = [
+        "Agency",
+        "Cluster",
+        "Current",
+        "InitDone",
+        "Plan",
+        "Supervision",
+        "Sync",
+        "Target",
+    ];
     assert_eq!(keys, expected);
     assert_eq!(agency.increment("Plan/Version", 1).unwrap(), 3);
 }
@@ -60,7 +68,8 @@ fn dropping_it_aborts_pending_requests() {
     let connect = |url: &String| TcpStream::connect(url.trim_start_matches("http://")).unwrap();
     let mut poll = connect(&agency.leader());
     let idle: Vec<TcpStream> = agency.cluster.agent_urls().unwrap().iter().map(connect).collect();
-    poll.write_all(b"GET /_api/agency/poll?index=99999 HTTP/1.1\r\nHost: x\r\n\r\n").unwrap();
+    poll.write_all(b"GET /_api/agency/poll?index=99999 HTTP/1.1\r\nHost: x\r\n\r\n")
+        .unwrap();
     // another round trip, so that the poll has most likely arrived
     agency.commit_index();
     let begin = Instant::now();
@@ -68,6 +77,9 @@ fn dropping_it_aborts_pending_requests() {
     assert!(begin.elapsed() < Duration::from_secs(10), "{:?}", begin.elapsed());
     let mut response = String::new();
     let _ = poll.read_to_string(&mut response);
-    assert!(response.is_empty() || response.starts_with("HTTP/1.1 503"), "{response}");
+    assert!(
+        response.is_empty() || response.starts_with("HTTP/1.1 503"),
+        "{response}"
+    );
     idle.into_iter().for_each(wait_closed);
 }

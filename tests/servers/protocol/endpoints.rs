@@ -30,8 +30,7 @@ fn e2_the_method_is_checked_before_body_and_leadership() {
             assert_eq!(response.json()["errorMessage"], json!("method not supported"));
         }
         for endpoint in ["poll", "state", "stores"] {
-            send("POST", &format!("{url}/_api/agency/{endpoint}"), &[], b"{")
-                .assert_error(405, 405);
+            send("POST", &format!("{url}/_api/agency/{endpoint}"), &[], b"{").assert_error(405, 405);
         }
         let response = send("HEAD", &format!("{url}/_api/agency/config"), &[], b"");
         assert_eq!((response.status, response.body.len()), (405, 0));
@@ -89,7 +88,9 @@ fn e5_without_a_leader_the_status_is_503() {
     let agency = Agency::simulated(3);
     let survivor = agency.follower();
     agency.stop_all_but(&survivor);
-    wait_until("the remaining agent without a leader", || config(&survivor)["leaderId"] == "");
+    wait_until("the remaining agent without a leader", || {
+        config(&survivor)["leaderId"] == ""
+    });
 
     for (method, endpoint) in [
         ("POST", "read"),
@@ -210,8 +211,7 @@ fn e11_async_requests_store_their_responses() {
     agency.write(json!([[{ "e11": 1 }]]));
     let finished = send("GET", &job, &[], b"");
     assert_eq!((finished.status, finished.body.len()), (200, 0));
-    send("GET", &format!("{leader}/_api/job/done"), &[], b"")
-        .assert_json(200, json!([id.to_string()]));
+    send("GET", &format!("{leader}/_api/job/done"), &[], b"").assert_json(200, json!([id.to_string()]));
     let kept = send("PUT", &job, &[], b"ignored");
     assert_eq!(kept.status, 200);
     assert_eq!(kept.header("x-arango-async-id"), Some(&*id.to_string()));
@@ -238,10 +238,16 @@ fn e11_async_requests_store_their_responses() {
     let response = send("POST", &write, &[("x-arango-async", "true")], body.as_bytes());
     assert_eq!(response.status, 202);
     assert!(response.header("x-arango-async-id").is_none());
-    wait_until("the write without a response", || agency.read(&key) == json!({ &key: 1 }));
+    wait_until("the write without a response", || {
+        agency.read(&key) == json!({ &key: 1 })
+    });
 
-    let response =
-        send("GET", &poll.replace("index=", "index=9"), &[("x-arango-async", "store")], b"");
+    let response = send(
+        "GET",
+        &poll.replace("index=", "index=9"),
+        &[("x-arango-async", "store")],
+        b"",
+    );
     let id = response.header("x-arango-async-id").unwrap().to_owned();
     let job = format!("{leader}/_api/job/{id}");
     send("PUT", &format!("{job}/cancel"), &[], b"").assert_json(200, json!({ "result": true }));
@@ -254,8 +260,7 @@ fn e11_async_requests_store_their_responses() {
 fn e11_jobs_are_listed_expired_and_cancelled() {
     let agency = Agency::start(1);
     let leader = agency.leader();
-    let job =
-        |method: &str, rest: &str| send(method, &format!("{leader}/_api/job/{rest}"), &[], b"");
+    let job = |method: &str, rest: &str| send(method, &format!("{leader}/_api/job/{rest}"), &[], b"");
     let deferred = |path: &str| {
         let url = format!("{leader}{path}");
         let response = send("GET", &url, &[("x-arango-async", "store")], b"");
@@ -324,6 +329,9 @@ fn e11_errors_and_redirects_are_stored_as_well() {
     kept(&leader, "POST", "/_api/agency/read", &chunked, b"[[]]").assert_error(501, 9);
     let redirect = kept(&follower, "POST", "/_api/agency/read", &[], b"[[]]");
     assert_eq!((redirect.status, redirect.body.len()), (307, 0));
-    assert_eq!(redirect.header("location"), Some(&*format!("{leader}/_api/agency/read")));
+    assert_eq!(
+        redirect.header("location"),
+        Some(&*format!("{leader}/_api/agency/read"))
+    );
     assert!(redirect.header("x-arango-async-id").is_some());
 }

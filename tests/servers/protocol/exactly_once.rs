@@ -37,12 +37,18 @@ impl Writer {
             .await
             .ok();
 
-        if !response.as_ref().is_some_and(|response| matches!(response.status, 200 | 404)) {
+        if !response
+            .as_ref()
+            .is_some_and(|response| matches!(response.status, 200 | 404))
+        {
             self.urls.rotate_left(1);
             self.transport.sleep(Duration::from_millis(50)).await;
         }
         response.map(|response| {
-            (response.status, serde_json::from_slice(&response.body).unwrap_or_default())
+            (
+                response.status,
+                serde_json::from_slice(&response.body).unwrap_or_default(),
+            )
         })
     }
 
@@ -91,14 +97,21 @@ fn f2_every_write_is_applied_exactly_once_during_leader_changes() {
     let start = |number| {
         let urls = agency.cluster.agent_urls().unwrap();
         Task::spawn(
-            Writer { transport: transport(), urls, progress: Arc::clone(&progress) }.run(number),
+            Writer {
+                transport: transport(),
+                urls,
+                progress: Arc::clone(&progress),
+            }
+            .run(number),
         )
     };
     let writers: Vec<_> = (0..6).map(start).collect();
 
     let wait_for_writes = || {
         let before = progress.writes.load(Ordering::Relaxed);
-        wait_until("100 more writes", || progress.writes.load(Ordering::Relaxed) > before + 100);
+        wait_until("100 more writes", || {
+            progress.writes.load(Ordering::Relaxed) > before + 100
+        });
     };
     wait_for_writes();
     agency.cluster.stop(&agency.leader_id()).unwrap();
@@ -109,5 +122,8 @@ fn f2_every_write_is_applied_exactly_once_during_leader_changes() {
 
     let expected: Value = writers.into_iter().flat_map(Task::join).map(|key| (key, 1)).collect();
     assert_eq!(agency.read("/once")["once"], expected);
-    assert!(progress.inquiries.load(Ordering::Relaxed) > 0, "no write was interrupted");
+    assert!(
+        progress.inquiries.load(Ordering::Relaxed) > 0,
+        "no write was interrupted"
+    );
 }

@@ -55,9 +55,15 @@ fn i4_id_of_a_failed_transaction_is_unknown() {
 #[test]
 fn i5_malformed_inquiries() {
     let agency = Agency::simulated(3);
-    agency.post("inquire", &json!([1])).assert_message(500, "Expecting type String");
-    agency.post("inquire", &json!({})).assert_message(500, "Expecting Array slice");
-    agency.post_raw("inquire", "").assert_message(500, "Expecting Array slice");
+    agency
+        .post("inquire", &json!([1]))
+        .assert_message(500, "Expecting type String");
+    agency
+        .post("inquire", &json!({}))
+        .assert_message(500, "Expecting Array slice");
+    agency
+        .post_raw("inquire", "")
+        .assert_message(500, "Expecting Array slice");
     agency.post_raw("inquire", "[").assert_error(400, 400);
 }
 
@@ -65,7 +71,9 @@ fn i5_malformed_inquiries() {
 fn i6_ids_survive_a_leader_change() {
     let agency = Agency::simulated(3);
     let written = agency.write(json!([[{ "i6": 1 }, {}, "i6-write"]]))[0];
-    let transacted = agency.post("transact", &json!([[{ "i6": 2 }, {}, "i6-transact"]])).json()[0]
+    let transacted = agency
+        .post("transact", &json!([[{ "i6": 2 }, {}, "i6-transact"]]))
+        .json()[0]
         .as_u64()
         .unwrap();
     let old = agency.leader_id();

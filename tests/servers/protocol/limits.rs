@@ -18,8 +18,7 @@ const SHORT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Starts a single agent with changed limits.
 fn limited(change: impl Fn(&mut ServerLimits) + Send + Sync + 'static) -> (Agency, String) {
-    let agency =
-        Agency::start_configured(1, move |config: &mut AgentConfig| change(&mut config.limits));
+    let agency = Agency::start_configured(1, move |config: &mut AgentConfig| change(&mut config.limits));
     let url = agency.leader();
     (agency, url)
 }
@@ -87,9 +86,7 @@ const LONG_POLL: &str = "/_api/agency/poll?index=1000000&timeout=300";
 /// Opens a connection whose request has started: the agent waits for the body.
 fn busy(url: &str) -> Client {
     let mut client = Client::connect(url);
-    client.write(
-        "POST /_api/agency/write HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 9\r\n\r\n",
-    );
+    client.write("POST /_api/agency/write HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 9\r\n\r\n");
     let mut interim = [0; 25];
     client.0.read_exact(&mut interim).unwrap();
     assert_eq!(&interim, b"HTTP/1.1 100 Continue\r\n\r\n");
@@ -124,7 +121,10 @@ fn a_new_client_gets_503_when_all_connections_are_busy() {
     let _busy = [busy(&url), busy(&url)];
     let rejected = Client::with_request(&url, "/_api/version").read_to_end();
     assert!(rejected.starts_with("HTTP/1.1 503"), "{rejected}");
-    assert!(rejected.contains("21003") && rejected.contains("too many clients"), "{rejected}");
+    assert!(
+        rejected.contains("21003") && rejected.contains("too many clients"),
+        "{rejected}"
+    );
 }
 
 #[test]
@@ -132,8 +132,7 @@ fn other_agents_can_connect_when_all_connections_are_busy() {
     let agency = Agency::start_configured(3, |config| config.limits.max_clients = 2);
     let leader_id = agency.leader_id();
     let leader = agency.url_of(&leader_id);
-    let pool: Vec<(String, String)> =
-        agency.members().into_iter().map(|(url, id)| (id, url)).collect();
+    let pool: Vec<(String, String)> = agency.members().into_iter().map(|(url, id)| (id, url)).collect();
     let _busy = [busy(&leader), busy(&leader)];
     let raft = |target: &str| {
         let mut agent = Client::connect(&leader);
@@ -152,7 +151,9 @@ fn other_agents_can_connect_when_all_connections_are_busy() {
 fn a_slow_request_head_is_aborted() {
     let (_agency, url) = limited(|limits| limits.head_timeout = SHORT_TIMEOUT);
     let mut slow = Client::connect(&url);
-    let mut bytes = b"GET /_api/version HTTP/1.1\r\nX: ".iter().chain(std::iter::repeat(&b'x'));
+    let mut bytes = b"GET /_api/version HTTP/1.1\r\nX: "
+        .iter()
+        .chain(std::iter::repeat(&b'x'));
     wait_until("the end of the connection", || {
         let gone = slow.0.write_all(&[*bytes.next().unwrap()]).is_err();
         gone || slow.is_closed()
@@ -166,10 +167,9 @@ fn an_idle_connection_stays_open() {
         let idle = Client::with_request(&url, "/_api/version");
         (agency, url, idle)
     };
-    let (_agency, url, mut idle) =
-        with_doubled_timeout(SHORT_TIMEOUT.as_millis() as u64, attempt, |(_, _, idle)| {
-            idle.0.peek(&mut [0]).is_ok_and(|read| read > 0)
-        });
+    let (_agency, url, mut idle) = with_doubled_timeout(SHORT_TIMEOUT.as_millis() as u64, attempt, |(_, _, idle)| {
+        idle.0.peek(&mut [0]).is_ok_and(|read| read > 0)
+    });
     idle.read_response();
     let mut incomplete = Client::connect(&url);
     incomplete.write("GET");
@@ -193,7 +193,10 @@ fn a_slow_body_gets_408() {
         });
         let response = slow.read_to_end();
         assert!(response.starts_with("HTTP/1.1 408"), "{response:?}");
-        assert!(response.contains("timeout while reading the request body"), "{response}");
+        assert!(
+            response.contains("timeout while reading the request body"),
+            "{response}"
+        );
     }
 }
 
@@ -211,7 +214,9 @@ fn a_client_that_does_not_read_its_response_is_disconnected() {
         let (_agency, url) = limited(move |limits| limits.stall_timeout = timeout);
         let post = |endpoint: &str, body: &str| {
             let url = format!("{url}/_api/agency/{endpoint}");
-            try_send("POST", &url, &[], body.as_bytes()).ok().filter(|one| one.status == 200)
+            try_send("POST", &url, &[], body.as_bytes())
+                .ok()
+                .filter(|one| one.status == 200)
         };
         post("write", &write)?;
         let client = Client::with_request(&url, "/_api/agency/state");
@@ -229,7 +234,10 @@ fn a_client_that_does_not_read_its_response_is_disconnected() {
 #[test]
 fn too_many_polls_are_rejected() {
     let (_agency, url) = limited(|limits| limits.max_polls = 2);
-    let mut polls = [Client::with_request(&url, LONG_POLL), Client::with_request(&url, LONG_POLL)];
+    let mut polls = [
+        Client::with_request(&url, LONG_POLL),
+        Client::with_request(&url, LONG_POLL),
+    ];
     let rejected = wait_for("both polls pending", || {
         // the request below may have come before one of the polls, which was rejected then
         for poll in &mut polls {
@@ -242,7 +250,10 @@ fn too_many_polls_are_rejected() {
         (response.status != 200).then_some(response)
     });
     rejected.assert_error(503, 21003);
-    assert!(rejected.json()["errorMessage"].as_str().unwrap().contains("polls"), "{rejected:?}");
+    assert!(
+        rejected.json()["errorMessage"].as_str().unwrap().contains("polls"),
+        "{rejected:?}"
+    );
     // a poll for existing entries does not wait
     let at_once = send("GET", &format!("{url}/_api/agency/poll?index=1"), &[], b"");
     assert_eq!(at_once.status, 200);
@@ -261,9 +272,7 @@ fn a_body_above_the_limit_is_rejected() {
 
 #[test]
 fn async_requests_are_limited_by_number_and_age() {
-    let start = |url: &str, path: &str| {
-        send("GET", &format!("{url}{path}"), &[("x-arango-async", "store")], b"")
-    };
+    let start = |url: &str, path: &str| send("GET", &format!("{url}{path}"), &[("x-arango-async", "store")], b"");
     let start_job = |url: &str, path: &str| {
         let accepted = start(url, path);
         assert_eq!(accepted.status, 202);
@@ -325,8 +334,9 @@ fn an_unauthenticated_request_gets_its_response_before_the_body() {
     let (_agency, url, authorization) = with_authentication();
     let post = |path: &str, headers: &str| {
         let mut client = Client::connect(&url);
-        client
-            .write(&format!("POST {path} HTTP/1.1\r\nx-arango-async: store\r\n{headers}\r\n\r\n"));
+        client.write(&format!(
+            "POST {path} HTTP/1.1\r\nx-arango-async: store\r\n{headers}\r\n\r\n"
+        ));
         client
     };
     for (path, headers, status) in [

@@ -25,9 +25,7 @@ fn f2_a_follower_catches_up_after_a_partition() {
         let isolated = agency.follower();
         agency.cluster.partition(&[[&isolated]]).unwrap();
         for n in 0..100 {
-            agency.write(
-                json!([[{ format!("meanwhile/{n}"): n, "counter": { "op": "increment" } }]]),
-            );
+            agency.write(json!([[{ format!("meanwhile/{n}"): n, "counter": { "op": "increment" } }]]));
         }
         assert!(commit_index(&isolated) <= before);
 
@@ -83,7 +81,10 @@ fn f2_large_values_reach_a_follower_while_the_log_grows() {
     agency.cluster.restart(&slow).unwrap();
     agency
         .cluster
-        .inject(Fault::Delay { server: slow.clone(), delay: Duration::from_millis(250) })
+        .inject(Fault::Delay {
+            server: slow.clone(),
+            delay: Duration::from_millis(250),
+        })
         .unwrap();
     let mut n = 0;
     wait_until("the follower in sync", || {

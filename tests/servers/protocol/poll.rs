@@ -152,8 +152,14 @@ fn l7_a_resignation_ends_pending_polls() {
     let url = agency.leader();
     agency.stop_all_but(&url);
 
-    let (response, taken) =
-        timed(|| send("GET", &format!("{url}/_api/agency/poll?index=999999&timeout=60"), &[], b""));
+    let (response, taken) = timed(|| {
+        send(
+            "GET",
+            &format!("{url}/_api/agency/poll?index=999999&timeout=60"),
+            &[],
+            b"",
+        )
+    });
     assert_leadership_timeout(taken);
     response.assert_error(503, 503);
     assert_eq!(response.json()["errorMessage"], json!("No leader"));
@@ -193,7 +199,12 @@ fn l3_several_polls_each_get_their_own_entries() {
     let leader = agency.leader();
     let next = agency.commit_index() + 1;
     let deferred: Vec<(u64, String)> = (0..4)
-        .map(|n| (next + n, start_poll(&leader, &format!("?index={}&timeout=60", next + n))))
+        .map(|n| {
+            (
+                next + n,
+                start_poll(&leader, &format!("?index={}&timeout=60", next + n)),
+            )
+        })
         .collect();
     let written = agency.write(json!([[{ "l3": 1 }], [{ "l3": 2 }], [{ "l3": 3 }]]));
     assert_eq!(written, [next, next + 1, next + 2], "there are no other writers");

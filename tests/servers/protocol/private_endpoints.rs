@@ -19,7 +19,9 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
         json!({ "id": configuration["id"], "endpoint": configuration["endpoint"] })
     };
     for (url, _) in agency.members() {
-        wait_until("the agent in sync", || config(&url)["commitIndex"] == before["commitIndex"]);
+        wait_until("the agent in sync", || {
+            config(&url)["commitIndex"] == before["commitIndex"]
+        });
         let signed = identity(&url);
         let with = |more: Value| -> Value {
             let mut body = signed.clone();
@@ -77,7 +79,14 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
 fn e2_wrong_methods_of_private_endpoints() {
     let agency = Agency::simulated(3);
     let leader = agency.leader();
-    for route in ["appendEntries", "notifyAll", "gossip", "inform", "raft-append", "raft-vote"] {
+    for route in [
+        "appendEntries",
+        "notifyAll",
+        "gossip",
+        "inform",
+        "raft-append",
+        "raft-vote",
+    ] {
         call("GET", &leader, route, "").assert_error(405, 405);
     }
     call("POST", &leader, "activeAgents", "").assert_error(405, 405);

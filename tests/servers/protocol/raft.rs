@@ -3,9 +3,7 @@
 use agencysh::emulator::agent::CompactionRule;
 use serde_json::json;
 
-use crate::protocol::support::{
-    Agency, assert_leadership_timeout, config, send, wait_for, wait_until,
-};
+use crate::protocol::support::{Agency, assert_leadership_timeout, config, send, wait_for, wait_until};
 use crate::simulated::timed;
 
 #[test]
@@ -85,9 +83,7 @@ fn f5_compaction_keeps_the_tree_and_recent_client_ids() {
     });
     for n in 0..32 {
         let counter = json!({ "op": "increment" });
-        agency.write(
-            json!([[{ "f5/counter": counter, format!("f5/{n}"): n }, {}, format!("f5-{n}")]]),
-        );
+        agency.write(json!([[{ "f5/counter": counter, format!("f5/{n}"): n }, {}, format!("f5-{n}")]]));
     }
     let tree = agency.read("/f5")["f5"].clone();
     assert_eq!(tree["counter"], json!(32));
@@ -105,26 +101,25 @@ fn f5_compaction_keeps_the_tree_and_recent_client_ids() {
 /// An agent that returns after a compaction gets a snapshot.
 #[test]
 fn a_lagging_agent_gets_a_snapshot() {
-    let agency =
-        Agency::simulated_with(3, |c| c.compaction = CompactionRule { step: 10, keep: 20 });
+    let agency = Agency::simulated_with(3, |c| c.compaction = CompactionRule { step: 10, keep: 20 });
     let (url, late) = (agency.leader(), agency.follower());
     agency.cluster.stop(&late).unwrap();
     for n in 0..100 {
-        agency.write(
-            json!([[{ format!("late/{n}"): { "n": n, "d": 0.5 } }, {}, format!("late-{n}")]]),
-        );
+        agency.write(json!([[{ format!("late/{n}"): { "n": n, "d": 0.5 } }, {}, format!("late-{n}")]]));
     }
 
     agency.cluster.restart(&late).unwrap();
     wait_until("the agent in sync", || config(&late)["commitIndex"] == 101);
-    let get =
-        |url: &str, what: &str| send("GET", &format!("{url}/_api/agency/{what}"), &[], b"").json();
+    let get = |url: &str, what: &str| send("GET", &format!("{url}/_api/agency/{what}"), &[], b"").json();
     assert_eq!(get(&late, "stores")["read_db"], get(&url, "stores")["read_db"]);
     assert_eq!(get(&late, "state")["log"], get(&url, "state")["log"]);
 
     // it has a longer log than the third agent, so that it becomes the leader
-    let (third, _) =
-        agency.members().into_iter().find(|(other, _)| ![&url, &late].contains(&other)).unwrap();
+    let (third, _) = agency
+        .members()
+        .into_iter()
+        .find(|(other, _)| ![&url, &late].contains(&other))
+        .unwrap();
     agency.cluster.stop(&third).unwrap();
     agency.write(json!([[{ "late/more": 1 }]]));
     agency.cluster.stop(&url).unwrap();

@@ -58,8 +58,10 @@ fn r14_uncommitted_writes_are_invisible_and_own_committed_ones_visible() {
 fn r15_thousands_of_queries_in_order() {
     let agency = Agency::simulated(3);
     let key = unique("r15");
-    let tree: Value =
-        (0..100).map(|n| (n.to_string(), json!(n))).collect::<serde_json::Map<_, _>>().into();
+    let tree: Value = (0..100)
+        .map(|n| (n.to_string(), json!(n)))
+        .collect::<serde_json::Map<_, _>>()
+        .into();
     agency.write(json!([[{ &key: tree }]]));
     let queries: Vec<Value> = (0..5000).map(|n| json!([format!("/{key}/{}", n % 100)])).collect();
     let response = agency.post("read", &json!(queries));

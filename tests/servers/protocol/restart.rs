@@ -7,9 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 
 use agencysh::cluster::ClusterError;
-use agencysh::emulator::agent::{
-    self, AgentConfig, AgentError, AgentGuard, CompactionRule, RaftRole, Storage,
-};
+use agencysh::emulator::agent::{self, AgentConfig, AgentError, AgentGuard, CompactionRule, RaftRole, Storage};
 use agencysh::emulator::in_process::StartError;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -31,7 +29,9 @@ fn state(url: &str) -> Value {
 
 fn keys(state: &Value) -> Vec<u64> {
     let log = state["log"].as_array().unwrap();
-    log.iter().map(|e| e["_key"].as_str().unwrap().parse().unwrap()).collect()
+    log.iter()
+        .map(|e| e["_key"].as_str().unwrap().parse().unwrap())
+        .collect()
 }
 
 #[test]
@@ -83,7 +83,11 @@ fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
         (&json!(50), &json!(60))
     );
     assert_eq!(keys(&state(&agency.leader())), (35..=59).collect::<Vec<_>>());
-    assert_eq!(agency.post("inquire", &json!(["f4-34"])).results(), [36], "before the restart");
+    assert_eq!(
+        agency.post("inquire", &json!(["f4-34"])).results(),
+        [36],
+        "before the restart"
+    );
     let tree = agency.read("/f4");
     let leader = agency.leader_id();
     agency.cluster.stop(&leader).unwrap();
@@ -107,9 +111,10 @@ fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
 #[test]
 fn f4_a_restarted_follower_catches_up() {
     // with entries, and with a snapshot
-    for (writes, rule) in
-        [(30, CompactionRule::default()), (80, CompactionRule { step: 10, keep: 15 })]
-    {
+    for (writes, rule) in [
+        (30, CompactionRule::default()),
+        (80, CompactionRule { step: 10, keep: 15 }),
+    ] {
         let directory = directory();
         let agency = Agency::start_in(directory.path(), move |c| {
             stable_leader(c);
@@ -162,7 +167,10 @@ fn f4_another_pool_size_is_rejected() {
         let other = Agency::try_start_in(directory.path(), agents, |_| {}).err();
         let rejected = matches!(
             other,
-            Some(ClusterError::Start(StartError::Agent(AgentError::Pool { before: 3, .. })))
+            Some(ClusterError::Start(StartError::Agent(AgentError::Pool {
+                before: 3,
+                ..
+            })))
         );
         assert!(rejected, "{other:?}");
     }
@@ -210,7 +218,10 @@ impl AgencyProcess {
             "--ignored",
             "--nocapture",
         ]);
-        command.env("AGENCY_DIRECTORY", directory).stdin(Stdio::piped()).stdout(Stdio::piped());
+        command
+            .env("AGENCY_DIRECTORY", directory)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped());
         let mut child = command.spawn().unwrap();
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let line = lines
@@ -233,7 +244,9 @@ impl Drop for AgencyProcess {
 #[ignore = "run by other tests in a process of its own"]
 #[allow(clippy::print_stdout, reason = "its output is read by the test that started it")]
 fn agency_to_be_killed() {
-    let Some(directory) = std::env::var_os("AGENCY_DIRECTORY") else { return };
+    let Some(directory) = std::env::var_os("AGENCY_DIRECTORY") else {
+        return;
+    };
     let agency = Agency::start_in(Path::new(&directory), compact_often);
     println!("agents: {}", agency.cluster.agent_urls().unwrap().join(" "));
     // exits with the parent process at the latest
@@ -304,9 +317,7 @@ fn write_until_killed(
             }
             // not applied: this agent is not the leader
             Ok(response) if response.status == 307 => turn += 1,
-            Ok(response) if response.status == 503 && response.json().get("message").is_some() => {
-                turn += 1
-            }
+            Ok(response) if response.status == 503 && response.json().get("message").is_some() => turn += 1,
             _ => {
                 unknown.push(key);
                 turn += 1;
@@ -326,8 +337,7 @@ fn f4_acknowledged_writes_survive_the_drop_of_the_agents() {
         let before = counted(&agency);
         assert!(before >= (round - 1) * 20, "{before}");
         for n in 0..20 {
-            agency
-                .write_once(json!({ "drop": { "op": "increment" } }), &format!("drop-{round}-{n}"));
+            agency.write_once(json!({ "drop": { "op": "increment" } }), &format!("drop-{round}-{n}"));
         }
         assert_eq!(counted(&agency), before + 20);
         let leader = agency.leader();

@@ -106,7 +106,11 @@ fn s2_state_has_the_oldest_snapshot_within_the_log() {
     assert_eq!(state["log"][0]["_key"], json!(format!("{:020}", 15)));
     // there are snapshots at 30 and 40 as well; the one at 10 is older than the log
     assert_eq!(state["compaction"]["_key"], json!(format!("{:020}", 20)));
-    assert_eq!(state["compaction"]["readDB"][0]["s2"], json!(19), "entry 1 is the leader's");
+    assert_eq!(
+        state["compaction"]["readDB"][0]["s2"],
+        json!(19),
+        "entry 1 is the leader's"
+    );
     let shown = config(&agency.leader());
     assert_eq!(shown["lastCompactionAt"], json!(40));
     assert_eq!(shown["nextCompactionAfter"], json!(50));

@@ -94,12 +94,7 @@ fn client() -> ureq::Agent {
 }
 
 /// Sends one request, within the simulation of the test if it has one. Only transport failures are errors.
-pub fn try_send(
-    method: &str,
-    url: &str,
-    headers: &[(&str, &str)],
-    body: &[u8],
-) -> Result<Response, Box<dyn Error>> {
+pub fn try_send(method: &str, url: &str, headers: &[(&str, &str)], body: &[u8]) -> Result<Response, Box<dyn Error>> {
     static CLIENT: LazyLock<ureq::Agent> = LazyLock::new(client);
     let mut request = Request::builder().method(method).uri(url);
     for (name, value) in headers {
@@ -108,9 +103,14 @@ pub fn try_send(
 
     let deadline = simulated::deadline();
     if let Some(simulation) = deadline.environment().simulation() {
-        let (head, body) =
-            simulation.send(request.body(body.to_vec())?, REQUEST_TIMEOUT, &deadline)?.into_parts();
-        return Ok(Response { status: head.status.as_u16(), headers: head.headers, body });
+        let (head, body) = simulation
+            .send(request.body(body.to_vec())?, REQUEST_TIMEOUT, &deadline)?
+            .into_parts();
+        return Ok(Response {
+            status: head.status.as_u16(),
+            headers: head.headers,
+            body,
+        });
     }
 
     let mut response = if body.is_empty() && method != "POST" && method != "PUT" {
@@ -119,7 +119,11 @@ pub fn try_send(
         CLIENT.run(request.body(body)?)?
     };
     let body = response.body_mut().with_config().limit(1 << 30).read_to_vec()?;
-    Ok(Response { status: response.status().as_u16(), headers: response.headers().clone(), body })
+    Ok(Response {
+        status: response.status().as_u16(),
+        headers: response.headers().clone(),
+        body,
+    })
 }
 
 /// Sends one request.
@@ -166,7 +170,10 @@ pub trait Configure: Fn(&mut AgentConfig) + Send + Sync + 'static {}
 impl<F: Fn(&mut AgentConfig) + Send + Sync + 'static> Configure for F {}
 
 fn settings(configure: impl Configure) -> EmulatorSettings {
-    EmulatorSettings { configure_agent: Arc::new(configure), ..EmulatorSettings::default() }
+    EmulatorSettings {
+        configure_agent: Arc::new(configure),
+        ..EmulatorSettings::default()
+    }
 }
 
 impl Agency {
@@ -177,9 +184,15 @@ impl Agency {
 
     /// As [`Self::simulated`], with a changed configuration.
     pub fn simulated_with(agents: usize, configure: impl Configure) -> Self {
-        let options = LaunchOptions { empty_agency: true, ..simulated::options(agents, 0, 0) };
+        let options = LaunchOptions {
+            empty_agency: true,
+            ..simulated::options(agents, 0, 0)
+        };
         let cluster = simulated::launch(options, settings(configure));
-        Self { cluster, secure: BTreeSet::new() }
+        Self {
+            cluster,
+            secure: BTreeSet::new(),
+        }
     }
 
     /// A simulated agency whose leader has lost its followers and stays: it accepts writes and cannot commit them.
@@ -208,15 +221,12 @@ impl Agency {
         Self::try_start_in(directory, 3, configure).unwrap()
     }
 
-    pub fn try_start_in(
-        directory: &Path,
-        agents: usize,
-        configure: impl Configure,
-    ) -> Result<Self, ClusterError> {
-        let directories: Vec<_> =
-            (1..=agents).map(|n| directory.join(format!("agent-{n}"))).collect();
-        let ids: Vec<String> =
-            directories.iter().map(|directory| agent::agent_id(directory).unwrap()).collect();
+    pub fn try_start_in(directory: &Path, agents: usize, configure: impl Configure) -> Result<Self, ClusterError> {
+        let directories: Vec<_> = (1..=agents).map(|n| directory.join(format!("agent-{n}"))).collect();
+        let ids: Vec<String> = directories
+            .iter()
+            .map(|directory| agent::agent_id(directory).unwrap())
+            .collect();
 
         Self::try_start(agents, move |config| {
             let own = config.pool.iter().position(|(id, _)| *id == config.id).unwrap();
@@ -236,7 +246,10 @@ impl Agency {
         let found = Arc::clone(&secure);
         let settings = settings(move |config| {
             configure(config);
-            found.lock().unwrap().extend(config.certificate.is_some().then(|| config.id.clone()));
+            found
+                .lock()
+                .unwrap()
+                .extend(config.certificate.is_some().then(|| config.id.clone()));
         });
 
         let cluster = Cluster::launch_with(
@@ -262,7 +275,10 @@ impl Agency {
             true => (url.replace("http://", "https://"), id),
             false => (url, id),
         };
-        running.map(|agent| (agent.url, agent.id.unwrap())).map(member).collect()
+        running
+            .map(|agent| (agent.url, agent.id.unwrap()))
+            .map(member)
+            .collect()
     }
 
     /// Returns the id of every running agent.
@@ -327,17 +343,11 @@ impl Agency {
 
     /// Sends a request to the leader; retries it while there is none.
     #[track_caller]
-    pub fn send(
-        &self,
-        method: &str,
-        path: &str,
-        headers: &[(&str, &str)],
-        body: &[u8],
-    ) -> Response {
+    pub fn send(&self, method: &str, path: &str, headers: &[(&str, &str)], body: &[u8]) -> Response {
         wait_for("a response of the leader", || {
             let response = send(method, &format!("{}{path}", self.leader()), headers, body);
-            let rejected = response.status == 307
-                || (response.status == 503 && response.json().get("message").is_some());
+            let rejected =
+                response.status == 307 || (response.status == 503 && response.json().get("message").is_some());
             (!rejected).then_some(response)
         })
     }

@@ -8,9 +8,7 @@ use agencysh::emulator::agent::{AgentConfig, ServerCertificate};
 use rustls::pki_types::{CertificateDer, ServerName};
 use serde_json::json;
 
-use crate::protocol::support::{
-    Agency, Configure, TIMEOUT, config, send, unique, wait_for, wait_until,
-};
+use crate::protocol::support::{Agency, Configure, TIMEOUT, config, send, unique, wait_for, wait_until};
 
 /// A self-signed certificate with its key.
 static SELF_SIGNED: LazyLock<(ServerCertificate, CertificateDer<'static>)> = LazyLock::new(|| {
@@ -18,7 +16,10 @@ static SELF_SIGNED: LazyLock<(ServerCertificate, CertificateDer<'static>)> = Laz
     let file = tempfile::NamedTempFile::new().unwrap();
     let pem = format!("{}{}", made.signing_key.serialize_pem(), made.cert.pem());
     std::fs::write(file.path(), pem).unwrap();
-    (ServerCertificate::from_file(file.path()).unwrap(), made.cert.der().clone())
+    (
+        ServerCertificate::from_file(file.path()).unwrap(),
+        made.cert.der().clone(),
+    )
 });
 
 /// Enables TLS for the agents with these indexes, and adapts the endpoints in the pool.
@@ -38,8 +39,7 @@ fn with_tls(indexes: &'static [usize]) -> impl Configure {
 
 /// Returns the agency of the tests that stop no agents.
 fn shared() -> &'static Agency {
-    static SHARED: LazyLock<Agency> =
-        LazyLock::new(|| Agency::start_configured(3, with_tls(&[0, 1, 2])));
+    static SHARED: LazyLock<Agency> = LazyLock::new(|| Agency::start_configured(3, with_tls(&[0, 1, 2])));
     &SHARED
 }
 
@@ -90,7 +90,9 @@ fn an_agent_with_tls_restarts_with_its_persisted_state() {
     agency.cluster.restart(&leader).unwrap();
     let url = agency.url_of(&leader);
     assert!(url.starts_with("https://"), "{url}");
-    wait_until("the agent in sync", || config(&url)["commitIndex"].as_u64() >= Some(index));
+    wait_until("the agent in sync", || {
+        config(&url)["commitIndex"].as_u64() >= Some(index)
+    });
 }
 
 #[test]
@@ -99,9 +101,15 @@ fn agents_with_and_without_tls_form_one_agency() {
     let key = unique("mixed");
     let index = agency.write(json!([[{ &key: 1 }]]))[0];
     for (url, _) in agency.members() {
-        wait_until("every agent in sync", || config(&url)["commitIndex"].as_u64() >= Some(index));
+        wait_until("every agent in sync", || {
+            config(&url)["commitIndex"].as_u64() >= Some(index)
+        });
     }
-    let secure = agency.members().iter().filter(|(url, _)| url.starts_with("https://")).count();
+    let secure = agency
+        .members()
+        .iter()
+        .filter(|(url, _)| url.starts_with("https://"))
+        .count();
     assert_eq!(secure, 1);
 }
 
@@ -128,8 +136,7 @@ fn configuration_and_tree_have_ssl_endpoints() {
     for pool in [&shown["configuration"]["pool"], &of_tree[".agency"]["pool"]] {
         let endpoints: Vec<_> = pool.as_object().unwrap().values().collect();
         assert_eq!(endpoints.len(), 3, "{pool}");
-        let secure =
-            |one: &serde_json::Value| one.as_str().unwrap().starts_with("ssl://127.0.0.1:");
+        let secure = |one: &serde_json::Value| one.as_str().unwrap().starts_with("ssl://127.0.0.1:");
         assert!(endpoints.into_iter().all(secure), "{pool}");
     }
     let own = shown["configuration"]["endpoint"].as_str().unwrap();
@@ -155,7 +162,9 @@ fn incomplete_handshakes_do_not_block_other_clients() {
         half.write_all(&[22, 3, 1, 2, 0, 1]).unwrap();
     }
     let mut plain = connect(&url);
-    plain.write_all(b"GET /_api/version HTTP/1.1\r\nHost: x\r\n\r\n").unwrap();
+    plain
+        .write_all(b"GET /_api/version HTTP/1.1\r\nHost: x\r\n\r\n")
+        .unwrap();
     let mut response = Vec::new();
     plain.read_to_end(&mut response).unwrap();
     assert_eq!(response[..2], [21, 3], "an alert: {response:?}");

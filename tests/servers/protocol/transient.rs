@@ -24,7 +24,9 @@ fn n1_booleans_and_objects_always_200() {
 fn n2_transient_writes_are_not_logged_and_invisible_to_read() {
     let agency = Agency::simulated(1);
     let before = agency.commit_index();
-    agency.post("transient", &json!([[{ "/n2": 1 }, {}, "n2-id"]])).assert_json(200, json!([true]));
+    agency
+        .post("transient", &json!([[{ "/n2": 1 }, {}, "n2-id"]]))
+        .assert_json(200, json!([true]));
     assert_eq!(agency.read("/n2"), json!({}));
     assert_eq!(agency.commit_index(), before);
     assert_eq!(agency.post("inquire", &json!(["n2-id"])).results(), [0]);
@@ -35,7 +37,9 @@ fn n2_transient_writes_are_not_logged_and_invisible_to_read() {
 #[test]
 fn n3_the_transient_store_is_empty_after_a_leader_change() {
     let agency = Agency::simulated(3);
-    agency.post("transient", &json!([[{ "/n3": 1 }]])).assert_json(200, json!([true]));
+    agency
+        .post("transient", &json!([[{ "/n3": 1 }]]))
+        .assert_json(200, json!([true]));
     let old = agency.leader_id();
     agency.cluster.stop(&old).unwrap();
     agency.post("transient", &json!([["/"]])).assert_json(200, json!([{}]));

@@ -40,7 +40,9 @@ impl RawConnection {
     fn connect(url: &str) -> Self {
         let stream = TcpStream::connect(url.trim_start_matches("http://")).unwrap();
         stream.set_read_timeout(Some(TIMEOUT)).unwrap();
-        Self { stream: BufReader::new(stream) }
+        Self {
+            stream: BufReader::new(stream),
+        }
     }
 
     fn write(&mut self, bytes: &[u8]) {
@@ -62,7 +64,11 @@ impl RawConnection {
                 line => headers.push(line),
             }
         }
-        RawResponse { status, headers, body: Vec::new() }
+        RawResponse {
+            status,
+            headers,
+            body: Vec::new(),
+        }
     }
 
     fn read_response(&mut self) -> RawResponse {
@@ -106,13 +112,14 @@ fn e2_unknown_methods_are_rejected_with_an_empty_body() {
     let leader = shared().leader();
     for verb in ["PURGE", "get", "TRACE", "LINK", "M-SEARCH"] {
         for path in ["/_api/agency/config", "/nothing"] {
-            let response =
-                RawConnection::connect(&leader).send(&format!("{verb} {path}"), &[], b"");
+            let response = RawConnection::connect(&leader).send(&format!("{verb} {path}"), &[], b"");
             response.assert_status(405);
             assert_eq!(response.headers, ["Content-Length: 0"], "{verb}");
         }
     }
-    RawConnection::connect(&leader).send("CONNECT x:80", &[], b"").assert_status(405);
+    RawConnection::connect(&leader)
+        .send("CONNECT x:80", &[], b"")
+        .assert_status(405);
 }
 
 #[test]
@@ -132,8 +139,12 @@ fn options_is_supported_on_any_path() {
 #[test]
 fn e3_database_prefix_is_stripped_before_anything_else() {
     let mut connection = RawConnection::connect(&shared().leader());
-    connection.send("GET /_db/_system/_api/version", &[], b"").assert_status(200);
-    connection.send("GET //_db//_system//_api//agency/config/", &[], b"").assert_status(200);
+    connection
+        .send("GET /_db/_system/_api/version", &[], b"")
+        .assert_status(200);
+    connection
+        .send("GET //_db//_system//_api//agency/config/", &[], b"")
+        .assert_status(200);
     for (path, shown) in [
         ("/_db/_system", "/"),
         ("/_db/_system/", "/"),
@@ -169,12 +180,17 @@ fn e4_a_redirect_has_exactly_these_headers() {
         let mut connection = RawConnection::connect(&follower);
         let response = connection.send("POST /_db/_system//_api/agency/read/?a=b", &[], b"[[]]");
         let location = format!("Location: {leader}/_api/agency/read/");
-        let expected =
-            ["Content-Type: application/json; charset=utf-8", &location, "Content-Length: 0"];
+        let expected = [
+            "Content-Type: application/json; charset=utf-8",
+            &location,
+            "Content-Length: 0",
+        ];
 
         response.status == "HTTP/1.1 307 Temporary Redirect"
             && response.headers.len() == 3
-            && expected.iter().all(|header| response.headers.iter().any(|h| h == header))
+            && expected
+                .iter()
+                .all(|header| response.headers.iter().any(|h| h == header))
     });
 }
 
@@ -188,8 +204,7 @@ fn responses_have_no_other_headers() {
         ("GET /", b""),
         ("PATCH /_api/agency/read", b"[]"),
     ] {
-        let response =
-            connection.send(line, &["Accept-Encoding: gzip", "Origin: http://localhost"], body);
+        let response = connection.send(line, &["Accept-Encoding: gzip", "Origin: http://localhost"], body);
         let length = format!("Content-Length: {}", response.body.len());
         let media_type = "Content-Type: application/json; charset=utf-8";
         let mut headers: Vec<&str> = response.headers.iter().map(String::as_str).collect();
@@ -235,10 +250,8 @@ fn body_above_the_limit_is_413_before_it_is_sent() {
 #[test]
 fn expect_100_continue_is_honoured() {
     let mut connection = RawConnection::connect(&shared().leader());
-    connection.write(
-        format!("{READ} HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n")
-            .as_bytes(),
-    );
+    connection
+        .write(format!("{READ} HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n").as_bytes());
     assert_eq!(connection.read_line(), "HTTP/1.1 100 Continue");
     assert_eq!(connection.read_line(), "");
     connection.write(b"[[]]");
@@ -262,9 +275,7 @@ fn a_half_closed_connection_gets_its_response() {
         let mut connection = RawConnection::connect(&agency.leader());
         let body = json!([[{ unique("half-closed"): 1 }]]).to_string();
         let length = body.len();
-        let head = format!(
-            "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n"
-        );
+        let head = format!("POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n");
         connection.write((head + body.as_str()).as_bytes());
         connection.stream.get_ref().shutdown(std::net::Shutdown::Write).unwrap();
         connection.read_response().assert_status(200);
@@ -314,11 +325,15 @@ fn all_compressions_are_supported() {
         ("identity", body.into_bytes()),
     ] {
         let header = format!("Content-Encoding: {encoding}");
-        connection.send("POST /_api/agency/write", &[&header], &body).assert_status(200);
+        connection
+            .send("POST /_api/agency/write", &[&header], &body)
+            .assert_status(200);
     }
     for encoding in ["gzip", "deflate"] {
         let header = format!("Content-Encoding: {encoding}");
-        connection.send("POST /_api/agency/write", &[&header], b"[[{\"a\":1}]]").assert_status(400);
+        connection
+            .send("POST /_api/agency/write", &[&header], b"[[{\"a\":1}]]")
+            .assert_status(400);
     }
 }
 
@@ -335,8 +350,7 @@ fn v2_the_dump_content_type_has_no_body_for_an_agent() {
 fn v2_responses_are_ascii_with_sorted_keys() {
     let agency = shared();
     let key = unique("v2");
-    let tree =
-        json!({ &key: { "ü": "é\u{7f}\u{1f600}\n\u{1}", "b": 1.0, "a": [2.5, 1e300, -0.25] } });
+    let tree = json!({ &key: { "ü": "é\u{7f}\u{1f600}\n\u{1}", "b": 1.0, "a": [2.5, 1e300, -0.25] } });
     agency.write(json!([[tree]]));
     let mut connection = RawConnection::connect(&agency.leader());
     let response = connection.send(READ, &[], json!([[&key]]).to_string().as_bytes());
@@ -346,5 +360,8 @@ fn v2_responses_are_ascii_with_sorted_keys() {
     );
     assert_eq!(response.assert_status(200).text(), expected);
     let error = connection.send("GET /_api/agency/nothing", &[], b"").text();
-    assert_eq!(error, r#"{"code":404,"error":true,"errorMessage":"not found","errorNum":404}"#);
+    assert_eq!(
+        error,
+        r#"{"code":404,"error":true,"errorMessage":"not found","errorNum":404}"#
+    );
 }

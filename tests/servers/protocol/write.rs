@@ -4,9 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{
-    Agency, assert_leadership_timeout, send, shared, unique, wait_until,
-};
+use crate::protocol::support::{Agency, assert_leadership_timeout, send, shared, unique, wait_until};
 use crate::simulated::{responds_after, timed};
 
 #[test]
@@ -63,7 +61,12 @@ fn w4_transactions_must_be_arrays() {
 fn w5_malformed_transactions_return_zero() {
     let agency = Agency::simulated(3);
     let key = unique("w5");
-    for body in [json!([[]]), json!([["x"]]), json!([[7]]), json!([[{ &key: 1 }, {}, "id", 0]])] {
+    for body in [
+        json!([[]]),
+        json!([["x"]]),
+        json!([[7]]),
+        json!([[{ &key: 1 }, {}, "id", 0]]),
+    ] {
         agency.post("write", &body).assert_json(200, json!({ "results": [0] }));
     }
     assert_eq!(agency.read(&key), json!({}));
@@ -146,7 +149,9 @@ fn w12_wait_modes() {
     let key = unique("w12");
     let body = json!([[{ &key: 1 }], [{ &key: 1 }, { &key: 7 }], [{ "/.agency": 1 }]]).to_string();
     let send_as = |name: &str, mode: &str| {
-        responds_after(Duration::ZERO, || send("POST", &write, &[(name, mode)], body.as_bytes()))
+        responds_after(Duration::ZERO, || {
+            send("POST", &write, &[(name, mode)], body.as_bytes())
+        })
     };
     send_as("X-ArangoDB-Agency-Mode", "noWait").assert_json(200, json!({}));
     let sequenced = send_as("x-arangodb-agency-mode", "waitForSequenced");
@@ -193,8 +198,9 @@ fn w13_a_write_without_a_commit_is_408() {
     let agency = Agency::stalled();
     let write = format!("{}/_api/agency/write", agency.leader());
 
-    let response =
-        responds_after(Duration::from_secs(10), || send("POST", &write, &[], br#"[[{"w13":1}]]"#));
+    let response = responds_after(Duration::from_secs(10), || {
+        send("POST", &write, &[], br#"[[{"w13":1}]]"#)
+    });
     response.assert_error(408, 408);
     assert_eq!(response.json()["errorMessage"], json!("request timeout"));
 }
@@ -205,8 +211,7 @@ fn w13_a_write_during_a_loss_of_leadership_is_503() {
     let url = agency.leader();
     agency.stop_all_but(&url);
 
-    let (response, taken) =
-        timed(|| send("POST", &format!("{url}/_api/agency/write"), &[], br#"[[{"w13":1}]]"#));
+    let (response, taken) = timed(|| send("POST", &format!("{url}/_api/agency/write"), &[], br#"[[{"w13":1}]]"#));
     response.assert_error(503, 503);
     assert_eq!(response.json()["errorMessage"], json!("service unavailable"));
     assert_leadership_timeout(taken);
@@ -234,17 +239,14 @@ fn w14_a_request_is_completed_after_its_client_has_disconnected() {
     use std::io::Write;
     let agency = shared();
     let key = unique("w14");
-    let transactions: Vec<Value> =
-        (0..10_000).map(|_| json!([{ &key: { "op": "increment" } }])).collect();
+    let transactions: Vec<Value> = (0..10_000).map(|_| json!([{ &key: { "op": "increment" } }])).collect();
     let body = json!(transactions).to_string();
     let leader = agency.leader();
     let address = leader.trim_start_matches("http://");
     let send_and_leave = |body: &str| {
         let mut stream = std::net::TcpStream::connect(address).unwrap();
         let length = body.len();
-        let head = format!(
-            "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n"
-        );
+        let head = format!("POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n");
         stream.write_all((head + body).as_bytes()).unwrap();
     };
     send_and_leave(&body);

@@ -5,9 +5,7 @@ use crate::{Object, Value};
 /// Equality in preconditions: a missing attribute differs from `null`, integers and doubles are compared as doubles.
 pub fn equal(a: &Value, b: &Value) -> bool {
     match (a, b) {
-        (Value::Array(a), Value::Array(b)) => {
-            a.len() == b.len() && a.iter().zip(b.iter()).all(|(a, b)| equal(a, b))
-        }
+        (Value::Array(a), Value::Array(b)) => a.len() == b.len() && a.iter().zip(b.iter()).all(|(a, b)| equal(a, b)),
         (Value::Object(a), Value::Object(b)) => equal_members(a.iter(), a.len(), b, equal),
         (Value::Double(double), other) | (other, Value::Double(double)) => match integer(other) {
             Some(int) => int as f64 == *double,
@@ -40,7 +38,8 @@ fn equal_members<'a, K: AsRef<str> + 'a>(
 
 /// Returns whether a node is an object without visible children.
 pub(super) fn is_empty_node(node: &Value) -> bool {
-    node.as_object().is_some_and(|children| children.keys().all(|key| is_hidden(key)))
+    node.as_object()
+        .is_some_and(|children| children.keys().all(|key| is_hidden(key)))
 }
 
 fn is_hidden(key: &str) -> bool {
@@ -59,7 +58,8 @@ pub(super) fn same_element(a: &Value, b: &Value) -> bool {
         (Value::Object(a), Value::Object(b)) => {
             let member = |object: &Object, key: &str| object.get(key).cloned().unwrap_or_default();
             a.iter().all(|(key, value)| same_element(value, &member(b, key)))
-                && b.iter().all(|(key, value)| a.get(key).is_some() || *value == Value::Null)
+                && b.iter()
+                    .all(|(key, value)| a.get(key).is_some() || *value == Value::Null)
         }
         (Value::Double(double), other) | (other, Value::Double(double)) => match integer(other) {
             // the cast is exact, or saturates beyond 64 bits
@@ -100,14 +100,24 @@ mod tests {
             both(&json!(9_007_199_254_740_993_i64), &json!(9_007_199_254_740_992.0)),
             (true, false)
         );
-        assert_eq!(both(&json!(u64::MAX), &json!(18_446_744_073_709_551_616.0)), (true, false));
+        assert_eq!(
+            both(&json!(u64::MAX), &json!(18_446_744_073_709_551_616.0)),
+            (true, false)
+        );
         assert_eq!(both(&json!(i64::MAX), &json!(i64::MAX - 1)), (false, false));
     }
 
     #[test]
     fn types_never_convert() {
-        let values =
-            [json!("1"), json!(1), json!(true), json!(null), json!({}), json!([]), json!("")];
+        let values = [
+            json!("1"),
+            json!(1),
+            json!(true),
+            json!(null),
+            json!({}),
+            json!([]),
+            json!(""),
+        ];
         for (i, a) in values.iter().enumerate() {
             for b in &values[i + 1..] {
                 assert_eq!(both(a, b), (false, false), "{a} {b}");

@@ -43,7 +43,9 @@ pub enum OperationError {
 
 impl Default for Store {
     fn default() -> Self {
-        Self { root: Value::Object(Object::new()) }
+        Self {
+            root: Value::Object(Object::new()),
+        }
     }
 }
 
@@ -99,11 +101,7 @@ impl Store {
         self.apply_as(operations, ProtocolVersion::Legacy)
     }
 
-    fn apply_as(
-        &mut self,
-        operations: &Object,
-        protocol: ProtocolVersion,
-    ) -> Result<(), OperationError> {
+    fn apply_as(&mut self, operations: &Object, protocol: ProtocolVersion) -> Result<(), OperationError> {
         let ordered = sort_by_path(operations);
         let mut undo: Vec<(Vec<&str>, Option<Value>)> = Vec::new();
         for (position, (path, operation)) in ordered.iter().enumerate() {
@@ -125,7 +123,8 @@ impl Store {
 
     /// The node at a path. Creates missing objects; objects replace arrays and scalars on the path.
     fn node_mut<'a>(&mut self, keys: impl IntoIterator<Item = &'a str>) -> &mut Value {
-        keys.into_iter().fold(&mut self.root, |node, key| node.ensure_object().child_mut(key))
+        keys.into_iter()
+            .fold(&mut self.root, |node, key| node.ensure_object().child_mut(key))
     }
 
     fn delete(&mut self, keys: &[&str]) {
@@ -161,7 +160,10 @@ fn old_node<'a>(root: &Value, path: &'a str) -> (Vec<&'a str>, Option<Value>) {
 /// Sorts operations by path. The keys of an object have this order already, unless a path is not normalized.
 fn sort_by_path(operations: &Object) -> Vec<(&Arc<str>, &Value)> {
     let mut ordered: Vec<_> = operations.iter().collect();
-    if operations.keys().any(|path| matches!(with_single_slashes(path), Cow::Owned(_))) {
+    if operations
+        .keys()
+        .any(|path| matches!(with_single_slashes(path), Cow::Owned(_)))
+    {
         ordered.sort_by_cached_key(|(path, _)| with_single_slashes(path));
     }
     ordered

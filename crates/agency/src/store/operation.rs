@@ -31,7 +31,10 @@ impl Store {
         let Value::String(op) = op else {
             return Err(structural("the operator's name is not a string"));
         };
-        let failed = || OperationError::Failed { path: path.to_owned(), op: op.to_string() };
+        let failed = || OperationError::Failed {
+            path: path.to_owned(),
+            op: op.to_string(),
+        };
         let argument = |name: &str| arguments.get(name).cloned().ok_or_else(failed);
         let node = self.get(path);
         match (&**op, node) {
@@ -131,7 +134,9 @@ impl Store {
 }
 
 fn structural(message: &str) -> OperationError {
-    OperationError::Structural { message: message.to_owned() }
+    OperationError::Structural {
+        message: message.to_owned(),
+    }
 }
 
 /// Name and arguments of an operator; `None` for a plain value.
@@ -190,22 +195,26 @@ fn storable(value: &Value, protocol: ProtocolVersion) -> Result<Value, Operation
     match (key_with_slash(value), protocol) {
         (None, _) => Ok(value.clone()),
         (Some(_), ProtocolVersion::Legacy) => Ok(expand_paths(value)),
-        (Some(key), ProtocolVersion::Current) => {
-            Err(structural(&format!("invalid object key detected: `{key}`")))
-        }
+        (Some(key), ProtocolVersion::Current) => Err(structural(&format!("invalid object key detected: `{key}`"))),
     }
 }
 
 /// The first key with a slash in a value that would become a node.
 fn key_with_slash(value: &Value) -> Option<&str> {
     value.as_object()?.iter().find_map(|(key, child)| {
-        if key.contains('/') { Some(&**key) } else { key_with_slash(child) }
+        if key.contains('/') {
+            Some(&**key)
+        } else {
+            key_with_slash(child)
+        }
     })
 }
 
 /// Converts keys with slashes into nested objects.
 fn expand_paths(value: &Value) -> Value {
-    let Some(children) = value.as_object() else { return value.clone() };
+    let Some(children) = value.as_object() else {
+        return value.clone();
+    };
     let mut node = Value::Object(Object::new());
     for (key, child) in children.iter() {
         let slot = if key.contains('/') {

@@ -24,15 +24,10 @@ pub(super) fn holds(node: Option<&Value>, condition: &Value) -> Result<bool, Pre
     Ok(all)
 }
 
-fn operator_holds(
-    operator: &str,
-    argument: &Value,
-    node: Option<&Value>,
-) -> Result<bool, PreconditionError> {
+fn operator_holds(operator: &str, argument: &Value, node: Option<&Value>) -> Result<bool, PreconditionError> {
     let elements = node.and_then(Value::as_array);
-    let contains = |argument: &Value| {
-        elements.is_some_and(|elements| elements.iter().any(|e| same_element(e, argument)))
-    };
+    let contains =
+        |argument: &Value| elements.is_some_and(|elements| elements.iter().any(|e| same_element(e, argument)));
     Ok(match operator {
         "old" => is_old(node, argument),
         "oldNot" => !is_old(node, argument),
@@ -48,15 +43,15 @@ fn operator_holds(
             let holder = argument.as_str();
             holder.is_some() && node.and_then(Value::as_str) == holder
         }
-        "is-read-locked" => argument.as_str().is_some_and(|reader| {
-            elements.is_some_and(|readers| readers.iter().any(|r| r.as_str() == Some(reader)))
-        }),
-        "can-write-lock" => {
-            node.is_none_or(|node| argument.as_str().is_some() && is_empty_node(node))
-        }
+        "is-read-locked" => argument
+            .as_str()
+            .is_some_and(|reader| elements.is_some_and(|readers| readers.iter().any(|r| r.as_str() == Some(reader)))),
+        "can-write-lock" => node.is_none_or(|node| argument.as_str().is_some() && is_empty_node(node)),
         "can-read-lock" => node.is_none_or(|node| {
             let can_join = |reader| elements.is_some_and(|readers| can_read_lock(readers, reader));
-            argument.as_str().is_some_and(|reader| is_empty_node(node) || can_join(reader))
+            argument
+                .as_str()
+                .is_some_and(|reader| is_empty_node(node) || can_join(reader))
         }),
         _ => false,
     })
@@ -72,7 +67,9 @@ fn is_old(node: Option<&Value>, argument: &Value) -> bool {
 
 /// Returns whether another reader can join the holders of a read lock.
 pub(super) fn can_read_lock(readers: &[Value], reader: &str) -> bool {
-    readers.iter().all(|holder| holder.as_str().is_some_and(|holder| holder != reader))
+    readers
+        .iter()
+        .all(|holder| holder.as_str().is_some_and(|holder| holder != reader))
 }
 
 fn bool(argument: &Value) -> Result<bool, PreconditionError> {

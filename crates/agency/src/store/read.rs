@@ -25,7 +25,9 @@ pub(super) fn read(root: &Value, paths: &[&str]) -> Value {
 fn copy(root: &Value, path: &str, result: &mut Value) {
     let (mut node, mut copied) = (root, result);
     for key in segments(path) {
-        let Some(child) = node.as_object().and_then(|children| children.get(key)) else { return };
+        let Some(child) = node.as_object().and_then(|children| children.get(key)) else {
+            return;
+        };
         (node, copied) = (child, copied.ensure_object().child_mut(key));
     }
     *copied = node.clone();
@@ -39,7 +41,9 @@ fn without_hidden(node: &Value) -> Option<Value> {
         if key.starts_with('.') {
             visible.get_or_insert_with(|| children.clone()).remove(key);
         } else if let Some(child) = without_hidden(child) {
-            visible.get_or_insert_with(|| children.clone()).insert(Arc::clone(key), child);
+            visible
+                .get_or_insert_with(|| children.clone())
+                .insert(Arc::clone(key), child);
         }
     }
     visible.map(Value::Object)

@@ -11,7 +11,10 @@ use super::{OperationError, Store};
 #[allow(missing_docs, reason = "the variants describe their fields")]
 pub enum TransactionOutcome {
     /// The transaction was applied, and its operations must be logged as submitted. An empty client id is `None`.
-    Applied { operations: Value, client_id: Option<Arc<str>> },
+    Applied {
+        operations: Value,
+        client_id: Option<Arc<str>>,
+    },
     /// The preconditions of these paths failed.
     PreconditionFailed { paths: Vec<String> },
     /// The transaction writes to `.agency`, which is reserved for agents.
@@ -25,8 +28,7 @@ pub enum TransactionOutcome {
 }
 
 /// Error message for anything but an array.
-const SYNTAX_MESSAGE: &str =
-    "Transaction syntax is [{<operations>}, {<preconditions>}, \"clientId\"]";
+const SYNTAX_MESSAGE: &str = "Transaction syntax is [{<operations>}, {<preconditions>}, \"clientId\"]";
 
 /// Applies one transaction of a write request.
 pub fn apply(store: &mut Store, transaction: &Value) -> TransactionOutcome {
@@ -34,10 +36,7 @@ pub fn apply(store: &mut Store, transaction: &Value) -> TransactionOutcome {
 }
 
 /// Returns all outcomes but `Applied` as errors.
-fn try_apply(
-    store: &mut Store,
-    transaction: &Value,
-) -> Result<TransactionOutcome, TransactionOutcome> {
+fn try_apply(store: &mut Store, transaction: &Value) -> Result<TransactionOutcome, TransactionOutcome> {
     let elements = transaction.as_array().ok_or_else(|| malformed(SYNTAX_MESSAGE))?;
     let operations = match elements.first() {
         Some(Value::Object(operations)) => operations,
@@ -67,7 +66,10 @@ fn try_apply(
         OperationError::Failed { .. } => TransactionOutcome::OperationFailed,
         OperationError::Structural { message } => TransactionOutcome::Structural { message },
     })?;
-    Ok(TransactionOutcome::Applied { operations: Value::Object(operations.clone()), client_id })
+    Ok(TransactionOutcome::Applied {
+        operations: Value::Object(operations.clone()),
+        client_id,
+    })
 }
 
 fn check(store: &Store, preconditions: &Object) -> Result<(), TransactionOutcome> {
@@ -81,13 +83,19 @@ fn check(store: &Store, preconditions: &Object) -> Result<(), TransactionOutcome
 
 /// Returns whether a path begins with `.agency`, optionally after a slash or any other character.
 pub fn has_reserved_path(operations: &Object) -> bool {
-    operations.keys().any(|path| matches!(path.find(".agency"), Some(0 | 1)))
+    operations
+        .keys()
+        .any(|path| matches!(path.find(".agency"), Some(0 | 1)))
 }
 
 fn structural(message: &str) -> TransactionOutcome {
-    TransactionOutcome::Structural { message: message.to_owned() }
+    TransactionOutcome::Structural {
+        message: message.to_owned(),
+    }
 }
 
 fn malformed(message: &str) -> TransactionOutcome {
-    TransactionOutcome::Malformed { message: message.to_owned() }
+    TransactionOutcome::Malformed {
+        message: message.to_owned(),
+    }
 }

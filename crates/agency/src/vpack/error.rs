@@ -12,7 +12,11 @@ use crate::json::MAX_VALUES;
 pub enum VpackError {
     /// An invalid value; `head` is its first byte, or `None` at the end of the input.
     #[error("{} at offset {offset} {problem}", head::describe(*head))]
-    Invalid { offset: usize, head: Option<u8>, problem: VpackProblem },
+    Invalid {
+        offset: usize,
+        head: Option<u8>,
+        problem: VpackProblem,
+    },
     /// Trailing bytes after the value.
     #[error("trailing bytes after the value at offset {offset}")]
     Trailing { offset: usize },

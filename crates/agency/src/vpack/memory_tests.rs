@@ -42,7 +42,10 @@ fn compact(head: u8, count: usize, members: &[u8]) -> Vec<u8> {
     let count: Vec<u8> = groups(count).into_iter().rev().collect();
     let rest = 1 + members.len() + count.len();
     // the length includes its own bytes
-    let length = (1..10).map(|own| groups(rest + own)).zip(1..).find(|(l, own)| l.len() == *own);
+    let length = (1..10)
+        .map(|own| groups(rest + own))
+        .zip(1..)
+        .find(|(l, own)| l.len() == *own);
     [&[head], &*length.unwrap().0, members, &count].concat()
 }
 
@@ -62,9 +65,17 @@ fn large_arrays_and_objects_use_a_multiple_of_their_size() {
         ("empty strings", array(&vec![0x40; BYTES])),
         ("attributes", object),
     ] {
-        assert!(vpack::decode(&bytes).is_ok(), "{what}: {:?}", vpack::decode(&bytes).err());
+        assert!(
+            vpack::decode(&bytes).is_ok(),
+            "{what}: {:?}",
+            vpack::decode(&bytes).err()
+        );
         let peak_memory = peak_memory(&bytes);
-        assert!(peak_memory <= allowed(&bytes), "{what}: {peak_memory} for {}", bytes.len());
+        assert!(
+            peak_memory <= allowed(&bytes),
+            "{what}: {peak_memory} for {}",
+            bytes.len()
+        );
     }
 }
 
@@ -82,7 +93,10 @@ fn false_lengths_and_deep_nesting_use_little_memory() {
     // each level states as many members as it has bytes
     let nested = (0..199).fold(vec![0x31; 64], |inner, _| compact(0x13, inner.len(), &inner));
     let peak_memory = peak_memory(&nested);
-    assert!(peak_memory > nested.len() as u64 && peak_memory <= allowed(&nested), "{peak_memory}");
+    assert!(
+        peak_memory > nested.len() as u64 && peak_memory <= allowed(&nested),
+        "{peak_memory}"
+    );
 }
 
 proptest! {

@@ -32,7 +32,13 @@ pub(super) fn decode_with_max_values(max_values: usize, bytes: &[u8]) -> Result<
 }
 
 fn decode_within(max_depth: usize, max_values: usize, bytes: &[u8]) -> Result<Value> {
-    let mut reader = VpackReader { bytes, at: 0, depth: 0, max_depth, values_left: max_values };
+    let mut reader = VpackReader {
+        bytes,
+        at: 0,
+        depth: 0,
+        max_depth,
+        values_left: max_values,
+    };
     let value = reader.value()?;
     if reader.at < bytes.len() {
         return Err(VpackError::Trailing { offset: reader.at });
@@ -63,7 +69,11 @@ struct ValueHead {
 
 impl ValueHead {
     fn error(self, problem: VpackProblem) -> VpackError {
-        VpackError::Invalid { offset: self.offset, head: Some(self.head), problem }
+        VpackError::Invalid {
+            offset: self.offset,
+            head: Some(self.head),
+            problem,
+        }
     }
 }
 
@@ -95,14 +105,21 @@ impl<'a> VpackReader<'a> {
                     let name = reader.name()?;
                     reader.value().map(|value| children.push((name, value)))
                 })?;
-                let duplicate = |name| VpackError::DuplicateName { offset: header.offset, name };
+                let duplicate = |name| VpackError::DuplicateName {
+                    offset: header.offset,
+                    name,
+                };
                 Object::from_unique(children).map(Value::Object).map_err(duplicate)
             }
             head::NULL => Ok(Value::Null),
             head::FALSE | head::TRUE => Ok(Value::Bool(code == head::TRUE)),
             head::DOUBLE => {
                 let double = f64::from_bits(self.uint(header, 8)?);
-                Ok(if double.is_finite() { Value::Double(double) } else { Value::Null })
+                Ok(if double.is_finite() {
+                    Value::Double(double)
+                } else {
+                    Value::Null
+                })
             }
             head::DATE => self.int(header, 8),
             head::INT..=0x27 => self.int(header, code - head::INT + 1),
@@ -163,15 +180,12 @@ impl<'a> VpackReader<'a> {
             _ => 0,
         };
         let name = (1..).zip(head::ATTRIBUTE_NAMES).find(|(known, _)| *known == number);
-        name.map(|(_, name)| name.into()).ok_or_else(|| header.error(VpackProblem::WrongName))
+        name.map(|(_, name)| name.into())
+            .ok_or_else(|| header.error(VpackProblem::WrongName))
     }
 
     /// Decodes the members of an array or object.
-    fn members(
-        &mut self,
-        header: ValueHead,
-        mut member: impl FnMut(&mut Self) -> Result<()>,
-    ) -> Result<()> {
+    fn members(&mut self, header: ValueHead, mut member: impl FnMut(&mut Self) -> Result<()>) -> Result<()> {
         if self.depth == self.max_depth {
             return Err(header.error(VpackProblem::TooDeep));
         }
@@ -209,7 +223,11 @@ impl<'a> VpackReader<'a> {
             let count = varint(self.bytes[self.at..].iter().rev());
             let (count, size) = count.ok_or_else(wrong_length)?;
             self.bytes = &self.bytes[..end - size];
-            return Ok(Layout { count: Some(to_size(count)), entry: 0, end });
+            return Ok(Layout {
+                count: Some(to_size(count)),
+                entry: 0,
+                end,
+            });
         }
         // length, number of members, padding, members, index table;
         // four consecutive codes have widths of 1, 2, 4 and 8 bytes
@@ -235,7 +253,11 @@ impl<'a> VpackReader<'a> {
         while self.at < header.offset + MAX_HEADER_BYTES && self.bytes.get(self.at) == Some(&0) {
             self.at += 1;
         }
-        Ok(Layout { count: count.map(to_size), entry: entry.into(), end })
+        Ok(Layout {
+            count: count.map(to_size),
+            entry: entry.into(),
+            end,
+        })
     }
 
     /// Ends the input after the value with this length; returns the end.
@@ -266,7 +288,10 @@ fn varint<'b>(bytes: impl Iterator<Item = &'b u8>) -> Option<(u64, usize)> {
 }
 
 fn little_endian(bytes: &[u8]) -> u64 {
-    bytes.iter().rev().fold(0, |number, byte| number << 8 | u64::from(*byte))
+    bytes
+        .iter()
+        .rev()
+        .fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
 /// Sizes above the address space exceed any input.

@@ -71,7 +71,9 @@ fn every_type_has_the_expected_encoding() {
         assert_eq!(encode(&value), bytes, "{text}");
         assert_eq!(decode(bytes), Ok(value), "{text}");
     }
-    let Ok(Value::Double(zero)) = decode(b"\x1b\0\0\0\0\0\0\0\x80") else { panic!("no double") };
+    let Ok(Value::Double(zero)) = decode(b"\x1b\0\0\0\0\0\0\0\x80") else {
+        panic!("no double")
+    };
     assert!(zero.is_sign_negative());
 }
 
@@ -103,7 +105,10 @@ fn layouts_that_the_writer_does_not_use_are_decoded() {
         // Arrays with index table.
         (b"\x06\x0d\x02\x00\x00\x00\x00\x00\x00\x31\x32\x09\x0a", "[1,2]"),
         (b"\x07\x0c\x00\x02\x00\x31\x41a\x05\x00\x06\x00", r#"[1,"a"]"#),
-        (b"\x08\x13\x00\x00\x00\x02\x00\x00\x00\x31\x32\x09\x00\x00\x00\x0a\x00\x00\x00", "[1,2]"),
+        (
+            b"\x08\x13\x00\x00\x00\x02\x00\x00\x00\x31\x32\x09\x00\x00\x00\x0a\x00\x00\x00",
+            "[1,2]",
+        ),
         (
             b"\x09\x23\0\0\0\0\0\0\0\x31\x32\x09\0\0\0\0\0\0\0\x0a\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0",
             "[1,2]",
@@ -129,8 +134,14 @@ fn layouts_that_the_writer_does_not_use_are_decoded() {
         // Objects: sorted, not sorted, with members in another order.
         (b"\x0b\x0b\x02\x41b\x31\x41a\x32\x06\x03", r#"{"b":1,"a":2}"#),
         (b"\x0f\x0b\x02\x41b\x31\x41a\x32\x03\x06", r#"{"b":1,"a":2}"#),
-        (b"\x0c\x0f\x00\x02\x00\x41a\x31\x41b\x32\x05\x00\x08\x00", r#"{"a":1,"b":2}"#),
-        (b"\x10\x0f\x00\x02\x00\x41a\x31\x41b\x32\x08\x00\x05\x00", r#"{"a":1,"b":2}"#),
+        (
+            b"\x0c\x0f\x00\x02\x00\x41a\x31\x41b\x32\x05\x00\x08\x00",
+            r#"{"a":1,"b":2}"#,
+        ),
+        (
+            b"\x10\x0f\x00\x02\x00\x41a\x31\x41b\x32\x08\x00\x05\x00",
+            r#"{"a":1,"b":2}"#,
+        ),
         (
             b"\x0d\x17\0\0\0\x02\0\0\0\x41a\x31\x41b\x32\x09\0\0\0\x0c\0\0\0",
             r#"{"a":1,"b":2}"#,
@@ -165,7 +176,9 @@ fn long_compact_arrays_have_long_numbers() {
     // 514 = 4 * 128 + 2
     bytes.extend([0x04, 0x82]);
     assert_eq!(bytes.len(), 0x207);
-    let Ok(Value::Array(elements)) = decode(&bytes) else { panic!("no array") };
+    let Ok(Value::Array(elements)) = decode(&bytes) else {
+        panic!("no array")
+    };
     assert_eq!(elements.len(), 514);
 }
 
@@ -211,7 +224,9 @@ fn the_borders_between_widths_are_exact() {
 
 #[test]
 fn types_without_a_json_form_are_rejected_with_name_and_offset() {
-    let invalid_heads = [0x00, 0x15, 0x16, 0x17, 0x1d, 0x1e, 0x1f].into_iter().chain(0xc0..=0xff);
+    let invalid_heads = [0x00, 0x15, 0x16, 0x17, 0x1d, 0x1e, 0x1f]
+        .into_iter()
+        .chain(0xc0..=0xff);
     for head in invalid_heads {
         assert_rejected(&[head, 1, 0x31, 0, 0, 0, 0, 0, 0, 0], "vpack.no_json_form");
     }
@@ -256,7 +271,10 @@ fn inconsistent_input_is_rejected() {
         (b"\x06\x06\xff\x31\x32\x03", "vpack.truncated"),
         (b"\x06\x08\x02\x31\x32\x33\x03\x04", "vpack.wrong_count"),
         (b"\x06\x06\x01\x31\x32\x03", "vpack.wrong_count"),
-        (b"\x09\x13\0\0\0\0\0\0\0\x31\x31\xff\xff\xff\xff\xff\xff\xff\xff", "vpack.wrong_count"),
+        (
+            b"\x09\x13\0\0\0\0\0\0\0\x31\x31\xff\xff\xff\xff\xff\xff\xff\xff",
+            "vpack.wrong_count",
+        ),
         (b"\x09\x11\0\0\0\0\0\0\0\x01\0\0\0\0\0\0\0", "vpack.wrong_count"),
         (b"\x09\x0a\0\0\0\0\0\0\0\x01", "vpack.wrong_length"),
         (b"\x13\x04\x31\x00", "vpack.wrong_count"),
@@ -299,14 +317,22 @@ fn nesting_ends_at_200_levels_on_a_small_stack() {
         assert_eq!(decode(&encode(&nested(200))), Ok(nested(200)));
         assert_rejected(&encode(&nested(201)), "vpack.too_deep");
     };
-    std::thread::Builder::new().stack_size(1 << 20).spawn(check).unwrap().join().unwrap();
+    std::thread::Builder::new()
+        .stack_size(1 << 20)
+        .spawn(check)
+        .unwrap()
+        .join()
+        .unwrap();
 }
 
 #[test]
 fn values_are_counted_while_they_are_read() {
     let bytes = encode(&parsed(r#"{"a":[1,2]}"#));
     assert!(reader::decode_with_max_values(4, &bytes).is_ok());
-    assert_eq!(reader::decode_with_max_values(3, &bytes), Err(VpackError::TooManyValues));
+    assert_eq!(
+        reader::decode_with_max_values(3, &bytes),
+        Err(VpackError::TooManyValues)
+    );
 }
 
 /// Each level claims as many members as there are bytes, and begins with the next level. Memory for all of them would be 38 GB.
@@ -345,7 +371,9 @@ fn any_number() -> impl Strategy<Value = Value> {
         (0..64_u32, any::<i64>()).prop_map(|(bits, number)| Value::Int(number >> bits)),
         any::<u64>().prop_map(Value::from),
         (-1000_i64..1000).prop_map(|number| Value::Double(number as f64)),
-        any::<f64>().prop_filter("finite", |n| n.is_finite()).prop_map(Value::Double),
+        any::<f64>()
+            .prop_filter("finite", |n| n.is_finite())
+            .prop_map(Value::Double),
     ]
 }
 

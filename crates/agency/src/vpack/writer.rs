@@ -109,7 +109,11 @@ impl Members {
     fn have_equal_sizes(&self) -> bool {
         let size = self.bytes.len() / self.offsets.len();
         size * self.offsets.len() == self.bytes.len()
-            && self.offsets.iter().enumerate().all(|(index, offset)| *offset == index * size)
+            && self
+                .offsets
+                .iter()
+                .enumerate()
+                .all(|(index, offset)| *offset == index * size)
     }
 
     /// Writes length and members; with an index table also their number and offsets.
@@ -128,7 +132,9 @@ impl Members {
         let header = bytes.len() - start;
         bytes.extend_from_slice(&self.bytes);
         if is_indexed {
-            self.offsets.iter().for_each(|offset| write_size(header + offset, width, bytes));
+            self.offsets
+                .iter()
+                .for_each(|offset| write_size(header + offset, width, bytes));
         }
         // with eight bytes the number of members is at the end
         if is_indexed && width == 8 {

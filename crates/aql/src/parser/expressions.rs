@@ -79,7 +79,11 @@ impl<'a> Parser<'a> {
             let tighter = operator.precedence() + 1;
             rest.push((operator, self.nested(|parser| parser.binary(tighter, in_keyword))?));
         }
-        Ok(if rest.is_empty() { first } else { Expression::Binary(Box::new(first), rest) })
+        Ok(if rest.is_empty() {
+            first
+        } else {
+            Expression::Binary(Box::new(first), rest)
+        })
     }
 
     /// The operator that begins after `skipped` tokens.
@@ -113,9 +117,7 @@ impl<'a> Parser<'a> {
             (quantifier @ ("ALL" | "ANY" | "NONE"), _) if self.binary_operator(1).is_some() => {
                 unsupported(format!("array comparisons with {quantifier}"))
             }
-            _ if self.is_word(0, "AT") && self.is_word(1, "LEAST") => {
-                unsupported("array comparisons with AT LEAST")
-            }
+            _ if self.is_word(0, "AT") && self.is_word(1, "LEAST") => unsupported("array comparisons with AT LEAST"),
             _ => Ok(()),
         }
     }
@@ -161,7 +163,8 @@ impl<'a> Parser<'a> {
         let value = self.parameter(key)?;
         let names = value.as_array().unwrap_or(std::slice::from_ref(value));
         let path: Option<Vec<&str>> = names.iter().map(Value::as_str).collect();
-        path.filter(|path| !path.is_empty()).ok_or_else(|| QueryError::ParameterType(key.clone()))
+        path.filter(|path| !path.is_empty())
+            .ok_or_else(|| QueryError::ParameterType(key.clone()))
     }
 
     fn index(&mut self) -> Result<Expression> {
@@ -240,15 +243,18 @@ impl<'a> Parser<'a> {
     }
 
     fn expression_or_subquery(&mut self) -> Result<Expression> {
-        if self.is_at_operation() { unsupported("subqueries") } else { self.expression() }
+        if self.is_at_operation() {
+            unsupported("subqueries")
+        } else {
+            self.expression()
+        }
     }
 
     fn array(&mut self) -> Result<Expression> {
         self.expect("[")?;
         let elements = self.list("]", Self::expression)?;
 
-        let constants: Option<Vec<Value>> =
-            elements.iter().map(|element| element.as_constant().cloned()).collect();
+        let constants: Option<Vec<Value>> = elements.iter().map(|element| element.as_constant().cloned()).collect();
         Ok(match constants {
             Some(constants) => Expression::Constant(constants.into()),
             None => Expression::Array(elements),

@@ -93,11 +93,17 @@ impl<'a> Parser<'a> {
     }
 
     fn expect(&mut self, reserved: &str) -> Result<()> {
-        if self.accept(reserved) { Ok(()) } else { Err(self.unexpected(&format!("'{reserved}'"))) }
+        if self.accept(reserved) {
+            Ok(())
+        } else {
+            Err(self.unexpected(&format!("'{reserved}'")))
+        }
     }
 
     fn name(&mut self, expected: &str) -> Result<&'a str> {
-        let Token::Name(name) = self.peek(0) else { return Err(self.unexpected(expected)) };
+        let Token::Name(name) = self.peek(0) else {
+            return Err(self.unexpected(expected));
+        };
         self.advance();
         Ok(name)
     }
@@ -113,7 +119,9 @@ impl<'a> Parser<'a> {
     fn parameter(&mut self, key: &'a str) -> Result<&'a Value> {
         self.advance();
         self.used_parameters.insert(key);
-        self.parameters.get(key).ok_or_else(|| QueryError::ParameterMissing(key.to_owned()))
+        self.parameters
+            .get(key)
+            .ok_or_else(|| QueryError::ParameterMissing(key.to_owned()))
     }
 
     /// As [`Self::parameter`], for the name of a collection or attribute.
@@ -126,9 +134,7 @@ impl<'a> Parser<'a> {
     fn is_at_collection(&self) -> bool {
         match self.peek(0) {
             Token::CollectionParameter(_) => true,
-            Token::Name(name) => {
-                !self.scope.is_variable(name) && !matches!(self.peek_reserved(1), "(" | "::")
-            }
+            Token::Name(name) => !self.scope.is_variable(name) && !matches!(self.peek_reserved(1), "(" | "::"),
             _ => false,
         }
     }

@@ -26,15 +26,24 @@ impl<'a> Parser<'a> {
         }
 
         let is_distinct = self.accept("DISTINCT");
-        self.query.projection = Some(Projection { value: self.expression()?, is_distinct });
-        if self.tokens.is_empty() { Ok(()) } else { Err(self.unexpected("the end of the query")) }
+        self.query.projection = Some(Projection {
+            value: self.expression()?,
+            is_distinct,
+        });
+        if self.tokens.is_empty() {
+            Ok(())
+        } else {
+            Err(self.unexpected("the end of the query"))
+        }
     }
 
     /// Returns whether the next token begins a query.
     pub(super) fn is_at_operation(&self) -> bool {
         let keyword = self.peek_reserved(0);
-        matches!(keyword, "FOR" | "FILTER" | "LET" | "SORT" | "LIMIT" | "COLLECT" | "WINDOW")
-            || matches!(keyword, "INSERT" | "UPDATE" | "REPLACE" | "REMOVE" | "UPSERT")
+        matches!(
+            keyword,
+            "FOR" | "FILTER" | "LET" | "SORT" | "LIMIT" | "COLLECT" | "WINDOW"
+        ) || matches!(keyword, "INSERT" | "UPDATE" | "REPLACE" | "REMOVE" | "UPSERT")
             || matches!(keyword, "RETURN" | "WITH")
     }
 
@@ -138,7 +147,10 @@ impl<'a> Parser<'a> {
     fn limit(&mut self) -> Result<Operation> {
         let first = row_count(&self.expression()?)?;
         if !self.accept(",") {
-            return Ok(Operation::Limit { offset: 0, count: first });
+            return Ok(Operation::Limit {
+                offset: 0,
+                count: first,
+            });
         }
 
         let count = match self.expression()? {
@@ -172,7 +184,9 @@ impl<'a> Parser<'a> {
 
 /// The offset or count of a LIMIT.
 fn row_count(expression: &Expression) -> Result<usize> {
-    let Some(value) = expression.as_constant() else { return unsupported("expressions in LIMIT") };
+    let Some(value) = expression.as_constant() else {
+        return unsupported("expressions in LIMIT");
+    };
     let number = as_double(value).filter(|&number| number >= 0.0);
     number.map(|number| number as usize).ok_or(QueryError::InvalidLimit)
 }

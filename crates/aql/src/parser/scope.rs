@@ -51,9 +51,7 @@ impl<'a> Scope<'a> {
 
     /// Returns whether the name means a variable, even one that is not bound here.
     pub(super) fn is_variable(&self, name: &str) -> bool {
-        self.positions.contains_key(name)
-            || self.discarded.contains(name)
-            || matches!(name, "OLD" | "NEW")
+        self.positions.contains_key(name) || self.discarded.contains(name) || matches!(name, "OLD" | "NEW")
     }
 
     pub(super) fn position(&self, name: &str) -> Result<usize> {

@@ -11,8 +11,7 @@ impl Parser<'_> {
     /// Parses what follows the keyword of a write.
     pub(super) fn write(&mut self, kind: WriteKind) -> Result<Operation> {
         let subject = self.expression_before_in()?;
-        let has_content =
-            matches!(kind, WriteKind::Update | WriteKind::Replace) && self.accept("WITH");
+        let has_content = matches!(kind, WriteKind::Update | WriteKind::Replace) && self.accept("WITH");
         let content = has_content.then(|| self.expression_before_in()).transpose()?;
 
         if !self.accept("IN") {
@@ -21,12 +20,17 @@ impl Parser<'_> {
         let collection = self.collection()?;
         let options = self.write_options()?;
 
-        let overwrites =
-            matches!(options.overwrite_mode, OverwriteMode::Replace | OverwriteMode::Update);
+        let overwrites = matches!(options.overwrite_mode, OverwriteMode::Replace | OverwriteMode::Update);
         let has_old = kind != WriteKind::Insert || overwrites;
         self.scope.declare_write_results(has_old, kind != WriteKind::Remove);
         self.query.written_collections.insert(collection.clone());
-        Ok(Operation::Write(Write { kind, collection, subject, content, options }))
+        Ok(Operation::Write(Write {
+            kind,
+            collection,
+            subject,
+            content,
+            options,
+        }))
     }
 
     fn write_options(&mut self) -> Result<WriteOptions> {

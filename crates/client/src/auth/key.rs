@@ -4,9 +4,7 @@ use std::io::Cursor;
 
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey};
 use p256::elliptic_curve::sec1::ToEncodedPoint;
-use rsa::pkcs1::{
-    DecodeRsaPrivateKey, DecodeRsaPublicKey, EncodeRsaPrivateKey, EncodeRsaPublicKey,
-};
+use rsa::pkcs1::{DecodeRsaPrivateKey, DecodeRsaPublicKey, EncodeRsaPrivateKey, EncodeRsaPublicKey};
 use rsa::pkcs8::{DecodePrivateKey, DecodePublicKey, EncodePrivateKey};
 use rsa::traits::PublicKeyParts;
 use rsa::{RsaPrivateKey, RsaPublicKey};
@@ -56,7 +54,11 @@ impl JwtKey {
     /// A shared secret for HS256.
     pub(super) fn shared(secret: &[u8]) -> Self {
         let signing = Some(EncodingKey::from_secret(secret));
-        Self { algorithm: Algorithm::HS256, verifying: DecodingKey::from_secret(secret), signing }
+        Self {
+            algorithm: Algorithm::HS256,
+            verifying: DecodingKey::from_secret(secret),
+            signing,
+        }
     }
 
     /// Parses a PEM key. The key alone determines the algorithm, never the token.
@@ -82,9 +84,7 @@ impl JwtKey {
                 if let Ok(key) = p256::SecretKey::from_pkcs8_der(der) {
                     return Self::from_ec(&key);
                 }
-                Self::from_rsa(
-                    &RsaPrivateKey::from_pkcs8_der(der).map_err(|_| KeyError::Unsupported)?,
-                )
+                Self::from_rsa(&RsaPrivateKey::from_pkcs8_der(der).map_err(|_| KeyError::Unsupported)?)
             }
             [Item::SubjectPublicKeyInfo(key)] => {
                 let der = key.as_ref();
@@ -116,18 +116,28 @@ impl JwtKey {
     fn from_ec(key: &p256::SecretKey) -> Result<Self, KeyError> {
         let der = key.to_pkcs8_der().map_err(|_| KeyError::Unsupported)?;
         let signing = Some(EncodingKey::from_ec_der(der.as_bytes()));
-        Ok(Self { signing, ..Self::from_ec_public(&key.public_key()) })
+        Ok(Self {
+            signing,
+            ..Self::from_ec_public(&key.public_key())
+        })
     }
 
     fn from_ec_public(key: &p256::PublicKey) -> Self {
         let verifying = DecodingKey::from_ec_der(key.to_encoded_point(false).as_bytes());
-        Self { algorithm: Algorithm::ES256, verifying, signing: None }
+        Self {
+            algorithm: Algorithm::ES256,
+            verifying,
+            signing: None,
+        }
     }
 
     fn from_rsa(key: &RsaPrivateKey) -> Result<Self, KeyError> {
         let der = key.to_pkcs1_der().map_err(|_| KeyError::Unsupported)?;
         let signing = Some(EncodingKey::from_rsa_der(der.as_bytes()));
-        Ok(Self { signing, ..Self::from_rsa_public(&key.to_public_key())? })
+        Ok(Self {
+            signing,
+            ..Self::from_rsa_public(&key.to_public_key())?
+        })
     }
 
     fn from_rsa_public(key: &RsaPublicKey) -> Result<Self, KeyError> {
@@ -136,6 +146,10 @@ impl JwtKey {
         }
         let der = key.to_pkcs1_der().map_err(|_| KeyError::Unsupported)?;
         let verifying = DecodingKey::from_rsa_der(der.as_bytes());
-        Ok(Self { algorithm: Algorithm::RS256, verifying, signing: None })
+        Ok(Self {
+            algorithm: Algorithm::RS256,
+            verifying,
+            signing: None,
+        })
     }
 }

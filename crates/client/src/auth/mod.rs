@@ -14,6 +14,4 @@ mod tests;
 pub use key::{JwtKey, KeyError, is_der_public_key, is_pem};
 pub use secret::{JwtSecret, JwtSecretError};
 pub(crate) use token::token_problem;
-pub use token::{
-    Claims, TokenError, TokenSource, remaining_lifetime, sign, sign_session, verify, verify_session,
-};
+pub use token::{Claims, TokenError, TokenSource, remaining_lifetime, sign, sign_session, verify, verify_session};

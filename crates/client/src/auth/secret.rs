@@ -43,9 +43,7 @@ pub enum JwtSecretError {
     #[error("the key cannot be used")]
     Key(#[from] KeyError),
     /// The first secret of a server must be able to sign.
-    #[error(
-        "the first secret is a public key, which cannot sign; a private key or a shared secret has to come first"
-    )]
+    #[error("the first secret is a public key, which cannot sign; a private key or a shared secret has to come first")]
     CannotSign,
 }
 
@@ -72,7 +70,9 @@ impl JwtSecret {
     /// [`JwtSecretError::Key`].
     pub fn new(bytes: &[u8]) -> Result<Self, JwtSecretError> {
         if key::is_pem(bytes) {
-            return Ok(Self { key: JwtKey::from_pem(bytes)?.into() });
+            return Ok(Self {
+                key: JwtKey::from_pem(bytes)?.into(),
+            });
         }
         // a binary secret may begin or end with other white space
         let is_part = |byte: &u8| !b" \t\r\n".contains(byte);
@@ -85,7 +85,9 @@ impl JwtSecret {
         if trimmed.len() > MAX_SECRET_BYTES {
             return Err(JwtSecretError::TooLong { bytes: trimmed.len() });
         }
-        Ok(Self { key: JwtKey::shared(trimmed).into() })
+        Ok(Self {
+            key: JwtKey::shared(trimmed).into(),
+        })
     }
 
     /// Reads a key file; see [`JwtSecret::new`].
@@ -94,10 +96,12 @@ impl JwtSecret {
     /// [`JwtSecretError`].
     pub fn from_file(path: &Path) -> Result<Self, JwtSecretError> {
         let name = || path.to_owned();
-        let bytes = std::fs::read(path)
-            .map_err(|source| JwtSecretError::Unreadable { path: name(), source })?;
+        let bytes = std::fs::read(path).map_err(|source| JwtSecretError::Unreadable { path: name(), source })?;
         let secret = Self::new(&bytes);
-        secret.map_err(|source| JwtSecretError::InFile { path: name(), source: source.into() })
+        secret.map_err(|source| JwtSecretError::InFile {
+            path: name(),
+            source: source.into(),
+        })
     }
 
     /// Reads the key files of a folder, sorted by name: the first secret signs, all are accepted. Skips hidden files, `*.tmp`
@@ -106,7 +110,10 @@ impl JwtSecret {
     /// # Errors
     /// [`JwtSecretError`]; [`JwtSecretError::EmptyFolder`] without secrets.
     pub fn from_folder(path: &Path) -> Result<Vec<Self>, JwtSecretError> {
-        let unreadable = |source| JwtSecretError::Unreadable { path: path.to_owned(), source };
+        let unreadable = |source| JwtSecretError::Unreadable {
+            path: path.to_owned(),
+            source,
+        };
         let mut files = Vec::new();
         for entry in std::fs::read_dir(path).map_err(unreadable)? {
             let entry = entry.map_err(unreadable)?;
@@ -120,9 +127,7 @@ impl JwtSecret {
         let mut secrets = Vec::new();
         for file in files {
             match Self::from_file(&file) {
-                Err(JwtSecretError::InFile { source, .. })
-                    if matches!(*source, JwtSecretError::Empty) =>
-                {
+                Err(JwtSecretError::InFile { source, .. }) if matches!(*source, JwtSecretError::Empty) => {
                     tracing::warn!("the secret in '{}' is not used: {source}", file.display());
                 }
                 secret => secrets.push(secret?),
@@ -136,7 +141,9 @@ impl JwtSecret {
 
     /// A random secret.
     pub fn random() -> Self {
-        Self { key: JwtKey::shared(&rand::random::<[u8; 32]>()).into() }
+        Self {
+            key: JwtKey::shared(&rand::random::<[u8; 32]>()).into(),
+        }
     }
 
     /// Bytes that identify the key; confidential like the key.
@@ -174,7 +181,14 @@ mod tests {
 
     #[test]
     fn an_empty_secret_is_rejected() {
-        let invisible = ["\u{feff}", "\u{feff}\r\n", "\u{a0}", "\u{200b}", " \0 \0 ", "\u{b}\u{c}"];
+        let invisible = [
+            "\u{feff}",
+            "\u{feff}\r\n",
+            "\u{a0}",
+            "\u{200b}",
+            " \0 \0 ",
+            "\u{b}\u{c}",
+        ];
         let invisible = invisible.iter().map(|text| text.as_bytes());
         let empty = [&b""[..], b"\n", b" \t\r\n", b"\0", b"\0\0\n", &[0; 100], b"\xff\xfe"];
         for empty in empty.into_iter().chain(invisible) {
@@ -187,7 +201,10 @@ mod tests {
     #[test]
     fn more_than_64_bytes_are_rejected() {
         assert!(JwtSecret::new(&[b'x'; 64]).is_ok());
-        assert!(matches!(JwtSecret::new(&[b'x'; 65]), Err(JwtSecretError::TooLong { bytes: 65 })));
+        assert!(matches!(
+            JwtSecret::new(&[b'x'; 65]),
+            Err(JwtSecretError::TooLong { bytes: 65 })
+        ));
     }
 
     #[test]
@@ -199,9 +216,15 @@ mod tests {
     fn a_folder_gives_its_files_in_the_order_of_their_names() {
         let folder = tempfile::tempdir().unwrap();
         let file = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
-        assert_eq!(JwtSecret::from_folder(folder.path()).unwrap_err().kind(), "auth.no_secret");
+        assert_eq!(
+            JwtSecret::from_folder(folder.path()).unwrap_err().kind(),
+            "auth.no_secret"
+        );
         file("0", "\n");
-        assert_eq!(JwtSecret::from_folder(folder.path()).unwrap_err().kind(), "auth.no_secret");
+        assert_eq!(
+            JwtSecret::from_folder(folder.path()).unwrap_err().kind(),
+            "auth.no_secret"
+        );
         for (name, text) in [("b", "second\n"), ("a", " first"), (".h", "x"), ("c.tmp", "x")] {
             file(name, text);
         }

@@ -26,7 +26,9 @@ pub struct Claims {
 impl Claims {
     /// Returns whether the token allows this request path.
     pub fn allows(&self, path: &str) -> bool {
-        self.allowed_paths.as_ref().is_none_or(|paths| paths.iter().any(|allowed| allowed == path))
+        self.allowed_paths
+            .as_ref()
+            .is_none_or(|paths| paths.iter().any(|allowed| allowed == path))
     }
 }
 
@@ -53,11 +55,7 @@ pub enum TokenError {
 ///
 /// # Errors
 /// [`TokenError::NotSigned`] for a public or unusable key.
-pub fn sign(
-    secret: &JwtSecret,
-    server_id: &str,
-    lifetime: Option<Duration>,
-) -> Result<String, TokenError> {
+pub fn sign(secret: &JwtSecret, server_id: &str, lifetime: Option<Duration>) -> Result<String, TokenError> {
     sign_claims(secret, json!({"server_id": server_id}), lifetime)
 }
 
@@ -69,11 +67,7 @@ pub fn sign_session(secret: &JwtSecret, user: &str) -> Result<String, TokenError
     sign_claims(secret, json!({"preferred_username": user}), Some(TOKEN_LIFETIME))
 }
 
-fn sign_claims(
-    secret: &JwtSecret,
-    mut claims: Value,
-    lifetime: Option<Duration>,
-) -> Result<String, TokenError> {
+fn sign_claims(secret: &JwtSecret, mut claims: Value, lifetime: Option<Duration>) -> Result<String, TokenError> {
     let now = unix_now().as_secs();
     claims["iss"] = ISSUER.into();
     claims["iat"] = now.into();
@@ -81,8 +75,7 @@ fn sign_claims(
         claims["exp"] = now.saturating_add(lifetime.as_secs()).into();
     }
     let key = secret.key.signing.as_ref().ok_or(TokenError::NotSigned)?;
-    jsonwebtoken::encode(&Header::new(secret.key.algorithm), &claims, key)
-        .map_err(|_| TokenError::NotSigned)
+    jsonwebtoken::encode(&Header::new(secret.key.algorithm), &claims, key).map_err(|_| TokenError::NotSigned)
 }
 
 /// Remaining time until the `exp` claim; `None` without one. Does not verify the signature.
@@ -98,7 +91,9 @@ pub(crate) fn token_problem(token: &str) -> Option<TokenError> {
     if claims.is_err() || jsonwebtoken::decode_header(token).is_err() {
         return Some(TokenError::Invalid);
     }
-    remaining_lifetime(token).is_some_and(|left| left.is_zero()).then_some(TokenError::Expired)
+    remaining_lifetime(token)
+        .is_some_and(|left| left.is_zero())
+        .then_some(TokenError::Expired)
 }
 
 /// Verifies a token with any of the secrets, as an agent does. Each secret only verifies tokens of its own algorithm, so
@@ -109,15 +104,22 @@ pub(crate) fn token_problem(token: &str) -> Option<TokenError> {
 pub fn verify(token: &str, secrets: &[JwtSecret]) -> Result<Claims, TokenError> {
     let claims = decode(token, secrets)?;
     if claims.contains_key("preferred_username") {
-        return Err(TokenError::Claim { claim: "preferred_username" });
+        return Err(TokenError::Claim {
+            claim: "preferred_username",
+        });
     }
-    let server_id = claims.get("server_id").ok_or(TokenError::Claim { claim: "server_id" })?;
+    let server_id = claims
+        .get("server_id")
+        .ok_or(TokenError::Claim { claim: "server_id" })?;
     let server_id = server_id.as_str().map_or_else(|| server_id.to_string(), str::to_owned);
     let allowed_paths = claims.get("allowed_paths").map(|paths| {
         let paths = Vec::<String>::deserialize(paths).ok().filter(|paths| !paths.is_empty());
         paths.ok_or(TokenError::Claim { claim: "allowed_paths" })
     });
-    Ok(Claims { server_id, allowed_paths: allowed_paths.transpose()? })
+    Ok(Claims {
+        server_id,
+        allowed_paths: allowed_paths.transpose()?,
+    })
 }
 
 /// Verifies a session token and returns the name of its user.
@@ -127,7 +129,9 @@ pub fn verify(token: &str, secrets: &[JwtSecret]) -> Result<Claims, TokenError> 
 pub fn verify_session(token: &str, secrets: &[JwtSecret]) -> Result<String, TokenError> {
     let claims = decode(token, secrets)?;
     let user = claims.get("preferred_username").and_then(Value::as_str);
-    user.map(str::to_owned).ok_or(TokenError::Claim { claim: "preferred_username" })
+    user.map(str::to_owned).ok_or(TokenError::Claim {
+        claim: "preferred_username",
+    })
 }
 
 /// Decodes a token and checks signature, issuer and expiry.
@@ -181,7 +185,11 @@ pub struct TokenSource {
 impl TokenSource {
     /// Tokens signed with `secret`; `server_id` is a claim.
     pub fn new(secret: JwtSecret, server_id: impl Into<String>) -> Self {
-        Self { secret, server_id: server_id.into(), current: Mutex::default() }
+        Self {
+            secret,
+            server_id: server_id.into(),
+            current: Mutex::default(),
+        }
     }
 
     /// Returns a source with the same secret and another `server_id`.
@@ -245,7 +253,10 @@ mod tests {
     fn the_remaining_lifetime_comes_from_the_exp_claim() {
         let token = sign(&secret("s3cret"), "x", Some(Duration::from_secs(60))).unwrap();
         let left = remaining_lifetime(&token).unwrap();
-        assert!(left <= Duration::from_secs(60) && left > Duration::from_secs(50), "{left:?}");
+        assert!(
+            left <= Duration::from_secs(60) && left > Duration::from_secs(50),
+            "{left:?}"
+        );
         assert_eq!(remaining_lifetime(&signed(&json!({"exp": 1}))), Some(Duration::ZERO));
         for endless in [signed(&json!({})), signed(&json!({"exp": "soon"})), "a.b".to_owned()] {
             assert_eq!(remaining_lifetime(&endless), None);
@@ -265,7 +276,10 @@ mod tests {
                 json!({"iss": "arangodb", "server_id": "x", "preferred_username": "root"}),
                 "preferred_username",
             ),
-            (json!({"iss": "arangodb", "server_id": "x", "allowed_paths": []}), "allowed_paths"),
+            (
+                json!({"iss": "arangodb", "server_id": "x", "allowed_paths": []}),
+                "allowed_paths",
+            ),
         ] {
             assert_eq!(
                 verify(&signed(&claims), &known),
@@ -280,9 +294,7 @@ mod tests {
 
     #[test]
     fn a3_allowed_paths_restrict_and_passive_secrets_are_accepted() {
-        let token = signed(
-            &json!({"iss": "arangodb", "server_id": "x", "allowed_paths": ["/_api/version"]}),
-        );
+        let token = signed(&json!({"iss": "arangodb", "server_id": "x", "allowed_paths": ["/_api/version"]}));
         let claims = verify(&token, &[secret("newer"), secret("s3cret")]).unwrap();
         assert!(claims.allows("/_api/version"));
         assert!(!claims.allows("/_api/agency/read"));

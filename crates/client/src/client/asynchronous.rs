@@ -83,7 +83,10 @@ impl AsyncAgencyClient {
     /// Creates a client whose requests are sent by `transport`, which is in charge of TLS, too.
     pub fn new(options: ClientOptions, transport: Arc<dyn AsyncTransport>) -> Result<Self> {
         let client = AgencyClient::new(options, Deadline::default())?;
-        Ok(Self(AgencyClient { transport: Some(transport), ..client }))
+        Ok(Self(AgencyClient {
+            transport: Some(transport),
+            ..client
+        }))
     }
 
     /// A client with another timeout of each operation, and with its own idea of the leader.
@@ -125,7 +128,9 @@ impl AsyncAgencyClient {
 
     /// Tree and log of the leader; see [`AgencyClient::state`].
     pub async fn state(&self) -> Result<Value> {
-        self.0.get_json(super::status::LEADER_STATE_PATH, &self.0.budget()).await
+        self.0
+            .get_json(super::status::LEADER_STATE_PATH, &self.0.budget())
+            .await
     }
 
     /// See [`AgencyClient::agents`].

@@ -28,8 +28,15 @@ impl AgencyClient {
 
         // a poll that ends without a response must not change this client's idea of the leader
         let redirect_listener = self.redirect_listener.clone();
-        let client = Self { redirect_listener, ..self.with_deadline(self.deadline().clone()) };
-        ChangeSubscription { client, paths, next: None }
+        let client = Self {
+            redirect_listener,
+            ..self.with_deadline(self.deadline().clone())
+        };
+        ChangeSubscription {
+            client,
+            paths,
+            next: None,
+        }
     }
 }
 

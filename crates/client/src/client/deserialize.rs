@@ -30,11 +30,7 @@ impl AgencyClient {
     ///
     /// # Errors
     /// [`ClientError`](super::ClientError).
-    pub fn state_into<T>(
-        &self,
-        agent: Option<&str>,
-        seed: impl for<'de> DeserializeSeed<'de, Value = T>,
-    ) -> Result<T> {
+    pub fn state_into<T>(&self, agent: Option<&str>, seed: impl for<'de> DeserializeSeed<'de, Value = T>) -> Result<T> {
         let response = self.send_state_request(agent)?;
         self.deserialize(&response, &response.body, seed)
     }

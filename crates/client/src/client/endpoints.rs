@@ -20,12 +20,18 @@ impl Endpoints {
     pub(super) fn new(mut configured: Vec<Endpoint>) -> Self {
         let mut known = HashSet::new();
         configured.retain(|endpoint| known.insert(endpoint.clone()));
-        Self { list: Mutex::new(configured.clone()), configured }
+        Self {
+            list: Mutex::new(configured.clone()),
+            configured,
+        }
     }
 
     /// The likely leader.
     pub(super) fn current(&self) -> Endpoint {
-        lock(&self.list).first().expect("a client has at least one endpoint").clone()
+        lock(&self.list)
+            .first()
+            .expect("a client has at least one endpoint")
+            .clone()
     }
 
     /// All of them, the likely leader first.
@@ -45,9 +51,7 @@ impl Endpoints {
     pub(super) fn promote(&self, leader: Endpoint) {
         let mut list = lock(&self.list);
         list.retain(|known| *known != leader);
-        if !self.configured.contains(&leader)
-            && list.len() >= self.configured.len() + MAX_LEARNT_ENDPOINTS
-        {
+        if !self.configured.contains(&leader) && list.len() >= self.configured.len() + MAX_LEARNT_ENDPOINTS {
             let oldest = list.iter().rposition(|known| !self.configured.contains(known));
             oldest.map(|at| list.remove(at));
         }
@@ -61,16 +65,17 @@ impl Endpoints {
         if list.contains(location) {
             return Some(location.clone());
         }
-        let Endpoint::Tcp { host, port, tls } = location else { return None };
+        let Endpoint::Tcp { host, port, tls } = location else {
+            return None;
+        };
         let is_loopback = |host: &str| ["localhost", "127.0.0.1", "[::1]"].contains(&host);
-        let has_port =
-            |known: &&Endpoint| matches!(known, Endpoint::Tcp { port: own, .. } if own == port);
+        let has_port = |known: &&Endpoint| matches!(known, Endpoint::Tcp { port: own, .. } if own == port);
         match list.iter().filter(has_port).collect::<Vec<_>>()[..] {
-            [known @ Endpoint::Tcp { host: name, tls: own, .. }]
-                if own == tls && is_loopback(name) && is_loopback(host) =>
-            {
-                Some(known.clone())
-            }
+            [
+                known @ Endpoint::Tcp {
+                    host: name, tls: own, ..
+                },
+            ] if own == tls && is_loopback(name) && is_loopback(host) => Some(known.clone()),
             _ => None,
         }
     }
@@ -116,7 +121,9 @@ mod tests {
     fn m21_locations_are_compared_by_scheme_host_and_port() {
         let known = |list: &[&str], location: &str| {
             let list = list.iter().map(|text| Endpoint::parse(text).unwrap()).collect();
-            Endpoints::new(list).find(&Endpoint::parse(location).unwrap()).map(|one| one.url())
+            Endpoints::new(list)
+                .find(&Endpoint::parse(location).unwrap())
+                .map(|one| one.url())
         };
         assert_eq!(known(&["tcp://h:40010"], "http://h:4001"), None);
         assert_eq!(known(&["tcp://h:4001"], "http://h:40010"), None);

@@ -23,21 +23,34 @@ pub enum ClientError {
     BadArgument { reason: String },
     /// Agents respond, but there is no leader, or the one that they name cannot be reached: `source` says why.
     #[error("no leader within {} s; tried {endpoints}", .after.as_secs_f64())]
-    NoLeader { after: Duration, endpoints: String, source: Option<HttpError> },
+    NoLeader {
+        after: Duration,
+        endpoints: String,
+        source: Option<HttpError>,
+    },
     /// The endpoint is the forwarded port of a follower, and the leader's address is internal.
-    #[error(
-        "'{endpoint}' is a follower, and the leader is out of reach; forward the port of {leader} ({address})"
-    )]
-    LeaderOutOfReach { endpoint: String, leader: String, address: String },
+    #[error("'{endpoint}' is a follower, and the leader is out of reach; forward the port of {leader} ({address})")]
+    LeaderOutOfReach {
+        endpoint: String,
+        leader: String,
+        address: String,
+    },
     /// No endpoint accepts a connection.
     #[error("no agent can be reached; tried {endpoints}")]
     Unreachable { endpoints: String, source: HttpError },
     /// No response in time.
     #[error("timeout after {} s; tried {endpoints}", .after.as_secs_f64())]
-    Timeout { after: Duration, endpoints: String, source: Option<HttpError> },
+    Timeout {
+        after: Duration,
+        endpoints: String,
+        source: Option<HttpError>,
+    },
     /// A write may have been applied, or may still be. `client_ids` can be given to `inquire`.
     #[error("unknown outcome of a write; its client ids are {}", .client_ids.join(", "))]
-    UnknownOutcome { client_ids: Vec<String>, source: Box<ClientError> },
+    UnknownOutcome {
+        client_ids: Vec<String>,
+        source: Box<ClientError>,
+    },
     /// An operator failed, such as an increment with an invalid step.
     #[error("the agency rejected the operation on '{path}'")]
     OperationFailed { path: String },
@@ -49,19 +62,32 @@ pub enum ClientError {
     NotAnInteger { path: String },
     /// Other clients changed the value during each attempt until the timeout. `last` is the value before the last attempt.
     #[error("'{path}' was changed by other clients during each of {tries} attempts")]
-    CasExhausted { path: String, tries: u32, last: Option<serde_json::Value> },
+    CasExhausted {
+        path: String,
+        tries: u32,
+        last: Option<serde_json::Value>,
+    },
     /// The agents redirect to each other.
     #[error("redirect loop between agents; tried {endpoints}")]
     RedirectLoop { after: Duration, endpoints: String },
     /// An agent redirects to an endpoint outside the configured list.
     #[error("'{endpoint}' redirects to '{location}', which is not one of {known}")]
-    RedirectUnknown { endpoint: String, location: String, known: String },
+    RedirectUnknown {
+        endpoint: String,
+        location: String,
+        known: String,
+    },
     /// The connection was lost before the response.
     #[error("connection reset; tried {endpoints}")]
     ConnectionReset { endpoints: String, source: HttpError },
     /// The condition of `wait_until` stayed false. `last` is the last value, shortened.
     #[error("timeout after {} s: '{path}' is {last}, expected {expected}", .after.as_secs_f64())]
-    WaitTimeout { path: String, after: Duration, last: String, expected: String },
+    WaitTimeout {
+        path: String,
+        after: Duration,
+        last: String,
+        expected: String,
+    },
     /// No agent has this id.
     #[error("no agent '{id}' in the agency's pool")]
     UnknownAgent { id: String },
@@ -76,7 +102,12 @@ pub enum ClientError {
     NotAnAgent { endpoint: String, status: u16 },
     /// The agent rejected the request.
     #[error("'{endpoint}' rejected the request with status {status}: {message}")]
-    Rejected { endpoint: String, status: u16, error_num: Option<i64>, message: String },
+    Rejected {
+        endpoint: String,
+        status: u16,
+        error_num: Option<i64>,
+        message: String,
+    },
     /// The response is not that of an agent.
     #[error("invalid response from '{endpoint}': {reason}")]
     InvalidResponse { endpoint: String, reason: String },

@@ -146,17 +146,18 @@ impl AgencyClient {
     /// As [`AgencyClient::new`].
     pub fn of_snapshot(snapshot: Snapshot, deadline: Deadline) -> Result<Self> {
         // Nothing is sent there; the domain is reserved for names that do not exist.
-        let endpoint = Endpoint::parse("http://dump.invalid:8531")
-            .map_err(|error| ClientError::BadArgument { reason: error.to_string() })?;
+        let endpoint = Endpoint::parse("http://dump.invalid:8531").map_err(|error| ClientError::BadArgument {
+            reason: error.to_string(),
+        })?;
         let client = Self::builder().endpoint(endpoint).build(deadline)?;
-        Ok(Self { recorded: Some(Arc::new(snapshot)), ..client })
+        Ok(Self {
+            recorded: Some(Arc::new(snapshot)),
+            ..client
+        })
     }
 
     /// Before following a redirect, calls `listener` with the redirecting agent, the leader that it names, and the path.
-    pub fn on_redirect(
-        mut self,
-        listener: impl Fn(&Endpoint, &Endpoint, &str) + Send + Sync + 'static,
-    ) -> Self {
+    pub fn on_redirect(mut self, listener: impl Fn(&Endpoint, &Endpoint, &str) + Send + Sync + 'static) -> Self {
         self.redirect_listener = Some(Arc::new(listener));
         self
     }
@@ -186,7 +187,11 @@ impl AgencyClient {
     }
 
     fn check_writable(&self) -> Result<()> {
-        if self.read_only { Err(ClientError::ReadOnly) } else { Ok(()) }
+        if self.read_only {
+            Err(ClientError::ReadOnly)
+        } else {
+            Ok(())
+        }
     }
 
     /// URLs of the configured endpoints and of those learnt from redirects, the likely leader first.
@@ -197,13 +202,21 @@ impl AgencyClient {
     /// Position in the configured endpoint list.
     pub fn endpoint_index(&self, endpoint: &str) -> Option<usize> {
         let endpoint = Endpoint::parse(endpoint).ok()?;
-        self.inner.options.endpoints.iter().position(|configured| *configured == endpoint)
+        self.inner
+            .options
+            .endpoints
+            .iter()
+            .position(|configured| *configured == endpoint)
     }
 
     /// A read-only client for quick status checks: `timeout` limits each operation, this client's deadline does not apply.
     pub fn probe(&self, timeout: Duration) -> Self {
         let options = &self.inner.options;
-        let options = ClientOptions { timeout, connect_timeout: timeout, ..options.clone() };
+        let options = ClientOptions {
+            timeout,
+            connect_timeout: timeout,
+            ..options.clone()
+        };
         Self {
             read_only: true,
             timeout: None,
@@ -253,7 +266,9 @@ impl AgencyClient {
     }
 
     fn runtime(&self) -> Runtime<'_> {
-        self.transport.as_deref().map_or(Runtime::Blocking(self.deadline()), Runtime::Async)
+        self.transport
+            .as_deref()
+            .map_or(Runtime::Blocking(self.deadline()), Runtime::Async)
     }
 
     pub(crate) fn http(&self) -> &HttpClient {

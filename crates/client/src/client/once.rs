@@ -61,7 +61,9 @@ fn decided(results: &[Value]) -> usize {
 fn fenced(items: &[Value], term: u64) -> Option<Vec<Value>> {
     let mut items = items.to_vec();
     for item in items.iter_mut().filter(|item| client_id(item).is_some()) {
-        let own = item[1].as_object_mut()?.insert(TERM_PATH.to_owned(), json!({ "old": term }));
+        let own = item[1]
+            .as_object_mut()?
+            .insert(TERM_PATH.to_owned(), json!({ "old": term }));
         if own.is_some() {
             return None;
         }
@@ -78,7 +80,10 @@ impl AgencyClient {
         budget: &RetryBudget<'_>,
     ) -> Result<(u16, Vec<Value>)> {
         let ids = || items.iter().filter_map(client_id).map(str::to_owned).collect();
-        let mut done = Progress { status: 200, results: Vec::new() };
+        let mut done = Progress {
+            status: 200,
+            results: Vec::new(),
+        };
 
         loop {
             let step = match self.attempt_once(call, &items[done.results.len()..], budget).await {
@@ -101,12 +106,7 @@ impl AgencyClient {
     }
 
     /// Sends the items once. Those without a result have certainly not been applied, and never will be.
-    async fn attempt_once(
-        &self,
-        call: WriteCall,
-        items: &[Value],
-        budget: &RetryBudget<'_>,
-    ) -> Result<Progress> {
+    async fn attempt_once(&self, call: WriteCall, items: &[Value], budget: &RetryBudget<'_>) -> Result<Progress> {
         let mut fence = self.fence(budget).await?;
         let with_fence = fence.term.and_then(|term| fenced(items, term));
         if with_fence.is_none() {
@@ -118,7 +118,10 @@ impl AgencyClient {
             WriteCall::Write => "/_api/agency/write",
             WriteCall::Transact => "/_api/agency/transact",
         };
-        let request = ApiCall { is_idempotent: false, ..ApiCall::post(target, &body) };
+        let request = ApiCall {
+            is_idempotent: false,
+            ..ApiCall::post(target, &body)
+        };
 
         let cause = match self.request(&request, budget).await {
             Ok(response) => match parse(call, &response, items.len()) {
@@ -131,9 +134,7 @@ impl AgencyClient {
         };
 
         match self.after_loss(call, items, fence, &cause, budget).await {
-            Ok(Some(found)) if found.results.len() == items.len() || budget.backoff().await? => {
-                Ok(found)
-            }
+            Ok(Some(found)) if found.results.len() == items.len() || budget.backoff().await? => Ok(found),
             Ok(Some(found)) if found.results.is_empty() => Err(cause),
             Err(stop @ ClientError::Stopped(_)) => Err(stop),
             _ => Err(unknown_outcome(Vec::new(), cause)),
@@ -188,15 +189,17 @@ impl AgencyClient {
 
         // unless the agent was silent, also when the operation has no time left: its outcome would rarely be known
         let is_silent = matches!(cause, ClientError::Timeout { .. });
-        let least =
-            if is_silent { Duration::ZERO } else { MIN_ATTEMPT_TIMEOUT.min(self.timeout()) };
+        let least = if is_silent {
+            Duration::ZERO
+        } else {
+            MIN_ATTEMPT_TIMEOUT.min(self.timeout())
+        };
         let budget = budget.extended_to(least);
         let mut waits_since = None;
 
         loop {
             // before the inquiry, which is final only if the request could no longer apply when it was made
-            let is_dead =
-                is_answered || fence.term.is_some() && self.read_term(&budget).await? > fence.term;
+            let is_dead = is_answered || fence.term.is_some() && self.read_term(&budget).await? > fence.term;
             let indices = self.inquire_with_budget(&ids, &budget).await?;
             if !is_unambiguous(&ids, &indices) {
                 return Ok(None);
@@ -206,17 +209,13 @@ impl AgencyClient {
             results.truncate(decided(&results));
             let has_failed = !results.iter().all(is_applied);
             // `transact` would have returned trees for its reads and for its failed writes
-            if call == WriteCall::Transact
-                && !results.is_empty()
-                && (has_failed || ids.len() < items.len())
-            {
+            if call == WriteCall::Transact && !results.is_empty() && (has_failed || ids.len() < items.len()) {
                 return Ok(None);
             }
 
             let is_complete = results.len() == ids.len();
             if is_complete || is_dead {
-                let is_certain =
-                    is_complete && !has_failed || self.retains(fence.index, &budget).await?;
+                let is_certain = is_complete && !has_failed || self.retains(fence.index, &budget).await?;
                 let status = if has_failed { 412 } else { 200 };
                 return Ok(is_certain.then_some(Progress { status, results }));
             }
@@ -249,7 +248,10 @@ impl AgencyClient {
         // a wrong term only makes the write fail once
         let config = self.get_json("/_api/agency/config", budget).await?;
         let index = config["commitIndex"].as_u64().unwrap_or(0);
-        Ok(*lock(&self.inner.fence).insert(Fence { term: config["term"].as_u64(), index }))
+        Ok(*lock(&self.inner.fence).insert(Fence {
+            term: config["term"].as_u64(),
+            index,
+        }))
     }
 
     fn update_fence(&self, update: impl FnOnce(&mut Fence)) {
@@ -258,7 +260,10 @@ impl AgencyClient {
 
     /// Reads the term that fences are compared with, and keeps it for later writes.
     async fn read_term(&self, budget: &RetryBudget<'_>) -> Result<Option<u64>> {
-        let term = self.get_with_budget(TERM_PATH, budget).await?.and_then(|term| term.as_u64());
+        let term = self
+            .get_with_budget(TERM_PATH, budget)
+            .await?
+            .and_then(|term| term.as_u64());
         self.update_fence(|fence| fence.term = term);
         Ok(term)
     }
@@ -269,11 +274,17 @@ fn parse(call: WriteCall, response: &Response, count: usize) -> Result<Progress>
         WriteCall::Write => log_indices(response, count)?.into_iter().map(Value::from).collect(),
         WriteCall::Transact => results(response, count)?,
     };
-    Ok(Progress { status: response.status, results })
+    Ok(Progress {
+        status: response.status,
+        results,
+    })
 }
 
 fn has_failed_write(items: &[Value], results: &[Value]) -> bool {
-    items.iter().zip(results).any(|(item, result)| client_id(item).is_some() && !is_applied(result))
+    items
+        .iter()
+        .zip(results)
+        .any(|(item, result)| client_id(item).is_some() && !is_applied(result))
 }
 
 /// Returns whether the indices identify each applied transaction: those with the same id share one index.

@@ -23,11 +23,7 @@ impl AgencyClient {
         finish(self.read_with_budget(&paths, &self.budget()))
     }
 
-    pub(super) async fn read_with_budget(
-        &self,
-        paths: &[String],
-        budget: &RetryBudget<'_>,
-    ) -> Result<Value> {
+    pub(super) async fn read_with_budget(&self, paths: &[String], budget: &RetryBudget<'_>) -> Result<Value> {
         let response = self.send_read(paths, budget).await?;
         match response.json()? {
             Value::Array(mut trees) if trees.len() == 1 => Ok(trees.swap_remove(0)),
@@ -35,29 +31,19 @@ impl AgencyClient {
         }
     }
 
-    pub(super) async fn send_read(
-        &self,
-        paths: &[String],
-        budget: &RetryBudget<'_>,
-    ) -> Result<Response> {
+    pub(super) async fn send_read(&self, paths: &[String], budget: &RetryBudget<'_>) -> Result<Response> {
         if let Some(recorded) = &self.recorded {
             let tree = recorded.tree.root().clone();
             return Response::of_read(self.inner.endpoints.current(), tree, paths);
         }
         match self.post_json("/_api/agency/read", &[paths], budget).await {
-            Err(error @ ClientError::NotAnAgent { .. }) => {
-                self.read_at_coordinator(paths, budget, error).await
-            }
+            Err(error @ ClientError::NotAnAgent { .. }) => self.read_at_coordinator(paths, budget, error).await,
             response => response,
         }
     }
 
     /// The value at an absolute path.
-    pub(super) async fn get_with_budget(
-        &self,
-        path: &str,
-        budget: &RetryBudget<'_>,
-    ) -> Result<Option<Value>> {
+    pub(super) async fn get_with_budget(&self, path: &str, budget: &RetryBudget<'_>) -> Result<Option<Value>> {
         Ok(value_at(self.read_with_budget(&[path.to_owned()], budget).await?, path))
     }
 
@@ -161,8 +147,7 @@ impl AgencyClient {
             Some(old) if old == json!({}) => json!({"old": {}, "oldEmpty": false}),
             Some(old) => json!({"old": old}),
         };
-        let transaction =
-            Transaction::single(path, json!({"op": "set", "new": new})).when(path, condition);
+        let transaction = Transaction::single(path, json!({"op": "set", "new": new})).when(path, condition);
         Ok(self.apply(path, transaction)?.is_some())
     }
 
@@ -251,7 +236,11 @@ impl AgencyClient {
             Some(Value::String(id)) => Some(id.clone()),
             Some(_) => return Err(bad("the client id must be a string")),
         };
-        Ok(Transaction { operations, preconditions, client_id })
+        Ok(Transaction {
+            operations,
+            preconditions,
+            client_id,
+        })
     }
 
     /// Parses an item of [`AgencyClient::transact`] as scripts write it; makes its paths absolute.
@@ -260,7 +249,10 @@ impl AgencyClient {
     /// [`ClientError::BadArgument`] for anything but a list of paths or a transaction.
     pub fn parse_transact_request_item(element: &Value) -> Result<Value> {
         let paths = element.as_array().filter(|paths| !paths.is_empty()).and_then(|paths| {
-            paths.iter().map(|path| path.as_str().map(absolute_path)).collect::<Option<Vec<_>>>()
+            paths
+                .iter()
+                .map(|path| path.as_str().map(absolute_path))
+                .collect::<Option<Vec<_>>>()
         });
         if let Some(paths) = paths {
             return Ok(paths.into());
@@ -273,7 +265,10 @@ impl AgencyClient {
 }
 
 fn absolute_keys(members: &Map<String, Value>) -> Value {
-    members.iter().map(|(path, value)| (absolute_path(path), value.clone())).collect()
+    members
+        .iter()
+        .map(|(path, value)| (absolute_path(path), value.clone()))
+        .collect()
 }
 
 /// The value at an absolute path of a tree.
@@ -319,14 +314,12 @@ impl AgencyClient {
     }
 
     /// `step` returns old and new value, or `None` if the current one is no integer.
-    fn update_counter<N: Into<Value>>(
-        &self,
-        path: &str,
-        step: impl Fn(Option<&Value>) -> Option<(N, N)>,
-    ) -> Result<N> {
+    fn update_counter<N: Into<Value>>(&self, path: &str, step: impl Fn(Option<&Value>) -> Option<(N, N)>) -> Result<N> {
         self.swap_with_retries(path, |found| match step(found) {
             Some((old, new)) => Ok((old, Some(new.into()))),
-            None => Err(ClientError::NotAnInteger { path: absolute_path(path) }),
+            None => Err(ClientError::NotAnInteger {
+                path: absolute_path(path),
+            }),
         })
     }
 }

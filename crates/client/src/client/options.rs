@@ -60,9 +60,10 @@ impl ClientAuth {
             Self::None => None,
             Self::Signed(source) => Some(Auth::Bearer(source.token()?)),
             Self::Token(token) => Some(Auth::Bearer(token.clone())),
-            Self::Basic { username, password } => {
-                Some(Auth::Basic { username: username.clone(), password: password.clone() })
-            }
+            Self::Basic { username, password } => Some(Auth::Basic {
+                username: username.clone(),
+                password: password.clone(),
+            }),
         })
     }
 }
@@ -108,8 +109,7 @@ impl ClientOptions {
     /// Endpoints without TLS that receive credentials; `None` means all. Once an endpoint uses TLS, these are only the
     /// configured ones, not those from redirects or the agency's pool.
     pub(super) fn plaintext_auth(&self) -> Option<Vec<Endpoint>> {
-        let (secure, plain): (Vec<_>, Vec<_>) =
-            self.endpoints.iter().cloned().partition(Endpoint::is_tls);
+        let (secure, plain): (Vec<_>, Vec<_>) = self.endpoints.iter().cloned().partition(Endpoint::is_tls);
         (!secure.is_empty()).then_some(plain)
     }
 

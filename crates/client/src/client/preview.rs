@@ -53,7 +53,9 @@ impl AgencyClient {
             let previous = store.clone();
             let envelope = json!([transaction.operations, transaction.preconditions]);
             let outcome = apply(&mut store, &Value::from(envelope));
-            preview.applied.push(matches!(outcome, TransactionOutcome::Applied { .. }));
+            preview
+                .applied
+                .push(matches!(outcome, TransactionOutcome::Applied { .. }));
             match outcome {
                 TransactionOutcome::Applied { .. } => {
                     preview.lost.extend(lost_paths(transaction, &previous, &store));
@@ -63,8 +65,9 @@ impl AgencyClient {
                 TransactionOutcome::OperationFailed => {
                     preview.rejected.push("an operator is unknown or has failed".into());
                 }
-                TransactionOutcome::Structural { message }
-                | TransactionOutcome::Malformed { message } => preview.rejected.push(message),
+                TransactionOutcome::Structural { message } | TransactionOutcome::Malformed { message } => {
+                    preview.rejected.push(message)
+                }
             }
         }
 
@@ -78,14 +81,16 @@ impl AgencyClient {
     fn read_affected(&self, transactions: &[Transaction]) -> Result<Store> {
         let written = || transactions.iter().flat_map(|one| members(&one.operations));
         let checked = transactions.iter().flat_map(|one| members(&one.preconditions));
-        let mut paths: BTreeSet<String> =
-            written().chain(checked).map(|(path, _)| path.clone()).collect();
+        let mut paths: BTreeSet<String> = written().chain(checked).map(|(path, _)| path.clone()).collect();
         paths.extend([CLUSTER_ID, HIDDEN_PATH].map(str::to_owned));
 
         loop {
             let is_covered = |path: &str| parents(path).any(|parent| paths.contains(parent));
-            let query: Vec<&str> =
-                paths.iter().map(String::as_str).filter(|path| !is_covered(path)).collect();
+            let query: Vec<&str> = paths
+                .iter()
+                .map(String::as_str)
+                .filter(|path| !is_covered(path))
+                .collect();
             let store = Store::from_value(Value::from(self.read(&query)?));
 
             // The agency returns `{}` for the last level that exists of a missing path, also for an array or a string.
@@ -112,7 +117,9 @@ fn members(object: &Json) -> impl Iterator<Item = (&String, &Json)> {
 
 /// The paths above an absolute path, from the top, without the root.
 fn parents(path: &str) -> impl Iterator<Item = &str> {
-    path.match_indices('/').map(|(end, _)| &path[..end]).filter(|parent| !parent.is_empty())
+    path.match_indices('/')
+        .map(|(end, _)| &path[..end])
+        .filter(|parent| !parent.is_empty())
 }
 
 /// The node that a write to `path` replaces: the first on the way that is missing or no object, else its own.
@@ -123,17 +130,10 @@ fn replaced_node<'a>(store: &Store, path: &'a str) -> &'a str {
 }
 
 /// Unlike `diff_trees`, distinguishes `1` from `1.0`, and returns only paths that can be written to.
-fn exact_changes(
-    path: &str,
-    before: Option<&Value>,
-    after: Option<&Value>,
-    changes: &mut Vec<TreeChange>,
-) {
+fn exact_changes(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &mut Vec<TreeChange>) {
     match (before, after) {
         // no path leads to an empty key
-        (Some(Value::Object(before)), Some(Value::Object(after)))
-            if before.get("") == after.get("") =>
-        {
+        (Some(Value::Object(before)), Some(Value::Object(after))) if before.get("") == after.get("") => {
             for (key, before, after) in before.diff(after) {
                 exact_changes(&format!("{path}/{key}"), before, after, changes);
             }
@@ -151,9 +151,10 @@ fn lost_paths(transaction: &Transaction, before: &Store, after: &Store) -> BTree
     let mut lost = BTreeSet::new();
     for (path, operation) in members(&transaction.operations) {
         let node = replaced_node(before, path);
-        let (Some(old), new) = (before.get(node), after.get(node)) else { continue };
-        let is_replacement =
-            operation.get("op").is_none_or(|name| name == "set" || name == "delete");
+        let (Some(old), new) = (before.get(node), after.get(node)) else {
+            continue;
+        };
+        let is_replacement = operation.get("op").is_none_or(|name| name == "set" || name == "delete");
         if node == path && is_replacement {
             add_lost_contents(node, old, new, &mut lost);
         } else if new.is_some_and(|new| discriminant(old) != discriminant(new)) {
@@ -231,9 +232,7 @@ fn guarded(transaction: &Transaction, before: &Store) -> Json {
 
 fn undo(changes: &[TreeChange], after: &Store) -> Option<Json> {
     let is_raised = |change: &TreeChange| match (&change.before, &change.after) {
-        (Some(Value::Int(old)), Some(Value::Int(new))) => {
-            old < new && VERSIONS.contains(&&*change.path)
-        }
+        (Some(Value::Int(old)), Some(Value::Int(new))) => old < new && VERSIONS.contains(&&*change.path),
         _ => false,
     };
     // a version that announces other changes has to announce their reversal as well

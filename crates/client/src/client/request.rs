@@ -43,8 +43,9 @@ impl AgencyClient {
             ..self.api_call(request)?
         };
         let endpoint = match agent.contains("://") {
-            true => Endpoint::parse(agent)
-                .map_err(|error| ClientError::BadArgument { reason: error.to_string() })?,
+            true => Endpoint::parse(agent).map_err(|error| ClientError::BadArgument {
+                reason: error.to_string(),
+            })?,
             false => self.agent_endpoint(agent)?,
         };
         finish(self.request_agent(&endpoint, &call))
@@ -52,7 +53,9 @@ impl AgencyClient {
 
     fn api_call<'a>(&self, request: &AgencyRequest<'a>) -> Result<ApiCall<'a>> {
         let AgencyRequest { method, target, body } = *request;
-        let bad = |reason: &str| ClientError::BadArgument { reason: reason.to_owned() };
+        let bad = |reason: &str| ClientError::BadArgument {
+            reason: reason.to_owned(),
+        };
         if !target.starts_with('/') {
             return Err(bad("the path of a request must begin with '/'"));
         }
@@ -79,8 +82,13 @@ impl AgencyClient {
 }
 
 /// Read-only endpoints with method POST.
-const READ_ONLY_POSTS: [&str; 5] =
-    ["/_api/agency/read", "/_api/agency/inquire", "/_api/explain", "/_api/query", "/_open/auth"];
+const READ_ONLY_POSTS: [&str; 5] = [
+    "/_api/agency/read",
+    "/_api/agency/inquire",
+    "/_api/explain",
+    "/_api/query",
+    "/_open/auth",
+];
 
 /// Returns whether a request to an agent, DB-server or coordinator is read-only. `target` is a path or a URL.
 ///
@@ -101,9 +109,10 @@ pub fn is_read_only_request(method: &str, target: &str) -> bool {
 
 /// Strips `/_db/NAME`.
 fn strip_database(path: &str) -> &str {
-    let rest = path.strip_prefix("/_db/").and_then(|rest| rest.split_at_checked(rest.find('/')?));
-    let is_plain =
-        |name: &str| name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_-".contains(&b));
+    let rest = path
+        .strip_prefix("/_db/")
+        .and_then(|rest| rest.split_at_checked(rest.find('/')?));
+    let is_plain = |name: &str| name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_-".contains(&b));
     match rest {
         Some((name, rest)) if is_plain(name) => rest,
         _ => path,
@@ -137,9 +146,11 @@ mod tests {
             assert!(!is_read_only_request("POST", target), "{target}");
         }
         assert!(is_read_only_request("GET", "/_api/agency/config"));
-        for path in
-            ["/_api/agency_priv/requestVote?term=9", "/_api/agency_%70riv", "/_api/agency_\tpriv"]
-        {
+        for path in [
+            "/_api/agency_priv/requestVote?term=9",
+            "/_api/agency_%70riv",
+            "/_api/agency_\tpriv",
+        ] {
             assert!(!is_read_only_request("GET", path), "{path}");
         }
     }

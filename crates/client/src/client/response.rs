@@ -22,15 +22,18 @@ const MAX_MESSAGE_CHARS: usize = 4096;
 /// Responses of agents.
 impl Response {
     /// The response that an agent with this tree gives to a read of absolute paths.
-    pub(super) fn of_read(
-        endpoint: Endpoint,
-        tree: agencysh_agency::Value,
-        paths: &[String],
-    ) -> Result<Self> {
+    pub(super) fn of_read(endpoint: Endpoint, tree: agencysh_agency::Value, paths: &[String]) -> Result<Self> {
         let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
         let body = to_json(&[Store::from_value(tree).read(&paths)])?;
         let (message, url) = ("OK".to_owned(), endpoint.url());
-        Ok(Self { status: 200, message, headers: Vec::new(), body, url, endpoint })
+        Ok(Self {
+            status: 200,
+            message,
+            headers: Vec::new(),
+            body,
+            url,
+            endpoint,
+        })
     }
 
     /// The body as JSON.
@@ -45,25 +48,37 @@ impl Response {
     /// [`HttpError::TooManyValues`].
     pub(super) fn check_value_count(&self) -> Result<()> {
         match has_too_many_values(&self.body) {
-            true => Err(HttpError::TooManyValues { endpoint: self.endpoint.to_string() }.into()),
+            true => Err(HttpError::TooManyValues {
+                endpoint: self.endpoint.to_string(),
+            }
+            .into()),
             false => Ok(()),
         }
     }
 
     fn invalid(&self, reason: &str) -> ClientError {
         let reason = format!("{reason} in {}", excerpt(&self.body));
-        ClientError::InvalidResponse { endpoint: self.endpoint.url(), reason }
+        ClientError::InvalidResponse {
+            endpoint: self.endpoint.url(),
+            reason,
+        }
     }
 
     /// The server's error if the body is an error object, else [`ClientError::InvalidResponse`] with `reason`.
     pub(super) fn rejected_or_invalid(&self, reason: &str) -> ClientError {
-        if self.has("errorNum") { self.rejection() } else { self.invalid(reason) }
+        if self.has("errorNum") {
+            self.rejection()
+        } else {
+            self.invalid(reason)
+        }
     }
 
     fn rejection(&self) -> ClientError {
         let object = self.error_object();
         let text = object.get("errorMessage").or_else(|| object.get("message"));
-        let text = text.and_then(Value::as_str).map(|text| truncated(text, MAX_MESSAGE_CHARS));
+        let text = text
+            .and_then(Value::as_str)
+            .map(|text| truncated(text, MAX_MESSAGE_CHARS));
         ClientError::Rejected {
             endpoint: self.endpoint.url(),
             status: self.status,
@@ -127,12 +142,12 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
         }
         404 | 501 => Attempt::Rejected(ClientError::NotAnAgent { endpoint, status }),
         // a gateway may send another message after it has passed the request on
-        503 if response.error_object()["message"] == "No leader" => {
-            Attempt::Retry(AttemptError::NoLeader(None))
-        }
+        503 if response.error_object()["message"] == "No leader" => Attempt::Retry(AttemptError::NoLeader(None)),
         408 | 500 | 502..=599 => Attempt::MaybeExecuted(match response.rejection() {
             // an agent that is starting, or has lost its leadership
-            ClientError::Rejected { error_num: Some(503), .. } => AttemptError::NoLeader(None),
+            ClientError::Rejected {
+                error_num: Some(503), ..
+            } => AttemptError::NoLeader(None),
             other => AttemptError::Status(other),
         }),
         _ => Attempt::Rejected(response.rejection()),
@@ -188,8 +203,14 @@ mod tests {
 
     #[test]
     fn an_invalid_location_has_no_leader() {
-        for location in ["", "garbage", "/_api/agency/read", "ftp://h/", "unix:///tmp/x", "http://"]
-        {
+        for location in [
+            "",
+            "garbage",
+            "/_api/agency/read",
+            "ftp://h/",
+            "unix:///tmp/x",
+            "http://",
+        ] {
             assert_eq!(leader(location), None, "{location}");
         }
         assert!(leader("https://h:1/_api/agency/read").is_some());

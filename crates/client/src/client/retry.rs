@@ -52,7 +52,11 @@ impl<'a> ApiCall<'a> {
     }
 
     pub(super) fn post(target: &'a str, body: &'a [u8]) -> Self {
-        Self { method: "POST", body, ..Self::get(target) }
+        Self {
+            method: "POST",
+            body,
+            ..Self::get(target)
+        }
     }
 
     /// Returns whether 412 is a valid result.
@@ -109,11 +113,7 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError::UnknownOutcome`], without client ids, if a request that is not idempotent may have been executed, or
     /// may be executed later.
-    pub(super) async fn request(
-        &self,
-        call: &ApiCall<'_>,
-        budget: &RetryBudget<'_>,
-    ) -> Result<Response> {
+    pub(super) async fn request(&self, call: &ApiCall<'_>, budget: &RetryBudget<'_>) -> Result<Response> {
         let endpoints = &self.inner.endpoints;
         // redirects add endpoints, which must not raise the limit
         let max_redirects = endpoints.all().len() + 2;
@@ -165,8 +165,8 @@ impl AgencyClient {
                 error = more_specific(previous_error.take(), error);
             }
             only_unreachable &= error.is_unreachable();
-            let is_hopeless = only_unreachable
-                && budget.elapsed() - elapsed_before >= self.inner.options.connect_timeout;
+            let is_hopeless =
+                only_unreachable && budget.elapsed() - elapsed_before >= self.inner.options.connect_timeout;
             error = match error {
                 // other agents named this one as the leader
                 AttemptError::Http(source) if follower.is_some() && !source.may_have_arrived() => {
@@ -215,11 +215,7 @@ impl AgencyClient {
     }
 
     /// Sends a request once to one agent.
-    pub(super) async fn request_agent(
-        &self,
-        endpoint: &Endpoint,
-        call: &ApiCall<'_>,
-    ) -> Result<Response> {
+    pub(super) async fn request_agent(&self, endpoint: &Endpoint, call: &ApiCall<'_>) -> Result<Response> {
         let budget = self.budget();
         let error = match self.attempt(call, endpoint, &budget).await? {
             Attempt::Done(response) => return Ok(response),
@@ -231,12 +227,7 @@ impl AgencyClient {
     }
 
     /// One HTTP exchange; errors end the run, or there are no credentials to send.
-    async fn attempt(
-        &self,
-        call: &ApiCall<'_>,
-        endpoint: &Endpoint,
-        budget: &RetryBudget<'_>,
-    ) -> Result<Attempt> {
+    async fn attempt(&self, call: &ApiCall<'_>, endpoint: &Endpoint, budget: &RetryBudget<'_>) -> Result<Attempt> {
         self.inner.owner.check()?;
         if self.recorded.is_some() {
             let reason = "this agency is a dump: its tree can be read, and nothing else".to_owned();
@@ -276,20 +267,17 @@ impl AgencyClient {
             Ok(response) => classify(call, &self.inner.options.auth, response),
             Err(HttpError::Stopped(stop)) => return Err(stop.into()),
             Err(error) if error.is_permanent() => Attempt::Rejected(error.into()),
-            Err(error @ (HttpError::Protocol { .. } | HttpError::TooLarge { .. }))
-                if call.is_idempotent =>
-            {
+            Err(error @ (HttpError::Protocol { .. } | HttpError::TooLarge { .. })) if call.is_idempotent => {
                 Attempt::Rejected(error.into())
             }
-            Err(error) if error.may_have_arrived() => {
-                Attempt::MaybeExecuted(AttemptError::Http(error))
-            }
+            Err(error) if error.may_have_arrived() => Attempt::MaybeExecuted(AttemptError::Http(error)),
             Err(error) => Attempt::Retry(AttemptError::Http(error)),
         })
     }
 
     fn attempt_timeout(&self, call: &ApiCall<'_>) -> Duration {
-        call.attempt_timeout.unwrap_or_else(|| (self.timeout() / 3).max(MIN_ATTEMPT_TIMEOUT))
+        call.attempt_timeout
+            .unwrap_or_else(|| (self.timeout() / 3).max(MIN_ATTEMPT_TIMEOUT))
     }
 
     /// [`no_response`] from any endpoint.
@@ -299,8 +287,9 @@ impl AgencyClient {
 }
 
 pub(super) fn to_json(value: &(impl Serialize + ?Sized)) -> Result<Vec<u8>> {
-    serde_json::to_vec(value)
-        .map_err(|error| ClientError::BadArgument { reason: error.to_string() })
+    serde_json::to_vec(value).map_err(|error| ClientError::BadArgument {
+        reason: error.to_string(),
+    })
 }
 
 /// Chooses the error to report after an attempt that the operation's timeout cut short: its timeout says less than an
@@ -321,19 +310,29 @@ fn no_response(error: AttemptError, budget: &RetryBudget<'_>, endpoints: String)
     let after = budget.elapsed();
     let source = match error {
         AttemptError::NoLeader(source) => {
-            return ClientError::NoLeader { after, endpoints, source };
+            return ClientError::NoLeader {
+                after,
+                endpoints,
+                source,
+            };
         }
         AttemptError::RedirectLoop => return ClientError::RedirectLoop { after, endpoints },
         AttemptError::Status(error) => return error,
         AttemptError::Http(source) => source,
     };
     match source {
-        HttpError::NoTimeLeft { .. } => ClientError::Timeout { after, endpoints, source: None },
+        HttpError::NoTimeLeft { .. } => ClientError::Timeout {
+            after,
+            endpoints,
+            source: None,
+        },
         HttpError::Protocol { .. } | HttpError::TooLarge { .. } => source.into(),
         _ if !source.may_have_arrived() => ClientError::Unreachable { endpoints, source },
-        HttpError::Timeout { .. } => {
-            ClientError::Timeout { after, endpoints, source: Some(source) }
-        }
+        HttpError::Timeout { .. } => ClientError::Timeout {
+            after,
+            endpoints,
+            source: Some(source),
+        },
         _ => ClientError::ConnectionReset { endpoints, source },
     }
 }
@@ -355,7 +354,12 @@ pub(super) struct RetryBudget<'a> {
 
 impl<'a> RetryBudget<'a> {
     pub(super) fn new(runtime: Runtime<'a>, operation_timeout: Duration) -> Self {
-        Self { runtime, start: runtime.now(), operation_timeout, retries: AtomicU32::default() }
+        Self {
+            runtime,
+            start: runtime.now(),
+            operation_timeout,
+            retries: AtomicU32::default(),
+        }
     }
 
     /// Returns a budget with the remaining time of this one, but at least `least`.
@@ -385,7 +389,9 @@ impl<'a> RetryBudget<'a> {
 }
 
 fn retry_delay(retries: u32, random: f64) -> Duration {
-    let full = MIN_RETRY_DELAY.saturating_mul(2_u32.saturating_pow(retries)).min(MAX_RETRY_DELAY);
+    let full = MIN_RETRY_DELAY
+        .saturating_mul(2_u32.saturating_pow(retries))
+        .min(MAX_RETRY_DELAY);
     full.mul_f64(1.0 - random.clamp(0.0, 1.0) / 2.0)
 }
 

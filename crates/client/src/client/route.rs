@@ -70,7 +70,10 @@ impl AgencyClient {
     /// The first given endpoint that responds as an agent.
     pub(super) fn first_contact(&self) -> Result<Contact> {
         let response = finish(self.request(&ApiCall::get(CONFIG_PATH), &self.budget()))?;
-        Ok(Contact { config: response.json()?, endpoint: response.endpoint })
+        Ok(Contact {
+            config: response.json()?,
+            endpoint: response.endpoint,
+        })
     }
 
     /// The agents at the given endpoints if those are forwarded ports; none if the pool's addresses can be used.
@@ -79,7 +82,9 @@ impl AgencyClient {
         let Some(own) = members.iter().find(|agent| Some(&*agent.id) == first.id()) else {
             return Ok(Vec::new());
         };
-        let Ok(address) = self.pool_endpoint(own) else { return Ok(Vec::new()) };
+        let Ok(address) = self.pool_endpoint(own) else {
+            return Ok(Vec::new());
+        };
         if address == first.endpoint {
             return Ok(Vec::new());
         }
@@ -91,24 +96,40 @@ impl AgencyClient {
             _ => {}
         }
 
-        let others = self.inner.options.endpoints.iter().filter(|other| **other != first.endpoint);
+        let others = self
+            .inner
+            .options
+            .endpoints
+            .iter()
+            .filter(|other| **other != first.endpoint);
         let environment = self.deadline().environment();
-        let others =
-            environment.map_concurrently(others, |other| self.contact(other, HEALTH_TIMEOUT));
+        let others = environment.map_concurrently(others, |other| self.contact(other, HEALTH_TIMEOUT));
         self.deadline().check()?;
-        Ok([first.clone()].into_iter().chain(others.into_iter().flatten()).collect())
+        Ok([first.clone()]
+            .into_iter()
+            .chain(others.into_iter().flatten())
+            .collect())
     }
 
     /// The error for a redirect that leads nowhere, if that is because `follower` is a forwarded port.
     pub(super) async fn leader_out_of_reach(&self, follower: &Endpoint) -> Option<ClientError> {
-        let call = ApiCall { attempt_timeout: Some(HEALTH_TIMEOUT), ..ApiCall::get(CONFIG_PATH) };
+        let call = ApiCall {
+            attempt_timeout: Some(HEALTH_TIMEOUT),
+            ..ApiCall::get(CONFIG_PATH)
+        };
         let config = self.request_agent(follower, &call).await.ok()?.json().ok()?;
         let members = parse_agents(&config);
-        let contact = Contact { endpoint: follower.clone(), config };
+        let contact = Contact {
+            endpoint: follower.clone(),
+            config,
+        };
 
         let own = members.iter().find(|agent| Some(&*agent.id) == contact.id())?;
         let address = self.pool_endpoint(own).ok().filter(|address| address != follower)?;
-        let call = ApiCall { attempt_timeout: Some(POOL_PROBE_TIMEOUT), ..call };
+        let call = ApiCall {
+            attempt_timeout: Some(POOL_PROBE_TIMEOUT),
+            ..call
+        };
         if self.request_agent(&address, &call).await.is_ok() || contact.is_leader() {
             return None;
         }
@@ -122,7 +143,10 @@ impl AgencyClient {
     }
 
     fn contact(&self, endpoint: &Endpoint, timeout: Duration) -> Result<Contact> {
-        Ok(Contact { endpoint: endpoint.clone(), config: self.fetch_config(endpoint, timeout)? })
+        Ok(Contact {
+            endpoint: endpoint.clone(),
+            config: self.fetch_config(endpoint, timeout)?,
+        })
     }
 
     /// The agents that the given endpoints lead to if those are forwarded ports, as ids with URLs.
@@ -135,9 +159,7 @@ impl AgencyClient {
     /// Asks all agents that can be reached; does not wait for an election.
     pub(super) fn survey(&self) -> Result<(Agents, Route)> {
         match self.first_contact() {
-            Err(error @ ClientError::NotAnAgent { .. }) => {
-                Ok((self.agents_of_coordinator(error)?, Route::Coordinator))
-            }
+            Err(error @ ClientError::NotAnAgent { .. }) => Ok((self.agents_of_coordinator(error)?, Route::Coordinator)),
             first => self.survey_agents(&first?),
         }
     }
@@ -158,9 +180,11 @@ impl AgencyClient {
         let agents = if contacts.is_empty() {
             let mut states = Vec::new();
             for health in self.health_of(members, &[])?.agents {
-                if let (true, Ok(endpoint)) = (health.reachable, self.pool_endpoint(&health.agent))
-                {
-                    contacts.push(Contact { endpoint, config: health.config.clone() });
+                if let (true, Ok(endpoint)) = (health.reachable, self.pool_endpoint(&health.agent)) {
+                    contacts.push(Contact {
+                        endpoint,
+                        config: health.config.clone(),
+                    });
                 }
                 let config = health.error.map_or_else(|| Ok(health.config.into()), Err);
                 states.push(AgentState::new(health.agent.id, health.agent.endpoint, config));
@@ -170,8 +194,7 @@ impl AgencyClient {
             agents_behind(&contacts, members)
         };
 
-        let is_leader =
-            |contact: &&Contact| contact.is_leader() && contact.id() == agents.leader_id.as_deref();
+        let is_leader = |contact: &&Contact| contact.is_leader() && contact.id() == agents.leader_id.as_deref();
         if let Some(leader) = contacts.iter().find(is_leader) {
             if agents.is_indirect {
                 self.inner.endpoints.promote(leader.endpoint.clone());
@@ -198,13 +221,14 @@ impl AgencyClient {
 
         let servers = report["Health"].as_object().into_iter().flatten();
         let agents: Vec<_> = servers.filter(|(_, server)| server["Role"] == "Agent").collect();
-        let leader =
-            agents.iter().find(|(_, agent)| agent["Leading"] == true).map(|(id, _)| (*id).clone());
+        let leader = agents
+            .iter()
+            .find(|(_, agent)| agent["Leading"] == true)
+            .map(|(id, _)| (*id).clone());
         let states = agents.iter().map(|(id, agent)| {
             let endpoint = agent["Endpoint"].as_str().unwrap_or_default().to_owned();
             let status = agent["Status"].as_str().unwrap_or("unknown");
-            let problem =
-                (status != "GOOD").then(|| format!("the coordinator reports it as {status}"));
+            let problem = (status != "GOOD").then(|| format!("the coordinator reports it as {status}"));
             AgentState::reported((*id).clone(), endpoint, leader.clone(), problem)
         });
 
@@ -215,8 +239,10 @@ impl AgencyClient {
 
     /// Tree and log, as `GET /_api/agency/state` returns them.
     pub(crate) fn state_by(&self, route: &Route) -> Result<Value> {
-        let get =
-            |target| ApiCall { attempt_timeout: Some(self.timeout()), ..ApiCall::get(target) };
+        let get = |target| ApiCall {
+            attempt_timeout: Some(self.timeout()),
+            ..ApiCall::get(target)
+        };
         let response = match route {
             Route::Leader => finish(self.request(&get(LEADER_STATE_PATH), &self.budget())),
             Route::Copy(endpoint, _) => finish(self.request_agent(endpoint, &get(STATE_PATH))),
@@ -229,8 +255,9 @@ impl AgencyClient {
     pub(super) fn tree_by(&self, route: &Route, paths: &[&str]) -> Result<(Value, Option<u64>)> {
         let recorded = match route {
             Route::Leader => return Ok((self.read_value(paths)?, None)),
-            Route::Copy(endpoint, _) => self
-                .parse_value(&finish(self.request_agent(endpoint, &ApiCall::get(STORES_PATH)))?)?,
+            Route::Copy(endpoint, _) => {
+                self.parse_value(&finish(self.request_agent(endpoint, &ApiCall::get(STORES_PATH)))?)?
+            }
             Route::Coordinator => self.state_by(route)?,
         };
 
@@ -245,9 +272,7 @@ impl AgencyClient {
     /// agent's own copy with a gap.
     pub(crate) fn read_best_copy(&self, paths: &[&str]) -> Result<(Value, Option<Gap>)> {
         let error = match self.read_value(paths) {
-            Err(error @ (ClientError::NoLeader { .. } | ClientError::LeaderOutOfReach { .. })) => {
-                error
-            }
+            Err(error @ (ClientError::NoLeader { .. } | ClientError::LeaderOutOfReach { .. })) => error,
             read => return Ok((read?, None)),
         };
 
@@ -275,7 +300,10 @@ impl AgencyClient {
             && let Ok(server) = self.get_json(ROLE_PATH, budget).await
             && server["role"] != "COORDINATOR"
         {
-            return Err(ClientError::NotAnAgent { endpoint: endpoint.clone(), status: *status });
+            return Err(ClientError::NotAnAgent {
+                endpoint: endpoint.clone(),
+                status: *status,
+            });
         }
         result
     }
@@ -300,7 +328,10 @@ impl AgencyClient {
 pub(crate) fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
     let contact = |agent: &AgentState| {
         let endpoint = Endpoint::parse(&agent.endpoint).ok().filter(|_| agent.reachable)?;
-        Some(Contact { endpoint, config: agent.config.root().into() })
+        Some(Contact {
+            endpoint,
+            config: agent.config.root().into(),
+        })
     };
     let contacts: Vec<Contact> = asked.iter().map(contact).collect::<Option<_>>()?;
     let members = parse_agents(&contacts.first()?.config);
@@ -310,9 +341,12 @@ pub(crate) fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
 /// All members, from what those in contact know about the others.
 fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
     // Of an old and a new leader, the new one counts.
-    let witness =
-        contacts.iter().max_by_key(|contact| (contact.number("term"), contact.is_leader()));
-    let leader = witness.and_then(|contact| leader_id(&contact.config)).map(str::to_owned);
+    let witness = contacts
+        .iter()
+        .max_by_key(|contact| (contact.number("term"), contact.is_leader()));
+    let leader = witness
+        .and_then(|contact| leader_id(&contact.config))
+        .map(str::to_owned);
     let leader_contact = witness.filter(|contact| contact.is_leader());
 
     let states = members.into_iter().map(|Agent { id, endpoint, .. }| {
@@ -324,10 +358,12 @@ fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
                 let problem = lost_contact(contact, &id);
                 AgentState::reported(id, endpoint, leader.clone(), problem)
             }
-            None if leader.as_ref() == Some(&id) => {
-                AgentState::reported(id, endpoint, leader.clone(), None)
-            }
-            None => AgentState { id, endpoint, ..AgentState::default() },
+            None if leader.as_ref() == Some(&id) => AgentState::reported(id, endpoint, leader.clone(), None),
+            None => AgentState {
+                id,
+                endpoint,
+                ..AgentState::default()
+            },
         }
     });
     Agents::indirect(states.collect(), leader)
@@ -343,8 +379,10 @@ fn lost_contact(leader: &Contact, follower: &str) -> Option<String> {
 }
 
 fn leader_gap(agents: &Agents, copy: &Contact) -> Gap {
-    let shown =
-        format!("this is the copy of {}, which may be stale", copy.id().unwrap_or("an agent"));
+    let shown = format!(
+        "this is the copy of {}, which may be stale",
+        copy.id().unwrap_or("an agent")
+    );
     let (reason, next_step) = match agents.leader() {
         Some(AgentState { id, endpoint, .. }) if agents.is_indirect => (
             format!("{} is a follower, and the leader is out of reach", copy.endpoint.url()),
@@ -359,5 +397,9 @@ fn leader_gap(agents: &Agents, copy: &Contact) -> Gap {
             "bring a majority of the agents back".to_owned(),
         ),
     };
-    Gap { what: "the leader's tree".to_owned(), reason: format!("{reason}; {shown}"), next_step }
+    Gap {
+        what: "the leader's tree".to_owned(),
+        reason: format!("{reason}; {shown}"),
+        next_step,
+    }
 }

@@ -67,7 +67,13 @@ impl AgencyClient {
         let is_whole = paths.is_empty() && !matches!(route, Route::Copy(..));
         let tree = if is_whole { Tree::new(root) } else { Tree::excerpt(root) };
         let now = Some(self.deadline().environment().system_now());
-        Ok(Snapshot { tree, now, agents, index, gaps })
+        Ok(Snapshot {
+            tree,
+            now,
+            agents,
+            index,
+            gaps,
+        })
     }
 
     /// As [`AgencyClient::read`], as a value whose copies share their memory.
@@ -88,7 +94,11 @@ impl AgencyClient {
 
         let deadline = self.deadline();
         let cancel = || {
-            if deadline.is_stopped() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            if deadline.is_stopped() {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            }
         };
         let parsed = json::parse_lenient(&response.body, &cancel);
         if matches!(parsed, Err(LenientParseError::Cancelled)) {
@@ -111,8 +121,7 @@ impl AgencyClient {
         let mut silent = Vec::new();
         for servers in endpoints.chunks(MAX_PARALLEL_PROBES) {
             let environment = self.deadline().environment();
-            let results =
-                environment.map_concurrently(servers, |(_, endpoint)| self.probe_server(*endpoint));
+            let results = environment.map_concurrently(servers, |(_, endpoint)| self.probe_server(*endpoint));
             for ((id, _), result) in servers.iter().zip(results) {
                 silent.extend(result?.map(|reason| ((*id).to_owned(), reason)));
             }
@@ -125,8 +134,7 @@ impl AgencyClient {
         let Some(Ok(endpoint @ Endpoint::Tcp { .. })) = endpoint.map(Endpoint::parse) else {
             return Ok(Some("it has registered no TCP endpoint".to_owned()));
         };
-        let request =
-            Request::new("GET", format!("{}/_api/version", endpoint.url())).timeout(PROBE_TIMEOUT);
+        let request = Request::new("GET", format!("{}/_api/version", endpoint.url())).timeout(PROBE_TIMEOUT);
         match self.http.send(request, self.deadline()) {
             Ok(response) if matches!(response.status, 200 | 401 | 403) => Ok(None),
             Ok(response) => Ok(Some(format!("it responds with status {}", response.status))),

@@ -91,7 +91,14 @@ impl AgencyClient {
     }
 
     pub(super) fn send_state_request(&self, agent: Option<&str>) -> Result<Response> {
-        self.get_from(agent, if agent.is_none() { LEADER_STATE_PATH } else { "/_api/agency/state" })
+        self.get_from(
+            agent,
+            if agent.is_none() {
+                LEADER_STATE_PATH
+            } else {
+                "/_api/agency/state"
+            },
+        )
     }
 
     /// Sends a GET request to the given agent, or to the likely leader.
@@ -131,7 +138,11 @@ impl AgencyClient {
             endpoints.rotate(&endpoints.current());
             if !finish(budget.backoff())? {
                 let (after, endpoints) = (budget.elapsed(), self.endpoints().join(", "));
-                return Err(ClientError::NoLeader { after, endpoints, source: None });
+                return Err(ClientError::NoLeader {
+                    after,
+                    endpoints,
+                    source: None,
+                });
             }
         }
     }
@@ -148,7 +159,10 @@ impl AgencyClient {
     }
 
     pub(super) fn fetch_config(&self, endpoint: &Endpoint, timeout: Duration) -> Result<Value> {
-        let call = ApiCall { attempt_timeout: Some(timeout), ..ApiCall::get(CONFIG_PATH) };
+        let call = ApiCall {
+            attempt_timeout: Some(timeout),
+            ..ApiCall::get(CONFIG_PATH)
+        };
         finish(self.request_agent(endpoint, &call))?.json()
     }
 
@@ -183,17 +197,19 @@ impl AgencyClient {
     /// Asks the members at their endpoints in the pool, except for those that have responded at a forwarded port.
     pub(super) fn health_of(&self, members: Vec<Agent>, forwarded: &[Contact]) -> Result<Health> {
         let environment = self.deadline().environment();
-        let agents =
-            environment.map_concurrently(members, |agent| self.agent_health(agent, forwarded));
+        let agents = environment.map_concurrently(members, |agent| self.agent_health(agent, forwarded));
         let mut agents = agents.into_iter().collect::<Result<Vec<_>>>()?;
 
         let leader_id = majority(&agents);
         for member in &mut agents {
             member.agent.is_leader = leader_id.as_ref() == Some(&member.agent.id);
         }
-        let healthy =
-            leader_id.is_some() && agents.iter().all(|member| member.leader_id == leader_id);
-        Ok(Health { healthy, leader_id, agents })
+        let healthy = leader_id.is_some() && agents.iter().all(|member| member.leader_id == leader_id);
+        Ok(Health {
+            healthy,
+            leader_id,
+            agents,
+        })
     }
 
     fn agent_health(&self, agent: Agent, forwarded: &[Contact]) -> Result<AgentHealth> {
@@ -233,8 +249,7 @@ impl AgencyClient {
             endpoint: agent.endpoint.clone(),
             reason: format!("the pool's endpoint of {}: {reason}", agent.id),
         };
-        let endpoint =
-            Endpoint::parse(&agent.endpoint).map_err(|error| invalid(&error.to_string()))?;
+        let endpoint = Endpoint::parse(&agent.endpoint).map_err(|error| invalid(&error.to_string()))?;
         match endpoint {
             Endpoint::Unix { .. } if !self.inner.options.endpoints.contains(&endpoint) => {
                 Err(invalid("a Unix socket that is not among the configured endpoints"))
@@ -245,7 +260,10 @@ impl AgencyClient {
 }
 
 pub(super) fn leader_id(config: &Value) -> Option<&str> {
-    config.get("leaderId").and_then(Value::as_str).filter(|id| !id.is_empty())
+    config
+        .get("leaderId")
+        .and_then(Value::as_str)
+        .filter(|id| !id.is_empty())
 }
 
 /// The members of the agency in a configuration, sorted by id.
@@ -267,8 +285,15 @@ pub(crate) fn parse_agents(config: &Value) -> Vec<Agent> {
 
 /// The leader that more than half of the agents know.
 fn majority(agents: &[AgentHealth]) -> Option<String> {
-    let votes =
-        |id: &String| agents.iter().filter(|member| member.leader_id.as_ref() == Some(id)).count();
+    let votes = |id: &String| {
+        agents
+            .iter()
+            .filter(|member| member.leader_id.as_ref() == Some(id))
+            .count()
+    };
     let named = agents.iter().filter_map(|member| member.leader_id.as_ref());
-    named.max_by_key(|id| votes(id)).filter(|id| votes(id) * 2 > agents.len()).cloned()
+    named
+        .max_by_key(|id| votes(id))
+        .filter(|id| votes(id) * 2 > agents.len())
+        .cloned()
 }

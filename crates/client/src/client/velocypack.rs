@@ -23,17 +23,21 @@ pub(super) fn encode_request(request: Request, body: &[u8]) -> Request {
 /// Converts a VelocyPack body to the JSON that an agent writes for the same value. The headers stay as they were
 /// received. Other bodies are kept: a gateway may respond with anything.
 pub(super) fn decode_response(response: Response) -> Result<Response, HttpError> {
-    let media_type = response.header("content-type").and_then(|value| value.split(';').next());
+    let media_type = response
+        .header("content-type")
+        .and_then(|value| value.split(';').next());
     let is_velocypack = media_type.is_some_and(|name| name.trim().eq_ignore_ascii_case(MEDIA_TYPE));
     if !is_velocypack || response.body.is_empty() {
         return Ok(response);
     }
 
-    let value =
-        vpack::decode_with_max_depth(MAX_RESPONSE_DEPTH, &response.body).map_err(|error| {
-            let reason = format!("invalid VelocyPack: {error}");
-            HttpError::Protocol { endpoint: response.endpoint.to_string(), reason }
-        })?;
+    let value = vpack::decode_with_max_depth(MAX_RESPONSE_DEPTH, &response.body).map_err(|error| {
+        let reason = format!("invalid VelocyPack: {error}");
+        HttpError::Protocol {
+            endpoint: response.endpoint.to_string(),
+            reason,
+        }
+    })?;
     let mut body = Vec::new();
     json::write(&value, &mut body);
     Ok(Response { body, ..response })

@@ -102,8 +102,7 @@ impl AgencyClient {
         let total = self.budget_for(timeout);
         let max_timeout = self.timeout();
         // each request has its usual timeout, and ends with the watch
-        let budget =
-            |least: Duration| self.budget_for(total.remaining().max(least).min(max_timeout));
+        let budget = |least: Duration| self.budget_for(total.remaining().max(least).min(max_timeout));
         let first_read = if timeout.is_zero() { max_timeout } else { Duration::ZERO };
         let mut next = match self.commit_index(&budget(first_read)) {
             Err(ClientError::NotAnAgent { .. }) => {
@@ -135,9 +134,7 @@ impl AgencyClient {
             };
             if poll.commit_index < next {
                 // backs off from agents that do not wait
-                if polling.elapsed() < IMMEDIATE_RESPONSE_TIME
-                    && !finish(idle.backoff()).map_err(ClientError::from)?
-                {
+                if polling.elapsed() < IMMEDIATE_RESPONSE_TIME && !finish(idle.backoff()).map_err(ClientError::from)? {
                     return Ok(false);
                 }
             } else {
@@ -234,9 +231,7 @@ pub(super) fn may_have_changed(poll: &PollResult, next: u64, path: &str) -> bool
     match poll.first_index {
         // a new agency, or a leader that is still catching up
         None => poll.commit_index.saturating_add(1) < next,
-        Some(first) if first == next && has_all_entries(poll, next) => {
-            poll.log.iter().any(|item| affects(item, path))
-        }
+        Some(first) if first == next && has_all_entries(poll, next) => poll.log.iter().any(|item| affects(item, path)),
         // a snapshot, or entries are missing
         Some(_) => true,
     }

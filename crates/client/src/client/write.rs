@@ -25,19 +25,24 @@ impl AgencyClient {
         self.check_writable()?;
 
         // agents do not store empty ids
-        let given =
-            |transaction: &Transaction| transaction.client_id.clone().filter(|id| !id.is_empty());
+        let given = |transaction: &Transaction| transaction.client_id.clone().filter(|id| !id.is_empty());
         let client_ids: Vec<String> = transactions
             .iter()
             .map(|transaction| given(transaction).unwrap_or_else(|| new_client_id(self.runtime())))
             .collect();
-        let items =
-            transactions.iter().zip(&client_ids).map(|(transaction, id)| transaction.envelope(id));
+        let items = transactions
+            .iter()
+            .zip(&client_ids)
+            .map(|(transaction, id)| transaction.envelope(id));
         let items: Vec<Value> = items.collect();
 
         let (status, results) = self.send_once(WriteCall::Write, &items, &self.budget()).await?;
         let results = results.iter().map(|index| index.as_u64().unwrap_or(0)).collect();
-        Ok(WriteOutcome { status, results, client_ids })
+        Ok(WriteOutcome {
+            status,
+            results,
+            client_ids,
+        })
     }
 
     /// Runs reads and writes in one request on the leader's newest state; returns status and one result per item.
@@ -73,8 +78,7 @@ impl AgencyClient {
     }
 
     pub(super) async fn send_transient(&self, items: &[Value]) -> Result<Vec<Value>> {
-        let is_read =
-            |item: &Value| item.as_array().is_some_and(|parts| parts.iter().all(Value::is_string));
+        let is_read = |item: &Value| item.as_array().is_some_and(|parts| parts.iter().all(Value::is_string));
         if !items.iter().all(is_read) {
             self.check_writable()?;
         }
@@ -101,12 +105,18 @@ impl AgencyClient {
 }
 
 pub(super) fn unknown_outcome(client_ids: Vec<String>, source: ClientError) -> ClientError {
-    ClientError::UnknownOutcome { client_ids, source: Box::new(source) }
+    ClientError::UnknownOutcome {
+        client_ids,
+        source: Box::new(source),
+    }
 }
 
 fn new_client_id(runtime: Runtime<'_>) -> String {
     let random = u128::from(runtime.random()) << 64 | u128::from(runtime.random());
-    format!("agencysh:{}", uuid::Builder::from_random_bytes(random.to_le_bytes()).into_uuid())
+    format!(
+        "agencysh:{}",
+        uuid::Builder::from_random_bytes(random.to_le_bytes()).into_uuid()
+    )
 }
 
 /// Gives a write item a client id if it has none.
@@ -120,7 +130,9 @@ fn ensure_client_id(parts: &mut Vec<Value>, runtime: Runtime<'_>) {
 /// The log indices in `{"results":[…]}`.
 pub(super) fn log_indices(response: &Response, expected: usize) -> Result<Vec<u64>> {
     let body = response.json()?;
-    let results = body.get("results").and_then(|results| Vec::<u64>::deserialize(results).ok());
+    let results = body
+        .get("results")
+        .and_then(|results| Vec::<u64>::deserialize(results).ok());
     results
         .filter(|results| results.len() == expected)
         .ok_or_else(|| response.rejected_or_invalid("wrong number of results"))
@@ -148,7 +160,11 @@ pub struct Transaction {
 impl Transaction {
     /// A transaction without preconditions.
     pub fn new(operations: Value) -> Self {
-        Self { operations, preconditions: json!({}), client_id: None }
+        Self {
+            operations,
+            preconditions: json!({}),
+            client_id: None,
+        }
     }
 
     /// A transaction with one operation.

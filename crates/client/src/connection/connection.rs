@@ -10,8 +10,7 @@ use super::Result;
 use super::credentials::{Credentials, LOGIN_PATH};
 use super::message::{LARGE_BODY_BYTES, RequestBody, ServerDetails, ServerRequest, ServerResponse};
 use crate::http::{
-    AllowedHosts, Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request,
-    TlsOptions,
+    AllowedHosts, Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions,
 };
 use crate::{ClientAuth, ClientError, Deadline, lock};
 
@@ -47,8 +46,16 @@ impl Connection {
             ..HttpOptions::default()
         })?;
         let database = Mutex::new(options.database.clone());
-        let options = ConnectionOptions { auth: options.auth.with_server_id(SERVER_ID), ..options };
-        Ok(Self { options, database, credentials: Credentials::default(), http })
+        let options = ConnectionOptions {
+            auth: options.auth.with_server_id(SERVER_ID),
+            ..options
+        };
+        Ok(Self {
+            options,
+            database,
+            credentials: Credentials::default(),
+            http,
+        })
     }
 
     /// Endpoint as given, without user and password.
@@ -108,10 +115,8 @@ impl Connection {
             Some(user @ Auth::Basic { username, password }) => {
                 if self.credentials.current().is_none() {
                     let body = json!({ "username": username, "password": password });
-                    let login = ServerRequest::new("POST", LOGIN_PATH)
-                        .body(RequestBody::Text(body.to_string()));
-                    let response =
-                        self.exchange(login, LOGIN_PATH, None, remaining(), settings, deadline)?;
+                    let login = ServerRequest::new("POST", LOGIN_PATH).body(RequestBody::Text(body.to_string()));
+                    let response = self.exchange(login, LOGIN_PATH, None, remaining(), settings, deadline)?;
                     if !self.credentials.store_login(&response, user, self.endpoint())? {
                         return Ok(response);
                     }
@@ -140,8 +145,10 @@ impl Connection {
         settings: SharedConnectionSettings,
         deadline: &Deadline,
     ) -> Result<ServerDetails> {
-        let settings =
-            SharedConnectionSettings { timeout: timeout.min(settings.timeout), ..settings };
+        let settings = SharedConnectionSettings {
+            timeout: timeout.min(settings.timeout),
+            ..settings
+        };
         let path = with_database(database, VERSION_PATH);
         let response = self.send(ServerRequest::new("GET", path), settings, deadline)?;
         if response.status != 200 {
@@ -255,7 +262,10 @@ impl ConnectionOptions {
         if configured_address.contains('@') {
             return Ok(options);
         }
-        Ok(Self { configured_address: configured_address.to_owned(), ..options })
+        Ok(Self {
+            configured_address: configured_address.to_owned(),
+            ..options
+        })
     }
 
     /// The database `_system` without credentials.

@@ -32,8 +32,14 @@ struct ConnectionsState {
 impl Connections {
     /// No connections yet.
     pub fn new(settings: SharedConnectionSettings) -> Self {
-        let state = Mutex::new(ConnectionsState { settings, ..ConnectionsState::default() });
-        Self { salt: rand::random(), state }
+        let state = Mutex::new(ConnectionsState {
+            settings,
+            ..ConnectionsState::default()
+        });
+        Self {
+            salt: rand::random(),
+            state,
+        }
     }
 
     /// The current connection.

@@ -25,9 +25,7 @@ impl Credentials {
     /// The credentials for a request; `None` if a login must come first.
     pub(super) fn current(&self) -> Option<Auth> {
         lock(&self.0).clone().filter(|auth| match auth {
-            Auth::Bearer(token) => {
-                auth::remaining_lifetime(token).is_none_or(|left| left > RENEW_BEFORE)
-            }
+            Auth::Bearer(token) => auth::remaining_lifetime(token).is_none_or(|left| left > RENEW_BEFORE),
             Auth::Basic { .. } => true,
         })
     }
@@ -36,12 +34,7 @@ impl Credentials {
     ///
     /// # Errors
     /// The response has no token.
-    pub(super) fn store_login(
-        &self,
-        response: &ServerResponse,
-        user: &Auth,
-        endpoint: &Endpoint,
-    ) -> Result<bool> {
+    pub(super) fn store_login(&self, response: &ServerResponse, user: &Auth, endpoint: &Endpoint) -> Result<bool> {
         let auth = match response.status {
             404 | 501 => user.clone(),
             200..300 => match response.member("jwt").and_then(serde_json::Value::as_str) {

@@ -36,7 +36,12 @@ pub struct ServerRequest {
 impl ServerRequest {
     /// A request without body; the path may have a query and begin with `/_db/NAME`.
     pub fn new(method: &'static str, path: impl Into<String>) -> Self {
-        Self { method, path: path.into(), headers: Vec::new(), body: RequestBody::None }
+        Self {
+            method,
+            path: path.into(),
+            headers: Vec::new(),
+            body: RequestBody::None,
+        }
     }
 
     /// Sets a header.
@@ -54,18 +59,13 @@ impl ServerRequest {
     }
 
     /// Encodes headers and body.
-    pub(super) fn encode(
-        self,
-        settings: SharedConnectionSettings,
-    ) -> (Vec<(String, String)>, Vec<u8>) {
+    pub(super) fn encode(self, settings: SharedConnectionSettings) -> (Vec<(String, String)>, Vec<u8>) {
         let accepted = if settings.force_json { JSON } else { VELOCYPACK };
         let (media_type, body) = match self.body {
             RequestBody::None => (None, Vec::new()),
             RequestBody::Text(text) => (Some(JSON), text.into_bytes()),
             RequestBody::Bytes(bytes) => (None, bytes),
-            RequestBody::Value(value) if settings.force_json => {
-                (Some(JSON), value.to_string().into_bytes())
-            }
+            RequestBody::Value(value) if settings.force_json => (Some(JSON), value.to_string().into_bytes()),
             RequestBody::Value(value) => (Some(VELOCYPACK), vpack::encode(&Value::from(value))),
         };
         let mut headers = self.headers;
@@ -123,7 +123,9 @@ impl ServerResponse {
         let bytes = std::mem::take(&mut response.body);
         let media_type = response.header("content-type").unwrap_or_default();
         let media_type = media_type.split(';').next().unwrap_or_default().trim();
-        let too_many = || HttpError::TooManyValues { endpoint: response.endpoint.to_string() };
+        let too_many = || HttpError::TooManyValues {
+            endpoint: response.endpoint.to_string(),
+        };
         let (content, parsed) = match media_type.to_ascii_lowercase().as_str() {
             _ if bytes.is_empty() => (ResponseContent::Empty, None),
             name if name == "application/json" || name.ends_with("+json") => {
@@ -140,8 +142,19 @@ impl ServerResponse {
             name if name.starts_with("text/") => (text(bytes), None),
             _ => (ResponseContent::Bytes(bytes), None),
         };
-        let Response { status, message: reason, headers, .. } = response;
-        Ok(Self { status, reason, headers, content, parsed })
+        let Response {
+            status,
+            message: reason,
+            headers,
+            ..
+        } = response;
+        Ok(Self {
+            status,
+            reason,
+            headers,
+            content,
+            parsed,
+        })
     }
 
     /// Returns whether the body is large enough to be processed on another thread.
@@ -160,12 +173,16 @@ impl ServerResponse {
 
     /// `errorNum` of the body, else the status.
     pub fn error_num(&self) -> i64 {
-        self.member("errorNum").and_then(Json::as_i64).unwrap_or_else(|| self.status.into())
+        self.member("errorNum")
+            .and_then(Json::as_i64)
+            .unwrap_or_else(|| self.status.into())
     }
 
     /// `errorMessage` of the body, else the reason phrase.
     pub fn error_message(&self) -> &str {
-        self.member("errorMessage").and_then(Json::as_str).unwrap_or(&self.reason)
+        self.member("errorMessage")
+            .and_then(Json::as_str)
+            .unwrap_or(&self.reason)
     }
 
     pub(super) fn member(&self, name: &str) -> Option<&Json> {
@@ -176,9 +193,7 @@ impl ServerResponse {
 /// Replaces invalid UTF-8 by U+FFFD.
 fn text(bytes: Vec<u8>) -> ResponseContent {
     let text = String::from_utf8(bytes);
-    ResponseContent::Text(
-        text.unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned()),
-    )
+    ResponseContent::Text(text.unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned()))
 }
 
 /// Result of `GET /_api/version?details=true`.
@@ -198,6 +213,10 @@ impl From<&ServerResponse> for ServerDetails {
             let member = response.parsed.as_ref().and_then(|body| body.pointer(pointer));
             member.and_then(Json::as_str).unwrap_or_default().to_owned()
         };
-        Self { version: text("/version"), role: text("/details/role"), mode: text("/details/mode") }
+        Self {
+            version: text("/version"),
+            role: text("/details/role"),
+            mode: text("/details/mode"),
+        }
     }
 }

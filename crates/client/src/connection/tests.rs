@@ -16,7 +16,10 @@ use crate::client::ClientAuth;
 use crate::http::{Auth, Endpoint, Response};
 
 fn user(name: &str, password: &str) -> ClientAuth {
-    ClientAuth::Basic { username: name.to_owned(), password: password.to_owned() }
+    ClientAuth::Basic {
+        username: name.to_owned(),
+        password: password.to_owned(),
+    }
 }
 
 fn secret(text: &str) -> ClientAuth {
@@ -24,7 +27,10 @@ fn secret(text: &str) -> ClientAuth {
 }
 
 fn to(endpoint: &str, auth: ClientAuth) -> Arc<Connection> {
-    let options = ConnectionOptions { auth, ..ConnectionOptions::parse(endpoint).unwrap() };
+    let options = ConnectionOptions {
+        auth,
+        ..ConnectionOptions::parse(endpoint).unwrap()
+    };
     Arc::new(Connection::new(options).unwrap())
 }
 
@@ -63,7 +69,11 @@ fn a7_a_handle_identifies_server_and_credentials_in_any_spelling() {
     }
     let elsewhere = Connections::new(SharedConnectionSettings::default());
     let same = to("tcp://h:1", user("root", "pw"));
-    assert_ne!(elsewhere.handle_of(&same), connections.handle_of(&same), "the salt differs");
+    assert_ne!(
+        elsewhere.handle_of(&same),
+        connections.handle_of(&same),
+        "the salt differs"
+    );
 }
 
 #[test]
@@ -85,13 +95,17 @@ fn a7_the_previous_connection_stays_open_until_it_is_dropped() {
 
 #[test]
 fn a9_bodies_go_out_as_they_are_or_as_velocypack_or_as_json() {
-    let settings =
-        |force_json| SharedConnectionSettings { force_json, ..SharedConnectionSettings::default() };
+    let settings = |force_json| SharedConnectionSettings {
+        force_json,
+        ..SharedConnectionSettings::default()
+    };
     let sent = |body: RequestBody, force_json| {
-        let (headers, bytes) =
-            ServerRequest::new("POST", "/").body(body).encode(settings(force_json));
+        let (headers, bytes) = ServerRequest::new("POST", "/").body(body).encode(settings(force_json));
         let header = |name: &str| {
-            headers.iter().find(|(known, _)| known == name).map(|(_, value)| value.clone())
+            headers
+                .iter()
+                .find(|(known, _)| known == name)
+                .map(|(_, value)| value.clone())
         };
         (header("content-type"), header("accept").unwrap(), bytes)
     };
@@ -104,7 +118,10 @@ fn a9_bodies_go_out_as_they_are_or_as_velocypack_or_as_json() {
     assert_eq!((content.as_deref(), accept.as_str()), (Some(json_type), json_type));
     assert_eq!(bytes, b"{\"a\":1}");
     let (content, _, bytes) = sent(RequestBody::Text("{ }".to_owned()), false);
-    assert_eq!((content.as_deref(), bytes.as_slice()), (Some(json_type), b"{ }".as_slice()));
+    assert_eq!(
+        (content.as_deref(), bytes.as_slice()),
+        (Some(json_type), b"{ }".as_slice())
+    );
     let (content, _, bytes) = sent(RequestBody::Bytes(vec![0, 255]), false);
     assert_eq!((content, bytes.as_slice()), (None, [0, 255].as_slice()));
 }
@@ -117,7 +134,11 @@ fn headers_of_the_caller_win_in_any_case() {
         .header("accept", "c/d")
         .body(RequestBody::Text("x".to_owned()));
     let (headers, _) = request.encode(SharedConnectionSettings::default());
-    let expected = [("content-type", "text/x"), ("accept", "c/d"), ("accept-encoding", "identity")];
+    let expected = [
+        ("content-type", "text/x"),
+        ("accept", "c/d"),
+        ("accept-encoding", "identity"),
+    ];
     let expected = expected.map(|(name, value)| (name.to_owned(), value.to_owned()));
     assert_eq!(headers, expected);
 }
@@ -127,7 +148,12 @@ fn a1_bodies_are_parsed_by_content_type_and_invalid_ones_stay_unchanged() {
     let packed = agencysh_agency::vpack::encode(&json!([1]).into());
     let text = |text: &str| ResponseContent::Text(text.to_owned());
     for (media_type, body, value, content) in [
-        ("application/json; charset=utf-8", b"[1]".as_slice(), Some(json!([1])), text("[1]")),
+        (
+            "application/json; charset=utf-8",
+            b"[1]".as_slice(),
+            Some(json!([1])),
+            text("[1]"),
+        ),
         ("application/problem+json", b"1", Some(json!(1)), text("1")),
         (
             "application/x-velocypack",
@@ -152,7 +178,9 @@ fn a1_bodies_are_parsed_by_content_type_and_invalid_ones_stay_unchanged() {
     }
     let deep = "[".repeat(1_000_000);
     assert_eq!(
-        ServerResponse::new(response(200, "application/json", deep.as_bytes())).unwrap().parsed,
+        ServerResponse::new(response(200, "application/json", deep.as_bytes()))
+            .unwrap()
+            .parsed,
         None
     );
 }
@@ -176,8 +204,7 @@ fn a_token_of_a_login_is_reused_until_shortly_before_it_expires() {
     let endpoint = Endpoint::parse("h").unwrap();
     let login = Credentials::default();
     let store_login = |status, body: &str| {
-        let parsed =
-            ServerResponse::new(response(status, "application/json", body.as_bytes())).unwrap();
+        let parsed = ServerResponse::new(response(status, "application/json", body.as_bytes())).unwrap();
         login.store_login(&parsed, &user, &endpoint)
     };
     assert_eq!(login.current(), None);

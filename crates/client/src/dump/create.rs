@@ -68,7 +68,10 @@ pub fn dump_agency(
     };
     let unwritable = |source: io::Error| match source.kind() {
         ErrorKind::AlreadyExists => DumpError::Exists { path: path.clone() },
-        _ => DumpError::Unwritable { path: path.clone(), source },
+        _ => DumpError::Unwritable {
+            path: path.clone(),
+            source,
+        },
     };
     let archive = DumpWriter::new_in(folder, options.format).map_err(unwritable)?;
     let started = utc_time(client.deadline().environment().system_now());
@@ -103,9 +106,17 @@ pub fn dump_agency(
     let text = serde_json::to_value(&manifest).map(|manifest| format!("{manifest:#}\n"));
     let text = text.map_err(|error| unwritable(error.into()))?;
     let packed = archive.write_part(text.as_bytes()).map_err(unwritable)?;
-    parts.push(NamedPart { name: manifest::MANIFEST_FILE.to_owned(), is_json: true, packed });
+    parts.push(NamedPart {
+        name: manifest::MANIFEST_FILE.to_owned(),
+        is_json: true,
+        packed,
+    });
     let archive = archive.finish(parts, &options.destination).map_err(unwritable)?;
-    Ok(CompletedDump { archive, manifest, responding_agents })
+    Ok(CompletedDump {
+        archive,
+        manifest,
+        responding_agents,
+    })
 }
 
 /// Fetches the data of each agent on its own thread.
@@ -118,7 +129,11 @@ fn fetch_all(
     let labels = unique_labels(agents);
     let received: Vec<AtomicU64> = agents.iter().map(|_| AtomicU64::new(0)).collect();
     let fetch = |target: &DumpTarget, label: &str, received: &AtomicU64| match &target.state {
-        AgentProcessState::Alive => fetcher.fetch_agent(&SourceAgent { target, label, received }),
+        AgentProcessState::Alive => fetcher.fetch_agent(&SourceAgent {
+            target,
+            label,
+            received,
+        }),
         _ => Ok(skipped(target)),
     };
     let sources = agents.iter().zip(&labels).zip(&received);
@@ -146,9 +161,11 @@ fn fetch_all(
         drop(running);
         let mut stopped = None;
         loop {
-            let counts: Vec<u64> =
-                received.iter().map(|count| count.load(Ordering::Relaxed)).collect();
-            on_progress(DumpProgress { agents, received: &counts });
+            let counts: Vec<u64> = received.iter().map(|count| count.load(Ordering::Relaxed)).collect();
+            on_progress(DumpProgress {
+                agents,
+                received: &counts,
+            });
             if all_finished.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Disconnected) {
                 break;
             }
@@ -179,7 +196,10 @@ fn skipped(agent: &DumpTarget) -> FetchedAgent {
     let mut record = new_record(agent, state);
     record.exit = exit;
     record.skipped = Some(reason);
-    FetchedAgent { record, ..FetchedAgent::default() }
+    FetchedAgent {
+        record,
+        ..FetchedAgent::default()
+    }
 }
 
 /// Suffixes for the file names of each agent: its process id, or its name.
@@ -201,8 +221,7 @@ fn unique_labels(agents: &[DumpTarget]) -> Vec<String> {
 
 /// A time in ISO 8601: UTC, with milliseconds.
 pub fn utc_time(time: std::time::SystemTime) -> String {
-    let format =
-        format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z");
+    let format = format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z");
     OffsetDateTime::from(time).format(&format).unwrap_or_default()
 }
 
@@ -234,11 +253,7 @@ impl DumpDeduplicator {
     ///
     /// # Errors
     /// The error of `dump`.
-    pub fn dump_once<T, E>(
-        &self,
-        key: [&str; 3],
-        dump: impl FnOnce() -> Result<T, E>,
-    ) -> Result<Option<T>, E> {
+    pub fn dump_once<T, E>(&self, key: [&str; 3], dump: impl FnOnce() -> Result<T, E>) -> Result<Option<T>, E> {
         let mut dumped = lock(&self.dumped);
         let key = key.map(str::to_owned);
         if dumped.contains(&key) {

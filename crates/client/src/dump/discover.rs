@@ -13,7 +13,11 @@ pub fn discover_agents(client: &AgencyClient, timeout: Duration) -> Vec<DumpTarg
     let endpoints = client.endpoints();
     let attempt_timeout = timeout.min(DISCOVERY_TIMEOUT).div_f64(endpoints.len().max(1) as f64);
     let probe = client.probe(attempt_timeout);
-    let request = AgencyRequest { method: "GET", target: "/_api/agency/config", body: None };
+    let request = AgencyRequest {
+        method: "GET",
+        target: "/_api/agency/config",
+        body: None,
+    };
     let members = endpoints.iter().find_map(|url| {
         let config = probe.send_to_agent(url, &request).ok()?.body;
         let members = parse_agents(&serde_json::from_slice(&config).ok()?);
@@ -21,19 +25,33 @@ pub fn discover_agents(client: &AgencyClient, timeout: Duration) -> Vec<DumpTarg
     });
     let target = |agent: Agent| {
         let url = client.pool_endpoint(&agent).ok()?.url();
-        Some(DumpTarget { id: Some(agent.id), url, ..DumpTarget::default() })
+        Some(DumpTarget {
+            id: Some(agent.id),
+            url,
+            ..DumpTarget::default()
+        })
     };
     let mut agents: Vec<_> = members.into_iter().flatten().filter_map(target).collect();
 
     // Behind forwarded ports, the addresses in the pool lead nowhere.
-    let forwarded =
-        if agents.is_empty() { Vec::new() } else { probe.forwarded_agents().unwrap_or_default() };
+    let forwarded = if agents.is_empty() {
+        Vec::new()
+    } else {
+        probe.forwarded_agents().unwrap_or_default()
+    };
     if !forwarded.is_empty() {
-        let target = |(id, url)| DumpTarget { id: Some(id), url, ..DumpTarget::default() };
+        let target = |(id, url)| DumpTarget {
+            id: Some(id),
+            url,
+            ..DumpTarget::default()
+        };
         agents = forwarded.into_iter().map(target).collect();
     }
     if agents.is_empty() {
-        let target = |url| DumpTarget { url, ..DumpTarget::default() };
+        let target = |url| DumpTarget {
+            url,
+            ..DumpTarget::default()
+        };
         agents = endpoints.into_iter().map(target).collect();
     }
     agents.sort_by_key(|agent| client.endpoint_index(&agent.url).unwrap_or(usize::MAX));

@@ -33,7 +33,11 @@ pub enum DumpError {
     Missing { path: PathBuf, part: String },
     /// A part of the dump is not JSON.
     #[error("'{part}' in the dump '{}' is not valid JSON", .path.display())]
-    Malformed { path: PathBuf, part: String, source: LenientParseError },
+    Malformed {
+        path: PathBuf,
+        part: String,
+        source: LenientParseError,
+    },
     /// A token for the agents cannot be signed.
     #[error(transparent)]
     Client(#[from] ClientError),

@@ -51,13 +51,21 @@ pub(super) struct FetchedAgent {
 
 impl FetchedAgent {
     fn add_file(&mut self, name: String, is_json: bool, packed: File, bytes: u64) {
-        self.record.files.push(FileRecord { name: name.clone(), bytes });
+        self.record.files.push(FileRecord {
+            name: name.clone(),
+            bytes,
+        });
         self.parts.push(NamedPart { name, is_json, packed });
     }
 
     fn add_error(&mut self, file: &str, kind: &str, status: Option<u16>, message: String) {
         let (file, kind) = (file.to_owned(), kind.to_owned());
-        self.record.errors.push(ErrorRecord { file, kind, status, message });
+        self.record.errors.push(ErrorRecord {
+            file,
+            kind,
+            status,
+            message,
+        });
     }
 
     /// Adds the results of another request, which replace files with the same name.
@@ -85,7 +93,12 @@ struct FileRequest {
 }
 
 const fn get(file: &'static str, target: &'static str) -> FileRequest {
-    FileRequest { file, target, body: "", member: None }
+    FileRequest {
+        file,
+        target,
+        body: "",
+        member: None,
+    }
 }
 
 const CONFIG: FileRequest = get("agencyConfig", "/_api/agency/config");
@@ -93,11 +106,15 @@ const STATE: FileRequest = get("agencyState", "/_api/agency/state");
 /// The state of the leading agent, through a coordinator.
 const COORDINATOR_STATE: FileRequest = get("agencyState", "/_api/cluster/agency-dump");
 /// The tree of the leader.
-const READ: FileRequest =
-    FileRequest { body: "[[\"/\"]]", ..get("agencyPlan", "/_api/agency/read") };
+const READ: FileRequest = FileRequest {
+    body: "[[\"/\"]]",
+    ..get("agencyPlan", "/_api/agency/read")
+};
 /// The tree of any agent.
-const STORES: FileRequest =
-    FileRequest { member: Some("read_db"), ..get("agencyPlan", "/_api/agency/stores") };
+const STORES: FileRequest = FileRequest {
+    member: Some("read_db"),
+    ..get("agencyPlan", "/_api/agency/stores")
+};
 
 impl Fetcher<'_> {
     /// Fetches configuration, state and tree of an agent.
@@ -106,11 +123,17 @@ impl Fetcher<'_> {
     /// The dump cannot be written. Errors of the agent are recorded.
     pub(super) fn fetch_agent(&self, agent: &SourceAgent<'_>) -> io::Result<FetchedAgent> {
         let record = new_record(agent.target, "alive");
-        let mut fetched = FetchedAgent { record: record.clone(), ..FetchedAgent::default() };
+        let mut fetched = FetchedAgent {
+            record: record.clone(),
+            ..FetchedAgent::default()
+        };
         let config = self.fetch_file(agent, &mut fetched, CONFIG)?;
         let has_no_agency_api = |error: &ErrorRecord| matches!(error.status, Some(404 | 405 | 501));
         if config.is_none() && fetched.record.errors.iter().any(has_no_agency_api) {
-            let mut dump = FetchedAgent { record, ..FetchedAgent::default() };
+            let mut dump = FetchedAgent {
+                record,
+                ..FetchedAgent::default()
+            };
             if self.fetch_file(agent, &mut dump, COORDINATOR_STATE)?.is_some() {
                 dump.record.plan_source = Some(COORDINATOR.to_owned());
                 return Ok(dump);
@@ -149,7 +172,11 @@ impl Fetcher<'_> {
         let file = format!("{}_{}", request.file, agent.label);
         let secrets = Arc::clone(&self.secrets);
         let filter = Filter::new(self.archive.start_part()?, secrets, request.member);
-        let mut sink = BodySink { filter, prefix: Vec::new(), received: agent.received };
+        let mut sink = BodySink {
+            filter,
+            prefix: Vec::new(),
+            received: agent.received,
+        };
         let response = match self.send(agent.target, request, &mut sink) {
             Ok(response) => response,
             Err(ClientError::Http(HttpError::Sink { source, .. })) => return Err(source),
@@ -170,9 +197,7 @@ impl Fetcher<'_> {
         let (part, summary) = sink.filter.finish()?;
         let problem = match request.member {
             _ if !summary.is_json => Some("the response is not JSON".to_owned()),
-            Some(name) if !summary.has_member => {
-                Some(format!("the response has no member '{name}'"))
-            }
+            Some(name) if !summary.has_member => Some(format!("the response has no member '{name}'")),
             _ => None,
         };
         let is_valid = problem.is_none();
@@ -186,12 +211,7 @@ impl Fetcher<'_> {
         Ok(is_valid.then_some(sink.prefix))
     }
 
-    fn send(
-        &self,
-        agent: &DumpTarget,
-        file: FileRequest,
-        sink: &mut BodySink<'_>,
-    ) -> Result<Response, ClientError> {
+    fn send(&self, agent: &DumpTarget, file: FileRequest, sink: &mut BodySink<'_>) -> Result<Response, ClientError> {
         let method = if file.body.is_empty() { "GET" } else { "POST" };
         let mut request = Request::new(method, format!("{}{}", agent.url, file.target))
             .auth(self.auth.header()?)
@@ -206,16 +226,9 @@ impl Fetcher<'_> {
     }
 
     /// Stores a response with another status than 200 as `FILE.error.json`.
-    fn store_error(
-        &self,
-        fetched: &mut FetchedAgent,
-        file: &str,
-        response: &Response,
-        body: &[u8],
-    ) -> io::Result<()> {
+    fn store_error(&self, fetched: &mut FetchedAgent, file: &str, response: &Response, body: &[u8]) -> io::Result<()> {
         let masked = self.mask(body)?;
-        let value: Value = serde_json::from_slice(&masked)
-            .unwrap_or_else(|_| String::from_utf8_lossy(&masked).into());
+        let value: Value = serde_json::from_slice(&masked).unwrap_or_else(|_| String::from_utf8_lossy(&masked).into());
         let headers: BTreeMap<_, _> = response.headers.iter().cloned().collect();
         let text = json!({ "status": response.status, "headers": headers, "body": value });
         // masked again: headers may contain secrets, too

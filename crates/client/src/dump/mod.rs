@@ -23,8 +23,8 @@ mod pack;
 mod read;
 
 pub use create::{
-    CompletedDump, DumpDeduplicator, DumpProgress, cluster_dump_stem, dump_agency,
-    failure_dump_timeout, timestamped_dump_stem, utc_time,
+    CompletedDump, DumpDeduplicator, DumpProgress, cluster_dump_stem, dump_agency, failure_dump_timeout,
+    timestamped_dump_stem, utc_time,
 };
 pub use discover::discover_agents;
 pub use error::DumpError;

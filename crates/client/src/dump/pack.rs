@@ -39,9 +39,16 @@ pub(super) struct NamedPart {
 impl DumpWriter {
     /// Starts a dump in `folder`; creates missing folders.
     pub(super) fn new_in(folder: &Path, format: DumpFormat) -> io::Result<Self> {
-        let folder = if folder.as_os_str().is_empty() { Path::new(".") } else { folder };
+        let folder = if folder.as_os_str().is_empty() {
+            Path::new(".")
+        } else {
+            folder
+        };
         std::fs::create_dir_all(folder)?;
-        Ok(Self { format, folder: folder.to_owned() })
+        Ok(Self {
+            format,
+            folder: folder.to_owned(),
+        })
     }
 
     /// Starts a part.
@@ -64,11 +71,7 @@ impl DumpWriter {
     ///
     /// # Errors
     /// `AlreadyExists` for an existing [`DumpDestination::Exactly`].
-    pub(super) fn finish(
-        self,
-        parts: Vec<NamedPart>,
-        destination: &DumpDestination,
-    ) -> io::Result<PathBuf> {
+    pub(super) fn finish(self, parts: Vec<NamedPart>, destination: &DumpDestination) -> io::Result<PathBuf> {
         let mut file = temporary(0o666).tempfile_in(&self.folder)?;
         match self.format {
             DumpFormat::Gzip => write_gzip(parts, file.as_file_mut())?,
@@ -133,11 +136,7 @@ fn write_gzip(parts: Vec<NamedPart>, file: &mut File) -> io::Result<()> {
     encoder.finish()?.flush()
 }
 
-fn persist_file(
-    mut file: NamedTempFile,
-    destination: &DumpDestination,
-    format: DumpFormat,
-) -> io::Result<PathBuf> {
+fn persist_file(mut file: NamedTempFile, destination: &DumpDestination, format: DumpFormat) -> io::Result<PathBuf> {
     for target in candidates(destination, format) {
         match file.persist_noclobber(&target) {
             Ok(_) => return Ok(target),
@@ -168,14 +167,15 @@ fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<
 }
 
 /// Possible paths of a dump in order of preference.
-fn candidates(
-    destination: &DumpDestination,
-    format: DumpFormat,
-) -> impl Iterator<Item = PathBuf> + '_ {
+fn candidates(destination: &DumpDestination, format: DumpFormat) -> impl Iterator<Item = PathBuf> + '_ {
     (0..100_000_u32).map_while(move |attempt| match destination {
         DumpDestination::Exactly(path) => (attempt == 0).then(|| path.clone()),
         DumpDestination::Folder { folder, stem } => {
-            let number = if attempt == 0 { String::new() } else { format!("_{attempt}") };
+            let number = if attempt == 0 {
+                String::new()
+            } else {
+                format!("_{attempt}")
+            };
             Some(folder.join(format!("{stem}{number}{}", format.file_suffix())))
         }
     })
@@ -198,7 +198,11 @@ mod tests {
             b"a\xffb\xc3",
         ] {
             let packed = archive.write_part(text).unwrap();
-            let part = NamedPart { name: "x".to_owned(), is_json: false, packed };
+            let part = NamedPart {
+                name: "x".to_owned(),
+                is_json: false,
+                packed,
+            };
             let mut file = tempfile::tempfile().unwrap();
             write_gzip(vec![part], &mut file).unwrap();
             file.seek(SeekFrom::Start(0)).unwrap();

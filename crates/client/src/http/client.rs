@@ -12,8 +12,8 @@ use ureq::unversioned::transport::{Connector, RustlsConnector};
 
 use super::current_request::CurrentRequest;
 use super::{
-    AllowedHosts, Auth, Endpoint, HttpError, HttpOptions, HttpPhase, LazyResolver,
-    PollingConnector, Request, Response, Result, current_request, options,
+    AllowedHosts, Auth, Endpoint, HttpError, HttpOptions, HttpPhase, LazyResolver, PollingConnector, Request, Response,
+    Result, current_request, options,
 };
 use crate::Deadline;
 
@@ -49,19 +49,24 @@ impl HttpClient {
             .user_agent(concat!("agencysh/", env!("CARGO_PKG_VERSION")))
             .tls_config(options::ureq_config(&options.tls)?)
             .build();
-        let agent = Agent::with_parts(
-            config,
-            PollingConnector.chain(RustlsConnector::default()),
-            LazyResolver,
-        );
-        Ok(Self { agent, options: options.into() })
+        let agent = Agent::with_parts(config, PollingConnector.chain(RustlsConnector::default()), LazyResolver);
+        Ok(Self {
+            agent,
+            options: options.into(),
+        })
     }
 
     /// Allows only connections to these servers; shares the pool.
     #[must_use]
     pub fn restrict_hosts(&self, hosts: AllowedHosts) -> Self {
-        let options = HttpOptions { hosts: Some(hosts.into()), ..(*self.options).clone() };
-        Self { agent: self.agent.clone(), options: options.into() }
+        let options = HttpOptions {
+            hosts: Some(hosts.into()),
+            ..(*self.options).clone()
+        };
+        Self {
+            agent: self.agent.clone(),
+            options: options.into(),
+        }
     }
 
     /// Sends a request and returns the response, whatever its status.
@@ -72,8 +77,7 @@ impl HttpClient {
     /// [`HttpError`].
     pub fn send(&self, request: Request, deadline: &Deadline) -> Result<Response> {
         let mut body = Vec::new();
-        let mut response =
-            self.send_to(request, deadline, |_| Some(&mut body as &mut dyn Write))?;
+        let mut response = self.send_to(request, deadline, |_| Some(&mut body as &mut dyn Write))?;
         response.body = body;
         Ok(response)
     }
@@ -92,8 +96,9 @@ impl HttpClient {
         sink: impl FnOnce(u16) -> Option<&'s mut dyn Write>,
     ) -> Result<Response> {
         deadline.check().map_err(HttpError::Stopped)?;
-        let timeout =
-            deadline.clamp(request.timeout.unwrap_or(self.options.timeout)).min(MAX_TIMEOUT);
+        let timeout = deadline
+            .clamp(request.timeout.unwrap_or(self.options.timeout))
+            .min(MAX_TIMEOUT);
         if timeout.is_zero() {
             return Err(HttpError::NoTimeLeft { url: request.url });
         }
@@ -103,15 +108,24 @@ impl HttpClient {
         let is_confidential = request.is_confidential();
         let mut redirected_by = None;
         loop {
-            let (endpoint, _) = Endpoint::split_url(&request.url).map_err(|error| {
-                HttpError::BadUrl { url: request.url.clone(), reason: error.to_string() }
+            let (endpoint, _) = Endpoint::split_url(&request.url).map_err(|error| HttpError::BadUrl {
+                url: request.url.clone(),
+                reason: error.to_string(),
             })?;
-            if self.options.hosts.as_ref().is_some_and(|hosts| !hosts.contains_endpoint(&endpoint))
+            if self
+                .options
+                .hosts
+                .as_ref()
+                .is_some_and(|hosts| !hosts.contains_endpoint(&endpoint))
             {
-                return Err(HttpError::HostNotAllowed { endpoint: endpoint.to_string() });
+                return Err(HttpError::HostNotAllowed {
+                    endpoint: endpoint.to_string(),
+                });
             }
             if request.auth.is_some() && !self.may_authenticate_to(&endpoint) {
-                return Err(HttpError::PlaintextAuth { endpoint: endpoint.to_string() });
+                return Err(HttpError::PlaintextAuth {
+                    endpoint: endpoint.to_string(),
+                });
             }
             if let Some(previous) = &redirected_by {
                 check_redirect(previous, &endpoint, is_confidential)?;
@@ -134,16 +148,19 @@ impl HttpClient {
             let location = redirect_target(&request.url, response.headers())?;
             receive(response, endpoint.clone(), String::new(), None, request.max_body_bytes)?;
             if followed == request.max_redirects {
-                return Err(HttpError::TooManyRedirects { limit: followed, location });
+                return Err(HttpError::TooManyRedirects {
+                    limit: followed,
+                    location,
+                });
             }
             followed += 1;
             // each redirect has its own connect timeout
             start = deadline.environment().now();
             redirected_by = Some(endpoint);
             request.url = location;
-            request.headers.retain(|(name, _)| {
-                name.eq_ignore_ascii_case("content-type") && !request.body.is_empty()
-            });
+            request
+                .headers
+                .retain(|(name, _)| name.eq_ignore_ascii_case("content-type") && !request.body.is_empty());
         }
     }
 
@@ -158,8 +175,7 @@ impl HttpClient {
         endpoint: &Endpoint,
         deadline: &Deadline,
     ) -> Result<http::Response<ureq::Body>> {
-        let invalid =
-            |reason: http::Error| translate(ureq::Error::Http(reason), request.url.as_str());
+        let invalid = |reason: http::Error| translate(ureq::Error::Http(reason), request.url.as_str());
         let mut builder = http::Request::builder()
             .method(request.method.as_bytes())
             .uri(parse_uri(&request.url)?);
@@ -175,12 +191,13 @@ impl HttpClient {
             headers.insert(header::AUTHORIZATION, value.map_err(|error| invalid(error.into()))?);
         }
         if matches!(endpoint, Endpoint::Unix { .. }) {
-            headers.entry(header::HOST).or_insert(HeaderValue::from_static("localhost"));
+            headers
+                .entry(header::HOST)
+                .or_insert(HeaderValue::from_static("localhost"));
         }
         if let Some(simulation) = deadline.environment().simulation() {
             let timeout = current_request::remaining(HttpPhase::Read)?;
-            let response =
-                simulation.send(message.map(|()| request.body.clone()), timeout, deadline)?;
+            let response = simulation.send(message.map(|()| request.body.clone()), timeout, deadline)?;
             return Ok(response.map(|body| ureq::Body::builder().data(body)));
         }
 
@@ -201,7 +218,9 @@ impl HttpClient {
 /// [`HttpError::BadRedirect`] to another Unix socket, which no server may choose.
 fn check_redirect(from: &Endpoint, to: &Endpoint, is_confidential: bool) -> Result<()> {
     if is_confidential && from.is_tls() && !to.is_tls() {
-        return Err(HttpError::PlaintextAuth { endpoint: to.to_string() });
+        return Err(HttpError::PlaintextAuth {
+            endpoint: to.to_string(),
+        });
     }
     if matches!(to, Endpoint::Unix { .. }) && from != to {
         return Err(HttpError::BadRedirect { url: from.url() });
@@ -219,7 +238,10 @@ fn receive(
 ) -> Result<Response> {
     let (parts, mut body) = response.into_parts();
     if body.content_length().is_some_and(|length| length > limit) {
-        return Err(HttpError::TooLarge { endpoint: current_request::endpoint_name(), limit });
+        return Err(HttpError::TooLarge {
+            endpoint: current_request::endpoint_name(),
+            limit,
+        });
     }
     let encoding = parts.headers.get(header::CONTENT_ENCODING);
     let mut reader: Box<dyn Read + '_> = Box::new(body.with_config().limit(limit).reader());
@@ -249,9 +271,12 @@ fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> R
             Ok(0) => return Ok(()),
             Ok(amount) => {
                 // a small compressed body can expand to a large one
-                remaining = remaining.checked_sub(amount as u64).ok_or_else(|| {
-                    HttpError::TooLarge { endpoint: current_request::endpoint_name(), limit }
-                })?;
+                remaining = remaining
+                    .checked_sub(amount as u64)
+                    .ok_or_else(|| HttpError::TooLarge {
+                        endpoint: current_request::endpoint_name(),
+                        limit,
+                    })?;
                 sink.write_all(&buffer[..amount]).map_err(|source| HttpError::Sink {
                     endpoint: current_request::endpoint_name(),
                     source,
@@ -275,7 +300,10 @@ fn authorization(auth: &Auth) -> String {
 
 /// Parses a URL; escapes characters that a URI does not allow.
 fn parse_uri(url: &str) -> Result<http::Uri> {
-    let bad = |reason: String| HttpError::BadUrl { url: url.to_owned(), reason };
+    let bad = |reason: String| HttpError::BadUrl {
+        url: url.to_owned(),
+        reason,
+    };
     // `Uri` accepts other characters than ASCII, but would send them as they are
     if url.is_ascii()
         && let Ok(uri) = http::Uri::try_from(url)
@@ -289,9 +317,13 @@ fn parse_uri(url: &str) -> Result<http::Uri> {
 /// The absolute URL in a `Location` header.
 fn redirect_target(url: &str, headers: &http::HeaderMap) -> Result<String> {
     let bad = || HttpError::BadRedirect { url: url.to_owned() };
-    let location =
-        headers.get(header::LOCATION).and_then(|value| value.to_str().ok()).ok_or_else(bad)?;
-    let target = url::Url::parse(url).and_then(|base| base.join(location)).map_err(|_| bad())?;
+    let location = headers
+        .get(header::LOCATION)
+        .and_then(|value| value.to_str().ok())
+        .ok_or_else(bad)?;
+    let target = url::Url::parse(url)
+        .and_then(|base| base.join(location))
+        .map_err(|_| bad())?;
     if !matches!(target.scheme(), "http" | "https") || !target.has_host() {
         return Err(bad());
     }
@@ -318,18 +350,31 @@ fn translate(error: ureq::Error, url: &str) -> HttpError {
     match error {
         ureq::Error::Other(inner) => match inner.downcast::<HttpError>() {
             Ok(ours) => *ours,
-            Err(other) => HttpError::Protocol { endpoint, reason: other.to_string() },
+            Err(other) => HttpError::Protocol {
+                endpoint,
+                reason: other.to_string(),
+            },
         },
         ureq::Error::Io(source) => translate_io(source, endpoint),
-        ureq::Error::BadUri(reason) => HttpError::BadUrl { url: url.to_owned(), reason },
-        ureq::Error::Http(reason) => {
-            HttpError::BadRequest { url: url.to_owned(), reason: reason.to_string() }
-        }
+        ureq::Error::BadUri(reason) => HttpError::BadUrl {
+            url: url.to_owned(),
+            reason,
+        },
+        ureq::Error::Http(reason) => HttpError::BadRequest {
+            url: url.to_owned(),
+            reason: reason.to_string(),
+        },
         ureq::Error::BodyExceedsLimit(limit) => HttpError::TooLarge { endpoint, limit },
         ureq::Error::Rustls(error) => options::error_from_rustls(&error, endpoint),
-        ureq::Error::Tls(reason) => HttpError::Tls { endpoint, reason: reason.to_owned() },
+        ureq::Error::Tls(reason) => HttpError::Tls {
+            endpoint,
+            reason: reason.to_owned(),
+        },
         _ if current_request::is_tls_only() => HttpError::TlsOnly { endpoint },
-        other => HttpError::Protocol { endpoint, reason: other.to_string() },
+        other => HttpError::Protocol {
+            endpoint,
+            reason: other.to_string(),
+        },
     }
 }
 
@@ -339,14 +384,17 @@ fn translate_io(source: std::io::Error, endpoint: String) -> HttpError {
         return options::error_from_rustls(error, endpoint);
     }
     match source.kind() {
-        ErrorKind::UnexpectedEof if current_request::has_received() => {
-            HttpError::Truncated { endpoint }
-        }
+        ErrorKind::UnexpectedEof if current_request::has_received() => HttpError::Truncated { endpoint },
         ErrorKind::UnexpectedEof => HttpError::Closed { endpoint },
-        ErrorKind::InvalidData | ErrorKind::InvalidInput => {
-            HttpError::Protocol { endpoint, reason: source.to_string() }
-        }
-        _ => HttpError::Broken { endpoint, phase: HttpPhase::Read, source },
+        ErrorKind::InvalidData | ErrorKind::InvalidInput => HttpError::Protocol {
+            endpoint,
+            reason: source.to_string(),
+        },
+        _ => HttpError::Broken {
+            endpoint,
+            phase: HttpPhase::Read,
+            source,
+        },
     }
 }
 

@@ -10,10 +10,7 @@ use ureq::http::Uri;
 use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::{ConnectionDetails, Connector, NextTimeout};
 
-use super::{
-    Endpoint, HttpError, HttpPhase, PollingTransport, Result, UreqResult, current_request,
-    to_ureq_error,
-};
+use super::{Endpoint, HttpError, HttpPhase, PollingTransport, Result, UreqResult, current_request, to_ureq_error};
 use crate::POLL_INTERVAL;
 use crate::detached::run_detached;
 
@@ -47,7 +44,9 @@ fn open() -> Result<TcpStream> {
         // blocks while the server's backlog is full
         Some(Endpoint::Unix { path }) => {
             let connected = run_until_deadline(|| UnixStream::connect(path))?;
-            return connected.map(|stream| OwnedFd::from(stream).into()).map_err(unreachable);
+            return connected
+                .map(|stream| OwnedFd::from(stream).into())
+                .map_err(unreachable);
         }
         Some(Endpoint::Tcp { host, port, .. }) => {
             for address in addresses(&host, port)? {
@@ -72,11 +71,16 @@ fn addresses(host: &str, port: u16) -> Result<Vec<SocketAddr>> {
         return Ok(vec![SocketAddr::new(address, port)]);
     }
     if host == "localhost" {
-        return Ok(vec![(Ipv4Addr::LOCALHOST, port).into(), (Ipv6Addr::LOCALHOST, port).into()]);
+        return Ok(vec![
+            (Ipv4Addr::LOCALHOST, port).into(),
+            (Ipv6Addr::LOCALHOST, port).into(),
+        ]);
     }
     let name = (host.to_owned(), port);
-    run_until_deadline(move || name.to_socket_addrs().map(Iterator::collect))?
-        .map_err(|source| HttpError::Resolve { endpoint: current_request::endpoint_name(), source })
+    run_until_deadline(move || name.to_socket_addrs().map(Iterator::collect))?.map_err(|source| HttpError::Resolve {
+        endpoint: current_request::endpoint_name(),
+        source,
+    })
 }
 
 fn connect(address: SocketAddr) -> Result<TcpStream> {
@@ -110,7 +114,10 @@ fn unreachable(source: Error) -> HttpError {
     {
         return timeout;
     }
-    HttpError::Unreachable { endpoint: current_request::endpoint_name(), source }
+    HttpError::Unreachable {
+        endpoint: current_request::endpoint_name(),
+        source,
+    }
 }
 
 #[cfg(test)]
@@ -138,7 +145,16 @@ mod tests {
         };
         let begin = Instant::now();
         let error = outcome(&Deadline::default(), Duration::from_millis(50)).unwrap_err();
-        assert!(matches!(error, HttpError::Timeout { phase: HttpPhase::Connect, .. }), "{error:?}");
+        assert!(
+            matches!(
+                error,
+                HttpError::Timeout {
+                    phase: HttpPhase::Connect,
+                    ..
+                }
+            ),
+            "{error:?}"
+        );
         let deadline = Deadline::after(Some(Duration::from_millis(50)));
         let error = outcome(&deadline, hour).unwrap_err();
         assert!(matches!(error, HttpError::Stopped(_)), "{error:?}");

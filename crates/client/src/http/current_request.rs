@@ -86,10 +86,16 @@ pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
     // cloned, because the deadline's hook may send a request on this thread
     let request = current(|request| {
         let is_connecting = phase == HttpPhase::Connect;
-        let end = if is_connecting { request.connect_end } else { request.end };
+        let end = if is_connecting {
+            request.connect_end
+        } else {
+            request.end
+        };
         (request.deadline.clone(), request.start, end)
     });
-    let Some((deadline, start, end)) = request else { return Ok(Duration::from_secs(1)) };
+    let Some((deadline, start, end)) = request else {
+        return Ok(Duration::from_secs(1));
+    };
     let now = deadline.environment().now();
     // the script's deadline may have changed since the request began
     let remaining = deadline.clamp(end.saturating_duration_since(now));
@@ -99,7 +105,11 @@ pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
     }
     if remaining.is_zero() {
         let after = end.min(now).saturating_duration_since(start);
-        return Err(HttpError::Timeout { endpoint: endpoint_name(), after, phase });
+        return Err(HttpError::Timeout {
+            endpoint: endpoint_name(),
+            after,
+            phase,
+        });
     }
     Ok(remaining)
 }

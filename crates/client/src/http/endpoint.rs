@@ -60,8 +60,9 @@ impl Endpoint {
     /// [`EndpointError`].
     pub fn split_url(url: &str) -> Result<(Self, &str), EndpointError> {
         let after_scheme = url.find("://").map_or(0, |at| at + 3);
-        let end =
-            url[after_scheme..].find(['/', '?', '#']).map_or(url.len(), |at| after_scheme + at);
+        let end = url[after_scheme..]
+            .find(['/', '?', '#'])
+            .map_or(url.len(), |at| after_scheme + at);
         let endpoint = Self::with_ports(&url[..end], 80, 443)?;
         let path = match &endpoint {
             Self::Tcp { host, tls: false, .. } => Self::socket_path_from_host(host),
@@ -75,7 +76,9 @@ impl Endpoint {
             Some((scheme, rest)) => (scheme.to_ascii_lowercase(), rest),
             None => ("tcp".to_owned(), text),
         };
-        let bare = ["http+", "h2+"].iter().find_map(|protocol| scheme.strip_prefix(protocol));
+        let bare = ["http+", "h2+"]
+            .iter()
+            .find_map(|protocol| scheme.strip_prefix(protocol));
         let bare = bare.unwrap_or(&scheme);
         let (default_port, tls) = match bare {
             "http" | "tcp" | "h2" => (plain, false),
@@ -100,7 +103,10 @@ impl Endpoint {
             Self::Tcp { host, port, tls: false } => format!("http://{host}:{port}"),
             Self::Tcp { host, port, tls: true } => format!("https://{host}:{port}"),
             Self::Unix { path } => {
-                format!("http://{}{UNIX_SUFFIX}", hex::encode(path.as_os_str().as_encoded_bytes()))
+                format!(
+                    "http://{}{UNIX_SUFFIX}",
+                    hex::encode(path.as_os_str().as_encoded_bytes())
+                )
             }
         }
     }
@@ -166,7 +172,10 @@ mod tests {
         let endpoint = Endpoint::parse("unix:///tmp/a b.sock").unwrap();
         let url = endpoint.url();
         let host = url.strip_prefix("http://").unwrap();
-        assert_eq!(Endpoint::socket_path_from_host(host), Some(PathBuf::from("/tmp/a b.sock")));
+        assert_eq!(
+            Endpoint::socket_path_from_host(host),
+            Some(PathBuf::from("/tmp/a b.sock"))
+        );
     }
 
     #[test]
@@ -190,7 +199,10 @@ mod tests {
             Endpoint::parse("tcp://0.0.0.0:1"),
             Err(EndpointError::AnyAddress { .. })
         ));
-        assert!(matches!(Endpoint::parse("tcp://[::]:1"), Err(EndpointError::AnyAddress { .. })));
+        assert!(matches!(
+            Endpoint::parse("tcp://[::]:1"),
+            Err(EndpointError::AnyAddress { .. })
+        ));
     }
 
     #[test]

@@ -33,9 +33,7 @@ pub enum HttpError {
     #[error("connections to '{endpoint}' are not allowed")]
     HostNotAllowed { endpoint: String },
     /// Credentials or a body for a server with TLS would go to one without; nothing was sent.
-    #[error(
-        "credentials and bodies for an https:// server are not sent to '{endpoint}', which has no TLS"
-    )]
+    #[error("credentials and bodies for an https:// server are not sent to '{endpoint}', which has no TLS")]
     PlaintextAuth { endpoint: String },
     /// The run is simulated, and this is none of its servers; nothing was sent.
     #[error(
@@ -62,7 +60,11 @@ pub enum HttpError {
     TlsOnly { endpoint: String },
     /// No response in time.
     #[error("timeout after {} s: no response from '{endpoint}'", .after.as_secs_f64())]
-    Timeout { endpoint: String, after: Duration, phase: HttpPhase },
+    Timeout {
+        endpoint: String,
+        after: Duration,
+        phase: HttpPhase,
+    },
     /// The timeout was zero; nothing was sent.
     #[error("no time left for a request to '{url}'")]
     NoTimeLeft { url: String },
@@ -74,7 +76,11 @@ pub enum HttpError {
     Truncated { endpoint: String },
     /// The connection was lost.
     #[error("the connection to '{endpoint}' was lost")]
-    Broken { endpoint: String, phase: HttpPhase, source: std::io::Error },
+    Broken {
+        endpoint: String,
+        phase: HttpPhase,
+        source: std::io::Error,
+    },
     /// The response is not valid HTTP, or cannot be decoded.
     #[error("invalid HTTP response from '{endpoint}': {reason}")]
     Protocol { endpoint: String, reason: String },
@@ -144,10 +150,7 @@ impl HttpError {
     /// Returns whether the server may have received the request, and so may have executed it.
     pub fn may_have_arrived(&self) -> bool {
         match self {
-            Self::Resolve { .. }
-            | Self::Unreachable { .. }
-            | Self::CaFile { .. }
-            | Self::NoTimeLeft { .. } => false,
+            Self::Resolve { .. } | Self::Unreachable { .. } | Self::CaFile { .. } | Self::NoTimeLeft { .. } => false,
             Self::Timeout { phase, .. } => *phase != HttpPhase::Connect,
             _ => !self.is_permanent(),
         }

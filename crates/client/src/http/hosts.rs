@@ -23,9 +23,7 @@ pub enum HostPattern {
 
 /// An invalid [`HostPattern`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "'{text}' names no server: write HOST, HOST:PORT, *.DOMAIN, [IPV6], [IPV6]:PORT or unix:PATH"
-)]
+#[error("'{text}' names no server: write HOST, HOST:PORT, *.DOMAIN, [IPV6], [IPV6]:PORT or unix:PATH")]
 pub struct HostPatternError {
     /// The given text.
     pub text: String,
@@ -40,7 +38,11 @@ impl HostPattern {
         let bad = || HostPatternError { text: text.to_owned() };
         if let Some(path) = text.strip_prefix("unix:") {
             let path = path.strip_prefix("//").unwrap_or(path);
-            return if path.is_empty() { Err(bad()) } else { Ok(Self::Unix(path.into())) };
+            return if path.is_empty() {
+                Err(bad())
+            } else {
+                Ok(Self::Unix(path.into()))
+            };
         }
         let domain = text.strip_prefix("*.").unwrap_or(text);
         let (host, port) = match domain.parse::<Ipv6Addr>() {
@@ -49,7 +51,10 @@ impl HostPattern {
             Err(_) => parse_address(domain).ok_or_else(bad)?,
         };
         let wildcard = &text[..text.len() - domain.len()];
-        Ok(Self::Host { name: format!("{wildcard}{}", normalize(&host)), port })
+        Ok(Self::Host {
+            name: format!("{wildcard}{}", normalize(&host)),
+            port,
+        })
     }
 
     fn matches(&self, host: &str, host_port: u16) -> bool {
@@ -88,9 +93,10 @@ impl AllowedHosts {
     #[must_use]
     pub fn with_endpoints(&self, endpoints: &[Endpoint]) -> Self {
         let added = endpoints.iter().map(|endpoint| match endpoint {
-            Endpoint::Tcp { host, port, .. } => {
-                HostPattern::Host { name: normalize(host), port: Some(*port) }
-            }
+            Endpoint::Tcp { host, port, .. } => HostPattern::Host {
+                name: normalize(host),
+                port: Some(*port),
+            },
             Endpoint::Unix { path } => HostPattern::Unix(path.clone()),
         });
         Self(self.0.iter().cloned().chain(added).collect())

@@ -104,9 +104,7 @@ impl Request {
     pub(super) fn is_confidential(&self) -> bool {
         const SECRET_HEADERS: [&str; 3] = ["authorization", "cookie", "proxy-authorization"];
         let is_secret = |name: &str| SECRET_HEADERS.iter().any(|s| name.eq_ignore_ascii_case(s));
-        self.auth.is_some()
-            || !self.body.is_empty()
-            || self.headers.iter().any(|(name, _)| is_secret(name))
+        self.auth.is_some() || !self.body.is_empty() || self.headers.iter().any(|(name, _)| is_secret(name))
     }
 }
 
@@ -130,6 +128,10 @@ pub struct Response {
 impl Response {
     /// Value of the last header with this lower-case name.
     pub fn header(&self, name: &str) -> Option<&str> {
-        self.headers.iter().rev().find(|(found, _)| found == name).map(|(_, value)| value.as_str())
+        self.headers
+            .iter()
+            .rev()
+            .find(|(found, _)| found == name)
+            .map(|(_, value)| value.as_str())
     }
 }

@@ -63,21 +63,31 @@ pub(super) fn ureq_config(options: &TlsOptions) -> Result<TlsConfig> {
 }
 
 fn roots(options: &TlsOptions) -> Result<RootCerts> {
-    let Some(path) = &options.ca_file else { return Ok(RootCerts::WebPki) };
-    let failed = |reason: String| HttpError::CaFile { path: path.clone(), reason };
+    let Some(path) = &options.ca_file else {
+        return Ok(RootCerts::WebPki);
+    };
+    let failed = |reason: String| HttpError::CaFile {
+        path: path.clone(),
+        reason,
+    };
     let pem = std::fs::read(path).map_err(|error| failed(error.to_string()))?;
     let found: Result<Vec<_>, _> = rustls_pemfile::certs(&mut pem.as_slice()).collect();
     let found = found.map_err(|error| failed(error.to_string()))?;
     if found.is_empty() {
         return Err(failed("the file holds no certificate".to_owned()));
     }
-    Ok(RootCerts::from(found.iter().map(|der| Certificate::from_der(der).to_owned())))
+    Ok(RootCerts::from(
+        found.iter().map(|der| Certificate::from_der(der).to_owned()),
+    ))
 }
 
 /// Converts an error of the handshake or of a TLS connection.
 pub(super) fn error_from_rustls(error: &rustls::Error, endpoint: String) -> HttpError {
     match error {
         rustls::Error::InvalidMessage(_) => HttpError::NoTls { endpoint },
-        other => HttpError::Tls { endpoint, reason: other.to_string() },
+        other => HttpError::Tls {
+            endpoint,
+            reason: other.to_string(),
+        },
     }
 }

@@ -34,7 +34,12 @@ impl PollingTransport {
         socket.set_read_timeout(Some(POLL_INTERVAL))?;
         socket.set_write_timeout(Some(POLL_INTERVAL))?;
         let buffers = LazyBuffers::new(INPUT_BYTES, OUTPUT_BYTES);
-        Ok(Self { socket, buffers, output: Vec::new(), used: false })
+        Ok(Self {
+            socket,
+            buffers,
+            output: Vec::new(),
+            used: false,
+        })
     }
 
     /// Returns whether the connection is open and has no unread input: one system call.
@@ -119,7 +124,11 @@ fn ignore_poll_timeout(error: std::io::Error, phase: HttpPhase) -> UreqResult<()
 }
 
 fn broken(phase: HttpPhase, source: std::io::Error) -> ureq::Error {
-    to_ureq_error(HttpError::Broken { endpoint: current_request::endpoint_name(), phase, source })
+    to_ureq_error(HttpError::Broken {
+        endpoint: current_request::endpoint_name(),
+        phase,
+        source,
+    })
 }
 
 /// Passes our error through ureq.

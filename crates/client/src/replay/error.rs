@@ -17,7 +17,10 @@ pub struct ReplayError {
 impl ReplayError {
     /// Adds the file to a problem.
     pub fn new(file: &Path, problem: ReplayProblem) -> Self {
-        Self { file: file.to_owned(), problem }
+        Self {
+            file: file.to_owned(),
+            problem,
+        }
     }
 
     /// Stable dotted name.
@@ -70,7 +73,11 @@ pub enum ReplayProblem {
     NoLog,
     /// An attribute has the wrong type.
     #[error("`{member}` must be {expected}, but is {found}")]
-    BadMember { member: &'static str, expected: &'static str, found: &'static str },
+    BadMember {
+        member: &'static str,
+        expected: &'static str,
+        found: &'static str,
+    },
     /// An element of the log is invalid.
     #[error("element {position} of the log is invalid: {reason}")]
     BadEntry { position: usize, reason: String },
@@ -78,14 +85,10 @@ pub enum ReplayProblem {
     #[error("the log has two different entries with index {index}")]
     Conflict { index: u64 },
     /// Entries are missing within the log.
-    #[error(
-        "the log has a gap, entry {after} is followed by {next}; nothing after {after} can be replayed"
-    )]
+    #[error("the log has a gap, entry {after} is followed by {next}; nothing after {after} can be replayed")]
     Gap { after: u64, next: u64 },
     /// The log does not start at the first entry and there is no snapshot.
-    #[error(
-        "the log begins at entry {first} and there is no snapshot in `compaction` to start from"
-    )]
+    #[error("the log begins at entry {first} and there is no snapshot in `compaction` to start from")]
     NoStart { first: u64 },
     /// The recording does not contain the requested index.
     #[error("index {at} is out of range, the dump covers {first} to {last}")]

@@ -53,9 +53,10 @@ impl RecordedLog {
         let recording = match (recorded, recorded.as_array().unwrap_or_default()) {
             (Value::Object(object), _) => Self::from_object(object),
             (_, [Value::Object(only)]) if !is_entry(only) => Self::from_object(only),
-            (log, [Value::Object(first), ..]) if is_entry(first) => {
-                parse_log(log).map(|entries| Self { entries, ..Self::default() })
-            }
+            (log, [Value::Object(first), ..]) if is_entry(first) => parse_log(log).map(|entries| Self {
+                entries,
+                ..Self::default()
+            }),
             _ => Err(ReplayProblem::NotADump),
         };
         let file = file.into();
@@ -90,18 +91,29 @@ impl RecordedLog {
             return Err(ReplayProblem::NoLog);
         }
         let tree = state.get("agency").cloned();
-        Ok(Self { index, term, tree, snapshot, entries, ..Self::default() })
+        Ok(Self {
+            index,
+            term,
+            tree,
+            snapshot,
+            entries,
+            ..Self::default()
+        })
     }
 
     /// The entry with this index.
     pub fn entry(&self, index: u64) -> Option<&RecordedEntry> {
-        self.entries.get(self.entries.binary_search_by_key(&index, |entry| entry.index).ok()?)
+        self.entries
+            .get(self.entries.binary_search_by_key(&index, |entry| entry.index).ok()?)
     }
 
     /// The index at which a replay starts: that of the snapshot, or 0 if the log is complete.
     pub fn first_index(&self) -> u64 {
         let is_complete = self.entries.first().is_some_and(|entry| entry.index <= 1);
-        self.snapshot.as_ref().filter(|_| !is_complete).map_or(0, |snapshot| snapshot.index)
+        self.snapshot
+            .as_ref()
+            .filter(|_| !is_complete)
+            .map_or(0, |snapshot| snapshot.index)
     }
 
     /// Index of the last entry up to a time in milliseconds since 1970; the index before the log if there is none.
@@ -112,7 +124,10 @@ impl RecordedLog {
         if self.entries.iter().all(|entry| entry.millis.is_none()) {
             return Err(ReplayError::new(&self.file, ReplayProblem::NoTimestamps));
         }
-        let later = self.entries.iter().find(|entry| entry.millis.is_some_and(|at| at > millis));
+        let later = self
+            .entries
+            .iter()
+            .find(|entry| entry.millis.is_some_and(|at| at > millis));
         Ok(match later {
             Some(entry) => entry.index.saturating_sub(1),
             None => self.entries.last().map_or(0, |entry| entry.index),
@@ -135,7 +150,9 @@ pub(super) fn read_state(file: &Path, agent: Option<&str>) -> Result<Value, Repl
 
 /// Parses the log, sorts it by index and removes duplicates.
 fn parse_log(log: &Value) -> Result<Vec<RecordedEntry>, ReplayProblem> {
-    let Value::Array(elements) = log else { return Err(bad_member("log", "an array", log)) };
+    let Value::Array(elements) = log else {
+        return Err(bad_member("log", "an array", log));
+    };
     let mut entries = Vec::with_capacity(elements.len());
     for (position, element) in elements.iter().enumerate() {
         let entry = RecordedEntry::from_element(element);
@@ -157,7 +174,10 @@ fn parse_snapshot(state: &Object) -> Result<Option<RecordedSnapshot>, ReplayProb
         Some(Value::Object(compaction)) => compaction,
         Some(other) => return Err(bad_member("compaction", "an object", other)),
     };
-    let key = compaction.get("_key").or_else(|| compaction.get("index")).unwrap_or(&Value::Null);
+    let key = compaction
+        .get("_key")
+        .or_else(|| compaction.get("index"))
+        .unwrap_or(&Value::Null);
     let index = required_number("compaction._key", key)?;
     let tree = match compaction.get("readDB").unwrap_or(&Value::Null) {
         Value::Array(trees) if !trees.is_empty() => trees[0].clone(),
@@ -172,7 +192,11 @@ fn required_number(member: &'static str, value: &Value) -> Result<u64, ReplayPro
 }
 
 fn bad_member(member: &'static str, expected: &'static str, found: &Value) -> ReplayProblem {
-    ReplayProblem::BadMember { member, expected, found: type_name(found) }
+    ReplayProblem::BadMember {
+        member,
+        expected,
+        found: type_name(found),
+    }
 }
 
 /// Maximum number of wrappers such as `{"result": …}`.
@@ -189,12 +213,16 @@ pub(crate) fn find_state(object: &Object, wrappers: usize) -> Option<&Object> {
 }
 
 fn has_tree(object: &Object, wrappers: usize) -> bool {
-    ["agency", "readDB", "arango"].iter().any(|name| object.get(name).is_some())
+    ["agency", "readDB", "arango"]
+        .iter()
+        .any(|name| object.get(name).is_some())
         || members(object, wrappers).any(|(_, inner)| has_tree(inner, wrappers - 1))
 }
 
 fn members(object: &Object, wrappers: usize) -> impl Iterator<Item = (&str, &Object)> {
-    let members = object.iter().filter_map(|(name, value)| Some((&**name, value.as_object()?)));
+    let members = object
+        .iter()
+        .filter_map(|(name, value)| Some((&**name, value.as_object()?)));
     members.take(if wrappers == 0 { 0 } else { usize::MAX })
 }
 
@@ -248,16 +276,18 @@ impl RecordedEntry {
         let either = |name, older| members.get(name).or_else(|| members.get(older));
         let key = either("_key", "index").ok_or("it has neither `_key` nor `index`")?;
         let index = number(key).ok_or_else(|| {
-            format!("its index must be a non-negative integer, but is {}", json::to_string(key))
+            format!(
+                "its index must be a non-negative integer, but is {}",
+                json::to_string(key)
+            )
         })?;
-        let operations =
-            match either("request", "query").ok_or("it has neither `request` nor `query`")? {
-                Value::Object(operations) => operations.clone(),
-                other => {
-                    let found = type_name(other);
-                    return Err(format!("its operations must be an object, but are {found}"));
-                }
-            };
+        let operations = match either("request", "query").ok_or("it has neither `request` nor `query`")? {
+            Value::Object(operations) => operations.clone(),
+            other => {
+                let found = type_name(other);
+                return Err(format!("its operations must be an object, but are {found}"));
+            }
+        };
         if operations.iter().any(|(path, value)| is_too_deep(value, levels(path))) {
             return Err(format!("its values have more than {MAX_DEPTH} levels"));
         }
@@ -266,7 +296,13 @@ impl RecordedEntry {
             _ => None,
         });
         let term = members.get("term").and_then(number);
-        Ok(Self { index, term, millis: millis(members), client_id: id, operations })
+        Ok(Self {
+            index,
+            term,
+            millis: millis(members),
+            client_id: id,
+            operations,
+        })
     }
 }
 
@@ -283,9 +319,7 @@ pub(super) fn number(value: &Value) -> Option<u64> {
     match value {
         Value::Int(int) => u64::try_from(*int).ok(),
         Value::UInt(uint) => Some(*uint),
-        Value::String(digits) if digits.bytes().all(|byte| byte.is_ascii_digit()) => {
-            digits.parse().ok()
-        }
+        Value::String(digits) if digits.bytes().all(|byte| byte.is_ascii_digit()) => digits.parse().ok(),
         _ => None,
     }
 }
@@ -298,6 +332,8 @@ fn levels(path: &str) -> usize {
 fn is_too_deep(value: &Value, depth: usize) -> bool {
     depth > MAX_DEPTH
         || value.as_object().is_some_and(|children| {
-            children.iter().any(|(key, child)| is_too_deep(child, depth + levels(key).max(1)))
+            children
+                .iter()
+                .any(|(key, child)| is_too_deep(child, depth + levels(key).max(1)))
         })
 }

@@ -55,23 +55,38 @@ impl RecordedLog {
         mut apply: impl FnMut(&mut Store, &RecordedEntry) -> Result<(), OperationError>,
     ) -> Result<ReplayResult, ReplayError> {
         let (start, tree) = self.start()?;
-        let last = self.entries.last().map_or(0, |entry| entry.index).max(start.unwrap_or(0));
+        let last = self
+            .entries
+            .last()
+            .map_or(0, |entry| entry.index)
+            .max(start.unwrap_or(0));
         let end = at.unwrap_or(last);
         let first = start.unwrap_or(0);
         if !(first..=last).contains(&end) {
             return Err(self.error(ReplayProblem::OutOfRange { at: end, first, last }));
         }
-        let mut replayed = ReplayResult { store: tree, index: end, entries: 0, failed: Vec::new() };
+        let mut replayed = ReplayResult {
+            store: tree,
+            index: end,
+            entries: 0,
+            failed: Vec::new(),
+        };
         let mut previous = start;
         let entries = self.entries.iter().skip_while(|entry| Some(entry.index) <= start);
         for entry in entries.take_while(|entry| entry.index <= end) {
             if let Some(after) = previous.filter(|after| entry.index - after > 1) {
-                return Err(self.error(ReplayProblem::Gap { after, next: entry.index }));
+                return Err(self.error(ReplayProblem::Gap {
+                    after,
+                    next: entry.index,
+                }));
             }
             previous = Some(entry.index);
             replayed.entries += 1;
             if let Err(error) = apply(&mut replayed.store, entry) {
-                replayed.failed.push(FailedEntry { index: entry.index, error });
+                replayed.failed.push(FailedEntry {
+                    index: entry.index,
+                    error,
+                });
             }
         }
         Ok(replayed)
@@ -82,10 +97,10 @@ impl RecordedLog {
         let first = self.entries.first().map(|entry| entry.index);
         match (first, &self.snapshot) {
             (Some(0 | 1), _) => Ok((None, Store::default())),
-            (_, Some(snapshot)) => {
-                Ok((Some(snapshot.index), Store::from_value(snapshot.tree.clone())))
-            }
-            (first, None) => Err(self.error(ReplayProblem::NoStart { first: first.unwrap_or(0) })),
+            (_, Some(snapshot)) => Ok((Some(snapshot.index), Store::from_value(snapshot.tree.clone()))),
+            (first, None) => Err(self.error(ReplayProblem::NoStart {
+                first: first.unwrap_or(0),
+            })),
         }
     }
 
@@ -100,8 +115,10 @@ impl ReplayResult {
     /// # Errors
     /// There is no recorded tree.
     pub fn differences(&self, recording: &RecordedLog) -> Result<Vec<TreeChange>, ReplayError> {
-        let recorded =
-            recording.tree.as_ref().ok_or_else(|| recording.error(ReplayProblem::NoTree))?;
+        let recorded = recording
+            .tree
+            .as_ref()
+            .ok_or_else(|| recording.error(ReplayProblem::NoTree))?;
         // an error is impossible, as nothing cancels the comparison
         let changes = diff_trees(recorded, self.store.root(), &|| ControlFlow::Continue(()));
         Ok(changes.unwrap_or_default())
@@ -123,9 +140,10 @@ fn find_tree(file: &Path, recorded: &Value) -> Result<Map<String, Json>, ReplayE
             Some(tree) => tree.into(),
             None => recording.replay(None)?.store.root().into(),
         },
-        Err(ReplayError { problem: ReplayProblem::NoLog | ReplayProblem::NotADump, .. }) => {
-            extract_tree(recorded).map(Json::from).unwrap_or_default()
-        }
+        Err(ReplayError {
+            problem: ReplayProblem::NoLog | ReplayProblem::NotADump,
+            ..
+        }) => extract_tree(recorded).map(Json::from).unwrap_or_default(),
         Err(error) => return Err(error),
     };
     match tree {
@@ -142,7 +160,8 @@ mod tests {
 
     fn tree(text: &str) -> Result<String, &'static str> {
         let tree = find_tree(Path::new("file"), &json::parse(text.as_bytes()).unwrap());
-        tree.map(|tree| Json::from(tree).to_string()).map_err(|error| error.kind())
+        tree.map(|tree| Json::from(tree).to_string())
+            .map_err(|error| error.kind())
     }
 
     #[test]

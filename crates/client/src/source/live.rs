@@ -18,10 +18,7 @@ const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time after which the lack of a leader is reported; an election takes less.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(super) fn history(
-    client: &AgencyClient,
-    visit: &mut dyn FnMut(&Revision),
-) -> Result<Option<Gap>, SourceError> {
+pub(super) fn history(client: &AgencyClient, visit: &mut dyn FnMut(&Revision)) -> Result<Option<Gap>, SourceError> {
     let route = client.find_route()?;
     let gap = match RecordedLog::from_value("", &client.state_by(&route)?) {
         Ok(log) => visit_log(&log, None, client.deadline(), visit)?,
@@ -41,7 +38,11 @@ pub(super) fn follow(
     let mut reported = None;
 
     loop {
-        let route = if is_leader_known { Ok(Route::Leader) } else { client.find_route() };
+        let route = if is_leader_known {
+            Ok(Route::Leader)
+        } else {
+            client.find_route()
+        };
         let read = route.and_then(|route| {
             let revisions = match route {
                 Route::Leader => poll(&client, &last)?,
@@ -87,19 +88,21 @@ fn connection_gap(error: &ClientError) -> Gap {
     Gap {
         what: "the agency".to_owned(),
         reason: error.to_string(),
-        next_step: "check the servers and the connection; reading continues when they respond"
-            .to_owned(),
+        next_step: "check the servers and the connection; reading continues when they respond".to_owned(),
     }
 }
 
 /// Waits for entries of the leader's log. They have no times, so they get that of their arrival.
 fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientError> {
-    let next = if last.index == 0 { 0 } else { last.index.saturating_add(1) };
+    let next = if last.index == 0 {
+        0
+    } else {
+        last.index.saturating_add(1)
+    };
     let mut poll = client.poll(next, POLL_TIMEOUT)?;
 
     // Another agency is behind the endpoint now, or entries are missing.
-    let is_broken =
-        poll.commit_index < last.index || poll.log.first().is_some_and(|entry| entry.index != next);
+    let is_broken = poll.commit_index < last.index || poll.log.first().is_some_and(|entry| entry.index != next);
     if poll.snapshot.is_none() && is_broken {
         poll = client.poll(0, POLL_TIMEOUT)?;
     }
@@ -107,7 +110,13 @@ fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientE
     let time = Some(client.deadline().environment().system_now());
     let revision = |index, tree: Value| {
         let term = Tree::new(tree.clone()).number("/.agency/term");
-        Revision { index, term: term.or(last.term), time, client_id: None, tree }
+        Revision {
+            index,
+            term: term.or(last.term),
+            time,
+            client_id: None,
+            tree,
+        }
     };
     if let Some(tree) = poll.snapshot {
         return Ok(vec![revision(poll.commit_index, tree.into())]);
@@ -125,17 +134,12 @@ fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientE
 }
 
 /// Reads the whole state where there is no poll: at a coordinator or a follower.
-fn read_again(
-    client: &AgencyClient,
-    route: &Route,
-    last: &Revision,
-) -> Result<Vec<Revision>, ClientError> {
+fn read_again(client: &AgencyClient, route: &Route, last: &Revision) -> Result<Vec<Revision>, ClientError> {
     let state = client.state_by(route)?;
-    let log =
-        RecordedLog::from_value("", &state).map_err(|error| ClientError::InvalidResponse {
-            endpoint: client.endpoints().join(", "),
-            reason: error.problem.to_string(),
-        })?;
+    let log = RecordedLog::from_value("", &state).map_err(|error| ClientError::InvalidResponse {
+        endpoint: client.endpoints().join(", "),
+        reason: error.problem.to_string(),
+    })?;
 
     // Entries after the index of the tree are not committed yet.
     let committed = log.index.unwrap_or(u64::MAX);
@@ -153,14 +157,22 @@ fn read_again(
     }
 
     let mut store = Store::from_value(last.tree.clone());
-    let new =
-        log.entries.iter().filter(|entry| entry.index > last.index && entry.index <= committed);
+    let new = log
+        .entries
+        .iter()
+        .filter(|entry| entry.index > last.index && entry.index <= committed);
     let revisions = new.map(|entry| {
         // An entry that fails has no effect in the agency either.
         let _ = store.apply_legacy(&entry.operations);
         let tree = store.root().clone();
         let client_id = Some(entry.client_id.clone().unwrap_or_default());
-        Revision { index: entry.index, term: entry.term, time: entry.time(), client_id, tree }
+        Revision {
+            index: entry.index,
+            term: entry.term,
+            time: entry.time(),
+            client_id,
+            tree,
+        }
     });
     Ok(revisions.collect())
 }

@@ -47,9 +47,13 @@ impl From<Stop> for SourceError {
 impl SourceError {
     fn of_dump(error: DumpError, deadline: &Deadline) -> Self {
         match (&error, deadline.check()) {
-            (DumpError::Malformed { source: LenientParseError::Cancelled, .. }, Err(stop)) => {
-                stop.into()
-            }
+            (
+                DumpError::Malformed {
+                    source: LenientParseError::Cancelled,
+                    ..
+                },
+                Err(stop),
+            ) => stop.into(),
             _ => Self::Dump(error),
         }
     }

@@ -102,7 +102,11 @@ impl LogPosition {
         };
 
         let since_epoch = position.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        let length = if since_epoch.subsec_nanos() == 0 { REST_OF_SECOND } else { Duration::ZERO };
+        let length = if since_epoch.subsec_nanos() == 0 {
+            REST_OF_SECOND
+        } else {
+            Duration::ZERO
+        };
         Some(match time?.duration_since(position) {
             Err(_) => Ordering::Less,
             Ok(after) if after.as_millis() <= length.as_millis() => Ordering::Equal,
@@ -145,7 +149,9 @@ mod tests {
     #[test]
     fn a_time_without_a_fraction_is_a_whole_second() {
         let compare = |position, entry| {
-            LogPosition::Time(time(position)).compare_entry(1, Some(time(entry))).unwrap()
+            LogPosition::Time(time(position))
+                .compare_entry(1, Some(time(entry)))
+                .unwrap()
         };
         assert!(compare("2026-03-01 10:00:01", "2026-03-01 10:00:00.999").is_lt());
         assert!(compare("2026-03-01 10:00:01", "2026-03-01 10:00:01.999").is_eq());

@@ -26,16 +26,27 @@ pub struct DumpAt {
 
 impl DumpAt {
     pub(super) fn new(dump: Dump, at: Option<Moment>, deadline: Deadline) -> Self {
-        Self { dump, at, deadline, log: OnceLock::new() }
+        Self {
+            dump,
+            at,
+            deadline,
+            log: OnceLock::new(),
+        }
     }
 
     pub(super) fn snapshot(&self) -> Result<Snapshot, SourceError> {
-        let Some(moment) = self.at else { return self.read(|cancel| self.dump.snapshot(cancel)) };
+        let Some(moment) = self.at else {
+            return self.read(|cancel| self.dump.snapshot(cancel));
+        };
         let (index, time) = self.locate(moment)?;
 
         // The agents are known for the end of the dump only.
         let snapshot = Snapshot::of_dump(self.tree_at(index)?, time, Agents::default());
-        Ok(Snapshot { index: Some(index), gaps: self.gaps_at(index, time)?, ..snapshot })
+        Ok(Snapshot {
+            index: Some(index),
+            gaps: self.gaps_at(index, time)?,
+            ..snapshot
+        })
     }
 
     /// After the last entry, the silence of a log means that nothing has happened only if it is a leader's.
@@ -45,8 +56,7 @@ impl DumpAt {
             return Ok(Vec::new());
         }
 
-        let Snapshot { agents, mut gaps, .. } = match self.read(|cancel| self.dump.snapshot(cancel))
-        {
+        let Snapshot { agents, mut gaps, .. } = match self.read(|cancel| self.dump.snapshot(cancel)) {
             // A log alone tells nothing about the agents.
             Err(SourceError::Dump(_)) => return Ok(Vec::new()),
             end => end?,
@@ -54,9 +64,7 @@ impl DumpAt {
         if !agents.agents.is_empty() && agents.leader_id.is_none() {
             gaps.push(Gap {
                 what: "the state at that time".to_owned(),
-                reason:
-                    "the log ends earlier, and the agency had no leader when the dump was taken"
-                        .to_owned(),
+                reason: "the log ends earlier, and the agency had no leader when the dump was taken".to_owned(),
                 next_step: "read the dump without --at".to_owned(),
             });
         }
@@ -70,11 +78,12 @@ impl DumpAt {
         }
     }
 
-    pub(super) fn history(
-        &self,
-        visit: &mut dyn FnMut(&Revision),
-    ) -> Result<Option<Gap>, SourceError> {
-        let end = self.at.map(|moment| self.locate(moment)).transpose()?.map(|(index, _)| index);
+    pub(super) fn history(&self, visit: &mut dyn FnMut(&Revision)) -> Result<Option<Gap>, SourceError> {
+        let end = self
+            .at
+            .map(|moment| self.locate(moment))
+            .transpose()?
+            .map(|(index, _)| index);
         match self.log() {
             Ok(log) => visit_log(log, end, &self.deadline, visit),
             Err(SourceError::Replay(error)) => Ok(Some(log_gap(&error))),
@@ -82,10 +91,7 @@ impl DumpAt {
         }
     }
 
-    fn read<T>(
-        &self,
-        read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>,
-    ) -> Result<T, SourceError> {
+    fn read<T>(&self, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T, SourceError> {
         let cancel = || {
             if self.deadline.is_stopped() {
                 ControlFlow::Break(())
@@ -128,17 +134,14 @@ impl DumpAt {
         let end = self.dump.time_ended().map_or(last, |ended| ended.max(last));
 
         let position = moment.position(Some(start), end);
-        let is_later = |entry: &RecordedEntry| {
-            position.compare_entry(entry.index, entry.time()) == Some(Ordering::Greater)
-        };
+        let is_later =
+            |entry: &RecordedEntry| position.compare_entry(entry.index, entry.time()) == Some(Ordering::Greater);
         let is_covered = position.compare_entry(0, Some(start)) != Some(Ordering::Greater)
             && position.compare_entry(0, Some(end)) != Some(Ordering::Less);
         let found = entries().take_while(|entry| !is_later(entry)).last();
 
         match (position, found) {
-            (LogPosition::Time(time), Some(entry)) if is_covered => {
-                Ok((entry.index, entry.time().max(Some(time))))
-            }
+            (LogPosition::Time(time), Some(entry)) if is_covered => Ok((entry.index, entry.time().max(Some(time)))),
             _ => Err(SourceError::Unavailable(format!(
                 "the dump does not have that time; its log covers {} to {}",
                 timestamp(start),
@@ -182,9 +185,7 @@ pub(super) fn visit_log(
 
     match replayed {
         Ok(_) => Ok(None),
-        Err(error) if matches!(error.problem, ReplayProblem::OutOfRange { .. }) => {
-            Err(error.into())
-        }
+        Err(error) if matches!(error.problem, ReplayProblem::OutOfRange { .. }) => Err(error.into()),
         Err(error) => Ok(Some(log_gap(&error))),
     }
 }

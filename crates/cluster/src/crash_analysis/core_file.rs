@@ -26,7 +26,9 @@ pub(crate) fn with_core_files<T>(spawn: impl FnOnce() -> T) -> T {
     // the limit belongs to the whole process; setting it only in the child would need unsafe code
     static LIMIT: std::sync::Mutex<()> = std::sync::Mutex::new(());
     let _guard = agencysh_client::lock(&LIMIT);
-    let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_CORE) else { return spawn() };
+    let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_CORE) else {
+        return spawn();
+    };
 
     // if this fails, the report of a crash says that there is no core file
     let _ = setrlimit(Resource::RLIMIT_CORE, hard, hard);
@@ -37,22 +39,17 @@ pub(crate) fn with_core_files<T>(spawn: impl FnOnce() -> T) -> T {
 
 /// Returns whether the default action of a signal writes a core file; see signal(7).
 pub(crate) fn dumps_core(signal: i32) -> bool {
-    use Signal::{
+    use Signal::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGQUIT, SIGSEGV, SIGSYS, SIGTRAP, SIGXCPU, SIGXFSZ};
+    [
         SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGQUIT, SIGSEGV, SIGSYS, SIGTRAP, SIGXCPU, SIGXFSZ,
-    };
-    [SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGQUIT, SIGSEGV, SIGSYS, SIGTRAP, SIGXCPU, SIGXFSZ]
-        .iter()
-        .any(|known| *known as i32 == signal)
+    ]
+    .iter()
+    .any(|known| *known as i32 == signal)
 }
 
 /// The core file of a crashed server whose working directory was `home`. One that systemd has is copied to `output`.
 /// The error says why there is none, and names the remedy.
-pub(super) fn find(
-    crash: &Crash,
-    home: &Path,
-    output: &Path,
-    limit: TimeLimit<'_>,
-) -> Result<PathBuf, String> {
+pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'_>) -> Result<PathBuf, String> {
     // a core in the server's folder was moved when it ended
     let prefix = format!("{}_{}_core", crash.server, crash.pid);
     if let Some(moved) = crash.files.iter().find(|file| file_name(file).starts_with(&prefix)) {
@@ -98,18 +95,20 @@ fn find_by_pattern(pattern: &str, home: &Path, pid: i64) -> Option<PathBuf> {
     let root = if pattern.starts_with('/') { Path::new("/") } else { home };
 
     // `kernel.core_uses_pid` appends the pid
-    [format!("{pattern}.%p"), pattern.to_owned()].iter().find_map(|pattern| {
-        let mut paths = vec![root.to_owned()];
-        for part in pattern.split('/').filter(|part| !part.is_empty()) {
-            paths = paths.iter().flat_map(|folder| entries(folder, part, &pid)).collect();
-        }
+    [format!("{pattern}.%p"), pattern.to_owned()]
+        .iter()
+        .find_map(|pattern| {
+            let mut paths = vec![root.to_owned()];
+            for part in pattern.split('/').filter(|part| !part.is_empty()) {
+                paths = paths.iter().flat_map(|folder| entries(folder, part, &pid)).collect();
+            }
 
-        let files = paths.into_iter().filter_map(|path| {
-            let file = path.metadata().ok().filter(|file| file.is_file() && file.len() > 0)?;
-            Some((file.modified().ok()?, path))
-        });
-        files.max().map(|(_, path)| path)
-    })
+            let files = paths.into_iter().filter_map(|path| {
+                let file = path.metadata().ok().filter(|file| file.is_file() && file.len() > 0)?;
+                Some((file.modified().ok()?, path))
+            });
+            files.max().map(|(_, path)| path)
+        })
 }
 
 /// The entries of a folder that match one part of a pattern.
@@ -117,14 +116,22 @@ fn entries(folder: &Path, pattern: &str, pid: &str) -> Vec<PathBuf> {
     if !pattern.contains('%') {
         return vec![folder.join(pattern)];
     }
-    let paths = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let paths = std::fs::read_dir(folder)
+        .into_iter()
+        .flatten()
+        .flatten()
+        .map(|entry| entry.path());
     paths.filter(|path| matches(pattern, &file_name(path), pid)).collect()
 }
 
 /// Returns whether the kernel can have made `name` of `pattern` for the process `pid`.
 fn matches(pattern: &str, name: &str, pid: &str) -> bool {
-    let Some((literal, field)) = pattern.split_once('%') else { return pattern == name };
-    let Some(name) = name.strip_prefix(literal) else { return false };
+    let Some((literal, field)) = pattern.split_once('%') else {
+        return pattern == name;
+    };
+    let Some(name) = name.strip_prefix(literal) else {
+        return false;
+    };
 
     let mut characters = field.chars();
     let (field, rest) = (characters.next(), characters.as_str());
@@ -141,9 +148,7 @@ fn matches(pattern: &str, name: &str, pid: &str) -> bool {
         // outside of a container, the process has another pid, which is not known here
         Some('P') if Path::new("/.dockerenv").exists() => after_any(|digit| digit.is_ascii_digit()),
         Some('P') => after(pid),
-        Some('c' | 'C' | 'd' | 'g' | 'i' | 'I' | 's' | 't' | 'u') => {
-            after_any(|digit| digit.is_ascii_digit())
-        }
+        Some('c' | 'C' | 'd' | 'g' | 'i' | 'I' | 's' | 't' | 'u') => after_any(|digit| digit.is_ascii_digit()),
         Some('e' | 'E' | 'f' | 'h') => after_any(|_| true),
         // the kernel drops unknown fields
         _ => after(""),
@@ -232,7 +237,12 @@ mod tests {
         // written by another process: a file that this one has had open may be busy after a concurrent fork
         let script = "#!/bin/sh\n[ -e $0.asked ] || { : >$0.asked; exit 1; }\necho $5 $6 >$4";
         let mut write = Command::new("sh");
-        write.args(["-c", r#"printf %s "$1" >"$0""#]).arg(&program).arg(script).status().unwrap();
+        write
+            .args(["-c", r#"printf %s "$1" >"$0""#])
+            .arg(&program)
+            .arg(script)
+            .status()
+            .unwrap();
         std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
 
         from_systemd(&program, 17, &core, limit).unwrap();

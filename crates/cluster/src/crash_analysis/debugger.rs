@@ -15,8 +15,7 @@ use super::tool::{self, TimeLimit};
 const MAX_FRAMES: usize = 200;
 
 /// lldb's defaults differ between its versions, and lack the id of the thread.
-const LLDB_THREAD_FORMAT: &str =
-    r#""thread #${thread.index}, tid = ${thread.id%tid}{, name = '${thread.name}'}\n""#;
+const LLDB_THREAD_FORMAT: &str = r#""thread #${thread.index}, tid = ${thread.id%tid}{, name = '${thread.name}'}\n""#;
 const LLDB_FRAME_FORMAT: &str = concat!(
     r#""frame #${frame.index}: ${frame.pc} {${function.name}}{ from ${module.file.basename}}"#,
     r#"{ at ${line.file.basename}:${line.number}}\n""#
@@ -41,8 +40,11 @@ enum Debugger {
 
 impl Debugger {
     /// In the order of preference.
-    const ALL: [Self; 2] =
-        if cfg!(target_os = "macos") { [Self::Lldb, Self::Gdb] } else { [Self::Gdb, Self::Lldb] };
+    const ALL: [Self; 2] = if cfg!(target_os = "macos") {
+        [Self::Lldb, Self::Gdb]
+    } else {
+        [Self::Gdb, Self::Lldb]
+    };
 
     fn name(self) -> &'static str {
         match self {
@@ -136,13 +138,19 @@ pub(super) fn threads(
 
 /// Explains the output of a debugger that has no stacks.
 fn failure(debugger: &str, text: &str, file: &Path) -> String {
-    if ["Operation not permitted", "Not allowed to attach"].iter().any(|sign| text.contains(sign)) {
+    if ["Operation not permitted", "Not allowed to attach"]
+        .iter()
+        .any(|sign| text.contains(sign))
+    {
         return format!(
             "{debugger} has no permission to attach; allow it with `sudo sysctl kernel.yama.ptrace_scope=0`, in a \
              container with `--cap-add SYS_PTRACE`, and end other debuggers of the process"
         );
     }
-    let last = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("no output");
+    let last = text
+        .lines()
+        .rfind(|line| !line.trim().is_empty())
+        .unwrap_or("no output");
     format!("{debugger} shows no threads ({last}), see {}", file.display())
 }
 

@@ -76,7 +76,11 @@ pub struct IncidentMonitor {
 impl IncidentMonitor {
     /// A monitor that writes to the folder `output`, which is created when it is needed.
     pub fn new(output: PathBuf) -> Self {
-        Self { output, crashes: BTreeSet::new(), readers: BTreeMap::new() }
+        Self {
+            output,
+            crashes: BTreeSet::new(),
+            readers: BTreeMap::new(),
+        }
     }
 
     /// Ignores all that has happened so far, in clusters that others have used before.
@@ -88,11 +92,7 @@ impl IncidentMonitor {
     }
 
     /// The crashes and the errors of sanitizers since the last call. Leaks appear when a server has stopped.
-    pub fn new_incidents(
-        &mut self,
-        clusters: &[Cluster],
-        interrupted: &dyn Fn() -> bool,
-    ) -> Vec<Incident> {
+    pub fn new_incidents(&mut self, clusters: &[Cluster], interrupted: &dyn Fn() -> bool) -> Vec<Incident> {
         let limit = TimeLimit::new(ANALYSIS_TIMEOUT, interrupted);
         let mut incidents = Vec::new();
         for cluster in clusters {
@@ -127,8 +127,7 @@ impl IncidentMonitor {
         let mut suspects = Vec::new();
         for cluster in clusters {
             let backend = cluster.backend();
-            let wants_all =
-                backend.kind() == BackendKind::Processes && backend.capabilities().real_servers;
+            let wants_all = backend.kind() == BackendKind::Processes && backend.capabilities().real_servers;
             for server in settled_processes(cluster, limit) {
                 let Some(pid) = server.process_id() else { continue };
                 if server.state != State::Running || is_suspended(pid) || interrupted() {
@@ -151,9 +150,7 @@ impl IncidentMonitor {
 
     fn new_crashes(&mut self, cluster: &Cluster) -> Vec<Crash> {
         let mut crashes = cluster.crashes();
-        crashes.retain(|crash| {
-            self.crashes.insert((cluster.number(), crash.server.clone(), crash.pid))
-        });
+        crashes.retain(|crash| self.crashes.insert((cluster.number(), crash.server.clone(), crash.pid)));
         crashes
     }
 
@@ -166,13 +163,7 @@ impl IncidentMonitor {
         reports.collect()
     }
 
-    fn crash(
-        &self,
-        crash: &Crash,
-        server: Option<&Server>,
-        report: Option<&str>,
-        limit: TimeLimit<'_>,
-    ) -> Incident {
+    fn crash(&self, crash: &Crash, server: Option<&Server>, report: Option<&str>, limit: TimeLimit<'_>) -> Incident {
         let mut details = Vec::new();
         if let Some(report) = report {
             details.extend(self.report_details(&crash.server, crash.pid, report));
@@ -193,7 +184,11 @@ impl IncidentMonitor {
         if !crash.log.is_empty() {
             details.push(("log", crash.log.clone()));
         }
-        Incident { kind: IncidentKind::Crash, message: crash.to_string(), details }
+        Incident {
+            kind: IncidentKind::Crash,
+            message: crash.to_string(),
+            details,
+        }
     }
 
     fn core_details(
@@ -210,8 +205,7 @@ impl IncidentMonitor {
 
         let file = self.file(&crash.server, crash.pid, "stacks");
         let debuggee = Debuggee::Core { program, core: &core };
-        let mut details = match debugger::threads(debuggee, &file, limit.at_most(DEBUGGER_TIMEOUT))
-        {
+        let mut details = match debugger::threads(debuggee, &file, limit.at_most(DEBUGGER_TIMEOUT)) {
             Ok((threads, _)) if is_other_process(&threads, crash.pid) => {
                 let reason = format!(
                     "the core file {} is that of another process; add %p to the system's kernel.core_pattern",
@@ -228,22 +222,25 @@ impl IncidentMonitor {
 
     fn hang(&self, server: &str, pid: u32, responds: bool, limit: TimeLimit<'_>) -> Incident {
         let file = self.file(server, pid.into(), "stacks");
-        let (details, is_busy) =
-            match debugger::threads(Debuggee::Process(pid), &file, limit.at_most(DEBUGGER_TIMEOUT))
-            {
-                Ok((threads, debugger)) => {
-                    let is_busy = !threads.iter().all(Thread::is_idle);
-                    (stack_details(&threads, false, debugger, &file), is_busy)
-                }
-                Err(reason) => (vec![("no stacks", reason)], false),
-            };
+        let (details, is_busy) = match debugger::threads(Debuggee::Process(pid), &file, limit.at_most(DEBUGGER_TIMEOUT))
+        {
+            Ok((threads, debugger)) => {
+                let is_busy = !threads.iter().all(Thread::is_idle);
+                (stack_details(&threads, false, debugger, &file), is_busy)
+            }
+            Err(reason) => (vec![("no stacks", reason)], false),
+        };
 
         let (kind, state) = match (responds, is_busy) {
             (false, _) => (IncidentKind::Hang, "does not respond"),
             (true, true) => (IncidentKind::Hang, "responds, but has busy or blocked threads"),
             (true, false) => (IncidentKind::Idle, "responds"),
         };
-        Incident { kind, message: format!("{server} (process {pid}) {state}"), details }
+        Incident {
+            kind,
+            message: format!("{server} (process {pid}) {state}"),
+            details,
+        }
     }
 
     /// Appends a report to the server's file in the output directory, as its own folder may be removed.
@@ -264,14 +261,12 @@ impl IncidentMonitor {
     }
 }
 
-fn stack_details(
-    threads: &[Thread],
-    has_crashed: bool,
-    debugger: &str,
-    file: &Path,
-) -> Vec<(&'static str, String)> {
+fn stack_details(threads: &[Thread], has_crashed: bool, debugger: &str, file: &Path) -> Vec<(&'static str, String)> {
     let source = format!("{}, by {debugger}", file.display());
-    vec![("stacks", stacks::summary(threads, has_crashed)), ("all stacks", source)]
+    vec![
+        ("stacks", stacks::summary(threads, has_crashed)),
+        ("all stacks", source),
+    ]
 }
 
 /// On Linux the main thread has the id of the process.
@@ -316,7 +311,9 @@ fn responds(cluster: &Cluster, server: &Server) -> bool {
 /// A field of `/proc/PID/status`; `None` on other systems than Linux.
 fn process_status(pid: u32, field: &str) -> Option<String> {
     let status = tool::read_output(Path::new(&format!("/proc/{pid}/status")));
-    status.lines().find_map(|line| Some(line.strip_prefix(field)?.trim().to_owned()))
+    status
+        .lines()
+        .find_map(|line| Some(line.strip_prefix(field)?.trim().to_owned()))
 }
 
 /// Also true if another process than the cluster's owner has sent SIGSTOP.

@@ -27,7 +27,12 @@ fn gdb_thread(line: &str) -> Option<Thread> {
     let (number, rest) = line.strip_prefix("Thread ")?.strip_suffix("):")?.split_once(" (")?;
     let id = ["LWP ", "process "].iter().find_map(|label| number_after(rest, label));
     let name = between(rest, "\"", "\"").map(str::to_owned);
-    Some(Thread { number: number.parse().ok()?, id, name, ..Thread::default() })
+    Some(Thread {
+        number: number.parse().ok()?,
+        id,
+        name,
+        ..Thread::default()
+    })
 }
 
 /// Parses `#1  0x00007f2c in function (argument=...) at file.c:25`, or `… from library`.
@@ -35,8 +40,10 @@ fn gdb_frame(line: &str) -> Option<Frame> {
     let (number, rest) = line.strip_prefix('#')?.split_once(' ')?;
     number.parse::<u32>().ok()?;
     let rest = rest.trim();
-    let rest =
-        rest.split_once(" in ").filter(|_| rest.starts_with("0x")).map_or(rest, |(_, rest)| rest);
+    let rest = rest
+        .split_once(" in ")
+        .filter(|_| rest.starts_with("0x"))
+        .map_or(rest, |(_, rest)| rest);
 
     let located = rest.rsplit_once(") at ").or_else(|| rest.rsplit_once(") from "));
     let (call, location) = located.map_or((rest, None), |(call, place)| (call, Some(place)));
@@ -48,7 +55,9 @@ fn gdb_frame(line: &str) -> Option<Frame> {
 /// The threads in the output of `thread backtrace all`, with the formats that `debugger` sets.
 pub(super) fn lldb(text: &str) -> Vec<Thread> {
     // before the command, lldb shows the top frame of each stopped thread
-    let text = text.rsplit_once("(lldb) thread backtrace").map_or("", |(_, output)| output);
+    let text = text
+        .rsplit_once("(lldb) thread backtrace")
+        .map_or("", |(_, output)| output);
 
     let mut threads: Vec<Thread> = Vec::new();
     for line in text.lines() {
@@ -84,7 +93,12 @@ fn between<'a>(text: &'a str, begin: &str, end: &str) -> Option<&'a str> {
 }
 
 fn number_after(text: &str, label: &str) -> Option<i64> {
-    text.split_once(label)?.1.split(|digit: char| !digit.is_ascii_digit()).next()?.parse().ok()
+    text.split_once(label)?
+        .1
+        .split(|digit: char| !digit.is_ascii_digit())
+        .next()?
+        .parse()
+        .ok()
 }
 
 #[cfg(test)]
@@ -132,7 +146,10 @@ Thread 2 (LWP 18 "Sched Worker"):
 Backtrace stopped: previous frame inner to this frame (corrupt stack?)
 "#;
         let threads = gdb(text);
-        assert_eq!((threads[0].id, threads[0].name.as_deref()), (Some(18), Some("Sched Worker")));
+        assert_eq!(
+            (threads[0].id, threads[0].name.as_deref()),
+            (Some(18), Some("Sched Worker"))
+        );
         let expected = [
             "??",
             "<signal handler called>",

@@ -60,12 +60,18 @@ fn options(defaults: &str, given: &str, log: &Path) -> String {
     // in quotes, as spaces, commas and colons separate options
     let log = format!("log_path=\"{}\":log_exe_name=true", log.display());
     let all = [defaults, given, suppressions.as_deref().unwrap_or_default(), &log];
-    all.into_iter().filter(|options| !options.is_empty()).collect::<Vec<_>>().join(":")
+    all.into_iter()
+        .filter(|options| !options.is_empty())
+        .collect::<Vec<_>>()
+        .join(":")
 }
 
 /// The name that a sanitizer gave a file, which gets a prefix in the output directory; `None` for other files.
 pub(crate) fn report_name(name: &str) -> Option<&str> {
-    [SHARED_LOG, TSAN_LOG].iter().find_map(|log| name.find(log)).map(|start| &name[start..])
+    [SHARED_LOG, TSAN_LOG]
+        .iter()
+        .find_map(|log| name.find(log))
+        .map(|start| &name[start..])
 }
 
 /// Reads the reports of one server as they grow: TSan and UBSan let it continue after an error.
@@ -116,8 +122,7 @@ fn read_from(path: &Path, offset: &mut u64) -> io::Result<String> {
 
 /// The reports of UBSan in a server's log: `FILE:LINE:COLUMN: runtime error: …`, and the frames after it.
 fn ubsan_lines(log: &str) -> String {
-    let is_place =
-        |text: &str| !text.contains(' ') && text.ends_with(|last: char| last.is_ascii_digit());
+    let is_place = |text: &str| !text.contains(' ') && text.ends_with(|last: char| last.is_ascii_digit());
     let mut is_in_report = false;
     let lines = log.lines().filter(|line| {
         let begins = line.split_once(UBSAN_MARKER).is_some_and(|(place, _)| is_place(place));
@@ -129,19 +134,25 @@ fn ubsan_lines(log: &str) -> String {
 
 /// The first error of a report in one line, such as `AddressSanitizer: 64 byte(s) leaked in 1 allocation(s).`
 pub(super) fn headline(report: &str) -> String {
-    let line =
-        ERROR_MARKERS.iter().find_map(|marker| report.lines().find(|line| line.contains(marker)));
-    line.unwrap_or_default().trim_start_matches("SUMMARY: ").chars().take(MAX_LINE_CHARS).collect()
+    let line = ERROR_MARKERS
+        .iter()
+        .find_map(|marker| report.lines().find(|line| line.contains(marker)));
+    line.unwrap_or_default()
+        .trim_start_matches("SUMMARY: ")
+        .chars()
+        .take(MAX_LINE_CHARS)
+        .collect()
 }
 
 /// The beginning of a report, without rulers and ASan's map of the shadow memory.
 pub(super) fn excerpt(report: &str) -> String {
-    let lines = report.lines().take_while(|line| !line.starts_with("Shadow bytes around"));
+    let lines = report
+        .lines()
+        .take_while(|line| !line.starts_with("Shadow bytes around"));
     let lines: Vec<&str> = lines.filter(|line| !line.trim_matches(['=', ' ']).is_empty()).collect();
 
     let shown = lines.iter().take(MAX_EXCERPT_LINES);
-    let mut shown: Vec<String> =
-        shown.map(|line| line.chars().take(MAX_LINE_CHARS).collect()).collect();
+    let mut shown: Vec<String> = shown.map(|line| line.chars().take(MAX_LINE_CHARS).collect()).collect();
     if lines.len() > MAX_EXCERPT_LINES {
         shown.push(format!("… and {} more lines", lines.len() - MAX_EXCERPT_LINES));
     }
@@ -172,8 +183,7 @@ mod tests {
         std::fs::create_dir(&home).unwrap();
         let mut reader = ReportReader::default();
 
-        std::fs::write(home.join("alubsan.log.x.7"), "Suppressions used:\n  1 64 malloc\n")
-            .unwrap();
+        std::fs::write(home.join("alubsan.log.x.7"), "Suppressions used:\n  1 64 malloc\n").unwrap();
         std::fs::write(home.join("log"), "12:00 WARNING query 1: runtime error: no\n").unwrap();
         assert_eq!(reader.read_new(&server), None);
 
@@ -191,6 +201,9 @@ mod tests {
     #[test]
     fn ubsan_is_found_in_the_log() {
         let report = "a.c:3:9: runtime error: signed integer overflow\n    #0 0x55 in add a.c:3";
-        assert_eq!(ubsan_lines(&format!("INFO ready\n{report}\n\nINFO bye\n    #0 other")), report);
+        assert_eq!(
+            ubsan_lines(&format!("INFO ready\n{report}\n\nINFO bye\n    #0 other")),
+            report
+        );
     }
 }

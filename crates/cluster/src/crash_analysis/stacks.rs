@@ -77,7 +77,10 @@ pub(super) struct Frame {
 impl Frame {
     pub(super) fn new(function: &str, location: Option<&str>) -> Self {
         let location = location.and_then(|path| path.rsplit('/').next()).map(str::to_owned);
-        Self { function: function.to_owned(), location }
+        Self {
+            function: function.to_owned(),
+            location,
+        }
     }
 
     fn is_runtime(&self) -> bool {
@@ -92,7 +95,9 @@ impl fmt::Display for Frame {
             Some((end, _)) => write!(formatter, "{}…", &self.function[..end])?,
             None => formatter.write_str(&self.function)?,
         }
-        self.location.as_ref().map_or(Ok(()), |location| write!(formatter, " ({location})"))
+        self.location
+            .as_ref()
+            .map_or(Ok(()), |location| write!(formatter, " ({location})"))
     }
 }
 
@@ -114,24 +119,23 @@ impl Thread {
     /// Returns whether it waits for work. One that waits for a lock, or for another thread to end, is not idle.
     pub(super) fn is_idle(&self) -> bool {
         let mut runtime = self.frames.iter().take_while(|frame| frame.is_runtime());
-        !self.handles_signal()
-            && runtime.any(|frame| IDLE_WAITS.iter().any(|wait| frame.function.contains(wait)))
+        !self.handles_signal() && runtime.any(|frame| IDLE_WAITS.iter().any(|wait| frame.function.contains(wait)))
     }
 
     /// A crash handler may let the thread with the fault wait, while another one ends the process.
     fn handles_signal(&self) -> bool {
         let handlers = ["<signal handler called>", "__restore_rt", "_sigtramp"];
-        self.frames.iter().any(|frame| handlers.contains(&frame.function.as_str()))
+        self.frames
+            .iter()
+            .any(|frame| handlers.contains(&frame.function.as_str()))
     }
 }
 
 /// A text of limited size: the thread that has crashed, then the busy and blocked ones with equal stacks merged, then
 /// one line for each kind of idle thread.
 pub(super) fn summary(threads: &[Thread], has_crashed: bool) -> String {
-    let (crashed, others): (Vec<_>, Vec<_>) =
-        threads.iter().partition(|thread| has_crashed && thread.is_current);
-    let (idle, mut busy): (Vec<_>, Vec<_>) =
-        others.into_iter().partition(|thread| thread.is_idle());
+    let (crashed, others): (Vec<_>, Vec<_>) = threads.iter().partition(|thread| has_crashed && thread.is_current);
+    let (idle, mut busy): (Vec<_>, Vec<_>) = others.into_iter().partition(|thread| thread.is_idle());
     busy.sort_by_key(|thread| !thread.handles_signal());
 
     let mut lines = Vec::new();
@@ -160,10 +164,7 @@ pub(super) fn summary(threads: &[Thread], has_crashed: bool) -> String {
 }
 
 /// Threads with equal keys, in the order of the first of each.
-fn group_by<K: PartialEq>(
-    threads: Vec<&Thread>,
-    key: impl Fn(&Thread) -> K,
-) -> Vec<(K, Vec<&Thread>)> {
+fn group_by<K: PartialEq>(threads: Vec<&Thread>, key: impl Fn(&Thread) -> K) -> Vec<(K, Vec<&Thread>)> {
     let mut groups: Vec<(K, Vec<&Thread>)> = Vec::new();
     for thread in threads {
         let key = key(thread);
@@ -185,8 +186,10 @@ fn count(threads: usize, adjective: &str) -> String {
 }
 
 fn title(threads: &[&Thread]) -> String {
-    let mut ids: Vec<i64> =
-        threads.iter().map(|thread| thread.id.unwrap_or(thread.number)).collect();
+    let mut ids: Vec<i64> = threads
+        .iter()
+        .map(|thread| thread.id.unwrap_or(thread.number))
+        .collect();
     if let ([Thread { name, .. }], [id]) = (threads, ids.as_slice()) {
         return name
             .as_ref()
@@ -201,11 +204,12 @@ fn title(threads: &[&Thread]) -> String {
 
 /// The frames from `first` on, without those of the runtime that start the thread.
 fn frame_lines(frames: &[Frame], first: usize) -> Vec<String> {
-    let end =
-        frames.iter().rposition(|frame| !frame.is_runtime()).map_or(frames.len(), |last| last + 1);
+    let end = frames
+        .iter()
+        .rposition(|frame| !frame.is_runtime())
+        .map_or(frames.len(), |last| last + 1);
     let shown = frames.iter().enumerate().take(end).skip(first).take(MAX_FRAMES);
-    let mut lines: Vec<String> =
-        shown.map(|(index, frame)| format!("  #{index} {frame}")).collect();
+    let mut lines: Vec<String> = shown.map(|(index, frame)| format!("  #{index} {frame}")).collect();
     if end > first + MAX_FRAMES {
         lines.push(format!("  … and {} more", end - first - MAX_FRAMES));
     }
@@ -214,9 +218,17 @@ fn frame_lines(frames: &[Frame], first: usize) -> Vec<String> {
 
 /// The innermost frames of the server's own code.
 fn idle_place(thread: &Thread) -> String {
-    let own = thread.frames.iter().filter(|frame| !frame.is_runtime()).take(MAX_IDLE_FRAMES);
+    let own = thread
+        .frames
+        .iter()
+        .filter(|frame| !frame.is_runtime())
+        .take(MAX_IDLE_FRAMES);
     let own: Vec<String> = own.map(Frame::to_string).collect();
-    if own.is_empty() { "the runtime, or code without symbols".to_owned() } else { own.join(" < ") }
+    if own.is_empty() {
+        "the runtime, or code without symbols".to_owned()
+    } else {
+        own.join(" < ")
+    }
 }
 
 #[cfg(test)]
@@ -225,7 +237,11 @@ mod tests {
 
     fn thread(number: i64, functions: &[&str]) -> Thread {
         let frames = functions.iter().map(|function| Frame::new(function, None)).collect();
-        Thread { number, frames, ..Thread::default() }
+        Thread {
+            number,
+            frames,
+            ..Thread::default()
+        }
     }
 
     #[test]
@@ -233,7 +249,10 @@ mod tests {
         for (functions, expected) in [
             (&["??", "pthread_cond_wait", "work"][..], true),
             (&["epoll_wait", "boost::asio::detail::epoll_reactor::run", "io"], true),
-            (&["syscall", "<std[e2]::sys::sync::condvar::futex::Condvar>::wait", "run"], true),
+            (
+                &["syscall", "<std[e2]::sys::sync::condvar::futex::Condvar>::wait", "run"],
+                true,
+            ),
             (&["??", "pthread_mutex_lock", "work"], false),
             (&["select_shard", "poll"], false),
             (&["__sleep", "on_crash", "<signal handler called>", "work"], false),
@@ -247,7 +266,10 @@ mod tests {
         let mut threads: Vec<Thread> = (1..=500)
             .map(|number| thread(number, &[format!("f{number:0900}").as_str(); 200]))
             .collect();
-        threads.push(Thread { is_current: true, ..thread(501, &["__sleep", "last"]) });
+        threads.push(Thread {
+            is_current: true,
+            ..thread(501, &["__sleep", "last"])
+        });
 
         let text = summary(&threads, true);
         assert!(

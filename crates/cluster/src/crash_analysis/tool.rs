@@ -24,12 +24,18 @@ pub(super) struct TimeLimit<'a> {
 
 impl<'a> TimeLimit<'a> {
     pub(super) fn new(timeout: Duration, interrupted: &'a dyn Fn() -> bool) -> Self {
-        Self { end: Instant::now() + timeout, interrupted }
+        Self {
+            end: Instant::now() + timeout,
+            interrupted,
+        }
     }
 
     /// A limit that ends after `timeout`, or with this one.
     pub(super) fn at_most(self, timeout: Duration) -> Self {
-        Self { end: self.end.min(Instant::now() + timeout), ..self }
+        Self {
+            end: self.end.min(Instant::now() + timeout),
+            ..self
+        }
     }
 
     pub(super) fn has_ended(self) -> bool {
@@ -38,11 +44,7 @@ impl<'a> TimeLimit<'a> {
 }
 
 /// Runs a command with stdout and stderr in `output`. Returns `None` if it had to be killed.
-pub(super) fn run(
-    command: &mut Command,
-    output: &File,
-    limit: TimeLimit<'_>,
-) -> io::Result<Option<ExitStatus>> {
+pub(super) fn run(command: &mut Command, output: &File, limit: TimeLimit<'_>) -> io::Result<Option<ExitStatus>> {
     let mut child = command
         .env("LC_ALL", "C")
         .stdin(Stdio::null())
@@ -77,7 +79,10 @@ pub(super) fn read_output(path: &Path) -> String {
 pub(super) fn create_output(path: &Path) -> Result<File, String> {
     let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
     folder.and_then(|()| File::create(path)).map_err(|error| {
-        format!("cannot write '{}': {error}; choose another output directory", path.display())
+        format!(
+            "cannot write '{}': {error}; choose another output directory",
+            path.display()
+        )
     })
 }
 

@@ -9,8 +9,8 @@ use serde_json::{Map, Value};
 
 use super::{ProcessClusterError, UnexpectedExit, WatchedCluster};
 use crate::{
-    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, LaunchOptions, OnCrash,
-    Result, Server, ServerAccess,
+    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, LaunchOptions, OnCrash, Result, Server,
+    ServerAccess,
 };
 use agencysh_client::http::TlsOptions;
 use agencysh_client::{ClientAuth, Deadline, JwtSecret, lock};
@@ -34,7 +34,10 @@ struct LaunchState {
 
 impl Processes {
     pub(crate) fn new(options: LaunchOptions) -> Self {
-        Self { options, state: Mutex::default() }
+        Self {
+            options,
+            state: Mutex::default(),
+        }
     }
 
     /// The servers, which are started now unless they run.
@@ -108,7 +111,11 @@ fn servers(running: &WatchedCluster) -> Vec<Server> {
 }
 
 fn crashes(running: &WatchedCluster) -> Vec<Crash> {
-    running.exits().into_iter().filter_map(|exit| exit.status.into_crash(exit.log)).collect()
+    running
+        .exits()
+        .into_iter()
+        .filter_map(|exit| exit.status.into_crash(exit.log))
+        .collect()
 }
 
 impl Backend for Processes {
@@ -159,10 +166,19 @@ impl Backend for Processes {
     }
 
     fn access(&self) -> Result<ServerAccess> {
-        let secret = self.options.jwt_secret_file.as_ref().map(|file| JwtSecret::from_file(file));
-        let ca_file =
-            lock(&self.state).running.as_ref().and_then(|one| one.cluster().topology().ca_file);
-        let tls = TlsOptions { insecure: false, ca_file };
+        let secret = self
+            .options
+            .jwt_secret_file
+            .as_ref()
+            .map(|file| JwtSecret::from_file(file));
+        let ca_file = lock(&self.state)
+            .running
+            .as_ref()
+            .and_then(|one| one.cluster().topology().ca_file);
+        let tls = TlsOptions {
+            insecure: false,
+            ca_file,
+        };
         Ok(ServerAccess {
             auth: secret.transpose()?.map_or(ClientAuth::None, ClientAuth::secret),
             tls,
@@ -179,7 +195,9 @@ impl Backend for Processes {
     fn act(&self, server: &str, action: &Action, deadline: &Deadline) -> Result<()> {
         let running = self.start(deadline)?;
         let mut cluster = running.cluster();
-        let Action::Restart(arguments) = action else { return cluster.act(server, action) };
+        let Action::Restart(arguments) = action else {
+            return cluster.act(server, action);
+        };
 
         let arguments: Vec<OsString> = arguments.iter().map(Into::into).collect();
         Ok(cluster.restart(server, &arguments, &|| deadline.check().is_err())?)

@@ -3,8 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use rcgen::{
-    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
-    KeyUsagePurpose,
+    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
 };
 use time::{Duration, OffsetDateTime};
 
@@ -29,11 +28,14 @@ impl Certificates {
     /// Creates the files in `folder`. The authority's private key is not persisted, so that it can sign no other certificate.
     pub(super) fn create(folder: &Path) -> Result<Self> {
         let (authority, server) = generate()?;
-        let certificates =
-            Self { ca_file: folder.join(CA_FILE), key_file: folder.join("server.pem") };
-        for (path, text, mode) in
-            [(&certificates.ca_file, authority, 0o644), (&certificates.key_file, server, 0o600)]
-        {
+        let certificates = Self {
+            ca_file: folder.join(CA_FILE),
+            key_file: folder.join("server.pem"),
+        };
+        for (path, text, mode) in [
+            (&certificates.ca_file, authority, 0o644),
+            (&certificates.key_file, server, 0o600),
+        ] {
             atomic_file::write(path, text.as_bytes(), mode).map_err(file_error(path))?;
         }
         Ok(certificates)
@@ -85,7 +87,10 @@ mod tests {
         let mode = std::fs::metadata(&made.key_file).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
         let authority = std::fs::read_to_string(&made.ca_file).unwrap();
-        assert!(authority.contains("CERTIFICATE") && !authority.contains("KEY"), "{authority}");
+        assert!(
+            authority.contains("CERTIFICATE") && !authority.contains("KEY"),
+            "{authority}"
+        );
         assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 2);
     }
 }

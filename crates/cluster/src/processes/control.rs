@@ -85,7 +85,14 @@ impl ServerStatus {
 
 impl From<ServerStatus> for Server {
     fn from(status: ServerStatus) -> Self {
-        let ServerStatus { server, state, exit, was_killed, crash_files, .. } = status;
+        let ServerStatus {
+            server,
+            state,
+            exit,
+            was_killed,
+            crash_files,
+            ..
+        } = status;
         Self {
             name: server.name,
             role: server.role,
@@ -144,7 +151,11 @@ impl ControlSocket {
             }
         };
         spawn_detached("cluster-control", accept).map_err(ProcessClusterError::Thread)?;
-        Ok(Self { path, is_closed, _folder: folder })
+        Ok(Self {
+            path,
+            is_closed,
+            _folder: folder,
+        })
     }
 }
 
@@ -158,7 +169,10 @@ impl Drop for ControlSocket {
 
 fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
     let mut line = String::new();
-    if BufReader::new(stream.take(MAX_REQUEST_BYTES)).read_line(&mut line).is_err() {
+    if BufReader::new(stream.take(MAX_REQUEST_BYTES))
+        .read_line(&mut line)
+        .is_err()
+    {
         return;
     }
     let (_written, written) = mpsc::channel();
@@ -166,7 +180,11 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
         Err(error) => Err(format!("invalid request: {error}")),
         Ok(request) => {
             let (response, receiver) = mpsc::channel();
-            let sent = requests.send(PendingRequest { request, response, written });
+            let sent = requests.send(PendingRequest {
+                request,
+                response,
+                written,
+            });
             let result = sent.ok().and_then(|()| receiver.recv().ok());
             result.unwrap_or_else(|| Err("the cluster is shutting down".to_owned()))
         }
@@ -184,8 +202,10 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
 /// The topology file is missing or invalid, its `cluster up` is not running, or it rejects the request.
 pub fn send_request(topology: &Path, request: &ControlRequest) -> Result<Vec<ServerStatus>> {
     let known = Topology::read(topology)?;
-    let not_running =
-        |source| ProcessClusterError::NotRunning { topology: topology.to_owned(), source };
+    let not_running = |source| ProcessClusterError::NotRunning {
+        topology: topology.to_owned(),
+        source,
+    };
     let socket = known.control.ok_or_else(|| not_running(ErrorKind::NotFound.into()))?;
     let stream = UnixStream::connect(socket).map_err(not_running)?;
     let text = serde_json::to_string(request).map_err(|error| not_running(error.into()))?;
@@ -250,8 +270,14 @@ impl WatchedCluster {
                 return;
             }
         };
-        let thread = std::thread::Builder::new().name("cluster-watch".to_owned()).spawn(watch);
-        Ok(Self { shared, requests, thread: Some(thread.map_err(ProcessClusterError::Thread)?) })
+        let thread = std::thread::Builder::new()
+            .name("cluster-watch".to_owned())
+            .spawn(watch);
+        Ok(Self {
+            shared,
+            requests,
+            thread: Some(thread.map_err(ProcessClusterError::Thread)?),
+        })
     }
 
     /// Locks the cluster, whose monitoring waits until the guard is dropped.
@@ -275,7 +301,11 @@ impl Drop for WatchedCluster {
         let request = ControlRequest::Down;
         let (response, written) = (mpsc::channel().0, mpsc::channel().1);
         // fails if the cluster is down already
-        let _ = self.requests.send(PendingRequest { request, response, written });
+        let _ = self.requests.send(PendingRequest {
+            request,
+            response,
+            written,
+        });
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }

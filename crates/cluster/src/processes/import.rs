@@ -26,7 +26,9 @@ pub(super) fn write_tree(client: &AgencyClient, tree: &Map<String, Value>) -> Re
         let names: Vec<String> = operations.keys().cloned().collect();
         let written = client.write(&[Transaction::new(Value::Object(operations))])?;
         if !written.all_applied() {
-            return Err(ProcessClusterError::ImportRejected { paths: names.join(", ") });
+            return Err(ProcessClusterError::ImportRejected {
+                paths: names.join(", "),
+            });
         }
     }
     Ok(())
@@ -55,12 +57,7 @@ fn split(tree: &Map<String, Value>, max_bytes: usize) -> Vec<Map<String, Value>>
 }
 
 /// Lists a value with its path; a large object is replaced by its members.
-fn collect_values<'a>(
-    path: String,
-    value: &'a Value,
-    max_bytes: usize,
-    values: &mut Vec<(String, &'a Value)>,
-) {
+fn collect_values<'a>(path: String, value: &'a Value, max_bytes: usize, values: &mut Vec<(String, &'a Value)>) {
     match value {
         Value::Object(members) if can_be_split(members) && value.to_string().len() > max_bytes => {
             for (key, member) in members {
@@ -94,8 +91,9 @@ mod tests {
 
     #[test]
     fn a_big_tree_is_written_in_parts_of_limited_size() {
-        let servers: Map<String, Value> =
-            (0..100).map(|n| (n.to_string(), json!({ "op": "x".repeat(20) }))).collect();
+        let servers: Map<String, Value> = (0..100)
+            .map(|n| (n.to_string(), json!({ "op": "x".repeat(20) })))
+            .collect();
         let big = tree(json!({ "arango": { "Plan": servers, "long": "x".repeat(500) } }));
         let parts = split(&big, 200);
         assert!(parts.len() > 10);

@@ -45,15 +45,10 @@ impl Default for Installation {
 
 impl Installation {
     /// Asks `program`, an absolute path, for its version, and finds its folders.
-    pub(super) fn inspect(
-        program: &Path,
-        launch: &LaunchOptions,
-        interrupted: &dyn Fn() -> bool,
-    ) -> Result<Self> {
+    pub(super) fn inspect(program: &Path, launch: &LaunchOptions, interrupted: &dyn Fn() -> bool) -> Result<Self> {
         // the user's own variables take precedence
         let is_inherited = |name: &str| {
-            std::env::var_os(name).is_some()
-                && launch.hidden_variables.iter().all(|hidden| hidden != name)
+            std::env::var_os(name).is_some() && launch.hidden_variables.iter().all(|hidden| hidden != name)
         };
         let mut variables = layout::data_variables(program);
         variables.retain(|(name, _)| !is_inherited(name));
@@ -66,19 +61,29 @@ impl Installation {
         let output = version_output(program, command, interrupted)?;
         let Some(version) = parse_version(&output) else {
             let problem = format!("it prints no line `server-version: …`:\n{}", output.trim_end());
-            return Err(ProcessClusterError::NoVersion { program: program.into(), problem });
+            return Err(ProcessClusterError::NoVersion {
+                program: program.into(),
+                problem,
+            });
         };
 
         let v8_version = detail(&output, "v8-version").unwrap_or_default();
         let has_javascript = v8_version.starts_with(|first: char| first.is_ascii_digit());
-        let mut installation = Self { version, has_javascript, variables, ..Self::default() };
+        let mut installation = Self {
+            version,
+            has_javascript,
+            variables,
+            ..Self::default()
+        };
         if !has_javascript {
             return Ok(installation);
         }
 
         installation.find_javascript(program, detail(&output, "license") == Some("enterprise"));
         if installation.startup_directory.is_none() && needs_startup_directory(launch) {
-            return Err(ProcessClusterError::NoJavaScript { program: program.into() });
+            return Err(ProcessClusterError::NoJavaScript {
+                program: program.into(),
+            });
         }
         Ok(installation)
     }
@@ -92,32 +97,44 @@ impl Installation {
 
         // the starter expects a build to be run from the top of its sources, which covers builds outside of them
         let folders = layout::program_folders(program);
-        let above = folders.iter().flat_map(|folder| folder.ancestors().take(MAX_BUILD_DEPTH + 1));
+        let above = folders
+            .iter()
+            .flat_map(|folder| folder.ancestors().take(MAX_BUILD_DEPTH + 1));
         let mut candidates = above.map(Path::to_owned).chain(std::env::current_dir().ok());
-        let Some(sources) = candidates.find(has_scripts) else { return };
+        let Some(sources) = candidates.find(has_scripts) else {
+            return;
+        };
 
         self.startup_directory = Some(sources.join("js"));
-        self.module_directory =
-            Some(sources.join("enterprise/js")).filter(|folder| is_enterprise && folder.is_dir());
+        self.module_directory = Some(sources.join("enterprise/js")).filter(|folder| is_enterprise && folder.is_dir());
     }
 }
 
 /// Only coordinators run JavaScript by default, and their own arguments may name the folder.
 fn needs_startup_directory(launch: &LaunchOptions) -> bool {
-    let options = ["--javascript.startup-directory", "--javascript.enabled", "--configuration"];
-    let mut given = launch.arguments.get(&Role::Coordinator.to_string()).into_iter().flatten();
+    let options = [
+        "--javascript.startup-directory",
+        "--javascript.enabled",
+        "--configuration",
+    ];
+    let mut given = launch
+        .arguments
+        .get(&Role::Coordinator.to_string())
+        .into_iter()
+        .flatten();
     let is_given = given.any(|argument| options.iter().any(|name| argument.starts_with(name)));
     launch.coordinators > 0 && !is_given
 }
 
-fn version_output(
-    program: &Path,
-    mut command: Command,
-    interrupted: &dyn Fn() -> bool,
-) -> Result<String> {
-    let not_started =
-        |source| ProcessClusterError::Start { program: program.display().to_string(), source };
-    let failed = |problem| ProcessClusterError::NoVersion { program: program.into(), problem };
+fn version_output(program: &Path, mut command: Command, interrupted: &dyn Fn() -> bool) -> Result<String> {
+    let not_started = |source| ProcessClusterError::Start {
+        program: program.display().to_string(),
+        source,
+    };
+    let failed = |problem| ProcessClusterError::NoVersion {
+        program: program.into(),
+        problem,
+    };
 
     // as the starter does: without the second option, a message can get lost when the program exits
     command.args(["--version", "--log.force-direct=true"]);
@@ -132,7 +149,10 @@ fn version_output(
             return Err(ProcessClusterError::Interrupted);
         }
         if begin.elapsed() > VERSION_TIMEOUT {
-            return Err(failed(format!("it does not end within {} s", VERSION_TIMEOUT.as_secs())));
+            return Err(failed(format!(
+                "it does not end within {} s",
+                VERSION_TIMEOUT.as_secs()
+            )));
         }
         std::thread::sleep(POLL_INTERVAL / 5);
     };
@@ -147,7 +167,9 @@ fn version_output(
 /// Value of a line `NAME: VALUE` in the output of `--version`.
 fn detail<'a>(output: &'a str, name: &str) -> Option<&'a str> {
     let mut details = output.lines().filter_map(|line| line.split_once(':'));
-    details.find(|(key, _)| key.trim() == name).map(|(_, value)| value.trim())
+    details
+        .find(|(key, _)| key.trim() == name)
+        .map(|(_, value)| value.trim())
 }
 
 fn parse_version(output: &str) -> Option<(u32, u32)> {
@@ -162,8 +184,14 @@ mod tests {
     #[test]
     fn the_version_is_that_of_the_server() {
         for (output, expected) in [
-            ("3.11.14\n\nboost-version: 1.78.0\nserver-version: 3.11.14\n", Some((3, 11))),
-            ("build-date: 2026-01-01 10:00:00\n server-version : 4.0-devel\r\n", Some((4, 0))),
+            (
+                "3.11.14\n\nboost-version: 1.78.0\nserver-version: 3.11.14\n",
+                Some((3, 11)),
+            ),
+            (
+                "build-date: 2026-01-01 10:00:00\n server-version : 4.0-devel\r\n",
+                Some((4, 0)),
+            ),
             ("server-version: 3.12.4-1", Some((3, 12))),
             ("server-version: devel", None),
             ("true (GNU coreutils) 9.1", None),

@@ -117,9 +117,7 @@ pub enum ProcessClusterError {
     #[error("{name} ended while the cluster was starting ({exit}); the end of its log:\n{log}")]
     EndedAtStart { name: String, exit: Exit, log: String },
     /// The port of a server is in use.
-    #[error(
-        "{name} {problem}: stop the process that uses the port, such as a server left over from another cluster"
-    )]
+    #[error("{name} {problem}: stop the process that uses the port, such as a server left over from another cluster")]
     PortTaken { name: String, problem: String },
     /// The servers did not become ready in time.
     #[error("the cluster is not ready within {seconds} s: {problem}")]
@@ -163,9 +161,7 @@ impl ProcessClusterError {
             Self::AgentsMismatch { .. } => "cluster.other_agents",
             Self::TlsMismatch { .. } => "cluster.other_tls",
             Self::Interrupted => "cluster.interrupted",
-            Self::Start { .. } | Self::NoVersion { .. } | Self::NoJavaScript { .. } => {
-                "cluster.start"
-            }
+            Self::Start { .. } | Self::NoVersion { .. } | Self::NoJavaScript { .. } => "cluster.start",
             Self::Thread(_) => "cluster.no_thread",
             Self::Port(_) => "cluster.port",
             Self::EndedAtStart { .. } => "cluster.ended_at_start",

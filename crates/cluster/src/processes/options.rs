@@ -13,8 +13,7 @@ use agencysh_emulator::system_replication_factor;
 use agencysh_emulator::web::to_url;
 
 /// Minimum and maximum of the election timeout in test clusters: short, but longer than stalls of a busy disk.
-const ELECTION_TIMEOUT: (Duration, Duration) =
-    (Duration::from_millis(500), Duration::from_millis(1000));
+const ELECTION_TIMEOUT: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(1000));
 
 /// Options of a cluster of processes.
 #[derive(Debug, Clone)]
@@ -78,11 +77,7 @@ impl ClusterOptions {
     }
 
     /// Entry of a server in the topology file, without id and pid.
-    pub(super) fn topology_server(
-        &self,
-        (role, number): (Role, usize),
-        endpoint: &str,
-    ) -> TopologyServer {
+    pub(super) fn topology_server(&self, (role, number): (Role, usize), endpoint: &str) -> TopologyServer {
         TopologyServer {
             id: String::new(),
             name: server_name(role, number),
@@ -120,8 +115,7 @@ impl ClusterOptions {
         });
         if role == Role::Coordinator {
             // a coordinator cannot know whether more DB-servers are about to start
-            let factor =
-                OsString::from(system_replication_factor(self.launch.dbservers).to_string());
+            let factor = OsString::from(system_replication_factor(self.launch.dbservers).to_string());
             defaults.extend(["--cluster.system-replication-factor".into(), factor.clone()]);
 
             // as in ArangoDB's test runner; emulated servers keep 1, which they also have inside this process
@@ -236,7 +230,14 @@ pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
     let installation = &settings.installation;
     add("server.endpoint", &settings.endpoint);
     if let Some(file) = &settings.key_file {
-        add(if installation.version >= (4, 0) { "tls.keyfile" } else { "ssl.keyfile" }, file);
+        add(
+            if installation.version >= (4, 0) {
+                "tls.keyfile"
+            } else {
+                "ssl.keyfile"
+            },
+            file,
+        );
     }
     match &settings.jwt_secret_file {
         Some(file) => add("server.jwt-secret-keyfile", file),
@@ -347,21 +348,34 @@ mod tests {
 
     #[test]
     fn given_options_replace_the_defaults() {
-        let more =
-            [("agent".to_owned(), vec!["--log.level".to_owned(), "agency=trace".to_owned()])];
-        let options = options(LaunchOptions { arguments: more.into(), ..LaunchOptions::default() });
+        let more = [(
+            "agent".to_owned(),
+            vec!["--log.level".to_owned(), "agency=trace".to_owned()],
+        )];
+        let options = options(LaunchOptions {
+            arguments: more.into(),
+            ..LaunchOptions::default()
+        });
         let (emulator, agent) = (Installation::default(), (Role::Agent, 1));
         let command = options.server_command(&emulator, agent, "tcp://127.0.0.1:1", &[], None);
         let levels = command.arguments.iter().filter(|word| *word == "--log.level").count();
-        assert_eq!((levels, command.arguments.last().unwrap().to_str()), (1, Some("agency=trace")));
+        assert_eq!(
+            (levels, command.arguments.last().unwrap().to_str()),
+            (1, Some("agency=trace"))
+        );
     }
 
     #[test]
     fn memory_is_shared_out_by_role() {
         let (agents, dbservers, coordinators) = (3, 2, 1);
         let memory = Some(100_000);
-        let mut launch =
-            LaunchOptions { agents, dbservers, coordinators, memory, ..LaunchOptions::default() };
+        let mut launch = LaunchOptions {
+            agents,
+            dbservers,
+            coordinators,
+            memory,
+            ..LaunchOptions::default()
+        };
         let shares = |launch: &LaunchOptions| {
             let options = options(launch.clone());
             [Role::Agent, Role::DbServer, Role::Coordinator].map(|role| options.memory_of(role))
@@ -394,7 +408,10 @@ mod command_line_tests {
     }
 
     fn line(settings: &ServerSettings) -> String {
-        server_arguments(settings).join(OsStr::new(" ")).to_string_lossy().into_owned()
+        server_arguments(settings)
+            .join(OsStr::new(" "))
+            .to_string_lossy()
+            .into_owned()
     }
 
     #[test]

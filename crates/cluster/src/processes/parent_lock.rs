@@ -25,7 +25,9 @@ pub(super) fn lock_file(root: &Path) -> PathBuf {
 
 /// Lock file of the parent process, if this process was started by a cluster.
 pub fn from_environment() -> Option<PathBuf> {
-    std::env::var_os(ENV_VARIABLE).filter(|path| !path.is_empty()).map(PathBuf::from)
+    std::env::var_os(ENV_VARIABLE)
+        .filter(|path| !path.is_empty())
+        .map(PathBuf::from)
 }
 
 /// Returns when the parent process has ended. Unless a forked child holds the lock, the returned file holds a shared one, so that the folder is not reused
@@ -38,9 +40,7 @@ pub fn lock_after_parent_exit(lock: &Path) -> io::Result<File> {
     let parent = std::env::var(PROCESS_VARIABLE).unwrap_or_default();
     loop {
         match file.try_lock_shared() {
-            Err(TryLockError::WouldBlock) if !has_ended(&parent) => {
-                std::thread::sleep(POLL_INTERVAL)
-            }
+            Err(TryLockError::WouldBlock) if !has_ended(&parent) => std::thread::sleep(POLL_INTERVAL),
             Ok(()) | Err(TryLockError::WouldBlock) => return Ok(file),
             Err(TryLockError::Error(error)) => return Err(error),
         }

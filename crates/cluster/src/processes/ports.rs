@@ -29,7 +29,10 @@ pub(super) fn fixed_agent_ports(options: &ClusterOptions) -> Result<Option<Vec<u
     let saved = serde_json::from_slice(&text);
     let saved: Vec<u16> = saved.map_err(|error| file_error(&path)(error.into()))?;
     if saved.len() != count || requested.is_some_and(|ports| ports != saved) {
-        return Err(ProcessClusterError::AgentsMismatch { data: data.clone(), ports: saved });
+        return Err(ProcessClusterError::AgentsMismatch {
+            data: data.clone(),
+            ports: saved,
+        });
     }
     Ok(Some(saved))
 }
@@ -38,7 +41,8 @@ pub(super) fn fixed_agent_ports(options: &ClusterOptions) -> Result<Option<Vec<u
 pub(super) fn save(data: &Path, ports: &[u16]) -> Result<()> {
     let path = ports_file(data);
     let text = serde_json::to_vec(ports).map_err(io::Error::from);
-    text.and_then(|text| std::fs::write(&path, text)).map_err(file_error(&path))
+    text.and_then(|text| std::fs::write(&path, text))
+        .map_err(file_error(&path))
 }
 
 /// `count` consecutive ports from `base + offset` on.
@@ -55,8 +59,7 @@ pub(super) fn reserve(
     fixed: Option<&[u16]>,
 ) -> Result<Vec<PortReservation>> {
     let Some(fixed) = fixed else {
-        return reserve_free(options.launch.ports, servers.len())
-            .map_err(ProcessClusterError::Port);
+        return reserve_free(options.launch.ports, servers.len()).map_err(ProcessClusterError::Port);
     };
     let reservations = servers.iter().zip(fixed).map(|(&(role, number), &port)| {
         PortReservation::fixed(port).map_err(|error| ProcessClusterError::PortTaken {
@@ -95,7 +98,10 @@ mod tests {
         let range = 21_000..21_400;
         let reserved = reserve_free(Some((range.start, range.end)), 3).unwrap();
         let ports: Vec<u16> = reserved.iter().map(PortReservation::port).collect();
-        assert!(ports.len() == 3 && ports.iter().all(|port| range.contains(port)), "{ports:?}");
+        assert!(
+            ports.len() == 3 && ports.iter().all(|port| range.contains(port)),
+            "{ports:?}"
+        );
         let narrow = Some((ports[0], ports[0] + 1));
         assert!(reserve_free(narrow, 1).is_err(), "it is reserved already");
         drop(reserved);

@@ -39,8 +39,10 @@ impl ProcessCluster {
     /// The servers and how to reach them.
     pub fn topology(&self) -> Topology {
         let servers = |role| {
-            let processes =
-                self.processes.iter().filter(|process| process.status.server.role == role);
+            let processes = self
+                .processes
+                .iter()
+                .filter(|process| process.status.server.role == role);
             processes.map(|process| process.status.server.clone()).collect()
         };
         Topology {
@@ -60,7 +62,11 @@ impl ProcessCluster {
 
     /// Returns true if the request has stopped the cluster.
     pub(super) fn handle_request(&mut self, pending: &PendingRequest) -> bool {
-        let PendingRequest { request, response, written } = pending;
+        let PendingRequest {
+            request,
+            response,
+            written,
+        } = pending;
         // the client may have disconnected, so that sending fails
         if *request == ControlRequest::Down {
             self.shutdown(STOP_TIMEOUT);
@@ -112,7 +118,8 @@ impl ProcessCluster {
         for process in &mut self.processes {
             self.exits.append(&mut process.crashes_at_stop);
         }
-        self.exits.extend(self.processes.iter_mut().filter_map(Process::unexpected_exit));
+        self.exits
+            .extend(self.processes.iter_mut().filter_map(Process::unexpected_exit));
         &self.exits[known..]
     }
 
@@ -124,7 +131,9 @@ impl ProcessCluster {
     /// Index of the process with this name.
     pub(super) fn index_of(&self, server: &str) -> Result<usize> {
         let index = self.processes.iter().position(|process| process.name() == server);
-        index.ok_or_else(|| ProcessClusterError::UnknownServer { name: server.to_owned() })
+        index.ok_or_else(|| ProcessClusterError::UnknownServer {
+            name: server.to_owned(),
+        })
     }
 
     /// Changes the state of the server with this name. A restart does not wait until it is ready.
@@ -180,8 +189,7 @@ impl Drop for ProcessCluster {
 }
 
 pub(crate) fn parse_signal(number: i32) -> crate::Result<Signal> {
-    Signal::try_from(number)
-        .map_err(|_| ClusterError::InvalidArgument(format!("invalid signal number {number}")))
+    Signal::try_from(number).map_err(|_| ClusterError::InvalidArgument(format!("invalid signal number {number}")))
 }
 
 /// Sends SIGTERM to all processes, and SIGKILL to those that are still running after the timeout.
@@ -213,12 +221,7 @@ impl ProcessCluster {
     ///
     /// # Errors
     /// There is no such server, or it does not start.
-    pub fn restart(
-        &mut self,
-        server: &str,
-        arguments: &[OsString],
-        interrupted: &dyn Fn() -> bool,
-    ) -> Result<()> {
+    pub fn restart(&mut self, server: &str, arguments: &[OsString], interrupted: &dyn Fn() -> bool) -> Result<()> {
         let index = self.index_of(server)?;
         let readiness = self.readiness()?;
         let reboot_id = readiness.reboot_id(&self.processes[index]);

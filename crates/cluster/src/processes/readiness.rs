@@ -25,7 +25,11 @@ pub(super) struct ReadinessProbe {
 
 impl ReadinessProbe {
     pub(super) fn new(agency: AgencyClient, auth: ClientAuth, tls: TlsOptions) -> Result<Self> {
-        let options = HttpOptions { timeout: PROBE_TIMEOUT, tls, ..HttpOptions::default() };
+        let options = HttpOptions {
+            timeout: PROBE_TIMEOUT,
+            tls,
+            ..HttpOptions::default()
+        };
         let http = HttpClient::new(options).map_err(agencysh_client::ClientError::from)?;
         Ok(Self { http, auth, agency })
     }
@@ -39,7 +43,12 @@ impl ReadinessProbe {
                 Err(error) => return Some(error.to_string()),
             };
         }
-        member_problem(&self.agency, process.status.server.role, &process.status.server.id, true)
+        member_problem(
+            &self.agency,
+            process.status.server.role,
+            &process.status.server.id,
+            true,
+        )
     }
 
     /// Reason why these servers are still expected to create the system collections, or `None`.
@@ -50,16 +59,16 @@ impl ReadinessProbe {
         };
 
         // a dump may have planned them on a server that does not run, and so never reports them
-        let is_leader_missing = system_collections_leader(&tree).is_some_and(|leader| {
-            processes.iter().all(|process| process.status.server.id != *leader)
-        });
+        let is_leader_missing = system_collections_leader(&tree)
+            .is_some_and(|leader| processes.iter().all(|process| process.status.server.id != *leader));
         let is_pending = !is_bootstrapped(&tree) && !is_leader_missing;
         is_pending.then(|| "the system collections do not exist yet".to_owned())
     }
 
     /// Returns whether the HTTP server responds.
     pub(super) fn responds(&self, process: &Process) -> bool {
-        self.get(process, "/_api/version").is_ok_and(|response| response.status == 200)
+        self.get(process, "/_api/version")
+            .is_ok_and(|response| response.status == 200)
     }
 
     /// Reboot id of a member in the agency.

@@ -39,9 +39,10 @@ impl FromStr for ServerRename {
     fn from_str(text: &str) -> Result<Self, RenameError> {
         let is_id = |text: &str| !text.is_empty() && text.chars().all(is_id_char);
         match text.split_once('=') {
-            Some((old, new)) if is_id(old) && is_id(new) => {
-                Ok(Self { old: old.to_owned(), new: new.to_owned() })
-            }
+            Some((old, new)) if is_id(old) && is_id(new) => Ok(Self {
+                old: old.to_owned(),
+                new: new.to_owned(),
+            }),
             _ => Err(RenameError::Form { given: text.to_owned() }),
         }
     }
@@ -55,11 +56,11 @@ fn is_id_char(c: char) -> bool {
 ///
 /// # Errors
 /// [`RenameError`].
-pub fn rename_servers(
-    tree: Map<String, Value>,
-    renames: &[ServerRename],
-) -> Result<Map<String, Value>, RenameError> {
-    let mut renamer = Renamer { new_ids: BTreeMap::new(), seen: BTreeSet::new() };
+pub fn rename_servers(tree: Map<String, Value>, renames: &[ServerRename]) -> Result<Map<String, Value>, RenameError> {
+    let mut renamer = Renamer {
+        new_ids: BTreeMap::new(),
+        seen: BTreeSet::new(),
+    };
     for ServerRename { old, new } in renames {
         if renamer.new_ids.insert(old, new).is_some() {
             return Err(RenameError::Twice { old: old.clone() });
@@ -92,16 +93,17 @@ impl Renamer<'_> {
     fn value(&mut self, value: Value) -> Value {
         match value {
             Value::Object(members) => Value::Object(self.object(members)),
-            Value::Array(elements) => {
-                elements.into_iter().map(|element| self.value(element)).collect()
-            }
+            Value::Array(elements) => elements.into_iter().map(|element| self.value(element)).collect(),
             Value::String(text) => Value::String(self.string(&text)),
             other => other,
         }
     }
 
     fn object(&mut self, members: Map<String, Value>) -> Map<String, Value> {
-        members.into_iter().map(|(key, value)| (self.string(&key), self.value(value))).collect()
+        members
+            .into_iter()
+            .map(|(key, value)| (self.string(&key), self.value(value)))
+            .collect()
     }
 
     fn string(&mut self, mut rest: &str) -> String {
@@ -127,8 +129,7 @@ mod tests {
     use super::*;
 
     fn renamed(tree: Value, renamings: &[&str]) -> Result<Value, RenameError> {
-        let renamings: Vec<ServerRename> =
-            renamings.iter().map(|text| text.parse().unwrap()).collect();
+        let renamings: Vec<ServerRename> = renamings.iter().map(|text| text.parse().unwrap()).collect();
         rename_servers(tree.as_object().unwrap().clone(), &renamings).map(Value::Object)
     }
 

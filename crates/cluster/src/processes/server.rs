@@ -11,9 +11,7 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::{
-    Exit, ProcessClusterError, Result, Role, ServerStatus, State, TopologyServer, file_error,
-};
+use super::{Exit, ProcessClusterError, Result, Role, ServerStatus, State, TopologyServer, file_error};
 use crate::crash_analysis::{core_file, sanitizer};
 use agencysh_emulator::port_reservation::PortReservation;
 
@@ -96,10 +94,22 @@ impl Process {
             std::fs::create_dir_all(&folder).map_err(file_error(&folder))?;
         }
         let child = command.spawn()?;
-        let server = TopologyServer { pid: child.id(), ..command.server.clone() };
+        let server = TopologyServer {
+            pid: child.id(),
+            ..command.server.clone()
+        };
         let program = Some(PathBuf::from(&command.program));
-        let status = ServerStatus { program, ..ServerStatus::running(server) };
-        Ok(Self { status, command, crashes_at_stop: Vec::new(), child, _port: port })
+        let status = ServerStatus {
+            program,
+            ..ServerStatus::running(server)
+        };
+        Ok(Self {
+            status,
+            command,
+            crashes_at_stop: Vec::new(),
+            child,
+            _port: port,
+        })
     }
 
     pub(super) fn name(&self) -> &str {
@@ -152,7 +162,9 @@ impl Process {
     /// Updates the state if another process has suspended or resumed the server.
     #[cfg(target_os = "linux")]
     pub(super) fn detect_suspension(&mut self) {
-        let Ok(pid) = i32::try_from(self.child.id()) else { return };
+        let Ok(pid) = i32::try_from(self.child.id()) else {
+            return;
+        };
         // without WEXITED, so that the exit status is left for `try_wait`
         let changes = WaitPidFlag::WSTOPPED | WaitPidFlag::WCONTINUED | WaitPidFlag::WNOHANG;
         while self.is_alive() {
@@ -181,10 +193,17 @@ impl Process {
             return None;
         };
         // a server exits with status 0 only after a request or signal to stop
-        let state = if status.success() { State::Stopped } else { State::Crashed };
+        let state = if status.success() {
+            State::Stopped
+        } else {
+            State::Crashed
+        };
         self.record_exit(status, state);
         let log = log_tail(&self.status.server.log);
-        Some(UnexpectedExit { status: self.status.clone(), log })
+        Some(UnexpectedExit {
+            status: self.status.clone(),
+            log,
+        })
     }
 
     /// Waits for the end of a process after a signal.
@@ -197,11 +216,16 @@ impl Process {
 
     /// Returns whether a process has ended after SIGTERM. If a signal such as SIGSEGV has ended it, it has crashed.
     pub(super) fn has_stopped(&mut self) -> bool {
-        let Ok(Some(status)) = self.child.try_wait() else { return false };
+        let Ok(Some(status)) = self.child.try_wait() else {
+            return false;
+        };
         if status.signal().is_some_and(core_file::dumps_core) {
             self.record_exit(status, State::Crashed);
             let log = log_tail(&self.status.server.log);
-            self.crashes_at_stop.push(UnexpectedExit { status: self.status.clone(), log });
+            self.crashes_at_stop.push(UnexpectedExit {
+                status: self.status.clone(),
+                log,
+            });
         } else {
             self.record_exit(status, State::Stopped);
         }
@@ -210,7 +234,10 @@ impl Process {
 
     fn record_exit(&mut self, status: ExitStatus, state: State) {
         self.status.state = state;
-        self.status.exit = Some(Exit { code: status.code(), signal: status.signal() });
+        self.status.exit = Some(Exit {
+            code: status.code(),
+            signal: status.signal(),
+        });
         if let Some(output) = &self.command.output {
             let TopologyServer { name, pid, .. } = &self.status.server;
             let files = collect_crash_files(&self.command.home, name, *pid, output);
@@ -243,7 +270,9 @@ fn is_crash_file(name: &str, size: u64) -> bool {
 
 /// Moves crash files from the folder of a server to `into`, which is created if needed. Returns their new paths.
 fn collect_crash_files(home: &Path, server: &str, pid: u32, into: &Path) -> Vec<PathBuf> {
-    let Ok(files) = std::fs::read_dir(home) else { return Vec::new() };
+    let Ok(files) = std::fs::read_dir(home) else {
+        return Vec::new();
+    };
     let mut moved_files = Vec::new();
     for file in files.filter_map(Result::ok) {
         let name = file.file_name().to_string_lossy().into_owned();
@@ -253,8 +282,7 @@ fn collect_crash_files(home: &Path, server: &str, pid: u32, into: &Path) -> Vec<
         }
         let destination = into.join(format!("{server}_{pid}_{name}"));
         // a file that cannot be moved is reported where it is
-        let moved =
-            std::fs::create_dir_all(into).and_then(|()| move_file(&file.path(), &destination));
+        let moved = std::fs::create_dir_all(into).and_then(|()| move_file(&file.path(), &destination));
         moved_files.push(moved.map_or(file.path(), |()| destination));
     }
     moved_files.sort();

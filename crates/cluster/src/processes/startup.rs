@@ -50,7 +50,10 @@ impl ProcessCluster {
 
     /// Checks files and folders, and creates lock, control socket and certificates.
     fn prepare(mut options: ClusterOptions, requests: Sender<PendingRequest>) -> Result<Self> {
-        let folder = options.topology.parent().filter(|folder| !folder.as_os_str().is_empty());
+        let folder = options
+            .topology
+            .parent()
+            .filter(|folder| !folder.as_os_str().is_empty());
         if folder.is_some_and(|folder| !folder.is_dir()) {
             return Err(ProcessClusterError::NoFolder { path: options.topology });
         }
@@ -70,18 +73,31 @@ impl ProcessCluster {
         // the agents have persisted each other's endpoints, which include the protocol
         let tls = Certificates::exist_in(data);
         if ports::are_saved(data) && tls != options.launch.tls {
-            return Err(ProcessClusterError::TlsMismatch { data: options.data, tls });
+            return Err(ProcessClusterError::TlsMismatch {
+                data: options.data,
+                tls,
+            });
         }
         let control = ControlSocket::listen(requests)?;
         let certificates = options.launch.tls.then(|| Certificates::create(data)).transpose()?;
         let (processes, exits) = (Vec::new(), Vec::new());
         let installation = Installation::default();
-        Ok(Self { options, installation, certificates, processes, exits, control, _lock: lock })
+        Ok(Self {
+            options,
+            installation,
+            certificates,
+            processes,
+            exits,
+            control,
+            _lock: lock,
+        })
     }
 
     /// Finds the program, the version and the folders of a real arangod.
     fn inspect_arangod(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
-        let Some(arangod) = &self.options.launch.arangod else { return Ok(()) };
+        let Some(arangod) = &self.options.launch.arangod else {
+            return Ok(());
+        };
 
         // for a program that is not found, the system gives the reason when it is started
         let found = layout::find_program(arangod, std::env::var_os("PATH").as_deref());
@@ -92,9 +108,10 @@ impl ProcessCluster {
     }
 
     fn start_all(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
-        let not_empty = || ProcessClusterError::NotEmpty { data: self.options.data.clone() };
-        let has_data =
-            |number| import::has_files(&self.options.data_directory(Role::Agent, number));
+        let not_empty = || ProcessClusterError::NotEmpty {
+            data: self.options.data.clone(),
+        };
+        let has_data = |number| import::has_files(&self.options.data_directory(Role::Agent, number));
         if self.options.contents.is_some() && (1..=self.options.launch.agents).any(has_data) {
             return Err(not_empty());
         }
@@ -103,7 +120,9 @@ impl ProcessCluster {
         if let Some(contents) = self.options.contents.take() {
             let client = self.client(IMPORT_TIMEOUT)?;
             if !import::is_agency_empty(&client)? {
-                return Err(ProcessClusterError::NotEmpty { data: self.options.data.clone() });
+                return Err(ProcessClusterError::NotEmpty {
+                    data: self.options.data.clone(),
+                });
             }
             import::write_tree(&client, &contents)?;
         }
@@ -127,8 +146,7 @@ impl ProcessCluster {
         self.retry_if_port_taken(fixed.is_some(), |cluster| {
             let reserved = ports::reserve(&cluster.options, &servers, fixed.as_deref())?;
             let ports: Vec<u16> = reserved.iter().map(PortReservation::port).collect();
-            let agents: Vec<String> =
-                ports.iter().map(|port| cluster.options.endpoint(*port)).collect();
+            let agents: Vec<String> = ports.iter().map(|port| cluster.options.endpoint(*port)).collect();
             cluster.start_servers(&servers, reserved, &agents)?;
             cluster.wait_leader(interrupted)?;
             ports::save(&cluster.options.data, &ports)
@@ -149,11 +167,7 @@ impl ProcessCluster {
     }
 
     /// Repeats `start` with other ports if a port was taken, unless the ports are fixed.
-    fn retry_if_port_taken(
-        &mut self,
-        has_fixed_ports: bool,
-        start: impl Fn(&mut Self) -> Result<()>,
-    ) -> Result<()> {
+    fn retry_if_port_taken(&mut self, has_fixed_ports: bool, start: impl Fn(&mut Self) -> Result<()>) -> Result<()> {
         let first = self.processes.len();
         for _ in 1..MAX_START_ATTEMPTS {
             match start(self) {
@@ -177,26 +191,27 @@ impl ProcessCluster {
         servers.try_for_each(|(server, port)| self.start_server(*server, port, agents))
     }
 
-    fn start_server(
-        &mut self,
-        server: (Role, usize),
-        port: PortReservation,
-        agents: &[String],
-    ) -> Result<()> {
+    fn start_server(&mut self, server: (Role, usize), port: PortReservation, agents: &[String]) -> Result<()> {
         let endpoint = self.options.endpoint(port.port());
-        let key_file = self.certificates.as_ref().map(|certificates| certificates.key_file.clone());
-        let mut command =
-            self.options.server_command(&self.installation, server, &endpoint, agents, key_file);
-        let agents = agents.iter().zip(1..).map(|(endpoint, number)| {
-            self.options.topology_server((Role::Agent, number), endpoint)
-        });
+        let key_file = self
+            .certificates
+            .as_ref()
+            .map(|certificates| certificates.key_file.clone());
+        let mut command = self
+            .options
+            .server_command(&self.installation, server, &endpoint, agents, key_file);
+        let agents = agents
+            .iter()
+            .zip(1..)
+            .map(|(endpoint, number)| self.options.topology_server((Role::Agent, number), endpoint));
         let members = self.processes.iter().map(|process| &process.command).chain([&command]);
         let members = members.filter(|command| command.server.role != Role::Agent);
-        let servers: Vec<TopologyServer> =
-            agents.chain(members.map(|command| command.server.clone())).collect();
+        let servers: Vec<TopologyServer> = agents.chain(members.map(|command| command.server.clone())).collect();
         let supervision = self.options.launch.supervision;
         let info = topology::instance_info(&self.options.data, &servers, supervision);
-        command.environment.push((topology::INSTANCE_INFO_VARIABLE, info.into()));
+        command
+            .environment
+            .push((topology::INSTANCE_INFO_VARIABLE, info.into()));
         self.processes.push(Process::start(command, port)?);
         Ok(())
     }
@@ -260,9 +275,14 @@ impl ProcessCluster {
     ) -> Result<()> {
         let readiness = self.readiness()?;
         self.wait_ready(first..self.processes.len(), timeout, interrupted, |processes| {
-            processes.iter_mut().filter(|process| !process.is_agent()).find_map(|process| {
-                readiness.problem(process).map(|problem| format!("{} {problem}", process.name()))
-            })
+            processes
+                .iter_mut()
+                .filter(|process| !process.is_agent())
+                .find_map(|process| {
+                    readiness
+                        .problem(process)
+                        .map(|problem| format!("{} {problem}", process.name()))
+                })
         })
     }
 
@@ -291,7 +311,10 @@ impl ProcessCluster {
     }
 
     fn tls(&self) -> TlsOptions {
-        TlsOptions { insecure: false, ca_file: self.ca_file() }
+        TlsOptions {
+            insecure: false,
+            ca_file: self.ca_file(),
+        }
     }
 
     fn client(&self, timeout: Duration) -> Result<AgencyClient> {
@@ -309,7 +332,9 @@ impl ProcessCluster {
 
     /// Certificate of the authority that signed the server certificates.
     pub(super) fn ca_file(&self) -> Option<PathBuf> {
-        self.certificates.as_ref().map(|certificates| certificates.ca_file.clone())
+        self.certificates
+            .as_ref()
+            .map(|certificates| certificates.ca_file.clone())
     }
 }
 

@@ -70,8 +70,10 @@ impl Topology {
             ErrorKind::NotFound => ProcessClusterError::NoTopology { path: path.to_owned() },
             _ => file_error(path)(source),
         })?;
-        serde_json::from_slice(&text)
-            .map_err(|source| ProcessClusterError::Topology { path: path.to_owned(), source })
+        serde_json::from_slice(&text).map_err(|source| ProcessClusterError::Topology {
+            path: path.to_owned(),
+            source,
+        })
     }
 
     /// Writes the file atomically.
@@ -100,21 +102,23 @@ pub(super) const INSTANCE_INFO_VARIABLE: &str = "INSTANCEINFO";
 
 /// Snapshot of these servers. Without secrets and pids, so that restarted servers get the same text.
 pub(super) fn instance_info(root: &Path, servers: &[TopologyServer], supervision: bool) -> String {
-    let with_role = |role| -> Vec<&TopologyServer> {
-        servers.iter().filter(|server| server.role == role).collect()
-    };
+    let with_role = |role| -> Vec<&TopologyServer> { servers.iter().filter(|server| server.role == role).collect() };
     let (agents, coordinators) = (with_role(Role::Agent), with_role(Role::Coordinator));
-    let frontends = if coordinators.is_empty() { &agents } else { &coordinators };
-    let urls = |servers: &[&TopologyServer]| -> Value {
-        servers.iter().map(|server| &*server.url).collect()
+    let frontends = if coordinators.is_empty() {
+        &agents
+    } else {
+        &coordinators
     };
-    let endpoints = |servers: &[&TopologyServer]| -> Value {
-        servers.iter().map(|server| &*server.endpoint).collect()
-    };
+    let urls = |servers: &[&TopologyServer]| -> Value { servers.iter().map(|server| &*server.url).collect() };
+    let endpoints = |servers: &[&TopologyServer]| -> Value { servers.iter().map(|server| &*server.endpoint).collect() };
     let is_tls = agents.first().is_some_and(|agent| agent.endpoint.starts_with("ssl:"));
     let protocol = if is_tls { "ssl" } else { "tcp" };
     let instance = |server: &TopologyServer| {
-        let port = server.endpoint.rsplit(':').next().and_then(|port| port.parse::<u16>().ok());
+        let port = server
+            .endpoint
+            .rsplit(':')
+            .next()
+            .and_then(|port| port.parse::<u16>().ok());
         json!({
             "name": server.name,
             "instanceRole": server.role,

@@ -46,8 +46,7 @@ pub(super) fn creator_gone(tree: &Tree, entry: &Node<'_>) -> Option<String> {
 
 /// The step that makes a database or collection visible.
 pub(super) fn completion(name: String, entry: &Node<'_>) -> Step {
-    let step =
-        Step::new("complete", format!("the creation of {name}")).irreversible(IN_USE_AT_ONCE);
+    let step = Step::new("complete", format!("the creation of {name}")).irreversible(IN_USE_AT_ONCE);
     ["isBuilding", "coordinator", "coordinatorRebootId"]
         .iter()
         .fold(step, |step, key| step.delete(&entry.at(key)))
@@ -55,8 +54,7 @@ pub(super) fn completion(name: String, entry: &Node<'_>) -> Step {
 
 /// Returns whether the planned leaders have created all shards of a collection.
 pub(super) fn is_created(collection: &Collection<'_>) -> bool {
-    let is_ready =
-        |shard: &Shard<'_>| shard.is_led_as_planned() && !shard.current().at("error").is_true();
+    let is_ready = |shard: &Shard<'_>| shard.is_led_as_planned() && !shard.current().at("error").is_true();
     let planned = collection.shard_names().len();
     planned > 0 && collection.shards().filter(is_ready).count() == planned
 }
@@ -77,8 +75,7 @@ fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
         None
     } else if is_created(&collection) {
         // Its client may have tried again, or dropped the prototype.
-        let is_namesake =
-            |other: Collection<'_>| other.id != entry.key && other.name() == collection.name();
+        let is_namesake = |other: Collection<'_>| other.id != entry.key && other.name() == collection.name();
         let has_prototype = collection
             .distribute_shards_like()
             .is_none_or(|id| tree.collection(entry.database, id).is_some());
@@ -124,15 +121,25 @@ fn member_missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
         );
         problem.of_collection(collection).next(next_step)
     };
-    let keys = ["name", "id", "type", "shardKeys", "shardingStrategy", "replicationFactor"];
+    let keys = [
+        "name",
+        "id",
+        "type",
+        "shardKeys",
+        "shardingStrategy",
+        "replicationFactor",
+    ];
     keys.into_iter().filter(is_missing).map(problem).collect()
 }
 
 /// The ids of the hidden collections that have the shards of a smart edge collection.
 fn parts<'a>(collection: &Collection<'a>) -> &'a [Value] {
-    let is_virtual =
-        collection.plan.at("isSmart").is_true() && collection.plan.at("shards").is_empty();
-    if is_virtual { collection.plan.at("shadowCollections").elements() } else { &[] }
+    let is_virtual = collection.plan.at("isSmart").is_true() && collection.plan.at("shards").is_empty();
+    if is_virtual {
+        collection.plan.at("shadowCollections").elements()
+    } else {
+        &[]
+    }
 }
 
 fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -143,19 +150,30 @@ fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pr
 
     // The servers may still have them.
     let reported = collection.current.children().filter_map(|(name, _)| {
-        let shard = Shard { collection: collection.clone(), name, servers: Vec::new() };
+        let shard = Shard {
+            collection: collection.clone(),
+            name,
+            servers: Vec::new(),
+        };
         let mut servers = shard.in_sync();
-        servers.first().filter(|leader| !snapshot.tree.server(leader).is_lost())?;
-        let others: Vec<_> =
-            shard.failover_candidates().into_iter().filter(|id| !servers.contains(id)).collect();
+        servers
+            .first()
+            .filter(|leader| !snapshot.tree.server(leader).is_lost())?;
+        let others: Vec<_> = shard
+            .failover_candidates()
+            .into_iter()
+            .filter(|id| !servers.contains(id))
+            .collect();
         servers.extend(others);
         Some((name, servers))
     });
     let reported: BTreeMap<_, _> = reported.collect();
     let is_complete = collection.plan.at("numberOfShards").number() == Some(reported.len() as u64);
     let fix = (is_complete && !reported.is_empty() && !collection.has_logs()).then(|| {
-        let step =
-            Step::new("restore", format!("the shards of {} from Current", collection.full_name()));
+        let step = Step::new(
+            "restore",
+            format!("the shards of {} from Current", collection.full_name()),
+        );
         step.set(&node, reported).irreversible(IN_USE_AT_ONCE)
     });
     Some(
@@ -172,7 +190,11 @@ fn part_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
     let problem = |id: String| {
         let cause = format!("the part {id} of this smart edge collection does not exist");
         Unavailable
-            .at(&collection.plan.at("shadowCollections"), "cannot return all edges", cause)
+            .at(
+                &collection.plan.at("shadowCollections"),
+                "cannot return all edges",
+                cause,
+            )
             .of_collection(collection)
     };
     missing.map(problem).collect()
@@ -181,7 +203,8 @@ fn part_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
 fn deleted(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let node = collection.plan.at("deleted");
     let cause = "the collection is marked as deleted, but still planned";
-    node.is_true().then(|| Degraded.at(&node, "may be invisible", cause).of_collection(collection))
+    node.is_true()
+        .then(|| Degraded.at(&node, "may be invisible", cause).of_collection(collection))
 }
 
 fn id_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -219,8 +242,10 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
         }
         for name in collection.plan.at("shards").keys() {
             if let Some(other) = collections.insert(name, collection.id) {
-                let (node, cause) =
-                    (collection.plan.at("shards").child(name), format!("both have a shard {name}"));
+                let (node, cause) = (
+                    collection.plan.at("shards").child(name),
+                    format!("both have a shard {name}"),
+                );
                 let problem = Unavailable.at(
                     &node,
                     format!("may mix its data with that of collection {other}"),
@@ -264,7 +289,11 @@ fn number_of_shards_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Optio
         shown(node.value()),
         count(shards, "shard")
     );
-    Some(Unavailable.at(&node, "may not find documents", cause).of_collection(collection))
+    Some(
+        Unavailable
+            .at(&node, "may not find documents", cause)
+            .of_collection(collection),
+    )
 }
 
 fn satellite_replication_factor(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -272,8 +301,7 @@ fn satellite_replication_factor(_: &Snapshot, collection: &Collection<'_>) -> Op
     if node.number() != Some(0) || collection.has_logs() {
         return None;
     }
-    let fix = Step::replacement(&node, "satellite")
-        .irreversible("with 0 the supervision removes replicas");
+    let fix = Step::replacement(&node, "satellite").irreversible("with 0 the supervision removes replicas");
     let cause = "replicationFactor is 0 instead of \"satellite\"";
     Some(
         Blocked
@@ -288,8 +316,7 @@ fn write_concern_too_high(_: &Snapshot, collection: &Collection<'_>) -> Option<P
     if !(1..write_concern).contains(&factor) {
         return None;
     }
-    let [node, former] =
-        ["writeConcern", "minReplicationFactor"].map(|key| collection.plan.at(key));
+    let [node, former] = ["writeConcern", "minReplicationFactor"].map(|key| collection.plan.at(key));
     let fix = (!collection.has_logs()).then(|| {
         let step = Step::new(
             "lower",
@@ -300,10 +327,13 @@ fn write_concern_too_high(_: &Snapshot, collection: &Collection<'_>) -> Option<P
             .filter(|key| key.exists())
             .fold(step, |step, key| step.set(key, factor))
     });
-    let cause = format!(
-        "writeConcern {write_concern} is higher than replicationFactor {factor}, which is read-only"
-    );
-    Some(Unavailable.at(&node, "cannot be written", cause).of_collection(collection).fix(fix))
+    let cause = format!("writeConcern {write_concern} is higher than replicationFactor {factor}, which is read-only");
+    Some(
+        Unavailable
+            .at(&node, "cannot be written", cause)
+            .of_collection(collection)
+            .fix(fix),
+    )
 }
 
 fn write_concern_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -313,29 +343,28 @@ fn write_concern_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<P
         return None;
     }
     let [former_text, present_text] = [former, present].map(|value| shown(Some(value)));
-    let cause = format!(
-        "writeConcern is {present_text}, but minReplicationFactor, its former name, {former_text}"
-    );
+    let cause = format!("writeConcern is {present_text}, but minReplicationFactor, its former name, {former_text}");
     let problem = Degraded.at(&node, "may be written with either write concern", cause);
     Some(problem.of_collection(collection).fix(Step::replacement(&node, present)))
 }
 
 fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    let Some(id) = collection.distribute_shards_like().filter(|_| parts(collection).is_empty())
+    let Some(id) = collection
+        .distribute_shards_like()
+        .filter(|_| parts(collection).is_empty())
     else {
         return Vec::new();
     };
     let link = collection.plan.at("distributeShardsLike");
     let stuck = |cause: String| {
-        Blocked.at(&link, "can neither move nor fail over", cause).of_collection(collection)
+        Blocked
+            .at(&link, "can neither move nor fail over", cause)
+            .of_collection(collection)
     };
 
     let Some(prototype) = snapshot.tree.collection(collection.database, id) else {
-        let fix =
-            Step::removal(format!("distributeShardsLike of {}", collection.full_name()), &link);
-        return vec![
-            stuck(format!("the prototype {id} in distributeShardsLike does not exist")).fix(fix),
-        ];
+        let fix = Step::removal(format!("distributeShardsLike of {}", collection.full_name()), &link);
+        return vec![stuck(format!("the prototype {id} in distributeShardsLike does not exist")).fix(fix)];
     };
     if let Some(next) = prototype.distribute_shards_like() {
         // The supervision overwrites the servers of a collection with those of its prototype, so they must be the same.
@@ -346,10 +375,7 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
                 && differing_shards(collection, end).is_empty()
         };
         let fix = end.filter(is_end).map(|_| Step::replacement(&link, next));
-        return vec![
-            stuck(format!("the prototype {id} has distributeShardsLike itself, on {next}"))
-                .fix(fix),
-        ];
+        return vec![stuck(format!("the prototype {id} has distributeShardsLike itself, on {next}")).fix(fix)];
     }
 
     let problems = differing_attributes(collection, &prototype);
@@ -360,8 +386,7 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
         .into_iter()
         .filter(|shard| shard.running_job().is_none());
     let problem = |shard: Shard<'_>| {
-        let cause =
-            format!("the servers differ from those of the prototype {id} in distributeShardsLike");
+        let cause = format!("the servers differ from those of the prototype {id} in distributeShardsLike");
         Unavailable.at(&shard.plan(), WRONG_JOINS, cause).of_shard(&shard)
     };
     idle.map(problem).collect()
@@ -369,9 +394,7 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
 
 fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>) -> Vec<Problem> {
     // Other strategies belong to smart graphs, and with one shard the strategy makes no difference.
-    let is_simple = |node: &Node<'_>| {
-        matches!(node.string(), Some("hash" | "community-compat" | "enterprise-compat"))
-    };
+    let is_simple = |node: &Node<'_>| matches!(node.string(), Some("hash" | "community-compat" | "enterprise-compat"));
 
     let mut problems = Vec::new();
     for key in ["replicationFactor", "numberOfShards", "shardKeys", "shardingStrategy"] {
@@ -379,9 +402,7 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
         let differs = match key {
             _ if own.value() == theirs.value() => false,
             "shardKeys" => own.elements().len() != theirs.elements().len(),
-            "shardingStrategy" => {
-                is_simple(&own) && is_simple(&theirs) && collection.shard_names().len() > 1
-            }
+            "shardingStrategy" => is_simple(&own) && is_simple(&theirs) && collection.shard_names().len() > 1,
             _ => true,
         };
         if !differs {
@@ -395,7 +416,9 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
         let problem = match key {
             "replicationFactor" => {
                 let fix = theirs.non_null().map(|factor| Step::replacement(&own, factor));
-                Degraded.at(&own, "cannot get the replicas that it asks for", cause).fix(fix)
+                Degraded
+                    .at(&own, "cannot get the replicas that it asks for", cause)
+                    .fix(fix)
             }
             _ => Unavailable.at(&own, WRONG_JOINS, cause),
         };
@@ -412,9 +435,11 @@ fn differing_shards<'a>(collection: &Collection<'a>, prototype: &Collection<'a>)
         (shard.leader(), all)
     };
     let pairs = collection.shard_names().into_iter().zip(prototype.shard_names());
-    let pairs =
-        pairs.filter_map(|(own, theirs)| collection.shard(own).zip(prototype.shard(theirs)));
-    pairs.filter(|(own, theirs)| servers(own) != servers(theirs)).map(|(own, _)| own).collect()
+    let pairs = pairs.filter_map(|(own, theirs)| collection.shard(own).zip(prototype.shard(theirs)));
+    pairs
+        .filter(|(own, theirs)| servers(own) != servers(theirs))
+        .map(|(own, _)| own)
+        .collect()
 }
 
 fn shard_leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
@@ -426,12 +451,11 @@ fn shard_leftover(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     }
 
     // If the Plan has lost a shard, the report is the last hint at where its data is.
-    let is_plan_complete =
-        collection.plan.at("numberOfShards").number() == Some(planned.keys().len() as u64);
+    let is_plan_complete = collection.plan.at("numberOfShards").number() == Some(planned.keys().len() as u64);
     let problem = |name: &str| {
         let node = collection.current.child(name);
-        let fix = is_plan_complete
-            .then(|| Step::removal(format!("the report about the unplanned shard {name}"), &node));
+        let fix =
+            is_plan_complete.then(|| Step::removal(format!("the report about the unplanned shard {name}"), &node));
         let cause = format!("the shard {name} is reported, but not planned");
         Leftover
             .at(&node, "may use more disk space than needed", cause)

@@ -58,8 +58,7 @@ fn has_entries(tree: &Tree, parent: &'static str, database: &str) -> bool {
 /// Returns whether the Plan has shards or logs of a database that DB-servers report, so that there may be data.
 fn may_have_data(tree: &Tree, name: &str) -> bool {
     has_entries(tree, "Plan/Collections", name) && has_entries(tree, "Current/Collections", name)
-        || has_entries(tree, "Plan/ReplicatedLogs", name)
-            && has_entries(tree, "Current/ReplicatedLogs", name)
+        || has_entries(tree, "Plan/ReplicatedLogs", name) && has_entries(tree, "Current/ReplicatedLogs", name)
 }
 
 /// Returns whether a database has lost its entry in the Plan, but still exists: a drop removes its collections, too.
@@ -93,7 +92,9 @@ fn missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
         if has_entries(tree, "Plan/CollectionGroups", name) {
             plan["replicationVersion"] = json!("2");
         }
-        Step::new("restore", subject(name)).set(&node, plan).irreversible(IN_USE_AT_ONCE)
+        Step::new("restore", subject(name))
+            .set(&node, plan)
+            .irreversible(IN_USE_AT_ONCE)
     });
     let cause = "it is not planned, though it has collections and DB-servers report it";
     Some(Unavailable.at(&node, NO_REQUESTS, cause).about(subject(name)).fix(fix))
@@ -108,13 +109,10 @@ fn deletion(tree: &Tree, entry: &Entry<'_>) -> Option<Step> {
         "Target/ReplicatedLogs",
         "Plan/ReplicatedLogs",
     ];
-    if entry.key == SYSTEM_DATABASE
-        || parents.iter().any(|parent| has_entries(tree, parent, entry.key))
-    {
+    if entry.key == SYSTEM_DATABASE || parents.iter().any(|parent| has_entries(tree, parent, entry.key)) {
         return None;
     }
-    let step = Step::removal(format!("the empty {}", subject(entry.key)), &entry.node)
-        .irreversible(DROPPED);
+    let step = Step::removal(format!("the empty {}", subject(entry.key)), &entry.node).irreversible(DROPPED);
     let others = [
         "Plan/Collections",
         "Plan/Views",
@@ -122,7 +120,11 @@ fn deletion(tree: &Tree, entry: &Entry<'_>) -> Option<Step> {
         "Current/Databases",
         "Current/Collections",
     ];
-    Some(others.iter().fold(step, |step, parent| step.delete(&tree.node(*parent).child(entry.key))))
+    Some(
+        others
+            .iter()
+            .fold(step, |step, parent| step.delete(&tree.node(*parent).child(entry.key))),
+    )
 }
 
 fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -130,8 +132,10 @@ fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let cause = creator_gone(tree, &entry.node)?;
 
     let fix = deletion(tree, entry).or_else(|| {
-        let names: Vec<_> =
-            tree.collections_of(name).filter_map(|collection| collection.name()).collect();
+        let names: Vec<_> = tree
+            .collections_of(name)
+            .filter_map(|collection| collection.name())
+            .collect();
         let is_complete = system_collection_names(name).all(|required| names.contains(&required))
             && tree
                 .collections_of(name)
@@ -145,12 +149,13 @@ fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 fn without_collections(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     // Before the first coordinator has started, no database has collections.
-    let has_started =
-        || tree.node("Plan/Collections").unrecorded().children().any(|(_, all)| !all.is_empty());
-    if entry.key == SYSTEM_DATABASE
-        || has_entries(tree, "Plan/Collections", entry.key)
-        || !has_started()
-    {
+    let has_started = || {
+        tree.node("Plan/Collections")
+            .unrecorded()
+            .children()
+            .any(|(_, all)| !all.is_empty())
+    };
+    if entry.key == SYSTEM_DATABASE || has_entries(tree, "Plan/Collections", entry.key) || !has_started() {
         return None;
     }
     let cause = "it has no collections, not even system collections, as its creation did not end";
@@ -167,8 +172,7 @@ fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<P
     let present: Vec<_> = tree.collections_of(name).map(|collection| collection.name()).collect();
     let required = system_collection_names(name);
     let missing: Vec<_> = required.filter(|required| !present.contains(&Some(required))).collect();
-    if missing.is_empty() || present.is_empty() || !tree.node("SystemCollectionsCreated").is_true()
-    {
+    if missing.is_empty() || present.is_empty() || !tree.node("SystemCollectionsCreated").is_true() {
         return None;
     }
     let cause = format!("system collections are missing: {}", missing.join(", "));
@@ -178,13 +182,18 @@ fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<P
         "cannot serve the features that need them, such as graphs or Foxx",
         cause,
     );
-    Some(problem.about(subject(name)).next("start a coordinator once with --database.auto-upgrade"))
+    Some(
+        problem
+            .about(subject(name))
+            .next("start a coordinator once with --database.auto-upgrade"),
+    )
 }
 
 /// The planned DB-servers with their reports about a database.
 fn reports<'a>(tree: &'a Tree, name: &'a str) -> impl Iterator<Item = (Server<'a>, Node<'a>)> {
     let reports = tree.node("Current/Databases").child(name);
-    tree.planned_servers(Role::DbServer).map(move |server| (server, reports.child(server.id)))
+    tree.planned_servers(Role::DbServer)
+        .map(move |server| (server, reports.child(server.id)))
 }
 
 fn missing_on_server(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
@@ -192,8 +201,7 @@ fn missing_on_server(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     if tree.node("Current/Databases").is_empty() {
         return Vec::new();
     }
-    let missing =
-        reports(tree, entry.key).filter(|(server, report)| !report.is_object() && server.is_good());
+    let missing = reports(tree, entry.key).filter(|(server, report)| !report.is_object() && server.is_good());
     let problem = |(server, report): (Server<'_>, Node<'_>)| {
         let consequence = format!("cannot have shards on {}", server.name());
         Blocked
@@ -204,11 +212,9 @@ fn missing_on_server(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
 }
 
 fn error(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
-    let failed =
-        reports(&snapshot.tree, entry.key).filter(|(_, report)| report.at("error").is_true());
+    let failed = reports(&snapshot.tree, entry.key).filter(|(_, report)| report.at("error").is_true());
     let problem = |(server, report): (Server<'_>, Node<'_>)| {
-        let [number, message] =
-            ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
+        let [number, message] = ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
         let cause = format!("the server could not create the database: error {number}, {message}");
         Blocked
             .at(&report, format!("cannot have shards on {}", server.name()), cause)
@@ -223,13 +229,13 @@ fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     let mut problems = Vec::new();
 
     let own_name = Value::from(name);
-    for (key, expected) in
-        [("name", Some(&own_name)), ("id", id.or_else(|| reported_id(tree, name)))]
-    {
+    for (key, expected) in [
+        ("name", Some(&own_name)),
+        ("id", id.or_else(|| reported_id(tree, name))),
+    ] {
         let node = entry.node.at(key);
         if expected.is_some() && node.value() != expected {
-            let cause =
-                format!("its {key} is {}, expected {}", plain(node.value()), plain(expected));
+            let cause = format!("its {key} is {}, expected {}", plain(node.value()), plain(expected));
             let problem = Unavailable
                 .at(&node, "cannot be loaded by coordinators", cause)
                 .about(subject(name));
@@ -237,15 +243,12 @@ fn id_mismatch(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         }
     }
 
-    for (server, report) in reports(tree, name).filter(|(_, report)| !report.at("error").is_true())
-    {
+    for (server, report) in reports(tree, name).filter(|(_, report)| !report.at("error").is_true()) {
         let reported = report.at("id");
         if id.is_some() && reported.exists() && reported.value() != id {
             let [reported_id, id] = [reported.value(), id].map(plain);
-            let cause =
-                format!("the server still has an older one with id {reported_id}, planned is {id}");
-            let problem =
-                Blocked.at(&reported, format!("cannot have shards on {}", server.name()), cause);
+            let cause = format!("the server still has an older one with id {reported_id}, planned is {id}");
+            let problem = Blocked.at(&reported, format!("cannot have shards on {}", server.name()), cause);
             problems.push(problem.about(subject(name)));
         }
     }
@@ -267,9 +270,7 @@ fn write_concern_too_high(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let node = entry.node.at("writeConcern");
     let (write_concern, factor) = (node.number()?, entry.node.at("replicationFactor").number()?);
     (1..write_concern).contains(&factor).then(|| {
-        let cause = format!(
-            "its writeConcern {write_concern} is higher than its replicationFactor {factor}"
-        );
+        let cause = format!("its writeConcern {write_concern} is higher than its replicationFactor {factor}");
         let problem = Degraded.at(&node, "would get new collections that are read-only", cause);
         problem.about(subject(entry.key)).fix(Step::replacement(&node, factor))
     })
@@ -277,12 +278,12 @@ fn write_concern_too_high(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 
 fn replication_factor_too_high(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let node = entry.node.at("replicationFactor");
-    let (factor, servers) =
-        (node.number()?, snapshot.tree.planned_servers(Role::DbServer).count() as u64);
+    let (factor, servers) = (
+        node.number()?,
+        snapshot.tree.planned_servers(Role::DbServer).count() as u64,
+    );
     (1..factor).contains(&servers).then(|| {
-        let cause = format!(
-            "replicationFactor {factor} is higher than the number of DB-servers, {servers}"
-        );
+        let cause = format!("replicationFactor {factor} is higher than the number of DB-servers, {servers}");
         Degraded
             .at(&node, "cannot get new collections with default settings", cause)
             .about(subject(entry.key))
@@ -310,45 +311,52 @@ fn analyzer_revision_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Pro
     if revision == building || is_creator_running(&snapshot.tree, node.value()?) {
         return None;
     }
-    let fix = revision.map(|last| {
-        Step::replacement(&node, json!({ "revision": last, "buildingRevision": last }))
-    });
+    let fix = revision.map(|last| Step::replacement(&node, json!({ "revision": last, "buildingRevision": last })));
     let cause = format!(
         "analyzer revision {} is being built, but by no running coordinator",
         plain(building)
     );
     Some(
-        Blocked.at(&node, "cannot get or lose analyzers", cause).about(subject(entry.key)).fix(fix),
+        Blocked
+            .at(&node, "cannot get or lose analyzers", cause)
+            .about(subject(entry.key))
+            .fix(fix),
     )
 }
 
 fn view_without_name(_: &Snapshot, view: &Entry<'_>) -> Option<Problem> {
     let name = view.node.at("name");
     let subject = format!("view {}/{}", view.database, view.key);
-    name.string()
-        .is_none()
-        .then(|| Unavailable.at(&name, "cannot be loaded", "it has no name").about(subject))
+    name.string().is_none().then(|| {
+        Unavailable
+            .at(&name, "cannot be loaded", "it has no name")
+            .about(subject)
+    })
 }
 
 fn view_index_missing(snapshot: &Snapshot, view: &Entry<'_>) -> Vec<Problem> {
     let node = view.node.at("indexes");
     let problem = |used: &Value| {
         // Both are given by name or by id.
-        let [collection, index] =
-            ["collection", "index"].map(|key| child_str(used, key).unwrap_or_default());
+        let [collection, index] = ["collection", "index"].map(|key| child_str(used, key).unwrap_or_default());
         let found = snapshot
             .tree
             .collections_of(view.database)
             .find(|one| [one.name(), Some(one.id)].contains(&Some(collection)));
-        let indexes = found.map(|found| found.plan.at("indexes").elements()).unwrap_or_default();
+        let indexes = found
+            .map(|found| found.plan.at("indexes").elements())
+            .unwrap_or_default();
         if indexes
             .iter()
             .any(|one| ["name", "id"].iter().any(|key| child_str(one, key) == Some(index)))
         {
             return None;
         }
-        let subject =
-            format!("view {}/{}", view.database, view.node.at("name").string().unwrap_or(view.key));
+        let subject = format!(
+            "view {}/{}",
+            view.database,
+            view.node.at("name").string().unwrap_or(view.key)
+        );
         let cause = format!("it uses the index {index}, which does not exist");
         Some(
             Unavailable
@@ -361,10 +369,7 @@ fn view_index_missing(snapshot: &Snapshot, view: &Entry<'_>) -> Vec<Problem> {
 
 fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let (tree, name) = (&snapshot.tree, entry.key);
-    if name == SYSTEM_DATABASE
-        || tree.node("Plan/Databases").child(name).exists()
-        || is_lost(tree, name)
-    {
+    if name == SYSTEM_DATABASE || tree.node("Plan/Databases").child(name).exists() || is_lost(tree, name) {
         return None;
     }
     if may_have_data(tree, name) {
@@ -378,7 +383,11 @@ fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     if entry.parent.starts_with("Current") {
         return Some(
             Leftover
-                .at(&entry.node, "data of a dropped database may still use disk space", cause)
+                .at(
+                    &entry.node,
+                    "data of a dropped database may still use disk space",
+                    cause,
+                )
                 .fix(fix),
         );
     }
@@ -400,8 +409,10 @@ fn collection_leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem
         return None;
     }
     let subject = format!("{}/{}", entry.database, entry.key);
-    let fix =
-        Step::removal(format!("the report about the dropped collection {subject}"), &entry.node);
+    let fix = Step::removal(
+        format!("the report about the dropped collection {subject}"),
+        &entry.node,
+    );
     let problem = Leftover.at(
         &entry.node,
         "may still use disk space",

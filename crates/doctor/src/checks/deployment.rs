@@ -21,9 +21,11 @@ const KNOWN_VERSIONS: RangeInclusive<(u32, u32)> = (3, 6)..=(3, 12);
 fn tree_incomplete(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let cause = match tree.missing_parts() {
         _ if tree.is_whole() => return None,
-        [] => "the keys directly below /arango, such as Readonly, are missing in what was read"
-            .to_owned(),
-        parts => format!("what was read is only a part of the tree; missing: {}", parts.join(", ")),
+        [] => "the keys directly below /arango, such as Readonly, are missing in what was read".to_owned(),
+        parts => format!(
+            "what was read is only a part of the tree; missing: {}",
+            parts.join(", ")
+        ),
     };
     let problem = Note.at(&tree.node("/arango"), "the cluster cannot be judged as a whole", cause);
     Some(problem.next("agencysh dump --output dump.zip"))
@@ -31,10 +33,8 @@ fn tree_incomplete(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
 fn deployment_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let singles = tree.node("Plan/Singles");
-    let cause =
-        "this is an Active Failover deployment, of which only the health of the leader is checked";
-    (!singles.is_empty())
-        .then(|| Note.at(&singles, "the replication between the servers cannot be judged", cause))
+    let cause = "this is an Active Failover deployment, of which only the health of the leader is checked";
+    (!singles.is_empty()).then(|| Note.at(&singles, "the replication between the servers cannot be judged", cause))
 }
 
 fn active_failover_leader_failed(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
@@ -48,12 +48,18 @@ fn active_failover_leader_failed(snapshot: &Snapshot, tree: &Tree) -> Option<Pro
         server_with_state(snapshot, leader.id)
     );
     let problem = Unavailable.at(&node, "no data can be written", cause);
-    Some(problem.servers([leader.id]).next(format!("start {} again", leader.name())))
+    Some(
+        problem
+            .servers([leader.id])
+            .next(format!("start {} again", leader.name())),
+    )
 }
 
 fn version_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {
-    let sources =
-        [("Current/ServersRegistered", "versionString"), ("Supervision/Health", "Version")];
+    let sources = [
+        ("Current/ServersRegistered", "versionString"),
+        ("Supervision/Health", "Version"),
+    ];
     let mut unknown = Vec::new();
     for (parent, key) in sources {
         let versions = tree
@@ -61,10 +67,7 @@ fn version_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {
             .unrecorded()
             .children()
             .filter_map(|(_, entry)| entry.at(key).string());
-        unknown
-            .extend(versions.filter(|version| {
-                release(version).is_some_and(|it| !KNOWN_VERSIONS.contains(&it))
-            }));
+        unknown.extend(versions.filter(|version| release(version).is_some_and(|it| !KNOWN_VERSIONS.contains(&it))));
     }
     unknown.sort_unstable();
     unknown.dedup();

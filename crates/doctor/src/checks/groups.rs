@@ -62,8 +62,7 @@ fn log_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
         if tree.log(group.database, id.into()).is_some() {
             continue;
         }
-        let problem =
-            || Unavailable.at(&node, NO_ACCESS, format!("the replicated log {id} does not exist"));
+        let problem = || Unavailable.at(&node, NO_ACCESS, format!("the replicated log {id} does not exist"));
         let shards = members.iter().filter_map(|member| {
             Some(problem().of_named_shard(member, member.plan.at("shardsR2").strings().get(index)?))
         });
@@ -95,14 +94,20 @@ fn member_missing(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
     }
 
     let leader = group.node.at("leader");
-    if let Some(id) = leader.string().filter(|id| !id.is_empty() && !members.child(*id).exists()) {
+    if let Some(id) = leader
+        .string()
+        .filter(|id| !id.is_empty() && !members.child(*id).exists())
+    {
         problems.push(Degraded.at(
             &leader,
             "cannot get new collections",
             format!("its leader, collection {id}, is not in it"),
         ));
     }
-    problems.into_iter().map(|problem| problem.about(subject(group))).collect()
+    problems
+        .into_iter()
+        .map(|problem| problem.about(subject(group)))
+        .collect()
 }
 
 /// Returns whether the collections of a database belong to groups. Early versions had logs without groups.
@@ -118,17 +123,12 @@ fn group_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pro
     let id = plain(node.value());
     let cause = match collection.collection_group() {
         None if collection.plan.at("shards").is_empty() => return None,
-        None => {
-            "there is no groupId, and so no replicated log, though the replication version is 2"
-                .to_owned()
-        }
+        None => "there is no groupId, and so no replicated log, though the replication version is 2".to_owned(),
         Some(group) if !group.exists() => {
             format!("the collection group {id}, with the replicated logs, does not exist")
         }
         Some(group) if group.at("collections").child(collection.id).exists() => return None,
-        Some(_) => format!(
-            "the collection group {id}, with the replicated logs, does not list the collection"
-        ),
+        Some(_) => format!("the collection group {id}, with the replicated logs, does not list the collection"),
     };
     Some(Unavailable.at(&node, NO_ACCESS, cause).of_collection(collection))
 }
@@ -145,10 +145,11 @@ fn logs_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
         ));
     }
     for (index, id) in ids.iter().enumerate() {
-        let Some(log) = snapshot.tree.log(group.database, id.into()) else { continue };
+        let Some(log) = snapshot.tree.log(group.database, id.into()) else {
+            continue;
+        };
         let parameters = log.plan.at("properties/implementation/parameters");
-        let owner = ["databaseName", "groupId", "shardSheafIndex"]
-            .map(|key| plain(parameters.at(key).value()));
+        let owner = ["databaseName", "groupId", "shardSheafIndex"].map(|key| plain(parameters.at(key).value()));
         if !parameters.is_empty() && owner != [group.database, group.key, &index.to_string()] {
             let [database, group, index] = owner;
             causes.push(format!(
@@ -156,8 +157,11 @@ fn logs_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Vec<Problem> {
             ));
         }
     }
-    let problem =
-        |cause| Unavailable.at(&node, "may not find documents", cause).about(subject(group));
+    let problem = |cause| {
+        Unavailable
+            .at(&node, "may not find documents", cause)
+            .about(subject(group))
+    };
     causes.into_iter().map(problem).collect()
 }
 
@@ -184,9 +188,7 @@ fn target_mismatch(snapshot: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
 
 fn version_mismatch(snapshot: &Snapshot, database: &Entry<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
-    if tree.uses_replication2(database.key)
-        || tree.node("Plan/CollectionGroups").child(database.key).is_empty()
-    {
+    if tree.uses_replication2(database.key) || tree.node("Plan/CollectionGroups").child(database.key).is_empty() {
         return None;
     }
     let cause = "it has collection groups, but not replication version 2, so that their logs are not maintained";
@@ -196,8 +198,9 @@ fn version_mismatch(snapshot: &Snapshot, database: &Entry<'_>) -> Option<Problem
 
 fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     let tree = &snapshot.tree;
-    let Some(group) =
-        collection.collection_group().filter(|_| uses_groups(tree, collection.database))
+    let Some(group) = collection
+        .collection_group()
+        .filter(|_| uses_groups(tree, collection.database))
     else {
         return Vec::new();
     };
@@ -220,33 +223,31 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
     let (mut ordered, planned) = (order.strings(), collection.plan.at("shards").keys());
     ordered.sort_unstable();
     if ordered != planned || ordered.len() != logs.len() {
-        let (ordered, planned, logs) =
-            (count(ordered.len(), "shard"), planned.len(), count(logs.len(), "replicated log"));
-        let cause =
-            format!("shardsR2 ({ordered}), shards ({planned}) and the group ({logs}) do not agree");
+        let (ordered, planned, logs) = (
+            count(ordered.len(), "shard"),
+            planned.len(),
+            count(logs.len(), "replicated log"),
+        );
+        let cause = format!("shardsR2 ({ordered}), shards ({planned}) and the group ({logs}) do not agree");
         problems.push(
-            Unavailable.at(&order, "may not find documents", cause).of_collection(collection),
+            Unavailable
+                .at(&order, "may not find documents", cause)
+                .of_collection(collection),
         );
         return problems;
     }
 
     for (name, id) in order.strings().into_iter().zip(&logs) {
-        let Some((shard, log)) =
-            collection.shard(name).zip(tree.log(collection.database, id.into()))
-        else {
+        let Some((shard, log)) = collection.shard(name).zip(tree.log(collection.database, id.into())) else {
             continue;
         };
         let mut servers = shard.planned();
         servers.sort_unstable();
-        if servers != log.participants()
-            || log.leader().is_some_and(|leader| shard.leader() != Some(leader))
-        {
-            let [planned, leader] =
-                [shard.planned(), Vec::from_iter(log.leader())].map(|ids| names(snapshot, ids));
+        if servers != log.participants() || log.leader().is_some_and(|leader| shard.leader() != Some(leader)) {
+            let [planned, leader] = [shard.planned(), Vec::from_iter(log.leader())].map(|ids| names(snapshot, ids));
             let participants = names(snapshot, log.participants());
-            let cause = format!(
-                "the servers are {planned}, but log {id} has leader {leader} and participants {participants}"
-            );
+            let cause =
+                format!("the servers are {planned}, but log {id} has leader {leader} and participants {participants}");
             problems.push(
                 Degraded
                     .at(&shard.plan(), "may send requests to the wrong server", cause)
@@ -259,8 +260,11 @@ fn collection_mismatch(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<
 
 fn not_planned(_: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
     (!counterpart("Plan/CollectionGroups", group).exists()).then(|| {
-        let problem =
-            Degraded.at(&group.node, "cannot get collections", "it is in Target, but not in Plan");
+        let problem = Degraded.at(
+            &group.node,
+            "cannot get collections",
+            "it is in Target, but not in Plan",
+        );
         problem.about(subject(group))
     })
 }
@@ -269,28 +273,37 @@ fn collection_not_planned(_: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
     let plan = counterpart("Plan/Collections", target);
     // Indexes are planned with further attributes while they are built.
     let compared = target.node.children().filter(|(key, _)| *key != "indexes");
-    let differing =
-        compared.filter(|(key, wanted)| wanted.non_null() != plan.child(*key).non_null());
+    let differing = compared.filter(|(key, wanted)| wanted.non_null() != plan.child(*key).non_null());
     let differing: Vec<&str> = differing.map(|(key, _)| key).collect();
 
     let (consequence, cause) = if !plan.exists() {
         ("cannot be used yet", "it is in Target, but not in Plan".to_owned())
     } else if !differing.is_empty() {
-        (NOT_AS_REQUESTED, format!("the Plan differs from Target in {}", listed(differing)))
+        (
+            NOT_AS_REQUESTED,
+            format!("the Plan differs from Target in {}", listed(differing)),
+        )
     } else {
         return None;
     };
     let name = target.node.at("name").string().unwrap_or(target.key);
-    Some(Degraded.at(&target.node, consequence, cause).about(format!("{}/{name}", target.database)))
+    Some(
+        Degraded
+            .at(&target.node, consequence, cause)
+            .about(format!("{}/{name}", target.database)),
+    )
 }
 
 fn name_not_reserved(snapshot: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
     let name = target.node.at("name").string()?;
-    let node = snapshot.tree.node("Target/CollectionNames").child(target.database).child(name);
+    let node = snapshot
+        .tree
+        .node("Target/CollectionNames")
+        .child(target.database)
+        .child(name);
     (!node.exists()).then(|| {
         let consequence = format!("another collection may get the name {}/{name}", target.database);
-        let problem =
-            Degraded.at(&target.node, consequence, "the name is not in Target/CollectionNames");
+        let problem = Degraded.at(&target.node, consequence, "the name is not in Target/CollectionNames");
         problem.fix(Step::replacement(&node, json!({})))
     })
 }
@@ -300,23 +313,31 @@ fn name_unused(snapshot: &Snapshot, names: &Entry<'_>) -> Vec<Problem> {
     let used: HashSet<&str> = collections.filter_map(|(_, one)| one.at("name").string()).collect();
     let problem = |(name, node): (&str, Node<'_>)| {
         let consequence = format!("no collection {}/{name} can be created", names.key);
-        let problem =
-            Degraded.at(&node, consequence, "the name is reserved, but no collection has it");
+        let problem = Degraded.at(&node, consequence, "the name is reserved, but no collection has it");
         problem.fix(Step::removal(format!("the reservation of {}/{name}", names.key), &node))
     };
-    names.node.children().filter(|(name, _)| !used.contains(name)).map(problem).collect()
+    names
+        .node
+        .children()
+        .filter(|(name, _)| !used.contains(name))
+        .map(problem)
+        .collect()
 }
 
 fn log_unused(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let id = log.plan.at("properties/implementation/parameters/groupId").value()?;
     let groups = snapshot.tree.node("Plan/CollectionGroups").child(log.database);
     let uses_log = |group: &Node<'_>| log_ids(group).iter().any(|used| *used == log.id);
-    if uses_log(&groups.child(plain(Some(id))))
-        || groups.children().any(|(_, group)| uses_log(&group))
-    {
+    if uses_log(&groups.child(plain(Some(id)))) || groups.children().any(|(_, group)| uses_log(&group)) {
         return None;
     }
-    let cause =
-        format!("it belongs to collection group {}, which does not use it", plain(Some(id)));
-    Some(Leftover.at(&log.plan, "may use disk space for nothing", cause).of_log(log))
+    let cause = format!(
+        "it belongs to collection group {}, which does not use it",
+        plain(Some(id))
+    );
+    Some(
+        Leftover
+            .at(&log.plan, "may use disk space for nothing", cause)
+            .of_log(log),
+    )
 }

@@ -49,14 +49,12 @@ fn is_index_on(index: &Value, wanted: &str, field: &str) -> bool {
 }
 
 /// The problem of a collection that lacks one of the indexes of a type, which are given by id, name and field.
-fn built_in_missing(
-    collection: &Collection<'_>,
-    wanted: &str,
-    required: &[[&str; 3]],
-    lost: &str,
-) -> Option<Problem> {
-    let find =
-        |field: &str| planned(collection).iter().find(|index| is_index_on(index, wanted, field));
+fn built_in_missing(collection: &Collection<'_>, wanted: &str, required: &[[&str; 3]], lost: &str) -> Option<Problem> {
+    let find = |field: &str| {
+        planned(collection)
+            .iter()
+            .find(|index| is_index_on(index, wanted, field))
+    };
     let [_, _, field] = required
         .iter()
         .find(|[_, _, field]| find(field).is_none())
@@ -68,19 +66,25 @@ fn built_in_missing(
         });
         find(field).cloned().unwrap_or_else(|| index.into())
     });
-    let others = planned(collection).iter().filter(|index| kind(index) != Some(wanted)).cloned();
+    let others = planned(collection)
+        .iter()
+        .filter(|index| kind(index) != Some(wanted))
+        .cloned();
     let mut repaired: Vec<Value> = own.chain(others).collect();
     repaired.sort_by_key(|index| (kind(index) != Some("primary"), kind(index) != Some("edge")));
 
     let node = collection.plan.at("indexes");
-    let fix = Step::new("restore", format!("the {wanted} index of {}", collection.full_name()))
-        .set(&node, repaired);
+    let fix = Step::new("restore", format!("the {wanted} index of {}", collection.full_name())).set(&node, repaired);
     let problem = Unavailable.at(
         &node,
         format!("cannot find {lost}"),
         format!("there is no {wanted} index on {field}"),
     );
-    Some(problem.of_collection(collection).fix((!collection.has_logs()).then_some(fix)))
+    Some(
+        problem
+            .of_collection(collection)
+            .fix((!collection.has_logs()).then_some(fix)),
+    )
 }
 
 fn primary_index_missing(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
@@ -89,9 +93,7 @@ fn primary_index_missing(_: &Snapshot, collection: &Collection<'_>) -> Option<Pr
 
 fn edge_index_broken(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     // The hidden parts of a smart edge collection have one edge index each.
-    if collection.plan.at("type").number() != Some(EDGES)
-        || collection.plan.at("isSmartChild").is_true()
-    {
+    if collection.plan.at("type").number() != Some(EDGES) || collection.plan.at("isSmartChild").is_true() {
         return None;
     }
     built_in_missing(
@@ -107,8 +109,9 @@ fn type_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
     let has_edge_index = planned(collection).iter().any(|index| kind(index) == Some("edge"));
     (has_edge_index && node.number() == Some(DOCUMENTS)).then(|| {
         let cause = "the type is 2, for documents, but there are edge indexes";
-        let problem =
-            Unavailable.at(&node, "cannot be used in graphs", cause).of_collection(collection);
+        let problem = Unavailable
+            .at(&node, "cannot be used in graphs", cause)
+            .of_collection(collection);
         problem.fix((!collection.has_logs()).then(|| Step::replacement(&node, EDGES)))
     })
 }
@@ -116,8 +119,7 @@ fn type_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
 fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     let all = planned(collection);
     let problem = |key: &str| {
-        let is_repeated =
-            |at: usize, value| all[..at].iter().any(|earlier| earlier.get(key) == Some(value));
+        let is_repeated = |at: usize, value| all[..at].iter().any(|earlier| earlier.get(key) == Some(value));
         let repeated = all
             .iter()
             .enumerate()
@@ -133,38 +135,38 @@ fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
 }
 
 /// The problem of a planned index whose fix is to drop it.
-fn useless(
-    collection: &Collection<'_>,
-    index: &Value,
-    consequence: &str,
-    cause: String,
-) -> Problem {
+fn useless(collection: &Collection<'_>, index: &Value, consequence: &str, cause: String) -> Problem {
     let node = collection.plan.at("indexes");
     let fix = (!collection.has_logs()).then(|| {
         let step = Step::new(
             "remove",
             format!("the index {} of {}", label(index), collection.full_name()),
         );
-        step.erase(&node, index).irreversible("the DB-servers drop the index at once")
+        step.erase(&node, index)
+            .irreversible("the DB-servers drop the index at once")
     });
-    Degraded.at(&node, consequence, cause).of_collection(collection).fix(fix)
+    Degraded
+        .at(&node, consequence, cause)
+        .of_collection(collection)
+        .fix(fix)
 }
 
 fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
-    let links = planned(collection).iter().filter(|index| kind(index) == Some("arangosearch"));
+    let links = planned(collection)
+        .iter()
+        .filter(|index| kind(index) == Some("arangosearch"));
     let problem = |link: &Value| {
         // A link names its view by globallyUniqueId; that of an old view is its id, or ends with it.
         let linked = child_str(link, "view")?;
         let mut views = snapshot.tree.node("Plan/Views").child(collection.database).children();
         let exists = views.any(|(id, view)| {
-            view.at("globallyUniqueId").string() == Some(linked)
-                || linked.rsplit('/').next() == Some(id)
+            view.at("globallyUniqueId").string() == Some(linked) || linked.rsplit('/').next() == Some(id)
         });
-        let cause =
-            format!("the index {} links the view {linked}, which does not exist", label(link));
-        (!exists).then(|| {
-            useless(collection, link, "may maintain a search index that nothing uses", cause)
-        })
+        let cause = format!(
+            "the index {} links the view {linked}, which does not exist",
+            label(link)
+        );
+        (!exists).then(|| useless(collection, link, "may maintain a search index that nothing uses", cause))
     };
     links.filter_map(problem).collect()
 }
@@ -180,7 +182,10 @@ fn creation_stuck(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Probl
             cause.to_owned(),
         )
     };
-    building.filter(|index| !is_creator_running(&snapshot.tree, index)).map(problem).collect()
+    building
+        .filter(|index| !is_creator_running(&snapshot.tree, index))
+        .map(problem)
+        .collect()
 }
 
 /// Compares planned and reported index of each shard by their ids. `compare` returns consequence and cause.
@@ -206,9 +211,7 @@ fn compare_reports(
             continue;
         }
 
-        let find = |all: &[Value], index: &Value| {
-            all.iter().position(|other| index_id(other) == index_id(index))
-        };
+        let find = |all: &[Value], index: &Value| all.iter().position(|other| index_id(other) == index_id(index));
         let expected = planned
             .iter()
             .map(|index| (Some(index), find(reported, index).map(|at| &reported[at])));
@@ -217,8 +220,9 @@ fn compare_reports(
             .filter(|index| find(planned, index).is_none())
             .map(|index| (None, Some(index)));
 
-        for (consequence, cause) in
-            expected.chain(surplus).filter_map(|(plan, report)| compare(plan, report))
+        for (consequence, cause) in expected
+            .chain(surplus)
+            .filter_map(|(plan, report)| compare(plan, report))
         {
             let node = collection.current.child(&**shard).at("indexes");
             problems.push(impact.at(&node, consequence, cause).of_named_shard(collection, shard));
@@ -233,11 +237,15 @@ fn compare_reports(
 fn creation_failed(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     compare_reports(collection, Unavailable, |planned, reported| {
         let failed = reported.filter(|index| is_true(index, "error"))?;
-        let [id, number, message] =
-            ["id", "errorNum", "errorMessage"].map(|key| plain(failed.get(key)));
-        let consequence =
-            format!("cannot run queries that use the index {}", label(planned.unwrap_or(failed)));
-        Some((consequence, format!("index {id} could not be created: error {number}, {message}")))
+        let [id, number, message] = ["id", "errorNum", "errorMessage"].map(|key| plain(failed.get(key)));
+        let consequence = format!(
+            "cannot run queries that use the index {}",
+            label(planned.unwrap_or(failed))
+        );
+        Some((
+            consequence,
+            format!("index {id} could not be created: error {number}, {message}"),
+        ))
     })
 }
 
@@ -245,7 +253,10 @@ fn missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     compare_reports(collection, Degraded, |planned, reported| {
         let index = planned.filter(|index| reported.is_none() && !is_true(index, "isBuilding"))?;
         let consequence = format!("may fail in queries that use the index {}", label(index));
-        Some((consequence, "the index is planned, but missing on the leader".to_owned()))
+        Some((
+            consequence,
+            "the index is planned, but missing on the leader".to_owned(),
+        ))
     })
 }
 
@@ -253,13 +264,14 @@ fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     compare_reports(collection, Unavailable, |planned, reported| {
         let (planned, reported) = (planned?, reported?);
         let differs = |key: &str| {
-            planned.get(key).zip(reported.get(key)).is_some_and(|(plan, report)| plan != report)
+            planned
+                .get(key)
+                .zip(reported.get(key))
+                .is_some_and(|(plan, report)| plan != report)
         };
         // The fields of views and inverted indexes are objects, which the servers complete.
         let has_plain_fields = || planned.get("fields")?.as_array()?.first()?.as_str();
-        if !(differs("unique") || differs("fields") && has_plain_fields().is_some())
-            || is_true(planned, "isBuilding")
-        {
+        if !(differs("unique") || differs("fields") && has_plain_fields().is_some()) || is_true(planned, "isBuilding") {
             return None;
         }
         let cause = format!(

@@ -39,33 +39,45 @@ const REQUIRED_ATTRIBUTES: [(&str, &[&str]); 9] = [
     ("cleanOutServer", &["server", "creator"]),
     ("resignLeadership", &["server", "creator"]),
     ("failedServer", &["server", "creator"]),
-    ("moveShard", &["database", "collection", "shard", "fromServer", "toServer", "creator"]),
+    (
+        "moveShard",
+        &["database", "collection", "shard", "fromServer", "toServer", "creator"],
+    ),
     ("addFollower", &["database", "collection", "shard", "creator"]),
     ("removeFollower", &["database", "collection", "shard", "creator"]),
-    ("failedLeader", &["database", "collection", "shard", "fromServer", "creator"]),
-    ("failedFollower", &["database", "collection", "shard", "fromServer", "creator"]),
+    (
+        "failedLeader",
+        &["database", "collection", "shard", "fromServer", "creator"],
+    ),
+    (
+        "failedFollower",
+        &["database", "collection", "shard", "fromServer", "creator"],
+    ),
 ];
 
 const CANNOT_SUCCEED: &str = "cannot succeed";
 
-fn problem(
-    tree: &Tree,
-    impact: Impact,
-    job: &Job,
-    consequence: &str,
-    cause: impl Into<String>,
-) -> Problem {
+fn problem(tree: &Tree, impact: Impact, job: &Job, consequence: &str, cause: impl Into<String>) -> Problem {
     let problem = impact.at(&tree.node(job.path()), consequence, cause);
-    problem.about(format!("job {}", job.id)).next(format!("agencysh jobs {}", word(&job.id)))
+    problem
+        .about(format!("job {}", job.id))
+        .next(format!("agencysh jobs {}", word(&job.id)))
 }
 
 /// The servers that a job needs.
 pub(crate) fn named_servers(job: &Job) -> Vec<&str> {
-    let operations = job.get("operations").and_then(Value::as_array).unwrap_or_default().iter();
-    let added = operations
-        .filter(|operation| child_str(operation, "operation") != Some("remove-participant"));
-    let named = ["server", "fromServer", "toServer"].into_iter().filter_map(|key| job.string(key));
-    named.chain(added.filter_map(|operation| child_str(operation, "participant"))).collect()
+    let operations = job
+        .get("operations")
+        .and_then(Value::as_array)
+        .unwrap_or_default()
+        .iter();
+    let added = operations.filter(|operation| child_str(operation, "operation") != Some("remove-participant"));
+    let named = ["server", "fromServer", "toServer"]
+        .into_iter()
+        .filter_map(|key| job.string(key));
+    named
+        .chain(added.filter_map(|operation| child_str(operation, "participant")))
+        .collect()
 }
 
 /// The planned servers of the shard that a job names.
@@ -112,15 +124,19 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     if job.blocks_all_jobs() {
         let key = if job.string("type").is_none() { "type" } else { "jobId" };
         let cause = format!("the {key} of a job is not a string, which stops the supervision");
-        let problem =
-            Blocked.at(&tree.node(job.path()), "nothing fails over, and no job runs", cause);
+        let problem = Blocked.at(&tree.node(job.path()), "nothing fails over, and no job runs", cause);
         return Some(problem.fix(removal(tree, job)));
     }
 
-    let required =
-        REQUIRED_ATTRIBUTES.iter().find(|(kind, _)| *kind == job.kind()).map(|(_, keys)| *keys);
-    let missing: Vec<_> =
-        required.unwrap_or_default().iter().filter(|key| job.get(key).is_none()).collect();
+    let required = REQUIRED_ATTRIBUTES
+        .iter()
+        .find(|(kind, _)| *kind == job.kind())
+        .map(|(_, keys)| *keys);
+    let missing: Vec<_> = required
+        .unwrap_or_default()
+        .iter()
+        .filter(|key| job.get(key).is_none())
+        .collect();
     let cause = if job.string("jobId") != Some(&job.id) {
         format!("its jobId is {}", plain(job.get("jobId")))
     } else if required.is_none() {
@@ -130,9 +146,7 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         return Some(problem(tree, Degraded, job, "may never start", cause).fix(fix));
     } else if !missing.is_empty() {
         format!("a {} job needs {}", job.kind(), listed(missing))
-    } else if job.kind() == "reconfigureReplicatedLog"
-        && !matches!(job.get("logId"), Some(Value::Int(_)))
-    {
+    } else if job.kind() == "reconfigureReplicatedLog" && !matches!(job.get("logId"), Some(Value::Int(_))) {
         "its logId is not a number".to_owned()
     } else {
         return None;
@@ -142,24 +156,27 @@ fn malformed(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
 
 fn of_unknown_server(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
-    let unknown =
-        named_servers(job).into_iter().find(|id| tree.server(id).is_removed(Role::DbServer))?;
+    let unknown = named_servers(job)
+        .into_iter()
+        .find(|id| tree.server(id).is_removed(Role::DbServer))?;
     // A failover away from a server that is gone is just what its shards need.
-    let is_failover = matches!(job.kind(), "failedLeader" | "failedFollower")
-        && job.string("fromServer") == Some(unknown);
+    let is_failover =
+        matches!(job.kind(), "failedLeader" | "failedFollower") && job.string("fromServer") == Some(unknown);
     let cause = format!("{unknown} is not a DB-server of this cluster");
-    Some(
-        problem(tree, Blocked, job, "may never end", cause)
-            .fix(removal(tree, job).filter(|_| !is_failover)),
-    )
+    Some(problem(tree, Blocked, job, "may never end", cause).fix(removal(tree, job).filter(|_| !is_failover)))
 }
 
 fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let (tree, database) = (&snapshot.tree, job.string("database")?);
     let log_id = job.get("logId").filter(|id| matches!(id, Value::Int(_)));
     let subjects = [
-        log_id.map(|id| tree.node("Target/ReplicatedLogs").child(database).child(plain(Some(id)))),
-        job.string("collection").map(|id| tree.node("Plan/Collections").child(database).child(id)),
+        log_id.map(|id| {
+            tree.node("Target/ReplicatedLogs")
+                .child(database)
+                .child(plain(Some(id)))
+        }),
+        job.string("collection")
+            .map(|id| tree.node("Plan/Collections").child(database).child(id)),
         shard_entry(tree, job),
     ];
 
@@ -168,8 +185,9 @@ fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     } else {
         // A running job has changed the servers already.
         let from = job.string("fromServer").filter(|_| job.state == JobState::ToDo)?;
-        let shard =
-            tree.collection(database, job.string("collection")?)?.shard(job.string("shard")?)?;
+        let shard = tree
+            .collection(database, job.string("collection")?)?
+            .shard(job.string("shard")?)?;
         if shard.planned().contains(&from) {
             return None;
         }
@@ -180,8 +198,7 @@ fn subject_missing(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
             names(snapshot, [from])
         )
     };
-    let problem =
-        problem(tree, Degraded, job, CANNOT_SUCCEED, cause).servers(job.string("fromServer"));
+    let problem = problem(tree, Degraded, job, CANNOT_SUCCEED, cause).servers(job.string("fromServer"));
     Some(problem.fix(removal(tree, job)))
 }
 
@@ -197,7 +214,10 @@ fn return_subject_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Prob
     };
 
     let missing = if subject.child(entry.key).exists() {
-        shard_move.at("toServer").string().filter(|id| !tree.server(id).is_planned())?
+        shard_move
+            .at("toServer")
+            .string()
+            .filter(|id| !tree.server(id).is_planned())?
     } else {
         entry.key
     };
@@ -208,8 +228,9 @@ fn return_subject_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Prob
 
 fn in_several_states(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
     let tree = &snapshot.tree;
-    let states =
-        JobState::ALL.into_iter().filter(|state| tree.node(state.path()).child(&job.id).exists());
+    let states = JobState::ALL
+        .into_iter()
+        .filter(|state| tree.node(state.path()).child(&job.id).exists());
     let states: Vec<String> = states.map(|state| state.to_string()).collect();
     let cause = format!("it is in {} at the same time", listed(&states));
     (states.len() > 1).then(|| problem(tree, Blocked, job, "may run twice", cause))
@@ -229,13 +250,14 @@ fn without_lock(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         "cleanOutServer" | "resignLeadership" | "failedServer" => {
             tree.node("Supervision/DBServers").child(job.string("server")?)
         }
-        "moveShard" | "failedLeader" | "failedFollower" => {
-            tree.node("Supervision/Shards").child(job.string("shard")?)
-        }
+        "moveShard" | "failedLeader" | "failedFollower" => tree.node("Supervision/Shards").child(job.string("shard")?),
         _ => return None,
     };
-    let cause =
-        format!("this {} is running, but does not hold the lock {}", job.kind(), lock.short_path());
+    let cause = format!(
+        "this {} is running, but does not hold the lock {}",
+        job.kind(),
+        lock.short_path()
+    );
     let is_held = Lock::read(&lock).holders().contains(&&*job.id);
     (!is_held).then(|| problem(tree, Degraded, job, "may collide with another job", cause))
 }
@@ -272,8 +294,12 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
         .filter(|age| *age > MAX_JOB_DURATION)?;
     let state = if is_running { "running" } else { "queued" };
     let wait = why_waiting(snapshot, job);
-    let cause =
-        format!("this {} has been {state} for {}: {}", job.kind(), duration(age), wait.reason);
+    let cause = format!(
+        "this {} has been {state} for {}: {}",
+        job.kind(),
+        duration(age),
+        wait.reason
+    );
 
     let mut problem = problem(tree, Degraded, job, "may be stuck", cause);
     if let Some(collection) = crate::overview::jobs::collection(&tree.without_recording(), job) {
@@ -285,18 +311,20 @@ fn slow(snapshot: &Snapshot, job: &Job) -> Option<Problem> {
 fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let tree = &snapshot.tree;
     let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
-    let attempts = jobs
-        .filter(|job| job.kind() == "cleanOutServer" && job.string("server") == Some(server.id));
+    let attempts = jobs.filter(|job| job.kind() == "cleanOutServer" && job.string("server") == Some(server.id));
     // Within one second, a job that has not failed counts as the later one.
-    let order =
-        |job: &Job| (job.string("timeCreated").map(str::to_owned), job.state != JobState::Failed);
+    let order = |job: &Job| {
+        (
+            job.string("timeCreated").map(str::to_owned),
+            job.state != JobState::Failed,
+        )
+    };
     let job = attempts.max_by_key(order).filter(|job| job.state == JobState::Failed)?;
 
     let (node, reason) = (tree.node(job.path()), job.string("reason").unwrap_or("no reason given"));
     let age = snapshot.since(node.at("timeFinished").time())?;
     // Whoever aborts a clean-out knows that it is incomplete.
-    if age > MAX_CLEANOUT_AGE || reason.contains("abort") || server.is_cleaned() || server.is_lost()
-    {
+    if age > MAX_CLEANOUT_AGE || reason.contains("abort") || server.is_cleaned() || server.is_lost() {
         return None;
     }
 
@@ -308,24 +336,33 @@ fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> 
         next_step = format!("add a DB-server, or lower the replicationFactor; then: {next_step}");
     }
     let consequence = format!("{name} is not cleaned out, and must not be removed");
-    Some(Degraded.at(&node, consequence, cause).servers([server.id]).next(next_step))
+    Some(
+        Degraded
+            .at(&node, consequence, cause)
+            .servers([server.id])
+            .next(next_step),
+    )
 }
 
 fn failed(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     // Failed jobs never change, and those that fail later stay: the list as a whole is no precondition.
     let entries = tree.node("Target/Failed").unrecorded().children();
-    let jobs =
-        entries.filter_map(|(id, entry)| Some(Job::read(JobState::Failed, id, entry.value()?)));
+    let jobs = entries.filter_map(|(id, entry)| Some(Job::read(JobState::Failed, id, entry.value()?)));
     let mut by_kind: BTreeMap<String, Vec<Job>> = BTreeMap::new();
     for job in jobs.filter(|job| running_parent(tree, job).is_none()) {
-        by_kind.entry(job.string("type").unwrap_or("unknown").to_owned()).or_default().push(job);
+        by_kind
+            .entry(job.string("type").unwrap_or("unknown").to_owned())
+            .or_default()
+            .push(job);
     }
 
     let problem = |(kind, jobs): (&String, &Vec<Job>)| {
         let last = jobs.iter().max_by_key(|job| job.string("timeFinished"))?;
         let failed = count(jobs.len(), &format!("failed {kind} job"));
         let removal = Step::new("remove", format!("the records of {failed}"));
-        let fix = jobs.iter().fold(removal, |step, job| step.delete(&tree.node(job.path())));
+        let fix = jobs
+            .iter()
+            .fold(removal, |step, job| step.delete(&tree.node(job.path())));
         let cause = format!(
             "the last one failed with: {}",
             last.string("reason").unwrap_or("no reason given")

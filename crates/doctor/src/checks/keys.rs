@@ -68,15 +68,11 @@ fn version_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     if !tree.node("Plan").exists() {
         return Vec::new();
     }
-    let missing = standard_keys(tree)
-        .filter(|(node, key_type)| *key_type == KeyType::Counter && is_missing(node));
+    let missing = standard_keys(tree).filter(|(node, key_type)| *key_type == KeyType::Counter && is_missing(node));
     let problem = |(node, _): (Node<'_>, KeyType)| match node.short_path() {
-        path if path == "Sync/LatestID" => {
-            Blocked.at(&node, "nothing can be created", format!("{path} is missing"))
-        }
+        path if path == "Sync/LatestID" => Blocked.at(&node, "nothing can be created", format!("{path} is missing")),
         path => {
-            let problem =
-                Blocked.at(&node, "servers do not notice changes", format!("{path} is missing"));
+            let problem = Blocked.at(&node, "servers do not notice changes", format!("{path} is missing"));
             problem.fix(Step::replacement(&node, 1))
         }
     };
@@ -92,25 +88,24 @@ fn key_missing(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
     let mut problems = Vec::new();
     if !initialized.is_true() {
-        let problem =
-            Blocked.at(&initialized, "servers that start wait forever", "InitDone is not true");
+        let problem = Blocked.at(&initialized, "servers that start wait forever", "InitDone is not true");
         problems.push(problem.fix(Step::replacement(&initialized, true)));
     }
     if !tree.node("Cluster").exists() {
         let consequence = "tools cannot tell this cluster from another";
-        problems.push(Degraded.at(
-            &tree.node("Cluster"),
-            consequence,
-            "the id of the cluster is missing",
-        ));
+        problems.push(Degraded.at(&tree.node("Cluster"), consequence, "the id of the cluster is missing"));
     }
-    for (node, key_type) in standard_keys(tree)
-        .filter(|(node, key_type)| *key_type != KeyType::Counter && is_missing(node))
+    for (node, key_type) in
+        standard_keys(tree).filter(|(node, key_type)| *key_type != KeyType::Counter && is_missing(node))
     {
         let path = node.short_path();
         // An empty list of databases or collections is an order to the DB-servers to delete theirs.
         let is_safe = !matches!(&*path, "Plan/Databases" | "Plan/Collections");
-        let empty = if key_type == KeyType::List { json!([]) } else { json!({}) };
+        let empty = if key_type == KeyType::List {
+            json!([])
+        } else {
+            json!({})
+        };
         let problem = Blocked.at(
             &node,
             "the supervision and the servers may not work",
@@ -169,13 +164,19 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let latest = counter.number()?;
     let (id, node) = highest_id(tree).filter(|(id, _)| *id > latest)?;
 
-    let raised = id.checked_add(ID_BLOCK_SIZE).filter(|raised| i64::try_from(*raised).is_ok());
+    let raised = id
+        .checked_add(ID_BLOCK_SIZE)
+        .filter(|raised| i64::try_from(*raised).is_ok());
     let fix = raised.map(|raised| {
         let step = Step::new("raise", format!("Sync/LatestID to {raised}")).set(&counter, raised);
         step.irreversible("a lower Sync/LatestID would give out ids a second time")
     });
     let cause = format!("id {id} is in use, but Sync/LatestID is {latest}");
-    Some(Blocked.at(&node, "new collections may get the id of an existing one", cause).fix(fix))
+    Some(
+        Blocked
+            .at(&node, "new collections may get the id of an existing one", cause)
+            .fix(fix),
+    )
 }
 
 fn short_id_above_latest(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
@@ -185,11 +186,12 @@ fn short_id_above_latest(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
             .node("Target/MapUniqueToShortID")
             .children()
             .filter(|(id, _)| Role::of_id(id) == Some(role));
-        let highest = entries.filter_map(|(_, entry)| entry.at("TransactionID").number()).max()?;
+        let highest = entries
+            .filter_map(|(_, entry)| entry.at("TransactionID").number())
+            .max()?;
         let latest = counter.number().filter(|latest| *latest < highest)?;
         let cause = format!("a server has number {highest}, but {path} is {latest}");
-        let problem =
-            Degraded.at(&counter, "a new server would get the short name of another", cause);
+        let problem = Degraded.at(&counter, "a new server would get the short name of another", cause);
         Some(problem.fix(Step::replacement(&counter, highest)))
     };
     let counters = [
@@ -205,12 +207,10 @@ fn ill_typed(node: &Node<'_>, expected: &str) -> Problem {
 }
 
 /// The problem of a key that exists, with a value that is not valid.
-fn unless(
-    node: &Node<'_>,
-    expected: &str,
-    is_valid: impl FnOnce(&Value) -> bool,
-) -> Option<Problem> {
-    node.non_null().filter(|value| !is_valid(value)).map(|_| ill_typed(node, expected))
+fn unless(node: &Node<'_>, expected: &str, is_valid: impl FnOnce(&Value) -> bool) -> Option<Problem> {
+    node.non_null()
+        .filter(|value| !is_valid(value))
+        .map(|_| ill_typed(node, expected))
 }
 
 fn integer(node: &Node<'_>) -> Option<Problem> {
@@ -224,8 +224,10 @@ fn object(node: &Node<'_>) -> Option<Problem> {
 fn ill_typed_key(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     // Only keys that exist are looked at, so that an excerpt can be judged.
     let node = |path: &'static str| tree.node(path).unrecorded();
-    let mut problems: Vec<_> =
-        SECTIONS.iter().filter_map(|(section, _)| object(&node(section))).collect();
+    let mut problems: Vec<_> = SECTIONS
+        .iter()
+        .filter_map(|(section, _)| object(&node(section)))
+        .collect();
     problems.extend(standard_keys(tree).filter_map(|(key, key_type)| match key_type {
         KeyType::Counter => integer(&key.unrecorded()),
         KeyType::List => unless(&key.unrecorded(), "an array", |value| value.as_array().is_some()),
@@ -238,18 +240,17 @@ fn ill_typed_key(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     );
 
     let interval = node("Sync/HeartbeatIntervalMs");
-    let expected =
-        format!("1 to {MAX_HEARTBEAT_INTERVAL_MS}, or the supervision takes servers for failed");
-    let is_valid =
-        interval.number().is_some_and(|millis| (1..=MAX_HEARTBEAT_INTERVAL_MS).contains(&millis));
+    let expected = format!("1 to {MAX_HEARTBEAT_INTERVAL_MS}, or the supervision takes servers for failed");
+    let is_valid = interval
+        .number()
+        .is_some_and(|millis| (1..=MAX_HEARTBEAT_INTERVAL_MS).contains(&millis));
     problems.extend(unless(&interval, &expected, |_| is_valid));
     problems
 }
 
 fn ill_typed_database(_: &Snapshot, database: &Entry<'_>) -> Option<Problem> {
     let version = database.node.at("replicationVersion");
-    object(&database.node)
-        .or_else(|| unless(&version, "a string", |value| value.as_str().is_some()))
+    object(&database.node).or_else(|| unless(&version, "a string", |value| value.as_str().is_some()))
 }
 
 fn ill_typed_collection(_: &Snapshot, collection: &Entry<'_>) -> Vec<Problem> {
@@ -262,9 +263,11 @@ fn ill_typed_collection(_: &Snapshot, collection: &Entry<'_>) -> Vec<Problem> {
         unless(&plan.at("type"), "2 for documents or 3 for edges", |kind| {
             matches!(kind, Value::Int(2 | 3))
         }),
-        unless(&plan.at("shardingStrategy"), "the name of a strategy, such as \"hash\"", |name| {
-            name.as_str().is_some_and(|name| SHARDING_STRATEGIES.contains(&name))
-        }),
+        unless(
+            &plan.at("shardingStrategy"),
+            "the name of a strategy, such as \"hash\"",
+            |name| name.as_str().is_some_and(|name| SHARDING_STRATEGIES.contains(&name)),
+        ),
         integer(&plan.at("numberOfShards")),
         integer(&plan.at("writeConcern")),
         object(&plan.at("shards")),
@@ -272,7 +275,10 @@ fn ill_typed_collection(_: &Snapshot, collection: &Entry<'_>) -> Vec<Problem> {
 
     let is_id = |entry: &Value| entry.as_str().is_some_and(is_valid_key);
     let is_list = |shard: &Node<'_>| {
-        shard.value().and_then(Value::as_array).is_some_and(|all| all.iter().all(is_id))
+        shard
+            .value()
+            .and_then(Value::as_array)
+            .is_some_and(|all| all.iter().all(is_id))
     };
     let invalid = plan.at("shards").children().filter(|(_, shard)| !is_list(shard));
     problems.extend(invalid.map(|(_, shard)| Some(ill_typed(&shard, "an array of server ids"))));
@@ -286,7 +292,9 @@ fn ill_typed_reboot_id(_: &Snapshot, server: &Entry<'_>) -> Option<Problem> {
 
 fn ill_typed_status(snapshot: &Snapshot, server: &Entry<'_>) -> Option<Problem> {
     let status = snapshot.tree.server(server.key).status();
-    status.is_none().then(|| ill_typed(&server.node.at("Status"), "GOOD, BAD or FAILED"))
+    status
+        .is_none()
+        .then(|| ill_typed(&server.node.at("Status"), "GOOD, BAD or FAILED"))
 }
 
 fn ill_typed_id(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -297,15 +305,13 @@ fn ill_typed_id(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     };
     let is_valid = has_type && plain(node.value()) == entry.key;
     let term = integer(&entry.node.at("currentTerm/term"));
-    (!is_valid).then(|| ill_typed(&node, &format!("the {kind} {}", entry.key))).or(term)
+    (!is_valid)
+        .then(|| ill_typed(&node, &format!("the {kind} {}", entry.key)))
+        .or(term)
 }
 
 /// The problems of an object in a log's entry. `optional` is `None` where any further attribute is allowed.
-fn attributes(
-    object: &Node<'_>,
-    required: &[&'static str],
-    optional: Option<&[&str]>,
-) -> Vec<Problem> {
+fn attributes(object: &Node<'_>, required: &[&'static str], optional: Option<&[&str]>) -> Vec<Problem> {
     if !object.is_object() {
         return Vec::new();
     }
@@ -314,9 +320,7 @@ fn attributes(
         .copied()
         .filter(|key| object.at(key).non_null().is_none())
         .map(|key| (key, "missing"));
-    let is_unknown = |key: &&str| {
-        optional.is_some_and(|optional| !optional.contains(key) && !required.contains(key))
-    };
+    let is_unknown = |key: &&str| optional.is_some_and(|optional| !optional.contains(key) && !required.contains(key));
     let unknown = object.keys().into_iter().filter(is_unknown).map(|key| (key, "unknown"));
     let problem = |(key, reason): (&str, &str)| {
         let cause = format!("it cannot read the log, whose attribute {key} is {reason}");

@@ -40,7 +40,8 @@ fn read_only(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     if tree.is_replication_target() {
         let cause = "it is the target of a running replication between data centres, which would break otherwise";
         return Some(
-            Note.at(&node, "the cluster is read-only, as it has to be", cause).next("nothing"),
+            Note.at(&node, "the cluster is read-only, as it has to be", cause)
+                .next("nothing"),
         );
     }
     let fix = Step::removal("the read-only mode of the cluster", &node);
@@ -73,9 +74,7 @@ fn supervision_maintenance(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> 
                 .since(since)
                 .map(|ago| format!(" {} ago", duration(ago)))
                 .unwrap_or_default();
-            let cause = format!(
-                "the maintenance of the supervision expired{ago}, and its key still exists"
-            );
+            let cause = format!("the maintenance of the supervision expired{ago}, and its key still exists");
             let problem = Leftover.at(&node, "tools may show a maintenance that is over", cause);
             return Some(problem.fix(Step::removal("the expired maintenance", &node)));
         }
@@ -88,11 +87,10 @@ fn supervision_maintenance(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> 
                 .next("wait until the backup has ended"),
         );
     }
-    let limit = snapshot
-        .until(until)
-        .map_or("without a time limit".to_owned(), |left| format!("for {} more", duration(left)));
-    let cause =
-        format!("the supervision is in maintenance {limit}, and would not notice a failed server");
+    let limit = snapshot.until(until).map_or("without a time limit".to_owned(), |left| {
+        format!("for {} more", duration(left))
+    });
+    let cause = format!("the supervision is in maintenance {limit}, and would not notice a failed server");
     let problem = Degraded.at(&node, NO_FAILOVER, cause);
     Some(problem.fix(Step::new("end", "the maintenance of the supervision").delete(&node)))
 }
@@ -123,7 +121,9 @@ fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem>
             duration(ago)
         );
         return Some(
-            Leftover.at(&entry.node, "tools may show a maintenance that is over", cause).fix(fix),
+            Leftover
+                .at(&entry.node, "tools may show a maintenance that is over", cause)
+                .fix(fix),
         );
     }
     let cause = format!("it is in maintenance until {}", end.string().unwrap_or("that is ended"));
@@ -154,7 +154,10 @@ fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let (name, consequence) = if entry.parent.ends_with("Shards") {
         (entry.key, "can neither move nor fail over")
     } else {
-        (tree.server(entry.key).name(), "can neither be cleaned out nor fail over")
+        (
+            tree.server(entry.key).name(),
+            "can neither be cleaned out nor fail over",
+        )
     };
     let reason = if stale.iter().all(|holder| job(holder).is_none()) {
         "is not running"
@@ -163,7 +166,11 @@ fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     };
     let jobs = listed(stale.iter().map(|holder| plain(Some(holder))));
     let fix = Step::new("remove", format!("the lock of job {jobs} on {name}"));
-    let fix = if valid.is_empty() { fix.delete(&entry.node) } else { fix.set(&entry.node, valid) };
+    let fix = if valid.is_empty() {
+        fix.delete(&entry.node)
+    } else {
+        fix.set(&entry.node, valid)
+    };
     let cause = format!("it is locked by job {jobs}, which {reason}");
     Some(Blocked.at(&entry.node, consequence, cause).about(name).fix(fix))
 }
@@ -171,10 +178,11 @@ fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
 /// Returns whether a job has a reason to lock a server or shard. In doubt it has.
 fn may_hold(tree: &Tree, job: &Job, lock: &Entry<'_>) -> bool {
     if lock.parent.ends_with("Shards") {
-        let Some(named) = job.string("shard") else { return job.string("server").is_none() };
+        let Some(named) = job.string("shard") else {
+            return job.string("server").is_none();
+        };
         let prototype = |name| tree.find_shard(name).map(|shard| shard.prototype().name);
-        return named == lock.key
-            || prototype(named).is_none_or(|named| Some(named) == prototype(lock.key));
+        return named == lock.key || prototype(named).is_none_or(|named| Some(named) == prototype(lock.key));
     }
     let named = super::jobs::named_servers(job);
     named.contains(&lock.key) || !named.iter().any(|id| tree.server(id).is_planned())
@@ -199,14 +207,18 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
         Lease::Expired { since } => {
             let ago = snapshot.since(since).filter(|ago| *ago > CLEANUP_DELAY)?;
             (
-                format!("the lock of a hot backup expired {} ago, but still exists", duration(ago)),
+                format!(
+                    "the lock of a hot backup expired {} ago, but still exists",
+                    duration(ago)
+                ),
                 true,
             )
         }
         Lease::Active { until: None } if may_be_running() => return None,
-        Lease::Active { until: None } => {
-            ("the lock of a hot backup has no end, and no backup runs".to_owned(), true)
-        }
+        Lease::Active { until: None } => (
+            "the lock of a hot backup has no end, and no backup runs".to_owned(),
+            true,
+        ),
         Lease::Active { until } => {
             let left = snapshot.until(until).filter(|left| *left > MAX_BACKUP_DURATION)?;
             (
@@ -224,14 +236,13 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
 
 /// The parts of an upload or download that have not ended, by server, and whether that server still works on each.
 fn open_parts<'a>(transfer: &Node<'a>) -> Vec<(&'a str, Node<'a>, bool)> {
-    let has_ended = |part: &Node<'_>| {
-        matches!(part.at("Status").string(), Some("COMPLETED" | "FAILED" | "CANCELLED"))
-    };
+    let has_ended = |part: &Node<'_>| matches!(part.at("Status").string(), Some("COMPLETED" | "FAILED" | "CANCELLED"));
     let open = transfer.at("DBServers").children().filter(|(_, part)| !has_ended(part));
     let with_state = open.map(|(id, part)| {
         let (server, began_with) = (transfer.tree().server(id), part.at("rebootId").number());
-        let has_restarted =
-            began_with.zip(server.reboot_id()).is_some_and(|(then, now)| then != now);
+        let has_restarted = began_with
+            .zip(server.reboot_id())
+            .is_some_and(|(then, now)| then != now);
         (id, part, !server.is_lost() && !has_restarted)
     });
     with_state.collect()
@@ -243,7 +254,9 @@ fn transfer_stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
     if entry.database != "TransferJobs" {
         return Vec::new();
     }
-    let abandoned = open_parts(&entry.node).into_iter().filter(|(_, _, is_running)| !is_running);
+    let abandoned = open_parts(&entry.node)
+        .into_iter()
+        .filter(|(_, _, is_running)| !is_running);
     let problem = |(id, part, _): (&str, Node<'_>, bool)| {
         let name = snapshot.tree.server(id).name();
         let cause = format!(
@@ -251,7 +264,9 @@ fn transfer_stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
             entry.key
         );
         let fix = Step::new("end", format!("the part of {name} in transfer {}", entry.key));
-        Degraded.at(&part, NO_TRANSFER, cause).fix(fix.set(&part.at("Status"), "FAILED"))
+        Degraded
+            .at(&part, NO_TRANSFER, cause)
+            .fix(fix.set(&part.at("Status"), "FAILED"))
     };
     abandoned.map(problem).collect()
 }
@@ -261,9 +276,7 @@ fn transfer_lock_stale(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     // while no transfer runs at all.
     let backup = tree.node("Target/HotBackup");
     let mut transfers = backup.at("TransferJobs").children();
-    if transfers
-        .any(|(_, transfer)| open_parts(&transfer).iter().any(|(_, _, is_running)| *is_running))
-    {
+    if transfers.any(|(_, transfer)| open_parts(&transfer).iter().any(|(_, _, is_running)| *is_running)) {
         return Vec::new();
     }
 
@@ -272,7 +285,12 @@ fn transfer_lock_stale(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
         let fix = Step::removal(format!("the locks below {}", locks.short_path()), &locks);
         Degraded.at(&locks, NO_TRANSFER, cause).fix(fix)
     };
-    backup.at("Transfers").children().filter(|(_, locks)| has_leaf(locks)).map(problem).collect()
+    backup
+        .at("Transfers")
+        .children()
+        .filter(|(_, locks)| has_leaf(locks))
+        .map(problem)
+        .collect()
 }
 
 /// Returns whether there is more below a node than the empty objects that removed locks leave behind.

@@ -58,7 +58,10 @@ fn leader_gone(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     } else if leader.reboot_id().is_none() {
         format!("the leader {} is not in Current/ServersKnown", leader.name())
     } else if log.has_leader_restarted() {
-        format!("the leader {} has restarted: its reboot id is not the planned one", leader.name())
+        format!(
+            "the leader {} has restarted: its reboot id is not the planned one",
+            leader.name()
+        )
     } else {
         return None;
     };
@@ -72,16 +75,19 @@ fn term_not_established(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
         Some(reported) if reported != term => {
             format!("the planned term is {term}, that of the leader {reported}")
         }
-        Some(_) => format!(
-            "the leadership is not established: too few participants have the first entry of term {term}"
-        ),
+        Some(_) => {
+            format!("the leadership is not established: too few participants have the first entry of term {term}")
+        }
     };
     Some(Unavailable.at(&log.current.at("leader"), NO_ACCESS, cause).of_log(log))
 }
 
 fn cannot_commit(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let status = log.current.at("leader/commitStatus");
-    let reason = status.at("reason").string().filter(|reason| *reason != "NothingToCommit")?;
+    let reason = status
+        .at("reason")
+        .string()
+        .filter(|reason| *reason != "NothingToCommit")?;
     let servers = [status.at("who").keys(), status.at("candidates").keys()].concat();
     let mut cause = format!("the leader gets no quorum to commit: {reason}");
     if !servers.is_empty() {
@@ -101,17 +107,20 @@ fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     };
     let usable = participants.iter().filter(|id| is_usable(id)).count() as u64;
     if let Some(required) = log.effective_write_concern().filter(|required| usable < *required) {
-        let cause = format!(
-            "the write concern is {required}, and the quorum has {usable} of {total} participants left"
-        );
+        let cause =
+            format!("the write concern is {required}, and the quorum has {usable} of {total} participants left");
         problems.push(Unavailable.at(&log.plan.at("participantsConfig"), NO_WRITES, cause));
     }
 
-    let (requested, wanted) =
-        (log.target.at("config/writeConcern"), log.target.at("participants").keys().len() as u64);
+    let (requested, wanted) = (
+        log.target.at("config/writeConcern"),
+        log.target.at("participants").keys().len() as u64,
+    );
     if let Some(required) = requested.number().filter(|required| *required > wanted) {
-        let cause =
-            format!("writeConcern is {required}, but Target has {}", count(wanted, "participant"));
+        let cause = format!(
+            "writeConcern is {required}, but Target has {}",
+            count(wanted, "participant")
+        );
         problems.push(Unavailable.at(&requested, NO_WRITES, cause));
     }
 
@@ -128,12 +137,16 @@ fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
 
 /// Changes the Target of a log, with the versions that make the supervision look at it.
 fn retarget(step: Step, log: &Log<'_>) -> Step {
-    step.raise(&log.target.at("version")).raise(&log.tree().node("Target/Version"))
+    step.raise(&log.target.at("version"))
+        .raise(&log.tree().node("Target/Version"))
 }
 
 /// The leader that Target requests, if it is none of the requested participants.
 fn invalid_requested_leader<'a>(log: &Log<'a>) -> Option<&'a str> {
-    log.target.at("leader").string().filter(|id| !log.target.at("participants").child(*id).exists())
+    log.target
+        .at("leader")
+        .string()
+        .filter(|id| !log.target.at("participants").child(*id).exists())
 }
 
 fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
@@ -143,7 +156,9 @@ fn leader_invalid(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     if let Some(leader) = log.leader().filter(|leader| !participants.contains(leader)) {
         let cause = format!("the leader {} is not a participant", names(snapshot, [leader]));
         problems.push(
-            Unavailable.at(&log.plan.at("currentTerm/leader"), NO_WRITES, cause).servers([leader]),
+            Unavailable
+                .at(&log.plan.at("currentTerm/leader"), NO_WRITES, cause)
+                .servers([leader]),
         );
     }
     if !participants.is_empty() && participants.iter().all(|id| !log.flags(id).allowed_as_leader) {
@@ -170,12 +185,17 @@ fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let (planned, report) = (log.leader()?, log.current.at("leader"));
     let name = |id| snapshot.tree.server(id).name();
 
-    let reported =
-        report.at("serverId").string().filter(|_| report.at("term").number() == log.term());
+    let reported = report
+        .at("serverId")
+        .string()
+        .filter(|_| report.at("term").number() == log.term());
     if let Some(reported) = reported.filter(|reported| *reported != planned) {
         let cause = format!("the leader is {}, but {} is planned", name(reported), name(planned));
         return Some(
-            Unavailable.at(&report, NO_ACCESS, cause).of_log(log).servers([reported, planned]),
+            Unavailable
+                .at(&report, NO_ACCESS, cause)
+                .of_log(log)
+                .servers([reported, planned]),
         );
     }
 
@@ -193,11 +213,15 @@ fn leader_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
 }
 
 fn participant_unknown(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
-    let unknown =
-        log.participants().into_iter().filter(|id| !snapshot.tree.server(id).is_planned());
+    let unknown = log
+        .participants()
+        .into_iter()
+        .filter(|id| !snapshot.tree.server(id).is_planned());
     let problem = |id: &str| {
-        let (requested, wanted) =
-            (log.target.at("participants").child(id), log.target.at("participants").keys());
+        let (requested, wanted) = (
+            log.target.at("participants").child(id),
+            log.target.at("participants").keys(),
+        );
         // Without it, an election would need fewer votes, and could miss committed entries.
         let is_safe = requested.exists()
             && snapshot.tree.server(id).is_lost()
@@ -208,8 +232,10 @@ fn participant_unknown(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
             && log.target.at("leader").string() != Some(id)
             && wanted.len() as u64 > log.write_concern();
         let fix = is_safe.then(|| {
-            let object =
-                format!("{id} from the requested participants of log {}/{}", log.database, log.id);
+            let object = format!(
+                "{id} from the requested participants of log {}/{}",
+                log.database, log.id
+            );
             retarget(Step::removal(object, &requested), log)
         });
         let node = log.plan.at("participantsConfig/participants").child(id);
@@ -238,7 +264,10 @@ fn participant_not_ready(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
         } else {
             format!(
                 "is in state {}",
-                status.at("state").string().filter(|state| *state != "ServiceOperational")?
+                status
+                    .at("state")
+                    .string()
+                    .filter(|state| *state != "ServiceOperational")?
             )
         };
         let cause = format!("the participant {} {reason}, and cannot take over", server.name());
@@ -258,8 +287,10 @@ fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> 
     if !log.target.is_object() || wanted == planned {
         return None;
     }
-    let differing =
-        planned.iter().chain(&wanted).filter(|id| planned.contains(id) != wanted.contains(id));
+    let differing = planned
+        .iter()
+        .chain(&wanted)
+        .filter(|id| planned.contains(id) != wanted.contains(id));
     let differing: Vec<&str> = differing.copied().collect();
     let cause = format!(
         "the participants are {}, requested are {}",
@@ -267,7 +298,12 @@ fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> 
         names(snapshot, wanted)
     );
     let node = log.plan.at("participantsConfig/participants");
-    Some(Degraded.at(&node, NOT_AS_REQUESTED, cause).of_log(log).servers(differing))
+    Some(
+        Degraded
+            .at(&node, NOT_AS_REQUESTED, cause)
+            .of_log(log)
+            .servers(differing),
+    )
 }
 
 /// The settings in Target that the Plan does not have.
@@ -285,9 +321,8 @@ fn unapplied_settings(log: &Log<'_>) -> Vec<String> {
         differing.extend(flags.map(|(flag, _)| format!("{flag} of {id}")));
     }
 
-    let differs = |wanted: Node<'_>, planned: Node<'_>| {
-        wanted.exists() && planned.exists() && wanted.value() != planned.value()
-    };
+    let differs =
+        |wanted: Node<'_>, planned: Node<'_>| wanted.exists() && planned.exists() && wanted.value() != planned.value();
     let settings = [
         (
             "waitForSync",
@@ -296,14 +331,21 @@ fn unapplied_settings(log: &Log<'_>) -> Vec<String> {
                 log.plan.at("participantsConfig/config/waitForSync"),
             ),
         ),
-        ("properties", differs(log.target.at("properties"), log.plan.at("properties"))),
+        (
+            "properties",
+            differs(log.target.at("properties"), log.plan.at("properties")),
+        ),
         (
             "writeConcern",
-            log.effective_write_concern().is_some_and(|effective| effective < log.write_concern()),
+            log.effective_write_concern()
+                .is_some_and(|effective| effective < log.write_concern()),
         ),
     ];
     differing.extend(
-        settings.into_iter().filter(|(_, differs)| *differs).map(|(key, _)| key.to_owned()),
+        settings
+            .into_iter()
+            .filter(|(_, differs)| *differs)
+            .map(|(key, _)| key.to_owned()),
     );
     differing
 }
@@ -311,8 +353,7 @@ fn unapplied_settings(log: &Log<'_>) -> Vec<String> {
 fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let settings = unapplied_settings(log);
     let mut reasons = status_report(log);
-    reasons
-        .retain(|reason| log.target.at("leader").exists() || !reason.starts_with("TargetLeader"));
+    reasons.retain(|reason| log.target.at("leader").exists() || !reason.starts_with("TargetLeader"));
     let committed = log.current.at("leader/committedParticipantsConfig/generation");
     let generation = log.plan.at("participantsConfig/generation");
     let (version, wanted) = (log.current.at("supervision/targetVersion"), log.target.at("version"));
@@ -329,21 +370,18 @@ fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
             log.current.at("supervision/StatusReport"),
             format!("the supervision reports {}", listed(reasons)),
         )
-    } else if committed.exists() && log.is_established() && committed.value() != generation.value()
-    {
+    } else if committed.exists() && log.is_established() && committed.value() != generation.value() {
         let [committed_text, planned] = [&committed, &generation].map(|node| plain(node.value()));
         (
             committed,
-            format!(
-                "generation {committed_text} of the configuration is committed, planned is {planned}"
-            ),
+            format!("generation {committed_text} of the configuration is committed, planned is {planned}"),
         )
-    } else if wanted.exists()
-        && wanted.value() != version.value()
-        && participants_mismatch(snapshot, log).is_none()
-    {
+    } else if wanted.exists() && wanted.value() != version.value() && participants_mismatch(snapshot, log).is_none() {
         let [version, wanted] = [&version, &wanted].map(|node| plain(node.value()));
-        (log.plan.clone(), format!("the established version is {version}, requested is {wanted}"))
+        (
+            log.plan.clone(),
+            format!("the established version is {version}, requested is {wanted}"),
+        )
     } else {
         return None;
     };
@@ -351,7 +389,12 @@ fn not_converged(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
 }
 
 fn exists_in(snapshot: &Snapshot, parent: &'static str, entry: &Entry<'_>) -> bool {
-    snapshot.tree.node(parent).child(entry.database).child(entry.key).exists()
+    snapshot
+        .tree
+        .node(parent)
+        .child(entry.database)
+        .child(entry.key)
+        .exists()
 }
 
 fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
@@ -369,9 +412,7 @@ fn leftover_plan(_: &Snapshot, log: &Log<'_>) -> Option<Problem> {
 }
 
 fn leftover_report(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
-    if exists_in(snapshot, "Plan/ReplicatedLogs", entry)
-        || exists_in(snapshot, "Target/ReplicatedLogs", entry)
-    {
+    if exists_in(snapshot, "Plan/ReplicatedLogs", entry) || exists_in(snapshot, "Target/ReplicatedLogs", entry) {
         return None;
     }
     let subject = format!("replicated log {}/{}", entry.database, entry.key);

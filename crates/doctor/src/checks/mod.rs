@@ -123,7 +123,10 @@ impl Scope {
     pub(crate) fn keys(self, tree: &Tree) -> Vec<Keys> {
         let children = |parents: &[&'static str]| -> Vec<Keys> {
             let of = |parent: &'static str| {
-                tree.node(parent).keys().into_iter().map(move |key| keys(parent, key, ""))
+                tree.node(parent)
+                    .keys()
+                    .into_iter()
+                    .map(move |key| keys(parent, key, ""))
             };
             parents.iter().copied().flat_map(of).collect()
         };
@@ -151,17 +154,17 @@ impl Scope {
     }
 
     /// The entry with these keys, if it exists and is in this scope.
-    pub(crate) fn subject<'a>(
-        self,
-        tree: &'a Tree,
-        [first, second, third]: &'a Keys,
-    ) -> Option<Subject<'a>> {
+    pub(crate) fn subject<'a>(self, tree: &'a Tree, [first, second, third]: &'a Keys) -> Option<Subject<'a>> {
         let entry = || {
             let node = tree.node(first).child(second);
-            node.exists().then_some(Entry { parent: first, database: second, key: second, node })
+            node.exists().then_some(Entry {
+                parent: first,
+                database: second,
+                key: second,
+                node,
+            })
         };
-        let collection =
-            |database, id| tree.collection(database, id).filter(|found| !found.is_building());
+        let collection = |database, id| tree.collection(database, id).filter(|found| !found.is_building());
         let shard = || collection(first, second)?.shard(third);
 
         match self {
@@ -169,7 +172,12 @@ impl Scope {
             Self::Entries(_) => entry().map(Subject::Entries),
             Self::DatabaseEntries(_) => {
                 let node = tree.node(first).child(second).child(third);
-                let entry = Entry { parent: first, database: second, key: third, node };
+                let entry = Entry {
+                    parent: first,
+                    database: second,
+                    key: third,
+                    node,
+                };
                 entry.node.exists().then_some(Subject::DatabaseEntries(entry))
             }
             Self::Servers => entry().map(|entry| Subject::Servers(tree.server(entry.key))),
@@ -180,8 +188,11 @@ impl Scope {
             Self::Shards => shard().map(Subject::Shards),
             Self::Logs => tree.log(first, second.into()).map(Subject::Logs),
             Self::OpenJobs => {
-                let state =
-                    if first.ends_with("ToDo") { JobState::ToDo } else { JobState::Pending };
+                let state = if first.ends_with("ToDo") {
+                    JobState::ToDo
+                } else {
+                    JobState::Pending
+                };
                 Job::find(tree, state, second).map(|job| Subject::OpenJobs(Box::new(job)))
             }
         }
@@ -190,7 +201,9 @@ impl Scope {
 
 /// The number of DB-servers that should have a replica of each satellite collection.
 fn satellite_replicas(tree: &Tree) -> u64 {
-    tree.planned_servers(Role::DbServer).filter(|server| !server.is_cleaned()).count() as u64
+    tree.planned_servers(Role::DbServer)
+        .filter(|server| !server.is_cleaned())
+        .count() as u64
 }
 
 /// Consequences that several checks share.
@@ -198,5 +211,4 @@ pub(crate) const NO_ACCESS: &str = "cannot be read or written";
 const REPLICA_LESS: &str = "can survive one failure less than intended";
 
 /// The reason why the completion of a database or collection cannot be undone.
-const IN_USE_AT_ONCE: &str =
-    "clients may write to it at once, and taking it back would delete their data";
+const IN_USE_AT_ONCE: &str = "clients may write to it at once, and taking it back would delete their data";

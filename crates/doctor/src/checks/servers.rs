@@ -71,7 +71,11 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
         "start {name} again; if it is lost for good, and once it has no shard: agencysh server remove {name}",
         name = word(server.name())
     );
-    Some(Degraded.at(&server.health(), "the cluster has one DB-server less", cause).next(next_step))
+    Some(
+        Degraded
+            .at(&server.health(), "the cluster has one DB-server less", cause)
+            .next(next_step),
+    )
 }
 
 /// The collections with a shard that has got another leader since a server failed; the users' own come first.
@@ -92,8 +96,10 @@ fn failed_over_collections(tree: &Tree, server: &Server<'_>) -> Vec<String> {
 
 fn silent(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     (server.status() == Some(HealthStatus::Bad)).then(|| {
-        let cause =
-            format!("the heartbeats of {} are overdue", server_with_state(snapshot, server.id));
+        let cause = format!(
+            "the heartbeats of {} are overdue",
+            server_with_state(snapshot, server.id)
+        );
         Degraded.at(
             &server.health(),
             format!("requests that need {} may hang", server.name()),
@@ -105,8 +111,7 @@ fn silent(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
 fn without_health(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let (node, name) = (server.plan_entry(server.role()?), server.name());
     let consequence = format!("{name} gets no shards or tasks, and its failure is not noticed");
-    (!server.health().at("Status").exists())
-        .then(|| Degraded.at(&node, consequence, "it has no health record"))
+    (!server.health().at("Status").exists()).then(|| Degraded.at(&node, consequence, "it has no health record"))
 }
 
 fn coordinator_zombie(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -130,16 +135,21 @@ fn not_planned(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
         return None;
     }
     let fix = Step::new("add", format!("{} to the Plan", server.name())).set(&node, "none");
-    let consequence =
-        format!("{} gets no shards or tasks, and its failure is not noticed", server.name());
+    let consequence = format!(
+        "{} gets no shards or tasks, and its failure is not noticed",
+        server.name()
+    );
     let problem = Blocked.at(&node, consequence, "it is registered, but not planned");
     Some(problem.fix(fix.irreversible("it may get shards at once")))
 }
 
 fn not_registered(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     let by_role = snapshot.tree.node("Current").at(server.role()?.key()).child(server.id);
-    let entries =
-        [by_role, server.entry("Current/ServersKnown"), server.entry("Current/ServersRegistered")];
+    let entries = [
+        by_role,
+        server.entry("Current/ServersKnown"),
+        server.entry("Current/ServersRegistered"),
+    ];
     let missing: Vec<&Node<'_>> = entries.iter().filter(|entry| !entry.is_set()).collect();
     let first = missing.first().filter(|_| !server.is_failed())?;
 
@@ -168,13 +178,18 @@ fn without_short_name(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
             .or_else(|| name.strip_prefix("Coordinator"))?
             .parse()
             .ok()?;
-        let is_free = all.children().all(|(_, other)| other.at("ShortName").string() != Some(name));
+        let is_free = all
+            .children()
+            .all(|(_, other)| other.at("ShortName").string() != Some(name));
         let entry = json!({ "ShortName": name, "TransactionID": number });
         is_free.then(|| Step::new("restore", format!("the short name {name}")).set(&node, entry))
     };
     let consequence = format!("a failure of {} would not be noticed", server.name());
-    let problem =
-        Blocked.at(&node, consequence, "it has no short name, so that the supervision skips it");
+    let problem = Blocked.at(
+        &node,
+        consequence,
+        "it has no short name, so that the supervision skips it",
+    );
     Some(problem.fix(server.health().at("ShortName").string().and_then(restore)))
 }
 
@@ -192,11 +207,8 @@ fn record_mismatch(_: &Snapshot, server: &Server<'_>) -> Vec<Problem> {
         let recorded = server.health().at(key);
         let is_expected = registered.exists() || key == "Endpoint" && registration.exists();
         if is_expected && recorded.exists() && recorded.value() != registered.value() {
-            let [recorded_value, registered] =
-                [&recorded, &registered].map(|node| shown(node.value()));
-            let cause = format!(
-                "its {key} is {recorded_value}, but the server has registered {registered}"
-            );
+            let [recorded_value, registered] = [&recorded, &registered].map(|node| shown(node.value()));
+            let cause = format!("its {key} is {recorded_value}, but the server has registered {registered}");
             let consequence = format!("the health record of {} cannot be trusted", server.name());
             problems.push(Degraded.at(&recorded, consequence, cause));
         }
@@ -209,11 +221,17 @@ fn repeated(tree: &Tree, parent: &'static str, key: &'static str) -> Vec<Problem
     let mut owners = BTreeMap::new();
     let problem = |server: Server<'_>, other: &str, value: &str| {
         let cause = format!("{other} and {} both have the {key} {value}", server.id);
-        Unavailable.at(&server.entry(parent).at(key), "requests may reach the wrong server", cause)
+        Unavailable.at(
+            &server.entry(parent).at(key),
+            "requests may reach the wrong server",
+            cause,
+        )
     };
     let found = all_planned(tree).filter_map(|server| {
         let value = server.entry(parent).at(key).string()?;
-        owners.insert(value, server.id).map(|other| problem(server, other, value))
+        owners
+            .insert(value, server.id)
+            .map(|other| problem(server, other, value))
     });
     found.collect()
 }
@@ -229,12 +247,17 @@ fn short_name_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 fn not_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let server = snapshot.tree.server(entry.key);
     server.is_good().then(|| {
-        let consequence =
-            format!("{} gets no shards, and its next failure starts no failover", server.name());
-        let fix =
-            Step::removal(format!("{} from Target/FailedServers", server.name()), &entry.node);
+        let consequence = format!(
+            "{} gets no shards, and its next failure starts no failover",
+            server.name()
+        );
+        let fix = Step::removal(format!("{} from Target/FailedServers", server.name()), &entry.node);
         Blocked
-            .at(&entry.node, consequence, "it is GOOD, but still in Target/FailedServers")
+            .at(
+                &entry.node,
+                consequence,
+                "it is GOOD, but still in Target/FailedServers",
+            )
             .fix(fix)
     })
 }
@@ -245,13 +268,15 @@ fn cleanout_abandoned(snapshot: &Snapshot, server: &Server<'_>) -> Option<Proble
         return None;
     }
     let pending = snapshot.tree.node("Target/Pending");
-    if pending.children().any(|(_, job)| job.at("server").string() == Some(server.id)) {
+    if pending
+        .children()
+        .any(|(_, job)| job.at("server").string() == Some(server.id))
+    {
         return None;
     }
 
     let (list, name) = (snapshot.tree.node("Target/ToBeCleanedServers"), server.name());
-    let fix = Step::new("remove", format!("{name} from Target/ToBeCleanedServers"))
-        .erase(&list, &server.id.into());
+    let fix = Step::new("remove", format!("{name} from Target/ToBeCleanedServers")).erase(&list, &server.id.into());
     let consequence = format!("{name} gets no shards, and keeps those that it has");
     Some(
         Degraded
@@ -278,9 +303,7 @@ fn number_too_low(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
 fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
-    for (what, registered, recorded) in
-        [("version", "versionString", "Version"), ("engine", "engine", "Engine")]
-    {
+    for (what, registered, recorded) in [("version", "versionString", "Version"), ("engine", "engine", "Engine")] {
         let mut servers: BTreeMap<&str, Vec<Server<'_>>> = BTreeMap::new();
         for server in all_planned(tree) {
             let value = server.entry("Current/ServersRegistered").at(registered).string();
@@ -292,14 +315,13 @@ fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
             continue;
         };
 
-        for (value, server) in
-            servers.iter().flat_map(|(value, all)| all.iter().map(move |one| (value, one)))
+        for (value, server) in servers
+            .iter()
+            .flat_map(|(value, all)| all.iter().map(move |one| (value, one)))
         {
             if value != usual {
                 let node = server.entry("Current/ServersRegistered").at(registered);
-                let cause = format!(
-                    "the {what} is {value}, that of most servers {usual}, as only an upgrade allows"
-                );
+                let cause = format!("the {what} is {value}, that of most servers {usual}, as only an upgrade allows");
                 problems.push(
                     Degraded
                         .at(&node, "may not work with the other servers", cause)
@@ -313,19 +335,18 @@ fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
 /// The version that the cluster was upgraded to, and the lowest and highest one of its servers, such as 31206.
 fn upgraded_and_running(tree: &Tree) -> Option<[u64; 3]> {
-    let running = || {
-        all_planned(tree)
-            .filter_map(|one| one.entry("Current/ServersRegistered").at("version").number())
-    };
-    Some([tree.node("ClusterUpgradeVersion").number()?, running().min()?, running().max()?])
+    let running = || all_planned(tree).filter_map(|one| one.entry("Current/ServersRegistered").at("version").number());
+    Some([
+        tree.node("ClusterUpgradeVersion").number()?,
+        running().min()?,
+        running().max()?,
+    ])
 }
 
 fn upgrade_missing(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let [upgraded, lowest, _] = upgraded_and_running(tree)?;
     (upgraded / 100 < lowest / 100).then(|| {
-        let cause = format!(
-            "the cluster was upgraded to version {upgraded}, but all servers run at least {lowest}"
-        );
+        let cause = format!("the cluster was upgraded to version {upgraded}, but all servers run at least {lowest}");
         let problem = Degraded.at(
             &tree.node("ClusterUpgradeVersion"),
             "system collections may be missing",
@@ -338,9 +359,7 @@ fn upgrade_missing(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 fn downgraded(_: &Snapshot, tree: &Tree) -> Option<Problem> {
     let [upgraded, _, highest] = upgraded_and_running(tree)?;
     (upgraded / 100 > highest / 100).then(|| {
-        let cause = format!(
-            "the cluster was upgraded to version {upgraded}, but all servers run at most {highest}"
-        );
+        let cause = format!("the cluster was upgraded to version {upgraded}, but all servers run at most {highest}");
         Blocked.at(
             &tree.node("ClusterUpgradeVersion"),
             "the servers may misread their data after a downgrade",
@@ -363,7 +382,12 @@ fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
             return None;
         }
         let cause = format!("the responsible coordinator is {}", server_with_state(snapshot, id));
-        Some(Degraded.at(&node, consequence, cause).servers([id]).fix(Step::removal(path, &node)))
+        Some(
+            Degraded
+                .at(&node, consequence, cause)
+                .servers([id])
+                .fix(Step::removal(path, &node)),
+        )
     };
     roles.into_iter().filter_map(problem).collect()
 }
@@ -374,14 +398,15 @@ fn clock_skew(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     // The time of the last heartbeat according to the server, and to the agency.
     let node = server.health().at("SyncTime");
     let (sent, received) = (node.time()?, server.health().at("LastAckedTime").time()?);
-    let skew = sent.duration_since(received).unwrap_or_else(|earlier| earlier.duration());
+    let skew = sent
+        .duration_since(received)
+        .unwrap_or_else(|earlier| earlier.duration());
     let cause = format!(
         "the clock of {} differs by {} from that of the agency",
         server.name(),
         duration(skew)
     );
-    (skew >= MAX_CLOCK_SKEW && server.is_good())
-        .then(|| Degraded.at(&node, CLOCK_CONSEQUENCE, cause))
+    (skew >= MAX_CLOCK_SKEW && server.is_good()).then(|| Degraded.at(&node, CLOCK_CONSEQUENCE, cause))
 }
 
 fn timestamp_ahead(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
@@ -394,22 +419,27 @@ fn timestamp_ahead(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
         );
         Some(Degraded.at(&node, CLOCK_CONSEQUENCE, cause))
     };
-    ["timestamp", "Timestamp", "timeCreated"].into_iter().filter_map(problem).collect()
+    ["timestamp", "Timestamp", "timeCreated"]
+        .into_iter()
+        .filter_map(problem)
+        .collect()
 }
 
-fn leftover(
-    tree: &Tree,
-    id: &str,
-    node: &Node<'_>,
-    fix: impl FnOnce(Step) -> Step,
-) -> Option<Problem> {
+fn leftover(tree: &Tree, id: &str, node: &Node<'_>, fix: impl FnOnce(Step) -> Step) -> Option<Problem> {
     tree.server(id).is_removed(Role::of_id(id)?).then(|| {
         let fix = fix(Step::new(
             "remove",
-            format!("{id} from {}", node.short_path().trim_end_matches(id).trim_end_matches('/')),
+            format!(
+                "{id} from {}",
+                node.short_path().trim_end_matches(id).trim_end_matches('/')
+            ),
         ));
         Leftover
-            .at(node, "tools may list a server that is gone", format!("{id} is no longer planned"))
+            .at(
+                node,
+                "tools may list a server that is gone",
+                format!("{id} is no longer planned"),
+            )
             .fix(fix)
     })
 }

@@ -68,7 +68,9 @@ fn is_reported(shard: &Shard<'_>) -> bool {
 }
 
 fn is_leader_lost(shard: &Shard<'_>) -> bool {
-    shard.leader().is_none_or(|leader| shard.tree().server(leader).is_lost())
+    shard
+        .leader()
+        .is_none_or(|leader| shard.tree().server(leader).is_lost())
 }
 
 /// The group for a fix of the planned servers; `None` also if the fix for the prototype covers this shard.
@@ -83,8 +85,7 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     let tree = &snapshot.tree;
     let (name, state) = (tree.server(lost).name(), server_with_state(snapshot, lost));
     if shard.leader() != Some(lost) {
-        let problem =
-            Degraded.at(&shard.plan(), REPLICA_LESS, format!("a follower is planned on {state}"));
+        let problem = Degraded.at(&shard.plan(), REPLICA_LESS, format!("a follower is planned on {state}"));
         return problem
             .of_shard(shard)
             .servers([lost])
@@ -95,13 +96,15 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     successors.retain(|id| *id != lost && !tree.server(id).is_lost());
     let failover = format!("agencysh shard failover {}", word(shard.name));
     let (cause, next_step) = if shard.planned().iter().all(|id| *id == lost) {
-        (format!("the only copy is on {state}"), format!("start {name} again, or restore a backup"))
+        (
+            format!("the only copy is on {state}"),
+            format!("start {name} again, or restore a backup"),
+        )
     } else if shard.collection.has_logs() {
         let cause = format!("the leader is {state}, and no other has been elected");
         (cause, format!("start {name} again"))
     } else if successors.is_empty() {
-        let cause =
-            format!("the leader is {state}, and no running follower is known to have all writes");
+        let cause = format!("the leader is {state}, and no running follower is known to have all writes");
         let others = shard
             .complete_copies()
             .into_iter()
@@ -116,12 +119,17 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
             ),
         )
     } else {
-        let cause = format!(
-            "the leader is {state}, and no follower has taken over yet, though one has all writes"
-        );
-        (cause, format!("agencysh jobs; if the supervision does not act: {failover}"))
+        let cause = format!("the leader is {state}, and no follower has taken over yet, though one has all writes");
+        (
+            cause,
+            format!("agencysh jobs; if the supervision does not act: {failover}"),
+        )
     };
-    Unavailable.at(&shard.plan(), NO_ACCESS, cause).of_shard(shard).servers([lost]).next(next_step)
+    Unavailable
+        .at(&shard.plan(), NO_ACCESS, cause)
+        .of_shard(shard)
+        .servers([lost])
+        .next(next_step)
 }
 
 /// The planned servers, each once.
@@ -140,7 +148,9 @@ fn on_failed_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
         let state = server_with_state(snapshot, server.id);
         let cause = format!("the replica on {state} has been replaced, but is still planned");
         let problem = Note.at(&shard.plan(), "got a new replica", cause).of_shard(shard);
-        problem.servers([server.id]).next("nothing; the supervision removes it after the failover")
+        problem
+            .servers([server.id])
+            .next("nothing; the supervision removes it after the failover")
     };
     failed.map(problem).collect()
 }
@@ -168,8 +178,7 @@ fn on_unknown_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
             let is_safe = group
                 .visible_shards()
                 .all(|shard| shard.is_led_as_planned() && !is_leader_lost(shard));
-            return is_safe
-                .then(|| replan(Step::new("remove", object), &group, None, |id| id != removed));
+            return is_safe.then(|| replan(Step::new("remove", object), &group, None, |id| id != removed));
         }
 
         let successors = group.successors();
@@ -189,8 +198,10 @@ fn on_unknown_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
             "a replica is on {}, which is running, but not in Plan/DBServers",
             names(snapshot, [id])
         );
-        let problem =
-            Degraded.at(&shard.plan(), "may not fail over", cause).of_shard(shard).servers([id]);
+        let problem = Degraded
+            .at(&shard.plan(), "may not fail over", cause)
+            .of_shard(shard)
+            .servers([id]);
         problem.next("agencysh doctor --fix server-not-planned")
     };
     distinct(shard)
@@ -211,18 +222,18 @@ fn on_cleaned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
             format!("would lose a replica if {name} were removed"),
             cause,
         );
-        let next_step =
-            format!("agencysh shard move {} {} OTHER_SERVER", word(shard.name), word(name));
+        let next_step = format!("agencysh shard move {} {} OTHER_SERVER", word(shard.name), word(name));
         problem.of_shard(shard).servers([server.id]).next(next_step)
     };
     cleaned.map(problem).collect()
 }
 
 fn without_servers(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
-    shard
-        .servers
-        .is_empty()
-        .then(|| Unavailable.at(&shard.plan(), NO_ACCESS, "no server is planned").of_shard(shard))
+    shard.servers.is_empty().then(|| {
+        Unavailable
+            .at(&shard.plan(), NO_ACCESS, "no server is planned")
+            .of_shard(shard)
+    })
 }
 
 fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
@@ -258,8 +269,10 @@ fn leader_resigned(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
         );
         replan(step, &group, Some(leader.id), |_| true).irreversible(LEADER_CHANGE)
     });
-    let cause =
-        format!("the leader {} was asked to resign, and no job chooses another", leader.name());
+    let cause = format!(
+        "the leader {} was asked to resign, and no job chooses another",
+        leader.name()
+    );
     Some(
         Unavailable
             .at(&shard.plan(), NO_ACCESS, cause)
@@ -293,11 +306,16 @@ fn leader_change_stuck(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
 
 fn server_repeated(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let planned = shard.planned();
-    let (_, repeated) = planned.iter().enumerate().find(|(at, id)| planned[..*at].contains(id))?;
+    let (_, repeated) = planned
+        .iter()
+        .enumerate()
+        .find(|(at, id)| planned[..*at].contains(id))?;
     let name = snapshot.tree.server(repeated).name();
     let fix = group_to_fix(shard).map(|group| {
-        let step =
-            Step::new("remove", format!("the second entry of {name} from {}", describe(&group)));
+        let step = Step::new(
+            "remove",
+            format!("the second entry of {name} from {}", describe(&group)),
+        );
         replan(step, &group, None, |_| true)
     });
     let problem = Degraded.at(&shard.plan(), REPLICA_LESS, format!("{name} is planned twice"));
@@ -309,10 +327,14 @@ fn missing_in_current(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem>
     if shard.current().is_object() && !shard.current().is_empty() {
         return None;
     }
-    let cause =
-        format!("the shard is missing in Current: its leader {} has not created it", leader.name());
-    let problem =
-        Unavailable.at(&shard.plan(), NO_ACCESS, cause).of_shard(shard).servers([leader.id]);
+    let cause = format!(
+        "the shard is missing in Current: its leader {} has not created it",
+        leader.name()
+    );
+    let problem = Unavailable
+        .at(&shard.plan(), NO_ACCESS, cause)
+        .of_shard(shard)
+        .servers([leader.id]);
     Some(problem.next(format!("read the log of {}", leader.name())))
 }
 
@@ -324,7 +346,11 @@ fn error(_: &Snapshot, shard: &Shard<'_>) -> Option<Problem> {
     let [number, message] = ["errorNum", "errorMessage"].map(|key| plain(report.at(key).value()));
     Some(
         Unavailable
-            .at(&report, NO_ACCESS, format!("the leader reports error {number}: {message}"))
+            .at(
+                &report,
+                NO_ACCESS,
+                format!("the leader reports error {number}: {message}"),
+            )
             .of_shard(shard),
     )
 }
@@ -352,8 +378,11 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
         return None;
     }
     // A lost follower stays in the list until the next write fails to reach it.
-    let in_sync =
-        shard.in_sync().into_iter().filter(|id| !snapshot.tree.server(id).is_lost()).count() as u64;
+    let in_sync = shard
+        .in_sync()
+        .into_iter()
+        .filter(|id| !snapshot.tree.server(id).is_lost())
+        .count() as u64;
     let required = shard.collection.write_concern();
     if in_sync >= required {
         return None;
@@ -362,7 +391,11 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
         "writeConcern is {required}, with {} in sync, which is read-only",
         count(in_sync, "replica")
     );
-    Some(Unavailable.at(&shard.current(), "cannot be written", cause).of_shard(shard))
+    Some(
+        Unavailable
+            .at(&shard.current(), "cannot be written", cause)
+            .of_shard(shard),
+    )
 }
 
 fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
@@ -375,8 +408,10 @@ fn follower_not_in_sync(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> 
     let problem = |server: Server<'_>| {
         let cause = format!("the follower {} is planned, but not in sync", server.name());
         let resync = format!("agencysh shard resync {} {}", word(shard.name), word(server.name()));
-        let problem =
-            Degraded.at(&shard.current(), REPLICA_LESS, cause).of_shard(shard).servers([server.id]);
+        let problem = Degraded
+            .at(&shard.current(), REPLICA_LESS, cause)
+            .of_shard(shard)
+            .servers([server.id]);
         if shard.complete_copies().contains(&server.id) {
             return problem.next(format!(
                 "wait: it has all writes so far; if it does not return, read the log of {}",
@@ -414,7 +449,9 @@ fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Pr
 /// no failover depends on them at present.
 fn may_edit_report(shard: &Shard<'_>) -> bool {
     shard.is_led_as_planned()
-        && shard.leader().is_some_and(|leader| shard.tree().server(leader).is_good())
+        && shard
+            .leader()
+            .is_some_and(|leader| shard.tree().server(leader).is_good())
         && !shard.collection.has_logs()
         && shard.prototype().lock().holders().is_empty()
         && shard.lock().holders().is_empty()
@@ -435,30 +472,36 @@ fn failover_candidate_missing(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<
         step.set(&node, [candidates, missing.clone()].concat())
     });
     let cause = format!("in sync, but no failover candidate: {who}");
-    Some(Degraded.at(&node, "may not fail over", cause).of_shard(shard).servers(missing).fix(fix))
+    Some(
+        Degraded
+            .at(&node, "may not fail over", cause)
+            .of_shard(shard)
+            .servers(missing)
+            .fix(fix),
+    )
 }
 
 fn unplanned_server(snapshot: &Snapshot, shard: &Shard<'_>) -> Vec<Problem> {
     let planned = shard.planned();
     let lists = [
         ("servers", "in sync", shard.in_sync()),
-        ("failoverCandidates", "a failover candidate", shard.failover_candidates()),
+        (
+            "failoverCandidates",
+            "a failover candidate",
+            shard.failover_candidates(),
+        ),
     ];
 
     let mut problems = Vec::new();
     for (key, role, listed) in lists {
-        let (kept, unplanned): (Vec<&str>, Vec<&str>) =
-            listed.into_iter().partition(|id| planned.contains(id));
+        let (kept, unplanned): (Vec<&str>, Vec<&str>) = listed.into_iter().partition(|id| planned.contains(id));
         if unplanned.is_empty() || planned.is_empty() || !is_reported(shard) {
             continue;
         }
         let (node, who) = (shard.current().at(key), names(snapshot, unplanned.iter().copied()));
         let fix = may_edit_report(shard).then(|| {
-            let step = Step::new("remove", format!("{who} from the {key} of {}", shard.name))
-                .set(&node, kept);
-            step.irreversible(
-                "a server that misses writes meanwhile must not count as complete again",
-            )
+            let step = Step::new("remove", format!("{who} from the {key} of {}", shard.name)).set(&node, kept);
+            step.irreversible("a server that misses writes meanwhile must not count as complete again")
         });
         let cause = format!("Current lists {who} as {role}, but the Plan has no replica there");
         let problem = Degraded.at(&node, format!("cannot be moved to {who}"), cause);

@@ -76,9 +76,7 @@ impl Availability {
             }
         }
 
-        for (database, id) in
-            changed_logs(entry, &[&servers.lost_or_back[..], &servers.rebooted].concat())
-        {
+        for (database, id) in changed_logs(entry, &[&servers.lost_or_back[..], &servers.rebooted].concat()) {
             let key = (database.to_owned(), id.to_owned());
             let mut incident = self.logs.remove(&key).unwrap_or_default();
             let Some(log) = entry.after.log(database, id.into()) else {
@@ -112,7 +110,8 @@ impl Incident {
         let names: Vec<&str> = match shards {
             Shards::Named(names) => names.into_iter().collect(),
             Shards::All => {
-                self.harmed.retain(|name, _| collection.plan.at("shards").child(name).exists());
+                self.harmed
+                    .retain(|name, _| collection.plan.at("shards").child(name).exists());
                 collection.shard_names()
             }
         };
@@ -120,10 +119,18 @@ impl Incident {
             let shard = collection.shard(name);
             let harm = match &shard {
                 Some(shard) => Harm::of_shard(shard, lost),
-                None => collection.plan.at("shards").child(name).exists().then_some(Harm::NoServer),
+                None => collection
+                    .plan
+                    .at("shards")
+                    .child(name)
+                    .exists()
+                    .then_some(Harm::NoServer),
             };
-            let affected =
-                || shard.as_ref().map_or_else(|| Affected::collection(collection), Affected::shard);
+            let affected = || {
+                shard
+                    .as_ref()
+                    .map_or_else(|| Affected::collection(collection), Affected::shard)
+            };
             self.update(entry, name, harm, affected, timeline);
         }
     }
@@ -160,9 +167,7 @@ impl Incident {
             // A follower that is planned meanwhile has no leader to get the data from.
             (Some(Harm::OnlyCopyLost(told)), Harm::LeaderLost(leader)) => told != leader,
             (Some(told), _) if harm.is_outage() => *told != harm,
-            (Some(_), Harm::FollowersLost(ids)) if !was_outage => {
-                ids.iter().any(|id| !self.servers.contains(id))
-            }
+            (Some(_), Harm::FollowersLost(ids)) if !was_outage => ids.iter().any(|id| !self.servers.contains(id)),
             // These are steps on the way back.
             (Some(_), _) => false,
         };
@@ -196,10 +201,7 @@ impl Incident {
 }
 
 /// By database and id of their collection, the shards whose harm may have changed.
-fn changed_shards<'a>(
-    entry: &LogEntry<'a>,
-    servers: &[&str],
-) -> BTreeMap<(&'a str, &'a str), Shards<'a>> {
+fn changed_shards<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> BTreeMap<(&'a str, &'a str), Shards<'a>> {
     let mut changed = BTreeMap::new();
     let mut add = |database, id, name| {
         let shards = changed.entry((database, id)).or_insert(Shards::Named(BTreeSet::new()));
@@ -209,7 +211,9 @@ fn changed_shards<'a>(
     };
 
     for (database, plan) in entry.database_entries("Plan", "Collections") {
-        plan.child("shards").children().for_each(|shard| add(database, plan.key, shard.key));
+        plan.child("shards")
+            .children()
+            .for_each(|shard| add(database, plan.key, shard.key));
     }
     for (database, reports) in entry.database_entries("Current", "Collections") {
         // Reports also change with indexes and failover candidates.
@@ -217,7 +221,10 @@ fn changed_shards<'a>(
             let values = ["servers", "error", "errorMessage"].map(|key| report.child(key));
             values.iter().any(|value| value.before != value.after)
         };
-        reports.children().filter(matters).for_each(|shard| add(database, reports.key, shard.key));
+        reports
+            .children()
+            .filter(matters)
+            .for_each(|shard| add(database, reports.key, shard.key));
     }
     if !servers.is_empty() {
         for (database, id, name) in shards_on(entry.after, servers) {
@@ -230,8 +237,7 @@ fn changed_shards<'a>(
 /// Database, collection and name of the shards that are planned on any of these servers. There is no index for this, as
 /// servers fail far more rarely than the Plan changes.
 fn shards_on<'a>(tree: &'a Tree, servers: &[&str]) -> Vec<(&'a str, &'a str, &'a str)> {
-    let is_concerned =
-        |planned: &Value| planned.as_str().is_some_and(|id| servers.contains(&server_id(id)));
+    let is_concerned = |planned: &Value| planned.as_str().is_some_and(|id| servers.contains(&server_id(id)));
 
     let mut found = Vec::new();
     for (database, id, plan) in tree.database_entries("/arango/Plan/Collections") {
@@ -248,16 +254,20 @@ fn shards_on<'a>(tree: &'a Tree, servers: &[&str]) -> Vec<(&'a str, &'a str, &'a
 }
 
 fn changed_logs<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> BTreeSet<(&'a str, &'a str)> {
-    let entries =
-        ["Plan", "Current"].map(|section| entry.database_entries(section, "ReplicatedLogs"));
-    let mut changed: BTreeSet<_> =
-        entries.into_iter().flatten().map(|(database, log)| (database, log.key)).collect();
+    let entries = ["Plan", "Current"].map(|section| entry.database_entries(section, "ReplicatedLogs"));
+    let mut changed: BTreeSet<_> = entries
+        .into_iter()
+        .flatten()
+        .map(|(database, log)| (database, log.key))
+        .collect();
 
     if !servers.is_empty() {
         for (database, id, plan) in entry.after.database_entries("/arango/Plan/ReplicatedLogs") {
-            let participants =
-                plan.get("participantsConfig").and_then(|all| all.get("participants"));
-            if servers.iter().any(|server| participants.and_then(|all| all.get(server)).is_some()) {
+            let participants = plan.get("participantsConfig").and_then(|all| all.get("participants"));
+            if servers
+                .iter()
+                .any(|server| participants.and_then(|all| all.get(server)).is_some())
+            {
                 changed.insert((database, id));
             }
         }

@@ -12,23 +12,18 @@ use super::timeline::Timeline;
 use crate::words::{listed, plain};
 
 /// Returns database and id of the collections of which more may have changed than the servers of their shards.
-pub(super) fn observe<'a>(
-    entry: &LogEntry<'a>,
-    timeline: &mut Timeline,
-) -> BTreeSet<(&'a str, &'a str)> {
+pub(super) fn observe<'a>(entry: &LogEntry<'a>, timeline: &mut Timeline) -> BTreeSet<(&'a str, &'a str)> {
     let mut told_databases = Vec::new();
     for name in entry.keys(&[("Plan", "Databases")]) {
-        let (tree, kind, verb) =
-            match (has_database(entry.before, name), has_database(entry.after, name)) {
-                (false, true) => (entry.after, EventKind::DatabaseCreated, "created"),
-                (true, false) => (entry.before, EventKind::DatabaseDropped, "dropped"),
-                _ => continue,
-            };
+        let (tree, kind, verb) = match (has_database(entry.before, name), has_database(entry.after, name)) {
+            (false, true) => (entry.after, EventKind::DatabaseCreated, "created"),
+            (true, false) => (entry.before, EventKind::DatabaseDropped, "dropped"),
+            _ => continue,
+        };
         told_databases.push(name);
 
         let text = format!("database {name} was {verb}");
-        let mut collections =
-            tree.collections_of(name).filter(|each| !each.is_building()).peekable();
+        let mut collections = tree.collections_of(name).filter(|each| !each.is_building()).peekable();
         if collections.peek().is_none() {
             timeline.add(Occurrence::notice(kind, &text));
         }
@@ -43,8 +38,7 @@ pub(super) fn observe<'a>(
         if told_databases.contains(&database) {
             continue;
         }
-        let (before, after) =
-            (visible(entry.before, database, id), visible(entry.after, database, id));
+        let (before, after) = (visible(entry.before, database, id), visible(entry.after, database, id));
         let (collection, kind, start, end) = match (before, after) {
             (None, Some(new)) => (new, EventKind::CollectionCreated, "created ", String::new()),
             (Some(old), None) => (old, EventKind::CollectionDropped, "dropped ", String::new()),
@@ -53,7 +47,12 @@ pub(super) fn observe<'a>(
                 if changes.is_empty() {
                     continue;
                 }
-                (new, EventKind::CollectionChanged, "changed ", format!(": {}", changes.join(", ")))
+                (
+                    new,
+                    EventKind::CollectionChanged,
+                    "changed ",
+                    format!(": {}", changes.join(", ")),
+                )
             }
             (None, None) => continue,
         };
@@ -68,11 +67,7 @@ fn has_database(tree: &Tree, name: &str) -> bool {
 }
 
 /// A collection that clients can use.
-pub(super) fn visible<'a>(
-    tree: &'a Tree,
-    database: &'a str,
-    id: &'a str,
-) -> Option<Collection<'a>> {
+pub(super) fn visible<'a>(tree: &'a Tree, database: &'a str, id: &'a str) -> Option<Collection<'a>> {
     let collection = tree.collection(database, id)?;
     (!collection.is_building() && has_database(tree, database)).then_some(collection)
 }
@@ -88,8 +83,12 @@ fn reconfigured<'a>(entry: &LogEntry<'a>) -> BTreeSet<(&'a str, &'a str)> {
     for (database, group) in entry.database_entries("Plan", "CollectionGroups") {
         if group.child("attributes").children().next().is_some() {
             let members = group.child("collections").after.and_then(Value::as_object);
-            changed
-                .extend(members.into_iter().flat_map(|all| all.keys()).map(|id| (database, &**id)));
+            changed.extend(
+                members
+                    .into_iter()
+                    .flat_map(|all| all.keys())
+                    .map(|id| (database, &**id)),
+            );
         }
     }
 
@@ -123,8 +122,7 @@ fn changes(old: &Collection<'_>, new: &Collection<'_>) -> Vec<String> {
     for (verb, these, others) in [("added", &after, &before), ("dropped", &before, &after)] {
         for (_, index) in these.iter().filter(|(id, _)| !others.contains_key(*id)) {
             let fields = index.get("fields").and_then(Value::as_array).unwrap_or_default();
-            let fields =
-                listed(fields.iter().map(|field| plain(field.get("name").or(Some(field)))));
+            let fields = listed(fields.iter().map(|field| plain(field.get("name").or(Some(field)))));
             changes.push(format!("{verb} the {} index on {fields}", plain(index.get("type"))));
         }
     }
@@ -147,5 +145,7 @@ fn settings<'a>(collection: &Collection<'a>) -> [(&'static str, Option<&'a Value
 fn indexes<'a>(collection: &Collection<'a>) -> BTreeMap<&'a str, &'a Value> {
     let all = collection.plan.at("indexes").elements().iter();
     let usable = all.filter(|index| index.get("isBuilding") != Some(&Value::Bool(true)));
-    usable.filter_map(|index| Some((child_str(index, "id")?, index))).collect()
+    usable
+        .filter_map(|index| Some((child_str(index, "id")?, index)))
+        .collect()
 }

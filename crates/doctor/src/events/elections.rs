@@ -18,12 +18,16 @@ impl Elections {
     /// A leader begins its term with an entry that writes its id and the term to `/.agency`.
     pub(super) fn observe(&mut self, tree: &Tree, term: Option<u64>, timeline: &mut Timeline) {
         let announced = tree.number("/.agency/term");
-        let Some(term) = term.max(announced).filter(|term| Some(*term) > self.term) else { return };
+        let Some(term) = term.max(announced).filter(|term| Some(*term) > self.term) else {
+            return;
+        };
         let leader = tree.string("/.agency/id").filter(|_| announced == Some(term));
         let former = std::mem::replace(&mut self.leader, leader.map(str::to_owned));
 
         // The term in which the log begins has begun before it.
-        let Some(former_term) = self.term.replace(term) else { return };
+        let Some(former_term) = self.term.replace(term) else {
+            return;
+        };
         let text = match leader {
             None => format!("the agency elected a leader for term {term}"),
             Some(id) => {
@@ -33,7 +37,11 @@ impl Elections {
                 format!("the agency elected {id}{place} as its leader{again}, for term {term}")
             }
         };
-        let severity = if former_term == 0 { Severity::Notice } else { Severity::Warning };
+        let severity = if former_term == 0 {
+            Severity::Notice
+        } else {
+            Severity::Warning
+        };
         let election = Occurrence::new(EventKind::Election, severity, text);
         timeline.add(election.servers(leader).servers(former));
     }

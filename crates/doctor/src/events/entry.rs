@@ -29,7 +29,11 @@ impl<'a> Changed<'a> {
     /// One child, changed or not.
     pub(super) fn child(self, key: &'a str) -> Self {
         let get = |value: Option<&'a Value>| value?.get(key);
-        Self { key, before: get(self.before), after: get(self.after) }
+        Self {
+            key,
+            before: get(self.before),
+            after: get(self.after),
+        }
     }
 }
 
@@ -52,7 +56,11 @@ pub(super) struct LogEntry<'a> {
 
 impl<'a> LogEntry<'a> {
     pub(super) fn new(before: &'a Tree, after: &'a Tree) -> Self {
-        let root = Changed { key: "", before: Some(before.root()), after: Some(after.root()) };
+        let root = Changed {
+            key: "",
+            before: Some(before.root()),
+            after: Some(after.root()),
+        };
         let mut parts = Vec::new();
         for section in root.child("arango").children() {
             parts.extend(section.children().map(|change| Part {
@@ -66,7 +74,9 @@ impl<'a> LogEntry<'a> {
     }
 
     fn part(&self, section: &str, key: &str) -> Option<&Part<'a>> {
-        self.parts.iter().find(|part| part.change.key == key && part.section == section)
+        self.parts
+            .iter()
+            .find(|part| part.change.key == key && part.section == section)
     }
 
     /// Returns whether a part may have changed.
@@ -76,7 +86,9 @@ impl<'a> LogEntry<'a> {
 
     /// The changed children of a part.
     pub(super) fn children(&self, section: &str, key: &str) -> &[Changed<'a>] {
-        let Some(part) = self.part(section, key) else { return &[] };
+        let Some(part) = self.part(section, key) else {
+            return &[];
+        };
         part.children.get_or_init(|| part.change.children().collect())
     }
 

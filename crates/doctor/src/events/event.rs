@@ -91,10 +91,9 @@ pub enum EventKind {
     LockReleased,
 }
 
-fn unix_seconds<S: Serializer>(
-    time: &Option<SystemTime>,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
+fn unix_seconds<S: Serializer>(time: &Option<SystemTime>, serializer: S) -> Result<S::Ok, S::Error> {
     let since_epoch = time.and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok());
-    since_epoch.map(|since| since.as_millis() as f64 / 1000.0).serialize(serializer)
+    since_epoch
+        .map(|since| since.as_millis() as f64 / 1000.0)
+        .serialize(serializer)
 }

@@ -31,12 +31,7 @@ impl Default for EventFilter {
 }
 
 impl EventFilter {
-    pub(super) fn matches(
-        &self,
-        index: u64,
-        time: Option<SystemTime>,
-        occurrence: &Occurrence,
-    ) -> bool {
+    pub(super) fn matches(&self, index: u64, time: Option<SystemTime>, occurrence: &Occurrence) -> bool {
         let has_time_limit = self.times != (Bound::Unbounded, Bound::Unbounded);
         let collection = occurrence.affected.as_ref().and_then(Affected::collection_name);
         let is_collection = |name: &String| collection == Some(name);

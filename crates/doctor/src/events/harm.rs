@@ -34,7 +34,9 @@ impl Harm {
     pub(super) fn of_shard(shard: &Shard<'_>, servers: &mut LostServers) -> Option<Self> {
         let planned = shard.planned();
         let lost = servers.among(shard.tree(), &planned);
-        let Some(&leader) = planned.first() else { return Some(Self::NoServer) };
+        let Some(&leader) = planned.first() else {
+            return Some(Self::NoServer);
+        };
         if lost.contains(&leader) && planned.iter().all(|id| *id == leader) {
             return Some(Self::OnlyCopyLost(leader.to_owned()));
         }
@@ -60,8 +62,7 @@ impl Harm {
 
         // The additional follower of a move is no harm while it catches up.
         let factor = shard.collection.replication_factor().filter(|factor| *factor > 0);
-        let (ready, behind): (Vec<&str>, Vec<&str>) =
-            planned.iter().partition(|id| in_sync.contains(id));
+        let (ready, behind): (Vec<&str>, Vec<&str>) = planned.iter().partition(|id| in_sync.contains(id));
         if ready.len() as u64 >= factor.unwrap_or(planned.len() as u64) {
             return None;
         }
@@ -71,7 +72,9 @@ impl Harm {
     pub(super) fn of_log(log: &Log<'_>, servers: &mut LostServers) -> Option<Self> {
         let participants = log.participants();
         let lost = servers.among(log.tree(), &participants);
-        let Some(leader) = log.leader() else { return Some(Self::NoLeader(None)) };
+        let Some(leader) = log.leader() else {
+            return Some(Self::NoLeader(None));
+        };
         if lost.contains(&leader) {
             return Some(Self::LeaderLost(leader.to_owned()));
         }
@@ -81,8 +84,7 @@ impl Harm {
 
         let is_usable = |id: &&&str| !lost.contains(id) && log.flags(id).allowed_in_quorum;
         let usable = participants.iter().filter(is_usable).count() as u64;
-        if let Some(required) = log.effective_write_concern().filter(|required| usable < *required)
-        {
+        if let Some(required) = log.effective_write_concern().filter(|required| usable < *required) {
             return Some(Self::WriteConcernUnmet(required));
         }
 
@@ -101,17 +103,17 @@ impl Harm {
 
     /// Returns whether requests of clients fail.
     pub(super) fn is_outage(&self) -> bool {
-        !matches!(self, Self::FollowersLost(_) | Self::FollowersBehind(_) | Self::TooFewReplicas)
+        !matches!(
+            self,
+            Self::FollowersLost(_) | Self::FollowersBehind(_) | Self::TooFewReplicas
+        )
     }
 
     /// Returns whether ordinary work, such as a move, goes through this state for a moment.
     pub(super) fn may_pass(&self) -> bool {
         matches!(
             self,
-            Self::NoLeader(_)
-                | Self::WriteConcernUnmet(_)
-                | Self::FollowersBehind(_)
-                | Self::TooFewReplicas
+            Self::NoLeader(_) | Self::WriteConcernUnmet(_) | Self::FollowersBehind(_) | Self::TooFewReplicas
         )
     }
 
@@ -126,11 +128,7 @@ impl Harm {
     }
 
     /// Its beginning; `name` gives the short name of a server.
-    pub(super) fn occurrence(
-        &self,
-        affected: Affected,
-        name: impl Fn(&str) -> String,
-    ) -> Occurrence {
+    pub(super) fn occurrence(&self, affected: Affected, name: impl Fn(&str) -> String) -> Occurrence {
         let who = listed(self.servers().iter().map(|id| name(id)));
         let end = match self {
             Self::NoServer => format!(" {NO_ACCESS}: no server is planned"),
@@ -140,9 +138,7 @@ impl Harm {
             Self::NoLeader(None) => format!(" {NO_ACCESS}: no leader is elected"),
             Self::NoLeader(Some(_)) => format!(" {NO_ACCESS}: {who} is not leading as planned"),
             Self::WriteConcernUnmet(required) => {
-                format!(
-                    " cannot be written: too few replicas are in sync for writeConcern {required}"
-                )
+                format!(" cannot be written: too few replicas are in sync for writeConcern {required}")
             }
             Self::FollowersLost(_) => format!(" lost the follower on {who}"),
             Self::FollowersBehind(_) => format!(" fell out of sync on {who}"),
@@ -154,7 +150,9 @@ impl Harm {
         } else {
             (EventKind::Degraded, Severity::Warning)
         };
-        Occurrence::new(kind, severity, "").of(affected, end).servers(self.servers())
+        Occurrence::new(kind, severity, "")
+            .of(affected, end)
+            .servers(self.servers())
     }
 }
 

@@ -56,8 +56,7 @@ impl Jobs {
                 }
                 (Some(job), None) if !exists(entry.after, id) => {
                     let verb = "disappeared unfinished";
-                    let deletion =
-                        describe(entry.before, &job, EventKind::JobFailed, Severity::Warning, verb);
+                    let deletion = describe(entry.before, &job, EventKind::JobFailed, Severity::Warning, verb);
                     (job, Some(deletion))
                 }
                 _ => continue,
@@ -86,7 +85,9 @@ impl Jobs {
 
 fn exists(tree: &Tree, id: &str) -> bool {
     let target = tree.root().get("arango").and_then(|arango| arango.get("Target"));
-    STATE_KEYS.iter().any(|(_, key)| target.and_then(|target| target.get(key)?.get(id)).is_some())
+    STATE_KEYS
+        .iter()
+        .any(|(_, key)| target.and_then(|target| target.get(key)?.get(id)).is_some())
 }
 
 fn is_part(tree: &Tree, job: &Job) -> bool {
@@ -144,9 +145,7 @@ fn describe(tree: &Tree, job: &Job, kind: EventKind, severity: Severity, verb: &
         "removeFollower" => ("remove a follower from ".to_owned(), String::new()),
         "reconfigureReplicatedLog" => ("reconfigure ".to_owned(), String::new()),
         "" => ("without a type".to_owned(), String::new()),
-        other if affected.is_some() || !unknown.is_empty() => {
-            (format!("{other} of "), String::new())
-        }
+        other if affected.is_some() || !unknown.is_empty() => (format!("{other} of "), String::new()),
         other => (other.to_owned(), String::new()),
     };
 

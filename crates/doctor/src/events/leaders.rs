@@ -21,10 +21,8 @@ impl Leaders {
         for (database, plan) in entry.database_entries("Plan", "Collections") {
             for servers in plan.child("shards").children() {
                 // Most changes of the Plan concern followers, which is cheap to see.
-                let [old, new] =
-                    [servers.before, servers.after].map(|list| list?.as_array()?.first());
-                let shard =
-                    |tree| collections::visible(tree, database, plan.key)?.shard(servers.key);
+                let [old, new] = [servers.before, servers.after].map(|list| list?.as_array()?.first());
+                let shard = |tree| collections::visible(tree, database, plan.key)?.shard(servers.key);
                 if old.zip(new).is_some_and(|(old, new)| old != new)
                     && let Some((old, new)) = shard(entry.before).zip(shard(entry.after))
                     && let Some((former, leader)) = old.leader().zip(new.leader())
@@ -40,7 +38,9 @@ impl Leaders {
         for (database, plan) in entry.database_entries("Plan", "ReplicatedLogs") {
             let key = (database.to_owned(), plan.key.to_owned());
             let remembered = self.former_log_leaders.remove(&key);
-            let Some(log) = entry.after.log(database, plan.key.into()) else { continue };
+            let Some(log) = entry.after.log(database, plan.key.into()) else {
+                continue;
+            };
             let before = entry.before.log(database, plan.key.into());
             let former = before.and_then(|log| log.leader()).map(str::to_owned).or(remembered);
 
@@ -58,17 +58,15 @@ impl Leaders {
 /// Jobs name and lock the shard of the prototype.
 fn responsible_job(shard: &Shard<'_>, changed_jobs: &[Job]) -> Option<Job> {
     let prototype = shard.prototype();
-    let changed = changed_jobs.iter().find(|job| job.string("shard") == Some(prototype.name));
-    changed.cloned().or_else(|| Job::find_open(shard.tree(), prototype.lock().holders().first()?))
+    let changed = changed_jobs
+        .iter()
+        .find(|job| job.string("shard") == Some(prototype.name));
+    changed
+        .cloned()
+        .or_else(|| Job::find_open(shard.tree(), prototype.lock().holders().first()?))
 }
 
-fn new_leader(
-    entry: &LogEntry<'_>,
-    affected: Affected,
-    former: &str,
-    leader: &str,
-    job: Option<&str>,
-) -> Occurrence {
+fn new_leader(entry: &LogEntry<'_>, affected: Affected, former: &str, leader: &str, job: Option<&str>) -> Occurrence {
     let name = |tree: &Tree, id: &str| tree.server(id).name().to_owned();
     let (name, former_name) = (name(entry.after, leader), name(entry.before, former));
 
@@ -77,5 +75,7 @@ fn new_leader(
         Some(job) => occurrence(format!("made {name} the leader of ")).by_job(job),
         None => occurrence(format!("{name} became the leader of ")),
     };
-    occurrence.of(affected, format!(", in place of {former_name}")).servers([leader, former])
+    occurrence
+        .of(affected, format!(", in place of {former_name}"))
+        .servers([leader, former])
 }

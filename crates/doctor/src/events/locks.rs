@@ -32,13 +32,16 @@ impl Locks {
         for table in [SERVERS, SHARDS] {
             for name in entry.keys(&[("Supervision", table)]) {
                 let key = (table, name.to_owned());
-                let (before, after) =
-                    (lock(entry.before, table, name), lock(entry.after, table, name));
+                let (before, after) = (lock(entry.before, table, name), lock(entry.after, table, name));
                 for job in before.holders().iter().filter(|job| !after.holders().contains(job)) {
                     self.release(entry.before, job, &key, timeline);
                 }
                 for job in after.holders() {
-                    self.held.entry((*job).to_owned()).or_default().entry(key.clone()).or_default();
+                    self.held
+                        .entry((*job).to_owned())
+                        .or_default()
+                        .entry(key.clone())
+                        .or_default();
                     suspects.insert(job);
                 }
             }
@@ -56,11 +59,7 @@ impl Locks {
                 } else {
                     format!("{name} is locked by job {job}, which is not running")
                 };
-                *stale = Some(timeline.add(about(
-                    Occurrence::new(LockStale, Severity::Error, text),
-                    key,
-                    job,
-                )));
+                *stale = Some(timeline.add(about(Occurrence::new(LockStale, Severity::Error, text), key, job)));
             }
         }
     }
@@ -84,12 +83,20 @@ fn lock<'a>(tree: &'a Tree, table: &'static str, name: &'a str) -> Lock<'a> {
 }
 
 fn locked_name(tree: &Tree, (table, name): &LockKey) -> String {
-    if *table == SERVERS { tree.server(name).name().to_owned() } else { format!("shard {name}") }
+    if *table == SERVERS {
+        tree.server(name).name().to_owned()
+    } else {
+        format!("shard {name}")
+    }
 }
 
 fn about(occurrence: Occurrence, (table, name): &LockKey, job: &str) -> Occurrence {
     let occurrence = occurrence.servers((*table == SERVERS).then_some(name));
-    if job.is_empty() { occurrence } else { occurrence.job(job) }
+    if job.is_empty() {
+        occurrence
+    } else {
+        occurrence.job(job)
+    }
 }
 
 fn hot_backup(entry: &LogEntry<'_>, timeline: &mut Timeline) {
@@ -100,9 +107,7 @@ fn hot_backup(entry: &LogEntry<'_>, timeline: &mut Timeline) {
         (Lease::Absent, Lease::Active { until }) => {
             Occurrence::notice(LockTaken, format!("a hot backup holds its lock {}", limit(until)))
         }
-        (Lease::Active { .. }, Lease::Absent) => {
-            Occurrence::notice(LockReleased, "the lock of the hot backup is gone")
-        }
+        (Lease::Active { .. }, Lease::Absent) => Occurrence::notice(LockReleased, "the lock of the hot backup is gone"),
         _ => return,
     };
     timeline.add(occurrence);

@@ -35,24 +35,19 @@ pub(super) fn observe(entry: &LogEntry<'_>, timeline: &mut Timeline) {
         }
     }
 
-    for id in entry.keys(&[("Target", "MaintenanceDBServers"), ("Current", "MaintenanceDBServers")])
-    {
+    for id in entry.keys(&[("Target", "MaintenanceDBServers"), ("Current", "MaintenanceDBServers")]) {
         let (before, after) = (entry.before.server(id), entry.after.server(id));
         let occurrence = match (before.has_maintenance(None), after.has_maintenance(None)) {
             (false, true) => {
                 let until = after.entry("Target/MaintenanceDBServers").at("Until").time();
-                let until = until
-                    .or_else(|| after.entry("Current/MaintenanceDBServers").at("Until").time());
+                let until = until.or_else(|| after.entry("Current/MaintenanceDBServers").at("Until").time());
                 on(format!(
                     "{} is in maintenance {}: its shards do not fail over",
                     after.name(),
                     limit(until)
                 ))
             }
-            (true, false) => Occurrence::notice(
-                MaintenanceOff,
-                format!("the maintenance of {} ended", before.name()),
-            ),
+            (true, false) => Occurrence::notice(MaintenanceOff, format!("the maintenance of {} ended", before.name())),
             _ => continue,
         };
         timeline.add(occurrence.servers([id]));
@@ -71,5 +66,7 @@ pub(super) fn observe(entry: &LogEntry<'_>, timeline: &mut Timeline) {
 
 /// The end of a lease, in words.
 pub(super) fn limit(until: Option<SystemTime>) -> String {
-    until.map_or("without a time limit".to_owned(), |end| format!("until {}", timestamp(end)))
+    until.map_or("without a time limit".to_owned(), |end| {
+        format!("until {}", timestamp(end))
+    })
 }

@@ -47,7 +47,10 @@ impl EventRecorder {
     /// servers that are not `GOOD`.
     pub fn from_timestamps(tree: &Tree) -> Self {
         let mut recorder = Self::default();
-        recorder.observe(&Revision { tree: tree.root().clone(), ..Revision::default() });
+        recorder.observe(&Revision {
+            tree: tree.root().clone(),
+            ..Revision::default()
+        });
 
         let mut occurrences = servers::from_timestamps(tree);
         occurrences.extend(jobs::from_timestamps(tree));

@@ -22,7 +22,9 @@ impl Affected {
 
     pub(super) fn shard(shard: &Shard<'_>) -> Self {
         let shards = shard.collection.plan.at("shards").value();
-        let total = shards.and_then(|shards| shards.as_object()).map_or(0, |shards| shards.len());
+        let total = shards
+            .and_then(|shards| shards.as_object())
+            .map_or(0, |shards| shards.len());
         Self::part_of(&shard.collection, Some((shard.name.to_owned(), total)))
     }
 
@@ -32,7 +34,11 @@ impl Affected {
 
     fn part_of(collection: &Collection<'_>, shard: Option<(String, usize)>) -> Self {
         let is_system_collection = collection.name().is_some_and(|name| name.starts_with('_'));
-        Self::Collection(Subject { name: collection.full_name(), is_system_collection, shard })
+        Self::Collection(Subject {
+            name: collection.full_name(),
+            is_system_collection,
+            shard,
+        })
     }
 
     /// The full name of the collection or log.
@@ -84,7 +90,11 @@ impl Occurrence {
 
     /// Continues the sentence.
     pub(super) fn of(self, affected: impl Into<Option<Affected>>, end: impl Into<String>) -> Self {
-        Self { affected: affected.into(), end: end.into(), ..self }
+        Self {
+            affected: affected.into(),
+            end: end.into(),
+            ..self
+        }
     }
 
     pub(super) fn servers<T: Into<String>>(mut self, ids: impl IntoIterator<Item = T>) -> Self {
@@ -99,6 +109,9 @@ impl Occurrence {
 
     /// Makes a job the subject of the sentence.
     pub(super) fn by_job(self, id: &str) -> Self {
-        Self { begins_with_jobs: true, ..self.job(id) }
+        Self {
+            begins_with_jobs: true,
+            ..self.job(id)
+        }
     }
 }

@@ -37,11 +37,7 @@ pub(super) struct Servers {
 }
 
 impl Servers {
-    pub(super) fn observe<'a>(
-        &mut self,
-        entry: &LogEntry<'a>,
-        timeline: &mut Timeline,
-    ) -> ServerChanges<'a> {
+    pub(super) fn observe<'a>(&mut self, entry: &LogEntry<'a>, timeline: &mut Timeline) -> ServerChanges<'a> {
         let mut changes = ServerChanges::default();
         for id in entry.keys(&SERVER_PARTS) {
             let (before, after) = (entry.before.server(id), entry.after.server(id));
@@ -49,8 +45,11 @@ impl Servers {
                 self.remember(id, after.short_name().into_iter().chain(after.endpoint()));
             }
 
-            let occurrences =
-                [self.membership(before, after), restart(before, after), health(before, after)];
+            let occurrences = [
+                self.membership(before, after),
+                restart(before, after),
+                health(before, after),
+            ];
             for occurrence in occurrences.into_iter().flatten() {
                 timeline.add(occurrence.servers([id]));
             }
@@ -79,7 +78,10 @@ impl Servers {
     }
 
     fn remember<'a>(&mut self, id: &str, names: impl IntoIterator<Item = &'a str>) {
-        self.names.entry(id.to_owned()).or_default().extend(names.into_iter().map(str::to_owned));
+        self.names
+            .entry(id.to_owned())
+            .or_default()
+            .extend(names.into_iter().map(str::to_owned));
     }
 
     fn membership(&mut self, before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
@@ -100,8 +102,7 @@ impl Servers {
 fn restart(before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
     // The supervision raises the reboot id of a server that has failed, so only a new registration is a sign of life.
     let has_restarted = if after.is_failed() {
-        let [old, new] =
-            [before, after].map(|server| server.entry("Current/ServersRegistered").value());
+        let [old, new] = [before, after].map(|server| server.entry("Current/ServersRegistered").value());
         new.is_some() && old != new
     } else {
         before.reboot_id()? < after.reboot_id()?
@@ -121,9 +122,7 @@ fn health(before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
 fn new_status(server: Server<'_>, status: HealthStatus) -> Occurrence {
     let (kind, severity, words) = match status {
         HealthStatus::Good => (EventKind::ServerGood, Severity::Notice, "is GOOD again"),
-        HealthStatus::Bad => {
-            (EventKind::ServerBad, Severity::Warning, "is BAD: it misses heartbeats")
-        }
+        HealthStatus::Bad => (EventKind::ServerBad, Severity::Warning, "is BAD: it misses heartbeats"),
         HealthStatus::Failed => (EventKind::ServerFailed, Severity::Error, "FAILED"),
     };
     Occurrence::new(kind, severity, format!("{} {words}", server.name()))

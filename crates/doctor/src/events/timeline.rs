@@ -62,7 +62,11 @@ impl Timeline {
     }
 
     pub(super) fn add(&mut self, occurrence: Occurrence) -> OccurrenceId {
-        self.recorded.push(Recorded { position: self.present, occurrence, is_withdrawn: false });
+        self.recorded.push(Recorded {
+            position: self.present,
+            occurrence,
+            is_withdrawn: false,
+        });
         OccurrenceId(self.taken + self.recorded.len() - 1)
     }
 
@@ -94,7 +98,9 @@ impl Timeline {
     pub(super) fn take_settled(&mut self, filter: &EventFilter, idle: Duration) -> Vec<Event> {
         let now = self.present.elapsed.saturating_add(idle);
         let is_settled = |burst: &&[Recorded]| {
-            burst.last().is_some_and(|last| now - last.position.elapsed >= SETTLE_TIME)
+            burst
+                .last()
+                .is_some_and(|last| now - last.position.elapsed >= SETTLE_TIME)
         };
 
         let (mut events, mut length) = (Vec::new(), 0);
@@ -138,10 +144,20 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
     let mut open = HashMap::new();
     let mut order = OrderGuard::default();
     for (number, recorded) in selected.enumerate() {
-        let Occurrence { kind, start, end, affected, .. } = &recorded.occurrence;
+        let Occurrence {
+            kind,
+            start,
+            end,
+            affected,
+            ..
+        } = &recorded.occurrence;
         let place = (number, recorded.position);
         let Some(affected) = affected else {
-            groups.push(Group { kind: *kind, place, members: vec![recorded] });
+            groups.push(Group {
+                kind: *kind,
+                place,
+                members: vec![recorded],
+            });
             continue;
         };
         if order.needs_new_groups(*kind, affected) {
@@ -149,7 +165,11 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
         }
 
         let at = *open.entry((*kind, start, end)).or_insert_with(|| {
-            groups.push(Group { kind: *kind, place, members: Vec::new() });
+            groups.push(Group {
+                kind: *kind,
+                place,
+                members: Vec::new(),
+            });
             groups.len() - 1
         });
         groups[at].members.push(recorded);
@@ -181,7 +201,14 @@ impl Group<'_> {
     fn event(&self) -> Option<Event> {
         let members = &self.members;
         let (first, last) = (members.first()?, members.last()?);
-        let Occurrence { kind, severity, start, end, begins_with_jobs, .. } = &first.occurrence;
+        let Occurrence {
+            kind,
+            severity,
+            start,
+            end,
+            begins_with_jobs,
+            ..
+        } = &first.occurrence;
         let occurrences = || members.iter().map(|member| &member.occurrence);
         let affected: BTreeSet<&Affected> = occurrences().flat_map(|each| &each.affected).collect();
         let jobs = distinct(occurrences().flat_map(|each| &each.jobs).map(String::as_str));

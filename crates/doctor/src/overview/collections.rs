@@ -23,7 +23,10 @@ impl<'a> Harms<'a> {
             for affected in &problem.finding.affected {
                 match affected {
                     Affected::Collection { database, id, shard } => {
-                        harms.collections.entry((database, id, shard.as_deref())).or_insert(index);
+                        harms
+                            .collections
+                            .entry((database, id, shard.as_deref()))
+                            .or_insert(index);
                     }
                     Affected::Log { database, id } => {
                         let Ok(id) = id.parse() else { continue };
@@ -75,8 +78,10 @@ impl<'a> ShardReader<'a> {
         };
         let logs: HashMap<&str, u64> = logs.into_iter().collect();
 
-        let mut shards: Vec<ShardHealth> =
-            collection.shards().map(|shard| self.shard(&shard, logs.get(shard.name))).collect();
+        let mut shards: Vec<ShardHealth> = collection
+            .shards()
+            .map(|shard| self.shard(&shard, logs.get(shard.name)))
+            .collect();
         let rank = |shard: &ShardHealth| (shard.harm.is_none(), shard.harm, shard.name.len());
         shards.sort_by(|a, b| rank(a).cmp(&rank(b)).then_with(|| a.name.cmp(&b.name)));
 
@@ -103,7 +108,11 @@ impl<'a> ShardReader<'a> {
         let problem = [own, of_log, of_collection].into_iter().flatten().min().copied();
 
         let in_sync = shard.in_sync();
-        let replicas = shard.planned().into_iter().map(|id| self.replica(id, &in_sync)).collect();
+        let replicas = shard
+            .planned()
+            .into_iter()
+            .map(|id| self.replica(id, &in_sync))
+            .collect();
         let job = self.has_running_jobs.then(|| shard.running_job()).flatten();
         ShardHealth {
             name: shard.name.to_owned(),
@@ -116,8 +125,10 @@ impl<'a> ShardReader<'a> {
 
     fn replica(&mut self, id: &'a str, in_sync: &[&str]) -> Replica {
         let server = self.tree.server(id);
-        let (name, is_lost) =
-            *self.servers.entry(id).or_insert_with(|| (server.name(), server.is_lost()));
+        let (name, is_lost) = *self
+            .servers
+            .entry(id)
+            .or_insert_with(|| (server.name(), server.is_lost()));
 
         let state = if !self.has_current {
             ReplicaState::Unknown
@@ -128,6 +139,9 @@ impl<'a> ShardReader<'a> {
         } else {
             ReplicaState::Behind
         };
-        Replica { server: name.to_owned(), state }
+        Replica {
+            server: name.to_owned(),
+            state,
+        }
     }
 }

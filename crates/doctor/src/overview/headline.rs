@@ -22,11 +22,7 @@ const HEALTH_UNCERTAIN: [&str; 9] = [
     "version-unsupported",
 ];
 
-pub(super) fn headline(
-    snapshot: &Snapshot,
-    problems: &[Problem],
-    collections: &[CollectionHealth],
-) -> String {
+pub(super) fn headline(snapshot: &Snapshot, problems: &[Problem], collections: &[CollectionHealth]) -> String {
     let findings = || problems.iter().map(|problem| &problem.finding);
     let is_degraded = |collection: &&CollectionHealth| collection.harm > Some(Impact::Unavailable);
     let degraded = match collections.iter().filter(is_degraded).count() {
@@ -35,8 +31,9 @@ pub(super) fn headline(
         number => Some(format!("{number} collections are degraded")),
     };
 
-    let outages: Vec<_> =
-        findings().filter(|finding| finding.impact == Impact::Unavailable).collect();
+    let outages: Vec<_> = findings()
+        .filter(|finding| finding.impact == Impact::Unavailable)
+        .collect();
     if !outages.is_empty() {
         let named = outages.iter().take(MAX_CONSEQUENCES);
         let mut parts: Vec<String> = named.map(|finding| finding.consequence.clone()).collect();
@@ -58,18 +55,23 @@ pub(super) fn headline(
         return format!("Cannot tell whether anything is unavailable: {reason}");
     }
 
-    let doubt = findings().find(|finding| {
-        finding.impact != Impact::Leftover && HEALTH_UNCERTAIN.contains(&finding.id)
-    });
+    let doubt = findings().find(|finding| finding.impact != Impact::Leftover && HEALTH_UNCERTAIN.contains(&finding.id));
     let is_uncertain = doubt.is_some() || has_no_leader || !snapshot.gaps.is_empty();
-    let answer =
-        if is_uncertain { "Nothing is known to be unavailable" } else { "Nothing is unavailable" };
+    let answer = if is_uncertain {
+        "Nothing is known to be unavailable"
+    } else {
+        "Nothing is unavailable"
+    };
     let worst = |impact| findings().find(|finding| finding.impact == impact);
     let objection = if has_no_leader {
         Some("the agency has no leader".to_owned())
     } else if let Some(finding) = worst(Impact::Blocked).or(doubt) {
         let is_maintenance = finding.id == "supervision-maintenance";
-        let cause = if is_maintenance { "the supervision is in maintenance: " } else { "" };
+        let cause = if is_maintenance {
+            "the supervision is in maintenance: "
+        } else {
+            ""
+        };
         Some(format!("{cause}{}", finding.consequence))
     } else {
         degraded.or_else(|| Some(worst(Impact::Degraded)?.consequence.clone()))

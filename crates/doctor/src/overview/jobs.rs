@@ -31,9 +31,13 @@ fn summary(snapshot: &Snapshot, job: &Job, unreadable: Option<&Job>) -> JobSumma
         .contains(&job.state)
         .then(|| unreadable.map_or_else(|| why_waiting(snapshot, job), stopped_by));
 
-    let named = ["server", "fromServer", "toServer"].into_iter().filter_map(|key| job.string(key));
-    let mut servers: Vec<String> =
-        named.chain(operations(job).map(|(_, id)| id)).map(str::to_owned).collect();
+    let named = ["server", "fromServer", "toServer"]
+        .into_iter()
+        .filter_map(|key| job.string(key));
+    let mut servers: Vec<String> = named
+        .chain(operations(job).map(|(_, id)| id))
+        .map(str::to_owned)
+        .collect();
     servers.dedup();
 
     JobSummary {
@@ -49,15 +53,21 @@ fn summary(snapshot: &Snapshot, job: &Job, unreadable: Option<&Job>) -> JobSumma
         finished: time("timeFinished"),
         next_step: wait.as_ref().and_then(|wait| wait.next_step.clone()),
         waiting: wait.map(|wait| wait.reason),
-        reason: job.string("reason").filter(|reason| !reason.is_empty()).map(str::to_owned),
+        reason: job
+            .string("reason")
+            .filter(|reason| !reason.is_empty())
+            .map(str::to_owned),
     }
 }
 
 /// The operations of a `reconfigureReplicatedLog` job, each with its participant.
 fn operations(job: &Job) -> impl Iterator<Item = (&str, &str)> {
-    let operations = job.get("operations").and_then(Value::as_array).unwrap_or_default().iter();
-    operations
-        .filter_map(|entry| child_str(entry, "operation").zip(child_str(entry, "participant")))
+    let operations = job
+        .get("operations")
+        .and_then(Value::as_array)
+        .unwrap_or_default()
+        .iter();
+    operations.filter_map(|entry| child_str(entry, "operation").zip(child_str(entry, "participant")))
 }
 
 /// The full name of the collection that a job names; with its id if it was dropped.
@@ -75,7 +85,10 @@ fn subject(tree: &Tree, job: &Job) -> String {
     }
 
     for (key, preposition) in [("server", ""), ("fromServer", "from "), ("toServer", "to ")] {
-        words.extend(job.string(key).map(|id| format!("{preposition}{}", tree.server(id).name())));
+        words.extend(
+            job.string(key)
+                .map(|id| format!("{preposition}{}", tree.server(id).name())),
+        );
     }
     words.extend(operations(job).map(|(kind, id)| format!("{kind} {}", tree.server(id).name())));
     words.join(" ")

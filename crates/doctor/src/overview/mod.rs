@@ -15,8 +15,7 @@ pub(crate) mod waiting;
 use agencysh_model::{Lease, Snapshot};
 
 pub use report::{
-    CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState,
-    ServerHealth, ShardHealth,
+    CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState, ServerHealth, ShardHealth,
 };
 pub use size::{Subtree, TreeSize, tree_size};
 
@@ -26,8 +25,13 @@ use crate::{Event, Impact, diagnose};
 /// timestamp for; there may be none.
 pub fn overview(snapshot: &Snapshot, events: &[Event]) -> Overview {
     let findings = diagnose(snapshot, &[]).into_iter();
-    let problems: Vec<Problem> =
-        findings.map(|finding| Problem { finding, since: None, after: None }).collect();
+    let problems: Vec<Problem> = findings
+        .map(|finding| Problem {
+            finding,
+            since: None,
+            after: None,
+        })
+        .collect();
     let collections = collections::collections(snapshot, &problems);
 
     let mut overview = Overview {

@@ -20,7 +20,9 @@ pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
             id: server.id.to_owned(),
             name: server.name().to_owned(),
             role: server.role(),
-            status: server.status().map_or_else(|| "UNCLEAR".to_owned(), |it| it.to_string()),
+            status: server
+                .status()
+                .map_or_else(|| "UNCLEAR".to_owned(), |it| it.to_string()),
             since: unhealthy_since(&server),
             endpoint: server.endpoint().map(str::to_owned),
             version: version.map(str::to_owned),
@@ -65,12 +67,15 @@ fn replica_counts<'a>(
 fn notes(server: &Server<'_>, now: Option<SystemTime>) -> Vec<String> {
     let mut notes = Vec::new();
     let state = server.health().at("SyncStatus").string();
-    notes.extend(state.filter(|_| server.is_good() && !server.is_serving()).map(str::to_owned));
+    notes.extend(
+        state
+            .filter(|_| server.is_good() && !server.is_serving())
+            .map(str::to_owned),
+    );
 
     if server.has_maintenance(now) {
         let end = |parent| server.entry(parent).at("Until").string();
-        let end =
-            end("Target/MaintenanceDBServers").or_else(|| end("Current/MaintenanceDBServers"));
+        let end = end("Target/MaintenanceDBServers").or_else(|| end("Current/MaintenanceDBServers"));
         let end = end.map(|end| format!(" until {end}")).unwrap_or_default();
         notes.push(format!("in maintenance{end}"));
     }
@@ -87,9 +92,7 @@ fn notes(server: &Server<'_>, now: Option<SystemTime>) -> Vec<String> {
     }
     // A dump without the list says nothing about its members.
     let entry = server.role().map(|role| (role, server.plan_entry(role)));
-    if entry
-        .is_some_and(|(role, it)| !it.exists() && it.tree().node("Plan").at(role.key()).exists())
-    {
+    if entry.is_some_and(|(role, it)| !it.exists() && it.tree().node("Plan").at(role.key()).exists()) {
         notes.push("not in the Plan".to_owned());
     }
     notes

@@ -65,7 +65,9 @@ impl<'a> Onsets<'a> {
         }
 
         let onset = |affected: &Affected| {
-            let Affected::Collection { database, id, .. } = affected else { return None };
+            let Affected::Collection { database, id, .. } = affected else {
+                return None;
+            };
             onsets.get(&*tree.collection(database, id)?.full_name()).copied()
         };
         finding.affected.iter().filter_map(onset).min()
@@ -74,8 +76,8 @@ impl<'a> Onsets<'a> {
 
 pub(super) fn needs_events(problem: &Problem) -> bool {
     let id = problem.finding.id;
-    let has_events = REPLICA_FINDINGS.contains(&id)
-        || matches!(id, "server-maintenance" | "lock-stale" | "agency-without-leader");
+    let has_events =
+        REPLICA_FINDINGS.contains(&id) || matches!(id, "server-maintenance" | "lock-stale" | "agency-without-leader");
     has_events && problem.is_harmful() && problem.since.is_none()
 }
 
@@ -100,7 +102,10 @@ fn by_timestamp(tree: &Tree, finding: &Finding) -> Option<SystemTime> {
         ["Supervision", "Health", id] | ["Plan", "Coordinators", id] => of_server(id),
         ["Supervision", "Maintenance"] | ["Supervision", "State", "Mode"] => {
             let state = tree.node("Supervision/State");
-            state.at("Timestamp").time().filter(|_| state.at("Mode").string() != Some("Normal"))
+            state
+                .at("Timestamp")
+                .time()
+                .filter(|_| state.at("Mode").string() != Some("Normal"))
         }
         ["Target", "ToDo" | "Pending" | "Failed", _] => {
             let keys = ["timeFinished", "timeStarted", "timeCreated"];
@@ -126,9 +131,7 @@ fn by_event(tree: &Tree, finding: &Finding, events: &[Event]) -> Option<SystemTi
         "lock-stale" => {
             let lock = agencysh_model::Lock::read(&tree.node(&finding.path));
             let is_holder = |id: &String| lock.holders().contains(&id.as_str());
-            latest_first.find(|event| {
-                event.kind == EventKind::LockStale && event.jobs.iter().any(is_holder)
-            })
+            latest_first.find(|event| event.kind == EventKind::LockStale && event.jobs.iter().any(is_holder))
         }
         _ => None,
     };

@@ -57,7 +57,11 @@ const CULPRITS: [Culprit; 8] = [
         advice: "keeps a record of each upload and download: agencysh size --path Target/HotBackup",
     },
     Culprit {
-        paths: &["Supervision/Health", "Current/ServersRegistered", "Target/MapUniqueToShortID"],
+        paths: &[
+            "Supervision/Health",
+            "Current/ServersRegistered",
+            "Target/MapUniqueToShortID",
+        ],
         noun: "server",
         is_by_database: false,
         advice: "replaced servers leave their entries behind: agencysh doctor --only server-leftover \
@@ -138,10 +142,18 @@ fn subtree(node: &Node<'_>, buffer: &mut Vec<u8>) -> Option<Subtree> {
     };
 
     let sizes = children().map(|(key, child)| (key, json_bytes(child, buffer)));
-    let largest =
-        sizes.max_by_key(|(_, bytes)| *bytes).map(|(key, bytes)| (key.to_string(), bytes));
+    let largest = sizes
+        .max_by_key(|(_, bytes)| *bytes)
+        .map(|(key, bytes)| (key.to_string(), bytes));
     let advice = culprit.map(|culprit| culprit.advice);
-    Some(Subtree { path, bytes: json_bytes(value, buffer), entries, noun, largest, advice })
+    Some(Subtree {
+        path,
+        bytes: json_bytes(value, buffer),
+        entries,
+        noun,
+        largest,
+        advice,
+    })
 }
 
 fn json_bytes(value: &Value, buffer: &mut Vec<u8>) -> usize {

@@ -18,11 +18,17 @@ pub(crate) struct Wait {
 
 impl Wait {
     fn new(reason: impl Into<String>) -> Self {
-        Self { reason: reason.into(), next_step: None }
+        Self {
+            reason: reason.into(),
+            next_step: None,
+        }
     }
 
     fn next(self, next_step: impl Into<String>) -> Self {
-        Self { next_step: Some(next_step.into()), ..self }
+        Self {
+            next_step: Some(next_step.into()),
+            ..self
+        }
     }
 }
 
@@ -35,8 +41,15 @@ pub(super) fn has_no_leader(snapshot: &Snapshot) -> bool {
 pub(crate) fn why_waiting(snapshot: &Snapshot, job: &Job) -> Wait {
     // In an excerpt, a reason counts only if all that it rests on was read.
     let tree = &snapshot.tree;
-    let tree = if tree.is_whole() { tree.without_recording() } else { tree.recording() };
-    let watched = Snapshot { tree, ..snapshot.clone() };
+    let tree = if tree.is_whole() {
+        tree.without_recording()
+    } else {
+        tree.recording()
+    };
+    let watched = Snapshot {
+        tree,
+        ..snapshot.clone()
+    };
 
     if let Some(wait) = supervision_obstacle(&watched) {
         return wait;
@@ -47,15 +60,17 @@ pub(crate) fn why_waiting(snapshot: &Snapshot, job: &Job) -> Wait {
         return Wait::new("unknown, as only a part of the tree was read");
     }
     wait.unwrap_or_else(|| {
-        Wait::new("the tree shows no obstacle")
-            .next("wait; if nothing changes, read the log of the agency's leader")
+        Wait::new("the tree shows no obstacle").next("wait; if nothing changes, read the log of the agency's leader")
     })
 }
 
 /// Explains all open jobs, given one that the supervision cannot read.
 pub(super) fn stopped_by(unreadable: &Job) -> Wait {
-    Wait::new(format!("the supervision stops at job {}, which it cannot read", unreadable.id))
-        .next("agencysh doctor --fix job-malformed")
+    Wait::new(format!(
+        "the supervision stops at job {}, which it cannot read",
+        unreadable.id
+    ))
+    .next("agencysh doctor --fix job-malformed")
 }
 
 /// What keeps all jobs from running.
@@ -76,7 +91,10 @@ fn supervision_obstacle(snapshot: &Snapshot) -> Option<Wait> {
         });
     }
 
-    let mode = tree.node("Supervision/State/Mode").string().filter(|mode| *mode != "Normal")?;
+    let mode = tree
+        .node("Supervision/State/Mode")
+        .string()
+        .filter(|mode| *mode != "Normal")?;
     let wait = Wait::new(format!("the supervision does not run: its mode is {mode}"));
     Some(wait.next("agencysh doc supervision-stopped"))
 }
@@ -91,9 +109,7 @@ fn obstacle(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
 
     let is_queued = job.state == JobState::ToDo;
     match job.kind() {
-        "cleanOutServer" | "resignLeadership" | "failedServer" if !is_queued => {
-            open_subjobs(snapshot, job)
-        }
+        "cleanOutServer" | "resignLeadership" | "failedServer" if !is_queued => open_subjobs(snapshot, job),
         "cleanOutServer" | "resignLeadership" => {
             let server = job.string("server")?;
             server_lock(&snapshot.tree, server).or_else(|| not_good(snapshot, server))
@@ -109,15 +125,14 @@ fn obstacle(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
             shard_lock(&shard).or_else(|| catching_up(snapshot, &shard))
         }
         "reconfigureReplicatedLog" if is_queued => None,
-        "reconfigureReplicatedLog" => {
-            convergence(&snapshot.tree, job, &plain(job.get("logId")), "expectedVersion")
-        }
+        "reconfigureReplicatedLog" => convergence(&snapshot.tree, job, &plain(job.get("logId")), "expectedVersion"),
         kind => Some(Wait::new(format!("unknown, as agencysh does not know {kind} jobs"))),
     }
 }
 
 fn shard_of<'a>(tree: &'a Tree, job: &'a Job) -> Option<Shard<'a>> {
-    tree.collection(job.string("database")?, job.string("collection")?)?.shard(job.string("shard")?)
+    tree.collection(job.string("database")?, job.string("collection")?)?
+        .shard(job.string("shard")?)
 }
 
 fn locked(tree: &Tree, subject: &str, lock: &Lock<'_>) -> Option<Wait> {
@@ -148,10 +163,14 @@ fn not_good(snapshot: &Snapshot, id: &str) -> Option<Wait> {
 }
 
 fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
-    let subjobs: Vec<Job> =
-        Job::all_open(&snapshot.tree).filter(|other| other.parent() == Some(&job.id)).collect();
+    let subjobs: Vec<Job> = Job::all_open(&snapshot.tree)
+        .filter(|other| other.parent() == Some(&job.id))
+        .collect();
     // Queued sub-jobs mostly wait for the running ones.
-    let example = subjobs.iter().find(|it| it.state == JobState::Pending).or(subjobs.first())?;
+    let example = subjobs
+        .iter()
+        .find(|it| it.state == JobState::Pending)
+        .or(subjobs.first())?;
     let reason = match subjobs.len() {
         1 => format!("it waits for its sub-job {}", example.id),
         number => format!("it waits for {}, such as {}", count(number, "sub-job"), example.id),
@@ -161,7 +180,10 @@ fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
     let has_subject = example.get("shard").or_else(|| example.get("logId")).is_some();
     let is_leaf = has_subject && example.get("server").is_none() && job.parent().is_none();
     Some(match is_leaf.then(|| obstacle(snapshot, example)).flatten() {
-        Some(wait) => Wait { reason: format!("{reason}: {}", wait.reason), ..wait },
+        Some(wait) => Wait {
+            reason: format!("{reason}: {}", wait.reason),
+            ..wait
+        },
         None => Wait::new(reason),
     })
 }
@@ -182,8 +204,7 @@ fn running_move(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
     }
 
     let (leader, group) = (shard.leader()?, shard.group());
-    let reports =
-        |entry: &str| group.shards().iter().all(|it| it.reported().first() == Some(&entry));
+    let reports = |entry: &str| group.shards().iter().all(|it| it.reported().first() == Some(&entry));
     if !reports(shard.servers[0]) {
         if shard.servers[0] == leader {
             return takeover(snapshot, leader);
@@ -213,9 +234,7 @@ fn takeover(snapshot: &Snapshot, leader: &str) -> Option<Wait> {
 fn catching_up(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Wait> {
     let (tree, group) = (&snapshot.tree, shard.group());
     let mut behind = shard.planned();
-    behind.retain(|id| {
-        !tree.server(id).is_failed() && group.shards().iter().any(|it| !it.in_sync().contains(id))
-    });
+    behind.retain(|id| !tree.server(id).is_failed() && group.shards().iter().any(|it| !it.in_sync().contains(id)));
 
     let first = *behind.first()?;
     not_good(snapshot, first).or_else(|| {
@@ -245,7 +264,10 @@ fn queued_failover(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
 
 fn new_follower(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
     if let Some(left) = snapshot.until(job.string("notBefore").and_then(parse_timestamp)) {
-        return Some(Wait::new(format!("it is delayed on purpose for {} more", duration(left))));
+        return Some(Wait::new(format!(
+            "it is delayed on purpose for {} more",
+            duration(left)
+        )));
     }
 
     let shard = shard_of(&snapshot.tree, job)?;
@@ -254,7 +276,9 @@ fn new_follower(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
             return None;
         }
         let failed = job.string("fromServer").map(|id| snapshot.tree.server(id).name());
-        let restart = failed.map(|name| format!("start {name} again, or ")).unwrap_or_default();
+        let restart = failed
+            .map(|name| format!("start {name} again, or "))
+            .unwrap_or_default();
         let wait = Wait::new("no DB-server is free to take a new replica");
         Some(wait.next(format!("{restart}add a DB-server")))
     })
@@ -265,7 +289,9 @@ fn convergence(tree: &Tree, job: &Job, log: &str, key: &'static str) -> Option<W
     let database = job.string("database")?;
     let expected = tree.node(job.path()).at(key).number()?;
     (tree.target_version(&paths::current_log(database, log)) < Some(expected)).then(|| {
-        Wait::new(format!("replicated log {database}/{log} has not reached the requested state"))
-            .next("if this lasts, see its findings: agencysh doctor")
+        Wait::new(format!(
+            "replicated log {database}/{log} has not reached the requested state"
+        ))
+        .next("if this lasts, see its findings: agencysh doctor")
     })
 }

@@ -48,8 +48,10 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
     }
     // A database that is dropped and created again has another id.
     plan.at("id").value();
-    if let Some(name) =
-        settings.sharding_strategy.as_deref().filter(|name| !SHARDING_STRATEGIES.contains(name))
+    if let Some(name) = settings
+        .sharding_strategy
+        .as_deref()
+        .filter(|name| !SHARDING_STRATEGIES.contains(name))
     {
         let known = SHARDING_STRATEGIES.join(", ");
         return Err(Refusal::UnknownName(format!(
@@ -94,15 +96,9 @@ pub fn set(snapshot: &Snapshot, database: &str, settings: &Settings) -> Decision
 }
 
 /// The collections with these names, or all, except those that are being created.
-fn selected<'a>(
-    snapshot: &'a Snapshot,
-    database: &'a str,
-    names: &[String],
-) -> Result<Vec<Collection<'a>>, Refusal> {
+fn selected<'a>(snapshot: &'a Snapshot, database: &'a str, names: &[String]) -> Result<Vec<Collection<'a>>, Refusal> {
     let tree = &snapshot.tree;
-    let is_named = |one: &Collection<'_>| {
-        names.is_empty() || names.iter().any(|name| one.name() == Some(name))
-    };
+    let is_named = |one: &Collection<'_>| names.is_empty() || names.iter().any(|name| one.name() == Some(name));
     // The shards of a smart edge collection are in hidden collections.
     let named = tree.collections_of(database).filter(is_named);
     let parts: Vec<String> = named
@@ -115,10 +111,13 @@ fn selected<'a>(
     let found = meant.filter_map(|one| tree.collection(database, one.id));
     let found: Vec<_> = found.filter(|one| one.name().is_some() && !one.is_building()).collect();
 
-    match names.iter().find(|name| found.iter().all(|one| one.name() != Some(name))) {
-        Some(name) => {
-            Err(Refusal::UnknownName(format!("database {database} has no collection '{name}'")))
-        }
+    match names
+        .iter()
+        .find(|name| found.iter().all(|one| one.name() != Some(name)))
+    {
+        Some(name) => Err(Refusal::UnknownName(format!(
+            "database {database} has no collection '{name}'"
+        ))),
         None => Ok(found),
     }
 }
@@ -135,9 +134,7 @@ fn set_attribute(step: Step, collection: &Collection<'_>, key: &'static str, val
         .child(id.to_string());
     let node = group.at("attributes/mutable").at(key);
     match node.value() {
-        Some(present) if Json::from(present) != value => {
-            step.set(&node, value).raise(&group.at("version"))
-        }
+        Some(present) if Json::from(present) != value => step.set(&node, value).raise(&group.at("version")),
         _ => step,
     }
 }
@@ -155,12 +152,11 @@ fn set_write_concern(
         refuse!("the write concern must be between 1 and the number of DB-servers, {servers}");
     }
 
-    let (fitting, others): (Vec<_>, Vec<_>) =
-        collections.iter().partition(|one| one.replication_factor() >= Some(write_concern));
+    let (fitting, others): (Vec<_>, Vec<_>) = collections
+        .iter()
+        .partition(|one| one.replication_factor() >= Some(write_concern));
     let mut skipped: Vec<String> = others.iter().map(|one| one.full_name()).collect();
-    let fits = |database: &&Node<'_>| {
-        database.at("replicationFactor").number().unwrap_or(1) >= write_concern
-    };
+    let fits = |database: &&Node<'_>| database.at("replicationFactor").number().unwrap_or(1) >= write_concern;
     match default.filter(fits) {
         Some(database) => step = step.set(&database.at("writeConcern"), write_concern),
         None if fitting.is_empty() => {
@@ -179,10 +175,16 @@ fn set_write_concern(
     for collection in fitting {
         if write_concern > collection.write_concern() {
             let running = |shard: &Shard<'_>| {
-                shard.in_sync().iter().filter(|id| !snapshot.tree.server(id).is_lost()).count()
-                    as u64
+                shard
+                    .in_sync()
+                    .iter()
+                    .filter(|id| !snapshot.tree.server(id).is_lost())
+                    .count() as u64
             };
-            read_only += collection.shards().filter(|shard| running(shard) < write_concern).count();
+            read_only += collection
+                .shards()
+                .filter(|shard| running(shard) < write_concern)
+                .count();
         }
         step = set_attribute(step, collection, "writeConcern", write_concern.into());
         let former_name = collection.plan.at("minReplicationFactor");

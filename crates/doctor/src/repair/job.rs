@@ -15,11 +15,12 @@ pub(super) fn create(snapshot: &Snapshot, step: Step, mut job: Json) -> Decision
     let tree = &snapshot.tree;
     let counter = tree.node("Sync/LatestID");
     let Some(id) = counter.number().map(|id| id.to_string()) else {
-        refuse!(
-            "Sync/LatestID is not a number, so that the job can get no id; see `agencysh doctor`"
-        );
+        refuse!("Sync/LatestID is not a number, so that the job can get no id; see `agencysh doctor`");
     };
-    if JobState::ALL.iter().any(|state| tree.node(state.path()).child(&id).exists()) {
+    if JobState::ALL
+        .iter()
+        .any(|state| tree.node(state.path()).child(&id).exists())
+    {
         refuse!(
             "Sync/LatestID is {id}, the id of an existing job; raise it with `agencysh cas Sync/LatestID {id} NEW`"
         );
@@ -28,11 +29,11 @@ pub(super) fn create(snapshot: &Snapshot, step: Step, mut job: Json) -> Decision
     job["jobId"] = json!(id);
     job["creator"] = json!(CREATOR);
     job["timeCreated"] = json!(snapshot.now.map(timestamp));
-    let mut step = step.set(&tree.node(JobState::ToDo.path()).child(&id), job).raise(&counter);
+    let mut step = step
+        .set(&tree.node(JobState::ToDo.path()).child(&id), job)
+        .raise(&counter);
     if tree.maintenance(snapshot.now).is_active() {
-        step = step.warn(
-            "the supervision is in maintenance, and starts the job only after that has ended",
-        );
+        step = step.warn("the supervision is in maintenance, and starts the job only after that has ended");
     }
     step.job = Some(id);
     Ok(step.irreversible("the supervision starts the job at once"))

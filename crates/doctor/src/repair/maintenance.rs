@@ -30,9 +30,7 @@ fn end(snapshot: &Snapshot, duration: Duration) -> Result<String, Refusal> {
 pub fn start(snapshot: &Snapshot, duration: Duration) -> Decision {
     let tree = &snapshot.tree;
     if tree.hot_backup_lock(snapshot.now).is_active() {
-        refuse!(
-            "a hot backup is running, whose end would end this maintenance, too; try again afterwards"
-        );
+        refuse!("a hot backup is running, whose end would end this maintenance, too; try again afterwards");
     }
     let step = Step::new(
         "start",
@@ -57,8 +55,7 @@ pub fn start(snapshot: &Snapshot, duration: Duration) -> Decision {
 /// A hot backup may still be running, and `force` is false.
 pub fn stop(snapshot: &Snapshot, force: bool) -> Decision {
     let tree = &snapshot.tree;
-    let step = Step::new("end", "the maintenance of the supervision")
-        .delete(&tree.node(paths::MAINTENANCE));
+    let step = Step::new("end", "the maintenance of the supervision").delete(&tree.node(paths::MAINTENANCE));
     let lock = tree.node(paths::HOT_BACKUP_LOCK);
     match tree.hot_backup_lock(snapshot.now) {
         Lease::Absent => Ok(step),
@@ -89,7 +86,11 @@ pub fn start_for_server(snapshot: &Snapshot, name: &str, duration: Duration) -> 
     let entry = json!({ "Mode": "maintenance", "Until": end(snapshot, duration)? });
     let step = Step::new(
         "start",
-        format!("the maintenance of {}, for {}", server.name(), words::duration(duration)),
+        format!(
+            "the maintenance of {}, for {}",
+            server.name(),
+            words::duration(duration)
+        ),
     );
     let step = step.set(&server.entry("Target/MaintenanceDBServers"), entry);
 

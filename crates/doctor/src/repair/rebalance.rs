@@ -46,13 +46,14 @@ struct Movable<'a> {
 pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
     let tree = &snapshot.tree;
     let servers = tree.planned_servers(Role::DbServer);
-    let servers =
-        servers.filter(|server| server.accepts_shards() && !server.has_maintenance(snapshot.now));
+    let servers = servers.filter(|server| server.accepts_shards() && !server.has_maintenance(snapshot.now));
     let mut loads: BTreeMap<&str, usize> = servers.map(|server| (server.id, 0)).collect();
 
     let jobs: Vec<Job> = Job::all_open(tree).collect();
-    let job_of: HashMap<&str, &Job> =
-        jobs.iter().filter_map(|job| Some((job.string("shard")?, job))).collect();
+    let job_of: HashMap<&str, &Job> = jobs
+        .iter()
+        .filter_map(|job| Some((job.string("shard")?, job)))
+        .collect();
     let mut movable = Vec::new();
     for shard in tree.shards().filter(takes_part) {
         let (group, job) = (shard.group(), job_of.get(shard.name).copied());
@@ -67,8 +68,7 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
                 && member.in_sync().len() == planned.len()
                 && member.failover_candidates().iter().all(|id| planned.contains(id))
         };
-        let is_settled =
-            group.shards().iter().all(is_ready) && group.complete_copies() == shard.planned();
+        let is_settled = group.shards().iter().all(is_ready) && group.complete_copies() == shard.planned();
         let has_leader = shard.leader().is_some_and(|leader| loads.contains_key(leader));
         if job.is_none() && is_settled && has_leader && group.busy_shard().is_none() {
             movable.push(Movable { shard, weight });
@@ -76,11 +76,16 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
     }
 
     let replicas = loads.iter().map(|(id, load)| ((*id).to_owned(), *load)).collect();
-    let is_own_move =
-        |job: &&Job| job.kind() == "moveShard" && job.string("creator") == Some(CREATOR);
+    let is_own_move = |job: &&Job| job.kind() == "moveShard" && job.string("creator") == Some(CREATOR);
     let running = jobs.iter().filter(is_own_move).map(|job| job.id.clone()).collect();
-    let moves = std::iter::from_fn(|| next_move(&mut loads, &mut movable)).take(limit).collect();
-    Rebalancing { replicas, running, moves }
+    let moves = std::iter::from_fn(|| next_move(&mut loads, &mut movable))
+        .take(limit)
+        .collect();
+    Rebalancing {
+        replicas,
+        running,
+        moves,
+    }
 }
 
 fn takes_part(shard: &Shard<'_>) -> bool {
@@ -108,17 +113,19 @@ fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>) 
     by_load.sort_by_key(|(_, load)| *load);
 
     // The fullest server may have only shards that the emptiest one has, too.
-    let mut pairs =
-        by_load.iter().rev().flat_map(|from| by_load.iter().map(move |to| (*from, *to)));
+    let mut pairs = by_load
+        .iter()
+        .rev()
+        .flat_map(|from| by_load.iter().map(move |to| (*from, *to)));
     let (position, from, to) = pairs.find_map(|((from, from_load), (to, to_load))| {
         let difference = from_load.checked_sub(to_load).filter(|difference| *difference > 1)?;
         let fits = |one: &Movable<'_>| {
-            2 * one.weight <= difference
-                && one.shard.servers.contains(&from)
-                && !one.shard.servers.contains(&to)
+            2 * one.weight <= difference && one.shard.servers.contains(&from) && !one.shard.servers.contains(&to)
         };
         // A follower moves without an interruption.
-        let follower = movable.iter().position(|one| fits(one) && one.shard.leader() != Some(from));
+        let follower = movable
+            .iter()
+            .position(|one| fits(one) && one.shard.leader() != Some(from));
         Some((follower.or_else(|| movable.iter().position(fits))?, from, to))
     })?;
 
@@ -127,5 +134,10 @@ fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>) 
     loads.entry(to).and_modify(|load| *load += weight);
     let [from_name, to_name] = [from, to].map(|id| shard.tree().server(id).name());
     let action = format!("move {} from {from_name} to {to_name}", describe(&shard.group()));
-    Some(Move { shard: shard.name.to_owned(), from: from.to_owned(), to: to.to_owned(), action })
+    Some(Move {
+        shard: shard.name.to_owned(),
+        from: from.to_owned(),
+        to: to.to_owned(),
+        action,
+    })
 }

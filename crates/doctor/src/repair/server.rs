@@ -28,15 +28,14 @@ const SERVER_ENTRIES: [&str; 11] = [
 /// The shards and logs that the Plan has on a server, such as `s11 of shop/orders`; or only those that it leads.
 /// Followers of satellite collections do not count: each DB-server has one for as long as it exists.
 pub fn replicas_on(tree: &Tree, id: &str, leaders_only: bool) -> Vec<String> {
-    let is_on = |leader: Option<&str>, all: Vec<&str>| {
-        leader == Some(id) || !leaders_only && all.contains(&id)
-    };
+    let is_on = |leader: Option<&str>, all: Vec<&str>| leader == Some(id) || !leaders_only && all.contains(&id);
     let shards = tree.shards().filter(|shard| is_on(shard.leader(), shard.planned()));
-    let shards =
-        shards.filter(|shard| shard.leader() == Some(id) || !shard.collection.is_satellite());
+    let shards = shards.filter(|shard| shard.leader() == Some(id) || !shard.collection.is_satellite());
     let logs = tree.logs().filter(|log| is_on(log.leader(), log.participants()));
     let shards = shards.map(|shard| format!("{} of {}", shard.name, shard.collection.full_name()));
-    shards.chain(logs.map(|log| format!("replicated log {}/{}", log.database, log.id))).collect()
+    shards
+        .chain(logs.map(|log| format!("replicated log {}/{}", log.database, log.id)))
+        .collect()
 }
 
 /// Creates a job for a DB-server after the checks that both types share, or names the one that exists.
@@ -47,9 +46,7 @@ fn server_job(
     step: Step,
     check: impl FnOnce(Step) -> Decision,
 ) -> Decision {
-    if let Some(open) =
-        Job::all_open(&snapshot.tree).find(|job| job.string("server") == Some(server.id))
-    {
+    if let Some(open) = Job::all_open(&snapshot.tree).find(|job| job.string("server") == Some(server.id)) {
         if open.kind() == kind {
             return Ok(job::resume(step, &open));
         }
@@ -88,15 +85,15 @@ fn server_job(
 /// Says why the other DB-servers are too few to take the shards of this one, if they are.
 pub(crate) fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Option<String> {
     let tree = &snapshot.tree;
-    let is_target = |other: &Server<'_>| {
-        other.id != server.id && other.accepts_shards() && !other.has_maintenance(snapshot.now)
-    };
+    let is_target =
+        |other: &Server<'_>| other.id != server.id && other.accepts_shards() && !other.has_maintenance(snapshot.now);
     let targets = tree.planned_servers(Role::DbServer).filter(is_target).count() as u64;
 
-    let largest = tree.collections().max_by_key(|collection| collection.replication_factor());
+    let largest = tree
+        .collections()
+        .max_by_key(|collection| collection.replication_factor());
     if let Some(largest) = largest.filter(|largest| largest.replication_factor() > Some(targets)) {
-        let (name, factor) =
-            (largest.full_name(), largest.replication_factor().unwrap_or_default());
+        let (name, factor) = (largest.full_name(), largest.replication_factor().unwrap_or_default());
         let remaining = count(targets, "usable DB-server");
         return Some(format!(
             "{name} has replicationFactor {factor}, but {remaining} would remain"
@@ -146,9 +143,9 @@ pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
         }
         // The job looks at Current for itself, so that the warning adds no preconditions.
         let unrecorded = tree.without_recording();
-        let led = unrecorded.shards().filter(|shard| {
-            shard.leader() == Some(server.id) && shard.collection.distribute_shards_like().is_none()
-        });
+        let led = unrecorded
+            .shards()
+            .filter(|shard| shard.leader() == Some(server.id) && shard.collection.distribute_shards_like().is_none());
         let staying = led.filter(|shard| shard.group().successors().is_empty());
         let staying: Vec<_> = staying
             .map(|shard| format!("{} of {}", shard.name, shard.collection.full_name()))
@@ -156,8 +153,10 @@ pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
         if staying.is_empty() {
             return Ok(step);
         }
-        Ok(step
-            .warn(format!("it stays the leader of {}: no follower can take over", listed(staying))))
+        Ok(step.warn(format!(
+            "it stays the leader of {}: no follower can take over",
+            listed(staying)
+        )))
     })
 }
 
@@ -189,12 +188,15 @@ pub(crate) fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
 
     let databases = tree.node("Current/Databases").unrecorded().children();
     let reports = databases.map(|(_, reports)| reports.child(server.id));
-    let entries = SERVER_ENTRIES.into_iter().map(|parent| server.entry(parent)).chain(reports);
+    let entries = SERVER_ENTRIES
+        .into_iter()
+        .map(|parent| server.entry(parent))
+        .chain(reports);
     let existing = entries.filter(|entry| entry.unrecorded().exists());
-    let mut step = existing
-        .fold(Step::new("remove", format!("{name} from the cluster")), |step, entry| {
-            step.delete(&entry)
-        });
+    let mut step = existing.fold(
+        Step::new("remove", format!("{name} from the cluster")),
+        |step, entry| step.delete(&entry),
+    );
     for list in ["Target/CleanedServers", "Target/ToBeCleanedServers"] {
         step = step.erase(&tree.node(list), &Value::from(server.id));
     }
@@ -214,8 +216,9 @@ fn require_unused(tree: &Tree, server: &Server<'_>) -> Result<(), Refusal> {
     }
     let mut uses = replicas_on(tree, server.id, false);
     for (database, logs) in tree.node("Target/ReplicatedLogs").searched().children() {
-        let requested =
-            logs.children().filter(|(_, log)| log.at("participants").child(server.id).exists());
+        let requested = logs
+            .children()
+            .filter(|(_, log)| log.at("participants").child(server.id).exists());
         uses.extend(requested.map(|(id, _)| format!("replicated log {database}/{id}")));
     }
 
@@ -223,8 +226,7 @@ fn require_unused(tree: &Tree, server: &Server<'_>) -> Result<(), Refusal> {
     // over from it. A FAILED server reports nothing new, so that Current is no precondition.
     let unrecorded = tree.without_recording();
     let is_needed = |shard: &Shard<'_>| {
-        shard.planned().contains(&server.id) && needs_failover(shard)
-            || shard.in_sync().first() == Some(&server.id)
+        shard.planned().contains(&server.id) && needs_failover(shard) || shard.in_sync().first() == Some(&server.id)
     };
     uses.extend(unrecorded.shards().filter(is_needed).map(|shard| shard.name.to_owned()));
     match uses.first() {

@@ -8,12 +8,10 @@ use crate::words::{count, listed, names, server_with_state, word};
 use crate::{Refusal, Step};
 
 /// The reason why a change of the leader cannot be undone.
-pub(crate) const LEADER_CHANGE: &str =
-    "the new leader accepts writes at once, which the former one would overwrite";
+pub(crate) const LEADER_CHANGE: &str = "the new leader accepts writes at once, which the former one would overwrite";
 
 fn find_shard<'a>(snapshot: &'a Snapshot, name: &'a str) -> Result<Shard<'a>, Refusal> {
-    let unknown =
-        || Refusal::UnknownName(format!("unknown shard '{name}'; its name is like s1234"));
+    let unknown = || Refusal::UnknownName(format!("unknown shard '{name}'; its name is like s1234"));
     snapshot.tree.find_shard(name).ok_or_else(unknown)
 }
 
@@ -68,12 +66,7 @@ pub(crate) fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, 
 
 /// Edits the planned servers of each shard in a group: keeps some, each once, and puts a new `leader` first. The former
 /// leader becomes the last follower, as after a failover by the supervision.
-pub(crate) fn replan(
-    step: Step,
-    group: &ShardGroup<'_>,
-    leader: Option<&str>,
-    keeps: impl Fn(&str) -> bool,
-) -> Step {
+pub(crate) fn replan(step: Step, group: &ShardGroup<'_>, leader: Option<&str>, keeps: impl Fn(&str) -> bool) -> Step {
     group.shards().iter().fold(step, |step, shard| {
         let mut entries = shard.servers.clone();
         if let Some(leader) = leader {
@@ -94,7 +87,9 @@ pub(crate) fn replan(
 /// Requires that the planned leader of each shard in a group is `GOOD` and has taken over.
 fn require_working_leader(snapshot: &Snapshot, group: &ShardGroup<'_>) -> Result<(), Refusal> {
     for shard in group.visible_shards() {
-        let Some(leader) = shard.leader() else { refuse!("{} has no planned server", shard.name) };
+        let Some(leader) = shard.leader() else {
+            refuse!("{} has no planned server", shard.name)
+        };
         if !snapshot.tree.server(leader).is_good() {
             refuse!(
                 "the leader of {} is {}; see `agencysh doctor`",
@@ -141,9 +136,7 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
         format!("{} from {} to {}", describe(&shard.group()), from.name(), to.name()),
     );
 
-    if let Some(open) =
-        Job::all_open(&snapshot.tree).find(|job| job.string("shard") == Some(prototype.name))
-    {
+    if let Some(open) = Job::all_open(&snapshot.tree).find(|job| job.string("shard") == Some(prototype.name)) {
         let servers = ["fromServer", "toServer"].map(|key| open.string(key));
         if open.kind() == "moveShard" && servers == [Some(from.id), Some(to.id)] {
             return Ok(job::resume(step, &open));
@@ -167,13 +160,21 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
             shard.name
         );
     } else if !planned.contains(&from.id) {
-        refuse!("{} is on {}, not on {}", shard.name, names(snapshot, planned), from.name());
+        refuse!(
+            "{} is on {}, not on {}",
+            shard.name,
+            names(snapshot, planned),
+            from.name()
+        );
     } else if is_swap && (!is_leader || from.id == to.id) {
         refuse!("{} has a replica of {} already", to.name(), shard.name);
     } else if !to.is_available() {
         refuse!("{} is cleaned out, being cleaned out, or listed as failed", to.name());
     } else if !is_swap
-        && group.shards().iter().any(|shard| shard.failover_candidates().contains(&to.id))
+        && group
+            .shards()
+            .iter()
+            .any(|shard| shard.failover_candidates().contains(&to.id))
     {
         refuse!(
             "{} is still a failover candidate: agencysh doctor --fix shard-unplanned-server",
@@ -195,9 +196,17 @@ pub fn stale_followers<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
         return Vec::new();
     }
     let complete = shard.complete_copies();
-    let stale: Vec<_> =
-        shard.planned().into_iter().skip(1).filter(|id| !complete.contains(id)).collect();
-    if stale.is_empty() || shard.running_job().is_some() { Vec::new() } else { stale }
+    let stale: Vec<_> = shard
+        .planned()
+        .into_iter()
+        .skip(1)
+        .filter(|id| !complete.contains(id))
+        .collect();
+    if stale.is_empty() || shard.running_job().is_some() {
+        Vec::new()
+    } else {
+        stale
+    }
 }
 
 /// Takes a follower that stays out of sync from a shard; the supervision then adds one that copies the shard anew.
@@ -205,12 +214,12 @@ pub fn stale_followers<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
 /// # Errors
 /// A name is unknown, the shard is busy or has no working leader, or the follower holds every write of a shard.
 pub fn resync(snapshot: &Snapshot, shard: &str, server: &str) -> Decision {
-    let (shard, server) =
-        (find_shard(snapshot, shard)?, find_server(snapshot, server, Some(Role::DbServer))?);
+    let (shard, server) = (
+        find_shard(snapshot, shard)?,
+        find_server(snapshot, server, Some(Role::DbServer))?,
+    );
     let group = changeable_group(&shard)?;
-    if !shard.planned().contains(&server.id)
-        || group.shards().iter().any(|one| one.leader() == Some(server.id))
-    {
+    if !shard.planned().contains(&server.id) || group.shards().iter().any(|one| one.leader() == Some(server.id)) {
         refuse!("{} is not a follower of {}", server.name(), shard.name);
     }
     require_working_leader(snapshot, &group)?;
@@ -221,8 +230,10 @@ pub fn resync(snapshot: &Snapshot, shard: &str, server: &str) -> Decision {
             shard.name
         );
     }
-    if let Some(other) =
-        group.shards().iter().find(|other| other.complete_copies().contains(&server.id))
+    if let Some(other) = group
+        .shards()
+        .iter()
+        .find(|other| other.complete_copies().contains(&server.id))
     {
         refuse!(
             "{name} would also lose its complete copy of {}, which must have the same servers. A move replaces it only \
@@ -240,16 +251,16 @@ pub fn resync(snapshot: &Snapshot, shard: &str, server: &str) -> Decision {
     );
     let step = replan(step, &group, None, |id| id != server.id);
     if snapshot.tree.maintenance(snapshot.now).is_active() {
-        return Ok(step.warn(
-            "the supervision is in maintenance, and adds a new follower only after that has ended",
-        ));
+        return Ok(step.warn("the supervision is in maintenance, and adds a new follower only after that has ended"));
     }
     Ok(step)
 }
 
 /// Returns whether the leader of a shard with replication version 1 is `FAILED` or has left the cluster.
 pub fn needs_failover(shard: &Shard<'_>) -> bool {
-    shard.leader().is_some_and(|leader| shard.tree().server(leader).is_lost())
+    shard
+        .leader()
+        .is_some_and(|leader| shard.tree().server(leader).is_lost())
         && !shard.collection.has_logs()
         && !shard.collection.is_building()
 }
@@ -262,7 +273,9 @@ pub fn needs_failover(shard: &Shard<'_>) -> bool {
 pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decision {
     let (tree, shard) = (&snapshot.tree, find_shard(snapshot, shard)?);
     let group = changeable_group(&shard)?;
-    let Some(former) = shard.leader() else { refuse!("{} has no planned server", shard.name) };
+    let Some(former) = shard.leader() else {
+        refuse!("{} has no planned server", shard.name)
+    };
     if !needs_failover(&shard) {
         refuse!(
             "the leader of {} is {}; `agencysh shard move` changes it safely",
@@ -288,9 +301,7 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
             refuse!("{} has no living follower; start its leader again", shard.name)
         }
         (None, None) => {
-            if let Some(complete) =
-                group.complete_copies().into_iter().find(|id| followers.contains(id))
-            {
+            if let Some(complete) = group.complete_copies().into_iter().find(|id| followers.contains(id)) {
                 refuse!(
                     "{} has all writes, but cannot take over at present; wait for it",
                     server_with_state(snapshot, complete)
@@ -312,7 +323,9 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
         );
     }
     require_fit(snapshot, &leader)?;
-    if let Some(other) = group.visible_shards().find(|other| !other.planned().contains(&leader.id))
+    if let Some(other) = group
+        .visible_shards()
+        .find(|other| !other.planned().contains(&leader.id))
     {
         refuse!(
             "{} has no copy of {}, which must have the same leader; see `agencysh doctor`",
@@ -345,16 +358,20 @@ pub fn failover(snapshot: &Snapshot, shard: &str, server: Option<&str>) -> Decis
         "promote",
         format!("{} to the leader of {} in the Plan", leader.name(), describe(&group)),
     );
-    let step =
-        replan(step, &group, Some(leader.id), |id| !tree.server(id).is_removed(Role::DbServer));
+    let step = replan(step, &group, Some(leader.id), |id| {
+        !tree.server(id).is_removed(Role::DbServer)
+    });
     let step = step.irreversible(LEADER_CHANGE);
     if losing.is_empty() {
         return Ok(step);
     }
     let mut holders = group.complete_copies();
     holders.retain(|id| *id != former);
-    let holders: Vec<&str> =
-        [former].into_iter().chain(holders).map(|id| tree.server(id).name()).collect();
+    let holders: Vec<&str> = [former]
+        .into_iter()
+        .chain(holders)
+        .map(|id| tree.server(id).name())
+        .collect();
     Ok(step.warn(format!(
         "DATA MAY BE LOST: {} is not known to have all writes of {}. Those that it lacks are lost for good. \
          If you can, start {} instead",

@@ -21,17 +21,17 @@ struct Story {
 impl Story {
     fn new(prepare: impl FnOnce(&mut TestCluster) -> &mut TestCluster) -> Self {
         let cluster = TestCluster::new();
-        let mut story = Self { cluster, revisions: Vec::new(), time: SystemTime::UNIX_EPOCH };
+        let mut story = Self {
+            cluster,
+            revisions: Vec::new(),
+            time: SystemTime::UNIX_EPOCH,
+        };
         story.after(0, prepare);
         story
     }
 
     /// Adds an entry so many seconds after the previous one.
-    fn after(
-        &mut self,
-        seconds: u64,
-        change: impl FnOnce(&mut TestCluster) -> &mut TestCluster,
-    ) -> &mut Self {
+    fn after(&mut self, seconds: u64, change: impl FnOnce(&mut TestCluster) -> &mut TestCluster) -> &mut Self {
         change(&mut self.cluster);
         self.time += Duration::from_secs(seconds);
         let tree = json!({ "arango": self.cluster.tree }).into();
@@ -67,22 +67,32 @@ fn texts(events: Vec<Event>) -> Vec<String> {
 
 /// A fails. It leads c10, follows in c20 and the system collections, and has the only copy of c30.
 fn failover() -> Story {
-    let mut story =
-        Story::new(|cluster| cluster.collection(10, "AB").collection(20, "CA").collection(30, "A"));
+    let mut story = Story::new(|cluster| cluster.collection(10, "AB").collection(20, "CA").collection(30, "A"));
     let server_job = json!({"type": "failedServer", "jobId": "7", "server": "PRMR-A"});
     let shard_job = json!({"type": "failedLeader", "jobId": "7-0", "database": "d",
         "collection": "10", "shard": "s11", "fromServer": "PRMR-A"});
     story
         .after(60, |cluster| cluster.health("A", "BAD"))
-        .after(5, |cluster| cluster.health("A", "FAILED").set("Target/ToDo/7", server_job.clone()))
+        .after(5, |cluster| {
+            cluster.health("A", "FAILED").set("Target/ToDo/7", server_job.clone())
+        })
         .set(0, json!({"Target/ToDo/7": null, "Target/Pending/7": server_job}))
-        .set(0, json!({"Target/Pending/7-0": shard_job, "Plan/Collections/d/10/shards/s11": ids("BAC")}))
+        .set(
+            0,
+            json!({"Target/Pending/7-0": shard_job, "Plan/Collections/d/10/shards/s11": ids("BAC")}),
+        )
         .after(1, |cluster| cluster.report(10, "B", "B"))
         .set(0, json!({"Plan/Collections/d/20/shards/s21": ids("CD")}))
         .after(10, |cluster| cluster.report(10, "BC", "BC").report(20, "CD", "CD"))
-        .set(0, json!({"Target/Pending": {}, "Target/Finished": {"7": server_job, "7-0": shard_job}}))
+        .set(
+            0,
+            json!({"Target/Pending": {}, "Target/Finished": {"7": server_job, "7-0": shard_job}}),
+        )
         .set(0, json!({"Current/ServersKnown/PRMR-A/rebootId": 2}))
-        .set(60, json!({"Current/ServersKnown/PRMR-A/rebootId": 3, "Current/ServersRegistered/PRMR-A/timestamp": "x"}))
+        .set(
+            60,
+            json!({"Current/ServersKnown/PRMR-A/rebootId": 3, "Current/ServersRegistered/PRMR-A/timestamp": "x"}),
+        )
         .after(1, |cluster| cluster.health("A", "GOOD"));
     story
 }
@@ -113,14 +123,27 @@ fn a_failover_is_told_with_its_cause_its_harm_and_its_end() {
 #[test]
 fn a_filter_applies_before_the_grouping() {
     let recorder = failover().recorder();
-    let filter = EventFilter { collections: vec!["d/c20".to_owned()], ..EventFilter::default() };
+    let filter = EventFilter {
+        collections: vec!["d/c20".to_owned()],
+        ..EventFilter::default()
+    };
     assert_eq!(
         texts(recorder.selected_events(&filter)),
-        ["d/c20 lost the follower on DBServer0001", "all replicas of d/c20 are in sync again"]
+        [
+            "d/c20 lost the follower on DBServer0001",
+            "all replicas of d/c20 are in sync again"
+        ]
     );
 
-    let filter = EventFilter { servers: ids("B"), ..EventFilter::default() };
-    let kinds: Vec<_> = recorder.selected_events(&filter).iter().map(|event| event.kind).collect();
+    let filter = EventFilter {
+        servers: ids("B"),
+        ..EventFilter::default()
+    };
+    let kinds: Vec<_> = recorder
+        .selected_events(&filter)
+        .iter()
+        .map(|event| event.kind)
+        .collect();
     assert_eq!(kinds, [EventKind::LeaderChanged]);
 }
 
@@ -145,7 +168,12 @@ fn a_change_of_the_leader_is_an_outage_only_if_it_takes_long() {
         story
             .set(10, json!({"Plan/Collections/d/10/shards/s11": ids("BA")}))
             .after(seconds, |cluster| cluster.report(10, "BA", "BA"));
-        story.recorder().events().iter().map(|event| event.kind).collect::<Vec<_>>()
+        story
+            .recorder()
+            .events()
+            .iter()
+            .map(|event| event.kind)
+            .collect::<Vec<_>>()
     };
     use EventKind::{Available, InSync, LeaderChanged, Unavailable};
     assert_eq!(handover(1), [LeaderChanged]);
@@ -161,16 +189,38 @@ fn jobs_settings_maintenance_and_locks_are_told() {
 
     let mut story = Story::new(|cluster| cluster);
     story
-        .after(10, |cluster| cluster.collection(10, "AB").set("Plan/Collections/d/10/isBuilding", json!(true)))
+        .after(10, |cluster| {
+            cluster
+                .collection(10, "AB")
+                .set("Plan/Collections/d/10/isBuilding", json!(true))
+        })
         .set(10, json!({"Plan/Collections/d/10/isBuilding": null}))
-        .set(10, json!({"Plan/Collections/d/10/writeConcern": 2, "Target/ToDo/8": job}))
-        .set(10, json!({"Target/ToDo/8": null, "Target/Pending/8": job, "Supervision/Shards/s11": "8"}))
+        .set(
+            10,
+            json!({"Plan/Collections/d/10/writeConcern": 2, "Target/ToDo/8": job}),
+        )
+        .set(
+            10,
+            json!({"Target/ToDo/8": null, "Target/Pending/8": job, "Supervision/Shards/s11": "8"}),
+        )
         .set(10, json!({"Target/Pending/8": null, "Target/Failed/8": failed}))
         .set(10, json!({"Supervision/Shards/s11": null, "Target/Failed/8": null}))
-        .set(10, json!({"Supervision/Maintenance": "on", "Target/HotBackup/Create": "2025-01-01T00:00:00Z"}))
-        .set(10, json!({"Supervision/Maintenance": null, "Target/HotBackup/Create": null}))
-        .set(10, json!({"Target/MaintenanceDBServers/PRMR-D": {}, "Target/CleanedServers": ids("D")}))
-        .set(10, json!({"Plan/DBServers/PRMR-D": null, "Target/MaintenanceDBServers/PRMR-D": null}))
+        .set(
+            10,
+            json!({"Supervision/Maintenance": "on", "Target/HotBackup/Create": "2025-01-01T00:00:00Z"}),
+        )
+        .set(
+            10,
+            json!({"Supervision/Maintenance": null, "Target/HotBackup/Create": null}),
+        )
+        .set(
+            10,
+            json!({"Target/MaintenanceDBServers/PRMR-D": {}, "Target/CleanedServers": ids("D")}),
+        )
+        .set(
+            10,
+            json!({"Plan/DBServers/PRMR-D": null, "Target/MaintenanceDBServers/PRMR-D": null}),
+        )
         .set(10, json!({"Plan/Databases/d": null, "Plan/Collections/d": null}));
 
     let task = "(move d/c10 from DBServer0002 to DBServer0003)";
@@ -248,8 +298,7 @@ fn random_story(seed: u64) -> Story {
 fn the_last_event_of_a_collection_agrees_with_the_diagnosis() {
     for seed in 0..40 {
         let story = random_story(seed);
-        let (events, findings) =
-            (story.recorder().events(), diagnose(&story.cluster.snapshot(), &[]));
+        let (events, findings) = (story.recorder().events(), diagnose(&story.cluster.snapshot(), &[]));
         for id in [10, 20, 30, 40] {
             let (name, path) = (format!("d/c{id}"), format!("/Collections/d/{id}/"));
             let last = events.iter().rfind(|event| event.collections.contains(&name));
@@ -258,8 +307,9 @@ fn the_last_event_of_a_collection_agrees_with_the_diagnosis() {
                 Some(EventKind::Degraded | EventKind::Available) => Some(Impact::Degraded),
                 _ => None,
             };
-            let found =
-                findings.iter().find(|finding| finding.paths.iter().any(|at| at.contains(&path)));
+            let found = findings
+                .iter()
+                .find(|finding| finding.paths.iter().any(|at| at.contains(&path)));
             assert_eq!(
                 told,
                 found.map(|finding| finding.impact),
@@ -301,8 +351,13 @@ fn any_value_at_any_path_gives_lines_without_control_characters() {
     let (intact, mut all) = (story.cluster.clone(), Vec::new());
     paths(&intact.tree, "", &mut all);
 
-    let values =
-        [Json::Null, json!("\n"), json!(-1), json!([[], ""]), json!({"": {}, "\n": u64::MAX})];
+    let values = [
+        Json::Null,
+        json!("\n"),
+        json!(-1),
+        json!([[], ""]),
+        json!({"": {}, "\n": u64::MAX}),
+    ];
     for (path, value) in all.iter().zip(values.iter().cycle()) {
         story.after(1, |cluster| {
             *cluster = intact.clone();

@@ -14,7 +14,11 @@ const STAYS: bool = false;
 /// Collection 20 is distributed like 10; 30 stands alone.
 fn healthy() -> TestCluster {
     let mut cluster = TestCluster::new();
-    cluster.collection(10, "AB").clone_of_10(20, "AB").collection(30, "BC").replication2();
+    cluster
+        .collection(10, "AB")
+        .clone_of_10(20, "AB")
+        .collection(30, "BC")
+        .replication2();
     cluster
 }
 
@@ -24,7 +28,9 @@ fn found(changes: Json) -> Vec<Finding> {
 
 fn job(kind: &str, attributes: Json) -> Json {
     let mut job = json!({"type": kind, "jobId": "7", "creator": "me", "timeCreated": NOW});
-    job.as_object_mut().unwrap().extend(attributes.as_object().unwrap().clone());
+    job.as_object_mut()
+        .unwrap()
+        .extend(attributes.as_object().unwrap().clone());
     job
 }
 
@@ -210,7 +216,10 @@ fn each_fault_is_found_and_its_fix_removes_the_finding() {
         let transaction = fix(&snapshot, &[id]).transaction();
         assert_eq!(transaction.is_some(), is_fixed, "{id}: {fault}");
         if let Some(transaction) = transaction {
-            assert!(cluster.apply(&transaction) && !cluster.clone().apply(&transaction), "{id}");
+            assert!(
+                cluster.apply(&transaction) && !cluster.clone().apply(&transaction),
+                "{id}"
+            );
             let left = diagnose(&cluster.snapshot(), &[id]);
             assert!(left.is_empty(), "{left:?}");
         }
@@ -219,10 +228,12 @@ fn each_fault_is_found_and_its_fix_removes_the_finding() {
 
 #[test]
 fn each_finding_has_a_fault_and_an_explanation() {
-    let tested: BTreeSet<&str> =
-        faults().iter().map(|(id, ..)| *id).chain(["tree-incomplete"]).collect();
+    let tested: BTreeSet<&str> = faults().iter().map(|(id, ..)| *id).chain(["tree-incomplete"]).collect();
     assert_eq!(Vec::from_iter(tested), finding_ids());
-    assert_eq!(include_str!("../../findings.md").matches("\n### ").count(), finding_ids().len());
+    assert_eq!(
+        include_str!("../../findings.md").matches("\n### ").count(),
+        finding_ids().len()
+    );
 
     for id in finding_ids() {
         let text = explain(id).unwrap_or_else(|| panic!("{id} is not explained"));
@@ -269,10 +280,11 @@ fn the_consequence_comes_first_and_tells_unavailable_from_degraded() {
         .report(30, "C", "C");
     cluster.health("C", "FAILED").set("Current/Collections/d/40", json!({}));
 
-    let findings =
-        diagnose(&cluster.snapshot(), &["shard-on-failed-server", "collection-leftover"]);
-    let summary: Vec<_> =
-        findings.iter().map(|one| (one.impact, &*one.consequence, &*one.cause)).collect();
+    let findings = diagnose(&cluster.snapshot(), &["shard-on-failed-server", "collection-leftover"]);
+    let summary: Vec<_> = findings
+        .iter()
+        .map(|one| (one.impact, &*one.consequence, &*one.cause))
+        .collect();
     let no_follower = "the leader is DBServer0003 (FAILED for 4 min), \
         and no running follower is known to have all writes";
     let follower = "a follower is planned on DBServer0003 (FAILED for 4 min)";
@@ -285,7 +297,11 @@ fn the_consequence_comes_first_and_tells_unavailable_from_degraded() {
                 "the only copy is on DBServer0003 (FAILED for 4 min)"
             ),
             (Impact::Unavailable, "d/c30 cannot be read or written", no_follower),
-            (Impact::Degraded, "d/c20 can survive one failure less than intended", follower),
+            (
+                Impact::Degraded,
+                "d/c20 can survive one failure less than intended",
+                follower
+            ),
             (
                 Impact::Leftover,
                 "d/40 may still use disk space",
@@ -294,21 +310,26 @@ fn the_consequence_comes_first_and_tells_unavailable_from_degraded() {
         ]
     );
     assert!(findings[1].next_step.ends_with("agencysh shard failover s31"));
-    assert!(findings[0].explanation.ends_with("(DBServer0003 is PRMR-C; 1 shard: s11)"));
+    assert!(
+        findings[0]
+            .explanation
+            .ends_with("(DBServer0003 is PRMR-C; 1 shard: s11)")
+    );
 
     let findings = diagnose(
         &cluster.health("A", "FAILED").health("C", "GOOD").snapshot(),
         &["shard-on-failed-server"],
     );
-    assert_eq!(findings[0].consequence, "d/c20 and 8 system collections cannot be read or written");
+    assert_eq!(
+        findings[0].consequence,
+        "d/c20 and 8 system collections cannot be read or written"
+    );
 }
 
 #[test]
 fn a_lock_keeps_its_running_holders() {
     let mut cluster = healthy();
-    cluster.with(
-        json!({"Target/Pending/7": move_of_s11(), "Supervision/DBServers/PRMR-C": ["6", "7"]}),
-    );
+    cluster.with(json!({"Target/Pending/7": move_of_s11(), "Supervision/DBServers/PRMR-C": ["6", "7"]}));
     cluster.apply(&fix(&cluster.snapshot(), &["lock-stale"]).transaction().unwrap());
     assert_eq!(*cluster.get("Supervision/DBServers/PRMR-C"), json!(["7"]));
 }
@@ -319,13 +340,25 @@ fn a_running_hot_backup_and_a_replication_target_are_left_alone() {
     let backup = found(json!({"Target/HotBackup/Create": soon, "Supervision/Maintenance": soon}));
 
     let mut root = json!({"arango": healthy().set("Readonly", json!(true)).tree});
-    root["arangodb"] =
-        json!({"arangosync": {"synchronizationState": {"incoming": {"state": "running"}}}});
-    let target = diagnose(&Snapshot { tree: root.into(), ..healthy().snapshot() }, &[]);
+    root["arangodb"] = json!({"arangosync": {"synchronizationState": {"incoming": {"state": "running"}}}});
+    let target = diagnose(
+        &Snapshot {
+            tree: root.into(),
+            ..healthy().snapshot()
+        },
+        &[],
+    );
 
     for findings in [backup, target] {
         assert!(
-            matches!(&findings[..], [Finding { impact: Impact::Note, transaction: None, .. }]),
+            matches!(
+                &findings[..],
+                [Finding {
+                    impact: Impact::Note,
+                    transaction: None,
+                    ..
+                }]
+            ),
             "{findings:?}"
         );
     }
@@ -336,21 +369,34 @@ fn any_part_of_a_healthy_tree_has_no_finding_but_that_it_is_a_part() {
     let whole = healthy().system_collections().tree.clone();
     let sections = SECTIONS.map(|(section, _)| section.to_owned());
     let keys = sections.iter().flat_map(|section| {
-        whole[section].as_object().unwrap().keys().map(move |key| format!("{section}/{key}"))
+        whole[section]
+            .as_object()
+            .unwrap()
+            .keys()
+            .map(move |key| format!("{section}/{key}"))
     });
-    let parts: Vec<String> =
-        sections.iter().cloned().chain(keys).chain(["Plan/Collections/d/10".to_owned()]).collect();
+    let parts: Vec<String> = sections
+        .iter()
+        .cloned()
+        .chain(keys)
+        .chain(["Plan/Collections/d/10".to_owned()])
+        .collect();
 
-    let pairs = parts.iter().flat_map(|first| parts.iter().map(move |second| vec![first, second]));
-    let all_but_one =
-        sections.iter().map(|missing| sections.iter().filter(|other| *other != missing).collect());
+    let pairs = parts
+        .iter()
+        .flat_map(|first| parts.iter().map(move |second| vec![first, second]));
+    let all_but_one = sections
+        .iter()
+        .map(|missing| sections.iter().filter(|other| *other != missing).collect());
     for read in pairs.chain(all_but_one) {
-        let mut part = TestCluster { tree: json!({}), agents: json!({}) };
+        let mut part = TestCluster {
+            tree: json!({}),
+            agents: json!({}),
+        };
         for path in &read {
             part.set(path, whole.pointer(&format!("/{path}")).unwrap().clone());
         }
-        let snapshot =
-            Snapshot::of_dump(json!({"arango": part.tree}).into(), None, Agents::default());
+        let snapshot = Snapshot::of_dump(json!({"arango": part.tree}).into(), None, Agents::default());
         let found: Vec<_> = diagnose(&snapshot, &[]).iter().map(|finding| finding.id).collect();
         assert_eq!(found, ["tree-incomplete"], "{read:?}");
     }
@@ -365,7 +411,10 @@ fn a_fault_is_found_in_a_part_of_the_tree_but_gets_no_fix() {
         &Snapshot::of_dump(root.into(), None, Agents::default()),
         &["write-concern-too-high"],
     );
-    assert!(matches!(&findings[..], [Finding { transaction: None, .. }]), "{findings:?}");
+    assert!(
+        matches!(&findings[..], [Finding { transaction: None, .. }]),
+        "{findings:?}"
+    );
 }
 
 #[test]

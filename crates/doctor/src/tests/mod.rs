@@ -53,8 +53,10 @@ impl TestCluster {
                 "configuration": configuration});
             (id.clone(), config)
         };
-        let mut cluster =
-            Self { tree, agents: pool.as_object().unwrap().keys().map(agent).collect() };
+        let mut cluster = Self {
+            tree,
+            agents: pool.as_object().unwrap().keys().map(agent).collect(),
+        };
 
         for (number, id) in (1..).zip(ids("ABCD").into_iter().chain(["CRDN-1".to_owned()])) {
             let (role, name) = if number < 5 {
@@ -74,8 +76,7 @@ impl TestCluster {
                 &format!("Target/MapUniqueToShortID/{id}"),
                 json!({"ShortName": name, "TransactionID": number}),
             );
-            let health =
-                json!({"Status": "GOOD", "ShortName": name, "Timestamp": "2025-01-01T11:56:00Z"});
+            let health = json!({"Status": "GOOD", "ShortName": name, "Timestamp": "2025-01-01T11:56:00Z"});
             cluster.set(&format!("Supervision/Health/{id}"), health);
         }
         for id in ids("ABCD") {
@@ -89,10 +90,16 @@ impl TestCluster {
 
     /// Sets a value; `null` removes the key. Paths that begin with `AGNT-` go to the configuration of that agent.
     fn set(&mut self, path: &str, value: Json) -> &mut Self {
-        let root = if path.starts_with("AGNT-") { &mut self.agents } else { &mut self.tree };
+        let root = if path.starts_with("AGNT-") {
+            &mut self.agents
+        } else {
+            &mut self.tree
+        };
         let (parents, key) = path.rsplit_once('/').unwrap_or(("", path));
-        let parent =
-            parents.split('/').filter(|key| !key.is_empty()).fold(root, |node, key| &mut node[key]);
+        let parent = parents
+            .split('/')
+            .filter(|key| !key.is_empty())
+            .fold(root, |node, key| &mut node[key]);
         match (value, parent) {
             (Json::Null, Json::Object(parent)) => drop(parent.shift_remove(key)),
             (Json::Null, parent) => *parent = json!({}),
@@ -116,8 +123,12 @@ impl TestCluster {
         let plan = json!({"id": id.to_string(), "name": format!("c{id}"), "type": 2, "shardKeys": ["_key"],
             "shardingStrategy": "hash", "numberOfShards": 1, "replicationFactor": planned.len(), "writeConcern": 1,
             "waitForSync": false, "indexes": [primary], "shards": {format!("s{}", id + 1): ids(planned)}});
-        self.set(&format!("Plan/Collections/d/{id}"), plan).report(id, planned, planned);
-        self.set(&format!("Current/Collections/d/{id}/s{}/indexes", id + 1), json!([primary]))
+        self.set(&format!("Plan/Collections/d/{id}"), plan)
+            .report(id, planned, planned);
+        self.set(
+            &format!("Current/Collections/d/{id}/s{}/indexes", id + 1),
+            json!([primary]),
+        )
     }
 
     /// Adds a collection that is distributed like collection 10.
@@ -141,12 +152,10 @@ impl TestCluster {
     fn replication2(&mut self) -> &mut Self {
         let attributes = json!({"mutable": {"writeConcern": 2, "replicationFactor": 3, "waitForSync": false},
             "immutable": {"numberOfShards": 1}});
-        let group =
-            json!({"id": 50, "leader": "51", "collections": {"51": {}}, "attributes": attributes});
+        let group = json!({"id": 50, "leader": "51", "collections": {"51": {}}, "attributes": attributes});
         let target = json!({"id": "51", "name": "c51", "type": 2, "groupId": 50, "shardKeys": ["_key"],
             "shardingStrategy": "hash", "indexes": [{"id": "0", "type": "primary", "fields": ["_key"]}]});
-        let each =
-            |value: Json| ids("ABC").into_iter().map(|id| (id, value.clone())).collect::<Json>();
+        let each = |value: Json| ids("ABC").into_iter().map(|id| (id, value.clone())).collect::<Json>();
         let properties = json!({"implementation": {"type": "document",
             "parameters": {"databaseName": "r", "groupId": 50, "shardSheafIndex": 0}}});
         let config = json!({"effectiveWriteConcern": 2, "waitForSync": false});
@@ -178,7 +187,8 @@ impl TestCluster {
     /// Adds the system collections of `d`.
     fn system_collections(&mut self) -> &mut Self {
         for (id, name) in (100..).step_by(2).zip(system_collection_names("d")) {
-            self.collection(id, "AB").set(&format!("Plan/Collections/d/{id}/name"), json!(name));
+            self.collection(id, "AB")
+                .set(&format!("Plan/Collections/d/{id}/name"), json!(name));
         }
         self
     }
@@ -219,8 +229,13 @@ impl TestCluster {
 
     /// The planned servers of the shard of a collection, as letters.
     fn planned(&self, id: u32) -> String {
-        let servers =
-            self.get(&format!("Plan/Collections/d/{id}/shards/s{}", id + 1)).as_array().unwrap();
-        servers.iter().map(|id| id.as_str().unwrap().replace("PRMR-", "")).collect()
+        let servers = self
+            .get(&format!("Plan/Collections/d/{id}/shards/s{}", id + 1))
+            .as_array()
+            .unwrap();
+        servers
+            .iter()
+            .map(|id| id.as_str().unwrap().replace("PRMR-", ""))
+            .collect()
     }
 }

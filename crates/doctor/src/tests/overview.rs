@@ -5,9 +5,7 @@ use agencysh_model::{Agents, Gap, Snapshot, Tree};
 use serde_json::{Value as Json, json};
 
 use super::{FUTURE, NOW, PAST, TestCluster, ids};
-use crate::{
-    Event, EventKind, Impact, Overview, ReplicaState, Severity, job_summaries, overview, tree_size,
-};
+use crate::{Event, EventKind, Impact, Overview, ReplicaState, Severity, job_summaries, overview, tree_size};
 
 /// Collection 20 is distributed like 10; 30 has a single copy.
 fn cluster() -> TestCluster {
@@ -22,7 +20,9 @@ fn overview_with(changes: Json) -> Overview {
 
 fn job(id: &str, kind: &str, attributes: Json) -> Json {
     let mut job = json!({"type": kind, "jobId": id, "creator": "me", "timeCreated": NOW});
-    job.as_object_mut().unwrap().extend(attributes.as_object().unwrap().clone());
+    job.as_object_mut()
+        .unwrap()
+        .extend(attributes.as_object().unwrap().clone());
     job
 }
 
@@ -39,23 +39,30 @@ fn the_headline_says_whether_anything_is_unavailable_and_how_certain_that_is() {
     let not_known = "Nothing is known to be unavailable, but";
     for (changes, headline) in [
         (json!({}), "Nothing is unavailable".to_owned()),
-        (status("C", "FAILED"), "Unavailable: d/c30 cannot be read or written".to_owned()),
+        (
+            status("C", "FAILED"),
+            "Unavailable: d/c30 cannot be read or written".to_owned(),
+        ),
         (
             status("B", "FAILED"),
             "Nothing is unavailable, but 2 collections are degraded".to_owned(),
         ),
-        (status("C", "BAD"), format!("{not_known} requests that need DBServer0003 may hang")),
+        (
+            status("C", "BAD"),
+            format!("{not_known} requests that need DBServer0003 may hang"),
+        ),
         (
             json!({"Supervision/Maintenance": FUTURE}),
-            format!(
-                "{not_known} the supervision is in maintenance: nothing fails over, and no job runs"
-            ),
+            format!("{not_known} the supervision is in maintenance: nothing fails over, and no job runs"),
         ),
         (
             json!({"AGNT-1": "refused", "AGNT-2": "refused"}),
             format!("{not_known} the agency has no leader"),
         ),
-        (json!({"Readonly": true}), "Unavailable: no data can be written".to_owned()),
+        (
+            json!({"Readonly": true}),
+            "Unavailable: no data can be written".to_owned(),
+        ),
     ] {
         assert_eq!(overview_with(changes).headline, headline);
     }
@@ -65,8 +72,15 @@ fn the_headline_says_whether_anything_is_unavailable_and_how_certain_that_is() {
     assert!(part.headline.starts_with("Cannot tell"), "{}", part.headline);
     assert_eq!(part.collections[0].shards[0].replicas[0].state, ReplicaState::Unknown);
 
-    let gap = Gap { what: "the leader".into(), reason: String::new(), next_step: String::new() };
-    let copy = Snapshot { gaps: vec![gap], ..cluster().snapshot() };
+    let gap = Gap {
+        what: "the leader".into(),
+        reason: String::new(),
+        next_step: String::new(),
+    };
+    let copy = Snapshot {
+        gaps: vec![gap],
+        ..cluster().snapshot()
+    };
     assert_eq!(overview(&copy, &[]).headline, "Nothing is known to be unavailable");
 }
 
@@ -76,9 +90,17 @@ fn collections_are_sorted_by_harm_and_name_their_problem() {
     cluster.system_collections().collection(40, "DC").health("C", "FAILED");
     let found = overview(&cluster.snapshot(), &[]);
 
-    let first: Vec<_> = found.collections.iter().take(3).map(|it| (&*it.name, it.harm)).collect();
+    let first: Vec<_> = found
+        .collections
+        .iter()
+        .take(3)
+        .map(|it| (&*it.name, it.harm))
+        .collect();
     let harms = [Some(Impact::Unavailable), Some(Impact::Degraded), None];
-    assert_eq!(first, ["d/c30", "d/c40", "d/c10"].into_iter().zip(harms).collect::<Vec<_>>());
+    assert_eq!(
+        first,
+        ["d/c30", "d/c40", "d/c10"].into_iter().zip(harms).collect::<Vec<_>>()
+    );
     assert!(found.collections.last().unwrap().is_system);
 
     let shard = &found.collections[0].shards[0];
@@ -88,23 +110,36 @@ fn collections_are_sorted_by_harm_and_name_their_problem() {
     assert_eq!(shard.replicas[0].state, ReplicaState::Lost);
 
     let server = &found.servers[2];
-    assert_eq!((&*server.status, server.shards.led, server.shards.followed), ("FAILED", 1, 1));
+    assert_eq!(
+        (&*server.status, server.shards.led, server.shards.followed),
+        ("FAILED", 1, 1)
+    );
 }
 
 #[test]
 fn the_harm_of_a_log_is_that_of_its_shard() {
     let mut cluster = cluster();
-    cluster.replication2().set("Plan/ReplicatedLogs/r/53/currentTerm/leader", Json::Null);
+    cluster
+        .replication2()
+        .set("Plan/ReplicatedLogs/r/53/currentTerm/leader", Json::Null);
     let worst = &overview(&cluster.snapshot(), &[]).collections[0];
-    assert_eq!((&*worst.name, worst.shards[0].harm), ("r/c51", Some(Impact::Unavailable)));
+    assert_eq!(
+        (&*worst.name, worst.shards[0].harm),
+        ("r/c51", Some(Impact::Unavailable))
+    );
 }
 
 #[test]
 fn a_replaced_follower_does_no_harm() {
     let mut cluster = cluster();
-    cluster.collection(40, "BD").set("Plan/Collections/d/40/shards/s41", json!(ids("BCD")));
+    cluster
+        .collection(40, "BD")
+        .set("Plan/Collections/d/40/shards/s41", json!(ids("BCD")));
     let found = overview(&cluster.health("C", "FAILED").snapshot(), &[]);
-    assert_eq!(found.collections.iter().find(|it| it.name == "d/c40").unwrap().harm, None);
+    assert_eq!(
+        found.collections.iter().find(|it| it.name == "d/c40").unwrap().harm,
+        None
+    );
 }
 
 #[test]
@@ -188,16 +223,19 @@ fn a_job_says_why_it_waits() {
 fn a_failed_clean_out_counts_until_it_is_repeated_or_old() {
     let is_reported = |changes: Json| {
         let mut cluster = cluster();
-        let failed =
-            json!({"server": "PRMR-A", "timeCreated": PAST, "timeFinished": PAST, "reason": "no"});
-        cluster.set("Target/Failed/7", job("7", "cleanOutServer", failed)).with(changes);
+        let failed = json!({"server": "PRMR-A", "timeCreated": PAST, "timeFinished": PAST, "reason": "no"});
+        cluster
+            .set("Target/Failed/7", job("7", "cleanOutServer", failed))
+            .with(changes);
         !crate::diagnose(&cluster.snapshot(), &["server-cleanout-failed"]).is_empty()
     };
     assert!(is_reported(json!({})));
     assert!(!is_reported(
         json!({"Target/ToDo/8": job("8", "cleanOutServer", json!({"server": "PRMR-A"}))})
     ));
-    assert!(!is_reported(json!({"Target/Failed/7/timeFinished": "2024-12-01T00:00:00Z"})));
+    assert!(!is_reported(
+        json!({"Target/Failed/7/timeFinished": "2024-12-01T00:00:00Z"})
+    ));
     assert!(!is_reported(json!({"Target/Failed/7/reason": "aborted on request"})));
 }
 
@@ -209,7 +247,10 @@ fn the_largest_subtrees_come_first_with_their_entries() {
     assert_eq!(size.bytes, root.to_string().len());
 
     let first = &size.subtrees[0];
-    assert_eq!((&*first.path, first.entries, first.noun), ("Plan/Collections", 3, "collection"));
+    assert_eq!(
+        (&*first.path, first.entries, first.noun),
+        ("Plan/Collections", 3, "collection")
+    );
     assert_eq!(first.bytes, root["arango"]["Plan"]["Collections"].to_string().len());
     assert!(size.subtrees.iter().any(|subtree| subtree.path == "/other"));
 

@@ -35,11 +35,16 @@ fn group() -> TestCluster {
 fn a_write_never_brings_back_its_parent() {
     let mut cluster = group();
     let add = |snapshot: &Snapshot| {
-        Ok(Step::replacement(&snapshot.tree.node("Plan/Collections/d/10/schema/level"), 1))
+        Ok(Step::replacement(
+            &snapshot.tree.node("Plan/Collections/d/10/schema/level"),
+            1,
+        ))
     };
     let change = Change::of(&cluster.snapshot(), add).unwrap();
     assert!(
-        !cluster.set("Plan/Collections/d/10", Json::Null).apply(&change.transaction().unwrap())
+        !cluster
+            .set("Plan/Collections/d/10", Json::Null)
+            .apply(&change.transaction().unwrap())
     );
 }
 
@@ -70,7 +75,11 @@ fn a_failover_that_may_lose_writes_needs_a_name_and_warns() {
     cluster.health("A", "FAILED").report(20, "A", "A");
     assert_refused(&cluster, |s| shard::failover(s, "s11", None), "name the one to promote");
     let to_b = |snapshot: &Snapshot| shard::failover(snapshot, "s11", Some("PRMR-B"));
-    assert_refused(cluster.clone().clone_of_10(30, "AC"), to_b, "DBServer0002 has no copy of s31");
+    assert_refused(
+        cluster.clone().clone_of_10(30, "AC"),
+        to_b,
+        "DBServer0002 has no copy of s31",
+    );
     let chained = json!({"Plan/Collections/d/30/distributeShardsLike": "20"});
     assert_refused(
         cluster.clone().collection(30, "ABC").with(chained),
@@ -89,7 +98,10 @@ fn a_failover_that_may_lose_writes_needs_a_name_and_warns() {
 fn a_fix_promotes_only_a_good_follower_with_all_writes() {
     let leader_after = |status_of_b: &str, candidates: &str| {
         let mut cluster = TestCluster::new();
-        cluster.collection(10, "XBC").report(10, "X", candidates).health("B", status_of_b);
+        cluster
+            .collection(10, "XBC")
+            .report(10, "X", candidates)
+            .health("B", status_of_b);
         let transaction = fix(&cluster.snapshot(), &["shard-on-unknown-server"]).transaction();
         assert!(transaction.is_none_or(|transaction| cluster.apply(&transaction)));
         cluster.planned(10)
@@ -103,7 +115,9 @@ fn a_fix_promotes_only_a_good_follower_with_all_writes() {
 fn a_half_created_collection_is_published_only_with_all_its_shards() {
     let after_fix = |reports: Json| {
         let mut cluster = TestCluster::new();
-        cluster.collection(10, "AB").with(json!({"Plan/Collections/d/10/isBuilding": true,
+        cluster
+            .collection(10, "AB")
+            .with(json!({"Plan/Collections/d/10/isBuilding": true,
             "Plan/Collections/d/10/shards/s12": ids("AB"), "Current/Collections/d/10": reports}));
         let transaction = fix(&cluster.snapshot(), &["collection-creation-stuck"]).transaction();
         assert!(transaction.is_none_or(|transaction| cluster.apply(&transaction)));
@@ -134,7 +148,11 @@ fn a_resync_takes_only_a_follower_that_has_no_complete_copy() {
         resync,
         "the leader of s11 is DBServer0001 (BAD for 4 min)",
     );
-    assert_refused(cluster.clone().set("Supervision/Shards/s21", json!("7")), resync, "stale lock");
+    assert_refused(
+        cluster.clone().set("Supervision/Shards/s21", json!("7")),
+        resync,
+        "stale lock",
+    );
     assert_refused(
         cluster.clone().set("Target/Pending/7/shard", json!("s11")),
         resync,
@@ -152,7 +170,9 @@ fn a_move_is_a_job_for_the_prototype_and_is_resumed_rather_than_repeated() {
     let to_d = |snapshot: &Snapshot| shard::move_replica(snapshot, "s21", "PRMR-A", "PRMR-D");
     let mut cluster = group();
     assert_refused(
-        cluster.clone().set("Target/MaintenanceDBServers/PRMR-D/Until", json!(FUTURE)),
+        cluster
+            .clone()
+            .set("Target/MaintenanceDBServers/PRMR-D/Until", json!(FUTURE)),
         to_d,
         "in maintenance",
     );
@@ -161,7 +181,11 @@ fn a_move_is_a_job_for_the_prototype_and_is_resumed_rather_than_repeated() {
         to_d,
         "cleaned out",
     );
-    assert_refused(cluster.clone().report(20, "ABC", "ABCD"), to_d, "still a failover candidate");
+    assert_refused(
+        cluster.clone().report(20, "ABC", "ABCD"),
+        to_d,
+        "still a failover candidate",
+    );
     assert_refused(
         &cluster,
         |s| shard::move_replica(s, "s11", "PRMR-B", "PRMR-C"),
@@ -174,7 +198,10 @@ fn a_move_is_a_job_for_the_prototype_and_is_resumed_rather_than_repeated() {
     assert_eq!(*cluster.get("Sync/LatestID"), 10_001);
 
     let again = Change::of(&cluster.snapshot(), to_d).unwrap();
-    assert_eq!((again.transaction(), again.steps()[0].job.as_deref()), (None, Some("10000")));
+    assert_eq!(
+        (again.transaction(), again.steps()[0].job.as_deref()),
+        (None, Some("10000"))
+    );
     repair(&mut cluster, |snapshot| job::abort(snapshot, "10000"));
     assert_eq!(*cluster.get("Target/ToDo/10000/abort"), true);
 }
@@ -185,16 +212,25 @@ fn a_rebalancing_leaves_out_what_cannot_move_and_counts_moves_under_way() {
     for id in (10..26).step_by(2) {
         cluster.collection(id, "A");
     }
-    cluster.with(json!({"Plan/Collections/d/10/isBuilding": true, "Supervision/Shards/s13": "7",
-        "Current/Collections/d/14": null, "Current/MaintenanceDBServers/PRMR-D": {}}));
+    cluster.with(
+        json!({"Plan/Collections/d/10/isBuilding": true, "Supervision/Shards/s13": "7",
+        "Current/Collections/d/14": null, "Current/MaintenanceDBServers/PRMR-D": {}}),
+    );
     let moves = rebalance::plan(&cluster.snapshot(), 100).moves;
     let planned: Vec<_> = moves.iter().map(|one| (&*one.shard, &*one.to)).collect();
     assert_eq!(
         planned,
-        [("s17", "PRMR-B"), ("s19", "PRMR-C"), ("s21", "PRMR-B"), ("s23", "PRMR-C")]
+        [
+            ("s17", "PRMR-B"),
+            ("s19", "PRMR-C"),
+            ("s21", "PRMR-B"),
+            ("s23", "PRMR-C")
+        ]
     );
 
-    repair(&mut cluster, |snapshot| shard::move_replica(snapshot, "s17", "PRMR-A", "PRMR-B"));
+    repair(&mut cluster, |snapshot| {
+        shard::move_replica(snapshot, "s17", "PRMR-A", "PRMR-B")
+    });
     let resumed = rebalance::plan(&cluster.snapshot(), 100);
     assert_eq!((resumed.running, resumed.moves.len()), (vec!["10000".to_owned()], 3));
 }
@@ -208,11 +244,16 @@ fn a_server_is_cleaned_out_only_if_the_others_can_take_its_shards() {
         "replicationFactor 3, but 2 usable DB-servers would remain",
     );
     assert_refused(group().health("A", "FAILED"), clean_out, "not a running DB-server");
-    assert_refused(&group(), |s| server::clean_out(s, "CRDN-1"), "unknown DB-server 'CRDN-1'");
+    assert_refused(
+        &group(),
+        |s| server::clean_out(s, "CRDN-1"),
+        "unknown DB-server 'CRDN-1'",
+    );
     assert_eq!(repair(&mut group(), clean_out).steps()[0].job.as_deref(), Some("10000"));
 
-    let resignation =
-        repair(group().collection(30, "A"), |snapshot| server::resign(snapshot, "PRMR-A"));
+    let resignation = repair(group().collection(30, "A"), |snapshot| {
+        server::resign(snapshot, "PRMR-A")
+    });
     assert_eq!(
         resignation.steps()[0].warnings,
         ["it stays the leader of s31 of d/c30: no follower can take over"]
@@ -230,15 +271,21 @@ fn a_server_is_removed_with_all_its_entries_when_nothing_is_planned_on_it() {
     assert_refused(cluster.clone().collection(30, "AD"), remove, "such as s31 of d/c30");
     assert_refused(cluster.clone().report(10, "D", "D"), remove, "such as s11");
     assert_refused(
-        cluster.clone().set("Plan/Collections/d/10/shards/s11", json!(["PRMR-D", 1])),
+        cluster
+            .clone()
+            .set("Plan/Collections/d/10/shards/s11", json!(["PRMR-D", 1])),
         remove,
         "invalid",
     );
 
     let change = Change::of(&cluster.snapshot(), remove).unwrap();
-    let planned_meanwhile =
-        json!({"Plan/Collections/d/10/shards/s11": ids("ABD"), "Plan/Version": 2});
-    assert!(!cluster.clone().with(planned_meanwhile).apply(&change.transaction().unwrap()));
+    let planned_meanwhile = json!({"Plan/Collections/d/10/shards/s11": ids("ABD"), "Plan/Version": 2});
+    assert!(
+        !cluster
+            .clone()
+            .with(planned_meanwhile)
+            .apply(&change.transaction().unwrap())
+    );
 
     repair(&mut cluster, remove);
     assert!(
@@ -258,8 +305,11 @@ fn settings_go_to_the_collections_that_they_suit_and_to_the_database() {
         .system_collections()
         .replication2()
         .set("Plan/Collections/d/20/minReplicationFactor", json!(1));
-    let settings =
-        Settings { write_concern: Some(3), wait_for_sync: Some(true), ..Settings::default() };
+    let settings = Settings {
+        write_concern: Some(3),
+        wait_for_sync: Some(true),
+        ..Settings::default()
+    };
 
     let change = repair(&mut cluster, |snapshot| collection::set(snapshot, "d", &settings));
     let paths = [
@@ -276,17 +326,21 @@ fn settings_go_to_the_collections_that_they_suit_and_to_the_database() {
 
     repair(&mut cluster, |snapshot| collection::set(snapshot, "r", &settings));
     let group = cluster.get("Target/CollectionGroups/r/50");
-    assert!(
-        group["attributes"]["mutable"]["writeConcern"] == 3 && group["version"].as_u64() > Some(1)
-    );
+    assert!(group["attributes"]["mutable"]["writeConcern"] == 3 && group["version"].as_u64() > Some(1));
 
-    let too_high = Settings { write_concern: Some(4), ..Settings::default() };
+    let too_high = Settings {
+        write_concern: Some(4),
+        ..Settings::default()
+    };
     assert_refused(
         &cluster,
         |s| collection::set(s, "d", &too_high),
         "higher than the replicationFactor",
     );
-    let misspelt = Settings { collections: vec!["c11".to_owned()], ..settings };
+    let misspelt = Settings {
+        collections: vec!["c11".to_owned()],
+        ..settings
+    };
     assert_refused(&cluster, |s| collection::set(s, "d", &misspelt), "no collection 'c11'");
 }
 
@@ -312,8 +366,5 @@ fn the_maintenance_of_a_running_hot_backup_is_not_touched() {
     repair(cluster.set("Target/HotBackup/Create", json!(PAST)), |snapshot| {
         maintenance::stop(snapshot, false)
     });
-    assert!(
-        cluster.get("Supervision/Maintenance").is_null()
-            && cluster.get("Target/HotBackup/Create").is_null()
-    );
+    assert!(cluster.get("Supervision/Maintenance").is_null() && cluster.get("Target/HotBackup/Create").is_null());
 }

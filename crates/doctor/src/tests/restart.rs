@@ -18,7 +18,9 @@ fn cluster(changes: Json) -> Snapshot {
 
 #[track_caller]
 fn assert_no(verdict: Verdict, reason: &str) {
-    let Verdict::No(obstacles) = &verdict else { panic!("expected '{reason}': {verdict:?}") };
+    let Verdict::No(obstacles) = &verdict else {
+        panic!("expected '{reason}': {verdict:?}")
+    };
     let has_reason = obstacles.iter().any(|one| one.explanation.contains(reason));
     assert!(has_reason, "expected '{reason}': {verdict:?}");
 }
@@ -26,10 +28,17 @@ fn assert_no(verdict: Verdict, reason: &str) {
 #[test]
 fn a_server_can_restart_if_others_take_over() {
     for server in ["PRMR-A", "PRMR-B", "PRMR-D", "AGNT-1"] {
-        assert_eq!(can_restart(&cluster(json!({})), &[server], &[]), Verdict::Yes, "{server}");
+        assert_eq!(
+            can_restart(&cluster(json!({})), &[server], &[]),
+            Verdict::Yes,
+            "{server}"
+        );
     }
     let candidate = json!({"Current/Collections/d/10/s11/servers": ids("A")});
-    assert_eq!(can_restart(&cluster(candidate), &["PRMR-A", "AGNT-1"], &["PRMR-D"]), Verdict::Yes);
+    assert_eq!(
+        can_restart(&cluster(candidate), &["PRMR-A", "AGNT-1"], &["PRMR-D"]),
+        Verdict::Yes
+    );
     let maintenance = json!({"Supervision/Maintenance": FUTURE});
     assert_eq!(can_restart(&cluster(maintenance), &["PRMR-B"], &[]), Verdict::Yes);
 }
@@ -45,8 +54,14 @@ fn a_leader_cannot_restart_unless_the_failover_is_certain() {
         (json!({"Target/MaintenanceDBServers/PRMR-B/Until": FUTURE}), no_copy),
         (json!({"Supervision/DBServers/PRMR-B": "7"}), no_copy),
         (json!({"Supervision/Shards/s21": "7"}), "locking s21"),
-        (json!({"Plan/Collections/d/10/shards/s11": ["_PRMR-A", "PRMR-B"]}), "no working leader"),
-        (json!({"Plan/Collections/d/20/writeConcern": 2}), "d/c20 has writeConcern 2"),
+        (
+            json!({"Plan/Collections/d/10/shards/s11": ["_PRMR-A", "PRMR-B"]}),
+            "no working leader",
+        ),
+        (
+            json!({"Plan/Collections/d/20/writeConcern": 2}),
+            "d/c20 has writeConcern 2",
+        ),
         (json!({"Plan/Collections/d/10/replicationFactor": 1}), no_failover),
         (json!({"Supervision/Maintenance": FUTURE}), no_failover),
         (json!({"AGNT-1/configuration/supervision": false}), no_failover),
@@ -73,7 +88,10 @@ fn a_leader_cannot_restart_unless_the_failover_is_certain() {
             json!({format!("{log}/localStatus/PRMR-C/snapshotAvailable"): false}),
             "writeConcern is 2, with 1 participant",
         ),
-        (json!({format!("{log}/safeRebootIds/PRMR-C"): 0}), "needs 2 votes, and would get 1"),
+        (
+            json!({format!("{log}/safeRebootIds/PRMR-C"): 0}),
+            "needs 2 votes, and would get 1",
+        ),
         (
             json!({"Plan/ReplicatedLogs/r/53/participantsConfig/participants/PRMR-C/allowedAsLeader": false}),
             "needs 2 votes",
@@ -89,7 +107,10 @@ fn the_servers_of_a_machine_and_those_that_do_not_respond_are_down_together() {
     assert_no(can_restart(&healthy, &["PRMR-A", "PRMR-B"], &[]), "no running copy");
     assert_no(can_restart(&healthy, &["PRMR-A"], &["PRMR-B"]), "no running copy");
     assert_no(can_restart(&healthy, &["PRMR-B"], &["PRMR-A"]), "no running copy");
-    assert_no(can_restart(&healthy, &["AGNT-1", "AGNT-2"], &[]), "1 of 3 agents would be left");
+    assert_no(
+        can_restart(&healthy, &["AGNT-1", "AGNT-2"], &[]),
+        "1 of 3 agents would be left",
+    );
     assert_no(can_restart(&healthy, &["CRDN-1"], &[]), "no running coordinator");
 }
 

@@ -40,16 +40,24 @@ impl Generator {
 
     /// Some of the servers, nearly always with the first.
     fn some_of(&mut self, servers: &str) -> String {
-        let kept =
-            servers.char_indices().filter(|(at, _)| self.chance(if *at == 0 { 0.95 } else { 0.5 }));
+        let kept = servers
+            .char_indices()
+            .filter(|(at, _)| self.chance(if *at == 0 { 0.95 } else { 0.5 }));
         kept.map(|(_, letter)| letter).collect()
     }
 
     fn report(&mut self, cluster: &mut TestCluster, id: u32, planned: &str) {
-        let known = if self.chance(0.1) { self.servers() } else { planned.to_owned() };
+        let known = if self.chance(0.1) {
+            self.servers()
+        } else {
+            planned.to_owned()
+        };
         let candidates = self.some_of(&known);
-        let in_sync =
-            if self.chance(0.1) { self.some_of(&known) } else { self.some_of(&candidates) };
+        let in_sync = if self.chance(0.1) {
+            self.some_of(&known)
+        } else {
+            self.some_of(&candidates)
+        };
         cluster.report(id, &in_sync, &candidates);
     }
 
@@ -74,9 +82,9 @@ impl Generator {
             cluster.health(&shared[..1], "FAILED");
         }
         if self.chance(0.3) {
-            let unused = SERVERS[..4].iter().find(|letter| {
-                COLLECTIONS.iter().all(|id| !cluster.planned(*id).contains(**letter))
-            });
+            let unused = SERVERS[..4]
+                .iter()
+                .find(|letter| COLLECTIONS.iter().all(|id| !cluster.planned(*id).contains(**letter)));
             cluster.health(unused.unwrap_or(&"D"), "FAILED");
         }
         for _ in 0..self.0.random_range(0..4) {
@@ -139,8 +147,7 @@ impl Generator {
         // Whoever plans a shard has to raise the version, or no server notices it. Scripts forget it for other changes.
         cluster.with(changes);
         let plans_shards = shards(cluster).iter().any(|(name, shard)| {
-            !shard.planned.is_empty()
-                && before.get(name).is_none_or(|old| old.planned != shard.planned)
+            !shard.planned.is_empty() && before.get(name).is_none_or(|old| old.planned != shard.planned)
         });
         if plans_shards || self.chance(0.1) {
             cluster.set("Plan/Version", json!(cluster.get("Plan/Version").as_u64().unwrap() + 1));
@@ -185,7 +192,10 @@ impl Generator {
                 None => Change::of(snapshot, |s| shard::move_replica(s, &name, &one, &other)),
             },
         };
-        change.ok().filter(|change| change.transaction().is_some()).map(|change| (kind, change))
+        change
+            .ok()
+            .filter(|change| change.transaction().is_some())
+            .map(|change| (kind, change))
     }
 }
 
@@ -215,8 +225,7 @@ fn shards(cluster: &TestCluster) -> BTreeMap<String, ShardFacts> {
     let facts = |(id, plan): (&String, &Json)| {
         let name = format!("s{}", id.parse::<u32>().unwrap() + 1);
         let report = cluster.get(&format!("Current/Collections/d/{id}/{name}"));
-        let reported =
-            [servers(&report["servers"]), servers(&report["failoverCandidates"])].concat();
+        let reported = [servers(&report["servers"]), servers(&report["failoverCandidates"])].concat();
         let planned = servers(&plan["shards"][&name]);
         (
             name,
@@ -227,15 +236,17 @@ fn shards(cluster: &TestCluster) -> BTreeMap<String, ShardFacts> {
             },
         )
     };
-    cluster.get("Plan/Collections/d").as_object().into_iter().flatten().map(facts).collect()
+    cluster
+        .get("Plan/Collections/d")
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(facts)
+        .collect()
 }
 
 /// Sends a transaction and checks the invariants; returns whether it was applied. `warning` is what the user was told.
-fn apply_safely(
-    cluster: &mut TestCluster,
-    transaction: &Transaction,
-    warning: &str,
-) -> Result<bool, String> {
+fn apply_safely(cluster: &mut TestCluster, transaction: &Transaction, warning: &str) -> Result<bool, String> {
     let before = cluster.clone();
     if !cluster.apply(transaction) {
         return Ok(false);
@@ -244,16 +255,22 @@ fn apply_safely(
     let status = |id: &String| before.get(&format!("Supervision/Health/{id}/Status"));
     let (old_shards, new_shards) = (shards(&before), shards(cluster));
 
-    ensure(before.get("Cluster") == "one", "it applies to another cluster".to_owned())?;
-    let is_database_back =
-        cluster.get("Plan/Databases/d").is_object() && !before.get("Plan/Databases/d").is_object();
+    ensure(
+        before.get("Cluster") == "one",
+        "it applies to another cluster".to_owned(),
+    )?;
+    let is_database_back = cluster.get("Plan/Databases/d").is_object() && !before.get("Plan/Databases/d").is_object();
     ensure(!is_database_back, "the dropped database returns".to_owned())?;
     for name in new_shards.keys() {
-        ensure(old_shards.contains_key(name), format!("the dropped collection of {name} returns"))?;
+        ensure(
+            old_shards.contains_key(name),
+            format!("the dropped collection of {name} returns"),
+        )?;
     }
 
-    for server in
-        ids("ABCD").iter().filter(|id| cluster.get(&format!("Plan/DBServers/{id}")).is_null())
+    for server in ids("ABCD")
+        .iter()
+        .filter(|id| cluster.get(&format!("Plan/DBServers/{id}")).is_null())
     {
         let is_planned = new_shards.values().any(|shard| shard.planned.contains(server));
         ensure(
@@ -267,8 +284,8 @@ fn apply_safely(
             ensure(old.is_building && old.reported.is_empty(), format!("{name} is dropped"))?;
             continue;
         };
-        let is_locked = before.get(&format!("Supervision/Shards/{name}")) == "7"
-            && before.get("Target/Pending/7/shard") == name;
+        let is_locked =
+            before.get(&format!("Supervision/Shards/{name}")) == "7" && before.get("Target/Pending/7/shard") == name;
         let is_kept = old.planned == new.planned;
         ensure(
             is_kept || old.planned.is_empty() || !is_locked,
@@ -281,9 +298,11 @@ fn apply_safely(
         let Some(leader) = new.planned.first() else {
             return Err(format!("{name} has no servers"));
         };
-        for server in old.planned.iter().filter(|id| {
-            old.has_all_writes(id) && cluster.get(&format!("Plan/DBServers/{id}")).is_string()
-        }) {
+        for server in old
+            .planned
+            .iter()
+            .filter(|id| old.has_all_writes(id) && cluster.get(&format!("Plan/DBServers/{id}")).is_string())
+        {
             ensure(
                 new.planned.contains(server),
                 format!("the complete copy of {name} on {server} is unplanned"),
@@ -292,7 +311,10 @@ fn apply_safely(
         if old.planned.first() != Some(leader) {
             let is_restored = old.planned.is_empty() && old.reported.contains(leader);
             let is_told = warning.contains("DATA MAY BE LOST") && warning.contains(name);
-            ensure(status(leader) != "FAILED", format!("the FAILED server {leader} leads {name}"))?;
+            ensure(
+                status(leader) != "FAILED",
+                format!("the FAILED server {leader} leads {name}"),
+            )?;
             ensure(
                 old.has_all_writes(leader) || is_restored || is_told,
                 format!("{leader} leads {name} without all writes"),
@@ -303,7 +325,9 @@ fn apply_safely(
     // A warning is no excuse while a living server has all writes of all shards that change their leader.
     let changed = old_shards.iter().filter(|(name, old)| {
         !old.is_building
-            && new_shards.get(*name).is_some_and(|new| new.planned.first() != old.planned.first())
+            && new_shards
+                .get(*name)
+                .is_some_and(|new| new.planned.first() != old.planned.first())
     });
     let changed: Vec<&ShardFacts> = changed.map(|(_, old)| old).collect();
     for server in ids("ABCD")
@@ -323,7 +347,11 @@ fn run(seed: u64) -> Option<(&'static str, bool)> {
     let mut generator = Generator(StdRng::seed_from_u64(seed));
     let mut cluster = generator.cluster();
     let (kind, change) = (0..10).find_map(|_| generator.repair(&cluster))?;
-    let warning = change.steps().iter().flat_map(|step| step.warnings.clone()).collect::<String>();
+    let warning = change
+        .steps()
+        .iter()
+        .flat_map(|step| step.warnings.clone())
+        .collect::<String>();
 
     let mut send = |transaction: &Transaction, warning: &str| {
         for _ in 0..generator.0.random_range(0..3) {
@@ -345,8 +373,7 @@ fn run(seed: u64) -> Option<(&'static str, bool)> {
 
 #[test]
 fn no_repair_and_no_undo_loses_anything_whatever_happens_meanwhile() {
-    let setting =
-        |name, default| std::env::var(name).map_or(default, |value| value.parse::<u64>().unwrap());
+    let setting = |name, default| std::env::var(name).map_or(default, |value| value.parse::<u64>().unwrap());
     let (first, runs) = (setting("AGENCYSH_REPAIR_SEED", 0), setting("AGENCYSH_REPAIR_RUNS", 800));
     let mut applied: BTreeMap<&str, [u64; 2]> = BTreeMap::new();
     for (kind, is_undone) in (first..first + runs).filter_map(run) {
@@ -356,5 +383,8 @@ fn no_repair_and_no_undo_loses_anything_whatever_happens_meanwhile() {
 
     // A generator whose repairs are all refused would prove nothing.
     println!("applied and undone: {applied:?}");
-    assert!(runs < 800 || applied.len() == 7 && applied["resync"][1] > 0, "{applied:?}");
+    assert!(
+        runs < 800 || applied.len() == 7 && applied["resync"][1] > 0,
+        "{applied:?}"
+    );
 }

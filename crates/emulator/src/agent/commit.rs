@@ -67,7 +67,10 @@ impl Drop for PollGuard {
 
 impl PendingPolls {
     pub(super) fn new(max_polls: usize) -> Self {
-        Self { polls: watch::Sender::default(), max_polls }
+        Self {
+            polls: watch::Sender::default(),
+            max_polls,
+        }
     }
 
     /// Returns whether there are more polls than allowed.

@@ -73,7 +73,10 @@ pub(super) async fn track_role(agent: Arc<Agent>) {
                 None => RaftRole::Leaderless,
                 Some(leader) => {
                     let (leader, endpoint) = agent.pool.member(leader).unzip();
-                    RaftRole::Follower { leader: leader.unwrap_or_default(), endpoint }
+                    RaftRole::Follower {
+                        leader: leader.unwrap_or_default(),
+                        endpoint,
+                    }
                 }
             });
         }
@@ -91,7 +94,10 @@ pub(super) async fn track_role(agent: Arc<Agent>) {
 
 /// Logs the new leadership. Its commit also commits all earlier entries, so the agent can serve then.
 async fn prepare(agent: &Arc<Agent>, term: u64) {
-    let command = RaftCommand::Lead { term, entry: Arc::new(agent.leadership_entry(term)) };
+    let command = RaftCommand::Lead {
+        term,
+        entry: Arc::new(agent.leadership_entry(term)),
+    };
     match agent.raft.client_write(command).await {
         Ok(_) => agent.start_serving(term),
         Err(error) => tracing::debug!(%error, term, "leadership was not logged"),
@@ -101,10 +107,14 @@ async fn prepare(agent: &Arc<Agent>, term: u64) {
 /// Makes openraft step down, which it never does by itself: the agent votes for no node in
 /// the next term. openraft rejects that during the leader's own lease, so the caller repeats it.
 async fn step_down(agent: &Agent, term: u64) {
-    let beyond_any_log =
-        LogId { leader_id: openraft::CommittedLeaderId::new(u64::MAX, NO_NODE), index: u64::MAX };
-    let request =
-        VoteRequest { vote: Vote::new(term + 1, NO_NODE), last_log_id: Some(beyond_any_log) };
+    let beyond_any_log = LogId {
+        leader_id: openraft::CommittedLeaderId::new(u64::MAX, NO_NODE),
+        index: u64::MAX,
+    };
+    let request = VoteRequest {
+        vote: Vote::new(term + 1, NO_NODE),
+        last_log_id: Some(beyond_any_log),
+    };
     if let Err(error) = agent.raft.vote(request).await {
         tracing::debug!(%error, term, "leadership was not given up");
     }

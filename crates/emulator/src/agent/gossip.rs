@@ -122,7 +122,10 @@ pub async fn discover(
         incarnations: own(environment::uuid().to_string()),
         is_in_use: false,
     };
-    let state = Arc::new(GossipState { config: config.clone(), known: Mutex::new(known) });
+    let state = Arc::new(GossipState {
+        config: config.clone(),
+        known: Mutex::new(known),
+    });
     tokio::select! {
         biased;
         found = find_agents(&state, peers, size) => found?,
@@ -132,7 +135,11 @@ pub async fn discover(
     let found = known.members.len();
     if found > size {
         let pool: Vec<_> = known.members.iter().map(|(id, at)| format!("{id} at {at}")).collect();
-        return Err(GossipError::TooMany { found, size, pool: pool.join(", ") });
+        return Err(GossipError::TooMany {
+            found,
+            size,
+            pool: pool.join(", "),
+        });
     }
     Ok(known)
 }
@@ -161,21 +168,14 @@ pub async fn announce_endpoint(config: AgentConfig, peers: Vec<String>) {
 }
 
 /// URLs of endpoints, except this agent's own.
-fn urls_of_others<'a>(
-    config: &AgentConfig,
-    endpoints: impl Iterator<Item = &'a String>,
-) -> BTreeSet<String> {
+fn urls_of_others<'a>(config: &AgentConfig, endpoints: impl Iterator<Item = &'a String>) -> BTreeSet<String> {
     let mut urls: BTreeSet<String> = endpoints.map(|endpoint| to_url(endpoint)).collect();
     urls.remove(&to_url(&config.endpoint));
     urls
 }
 
 /// Returns when `size` agents are known.
-async fn find_agents(
-    state: &GossipState,
-    peers: &[String],
-    size: usize,
-) -> Result<(), GossipError> {
+async fn find_agents(state: &GossipState, peers: &[String], size: usize) -> Result<(), GossipError> {
     let client = PeerClient::new(state.config.authentication.as_ref());
     let mut report_at = Instant::now() + FIRST_REPORT_DELAY;
     while lock(&state.known).members.len() < size {
@@ -188,7 +188,10 @@ async fn find_agents(
                     "responds".to_owned()
                 }
                 Ok((StatusCode::FORBIDDEN, _)) => {
-                    return Err(GossipError::NotInPool { url, id: state.config.id.clone() });
+                    return Err(GossipError::NotInPool {
+                        url,
+                        id: state.config.id.clone(),
+                    });
                 }
                 Ok((StatusCode::UNAUTHORIZED, _)) => "has another JWT secret".to_owned(),
                 Ok((status, _)) => format!("responds with {status}"),
@@ -207,9 +210,7 @@ async fn find_agents(
                 true => "--agency.endpoint names no other agent".to_owned(),
                 false => outcomes.join("; "),
             };
-            tracing::warn!(
-                "waiting for the other agents, {found} of {size} are known ({outcomes})"
-            );
+            tracing::warn!("waiting for the other agents, {found} of {size} are known ({outcomes})");
         }
         tokio::time::sleep(ROUND_INTERVAL).await;
     }
@@ -227,8 +228,7 @@ async fn send_gossip(
     url: &str,
     message: &impl Serialize,
 ) -> Result<(StatusCode, Option<GossipMessage>), PeerError> {
-    let response =
-        client.send_json(url, Method::POST, GOSSIP_ROUTE, Some(message), REQUEST_TIMEOUT);
+    let response = client.send_json(url, Method::POST, GOSSIP_ROUTE, Some(message), REQUEST_TIMEOUT);
     let (status, body): (_, Json) = response.await?;
     Ok((status, serde_json::from_value(body).ok()))
 }

@@ -38,19 +38,15 @@ use pool::pool_json;
 use raft::network::{self, AgentNetwork, Outboxes};
 use raft::proposer::{self, Batch};
 use raft::storage::OpenedStorage;
-use raft::{
-    AgentNode, NodeId, PeerContacts, Raft, RaftLog, RaftTrace, StateMachine, compaction, node_id,
-};
+use raft::{AgentNode, NodeId, PeerContacts, Raft, RaftLog, RaftTrace, StateMachine, compaction, node_id};
 use rejoin::Rejoin;
-use spearhead::{
-    PATH_TOO_DEEP, Spearhead, TransactionResult, WritesInProgress, client_id, has_too_deep_path,
-};
+use spearhead::{PATH_TOO_DEEP, Spearhead, TransactionResult, WritesInProgress, client_id, has_too_deep_path};
 
 pub use agencysh_agency::store;
 
 pub use super::web::{
-    JwtSecrets, KeyFileError, LogControl, LogLevel, LogLevelError, LogMessages, ServerCertificate,
-    ServerLimits, TopicLevels,
+    JwtSecrets, KeyFileError, LogControl, LogLevel, LogLevelError, LogMessages, ServerCertificate, ServerLimits,
+    TopicLevels,
 };
 pub use config::{AgentConfig, SupervisionConfig};
 pub use election::RaftRole;
@@ -131,7 +127,8 @@ impl Agent {
     /// Changes the role and ends the speculative state of an earlier leadership.
     fn set_role(&self, role: RaftRole) {
         let leader_term = role.leader_term();
-        self.role.send_if_modified(|current| std::mem::replace(current, role) != *current);
+        self.role
+            .send_if_modified(|current| std::mem::replace(current, role) != *current);
         let mut spearhead = lock(&self.spearhead);
         if spearhead.term != leader_term {
             spearhead.term = None;
@@ -150,8 +147,7 @@ impl Agent {
     /// Returns whether a majority of the agents responded recently.
     fn has_majority(&self) -> bool {
         let period = self.config.leadership_timeout();
-        self.peers.leadership_age() <= period
-            || self.peers.count_responding_within(period) >= self.config.size() / 2
+        self.peers.leadership_age() <= period || self.peers.count_responding_within(period) >= self.config.size() / 2
     }
 
     /// Returns whether no other agent can have been elected since the leadership of `term` began: a
@@ -188,9 +184,7 @@ impl Agent {
     /// The log entry that begins the leadership of `term`.
     fn leadership_entry(&self, term: u64) -> LogEntry {
         LogEntry {
-            request: Value::from(
-                json!({ ".agency": self.current_config().leader_configuration(term) }),
-            ),
+            request: Value::from(json!({ ".agency": self.current_config().leader_configuration(term) })),
             client_id: None,
             epoch_millis: now_millis(),
         }
@@ -237,10 +231,7 @@ pub struct AgentGuard {
 ///
 /// # Errors
 /// Invalid timeouts, a data directory that cannot be used or has another pool, or an openraft error.
-pub async fn start(
-    listener: impl Into<Listener>,
-    config: AgentConfig,
-) -> Result<AgentGuard, AgentError> {
+pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result<AgentGuard, AgentError> {
     let listener = listener.into();
     let url = listener
         .url(&config.endpoint, config.certificate.is_some())
@@ -249,7 +240,11 @@ pub async fn start(
     let raft_config = raft_config.map_err(|e| AgentError::Timeouts(Box::new(e)))?;
     let peers = Arc::new(PeerContacts::default());
     let own_id = node_id(&config.id);
-    let OpenedStorage { log: raft_log, machine, restarted } = open_storage(&config).await?;
+    let OpenedStorage {
+        log: raft_log,
+        machine,
+        restarted,
+    } = open_storage(&config).await?;
     let trace = RaftTrace::new(&config);
     let raft_log = raft_log.with_trace(trace.clone());
     machine.set_trace(trace.clone());
@@ -309,10 +304,14 @@ pub async fn start(
         certificate: agent.config.certificate.clone(),
     };
     let shutdown = agent.tasks.shutdown.clone();
-    agent.tasks.spawn_graceful(listener::run(listener, listener_config, shutdown));
+    agent
+        .tasks
+        .spawn_graceful(listener::run(listener, listener_config, shutdown));
     agent.tasks.spawn(election::track_role(agent.clone()));
     agent.tasks.spawn(proposer::run(agent.raft.clone(), proposed));
-    agent.tasks.spawn(compaction::run(agent.raft.clone(), agent.machine.clone()));
+    agent
+        .tasks
+        .spawn(compaction::run(agent.raft.clone(), agent.machine.clone()));
     agent.tasks.spawn(initialize_agency(agent.clone()));
     Ok(AgentGuard { agent, url })
 }
@@ -324,7 +323,9 @@ async fn open_storage(config: &AgentConfig) -> Result<OpenedStorage, AgentError>
     if !is_directory {
         return Ok(open()?);
     }
-    Ok(run_blocking(open).await.map_err(|error| AgentError::Raft(Box::new(error)))??)
+    Ok(run_blocking(open)
+        .await
+        .map_err(|error| AgentError::Raft(Box::new(error)))??)
 }
 
 /// Closes the storage and releases the data directory.
@@ -336,14 +337,21 @@ async fn close_storage(machine: StateMachine, raft_log: &RaftLog) {
 /// Checks that the pool is the one in the data directory.
 async fn check_pool(raft: &Raft, config: &AgentConfig) -> Result<(), AgentError> {
     let before = raft.with_raft_state(|state| {
-        state.membership_state.effective().voter_ids().collect::<BTreeSet<NodeId>>()
+        state
+            .membership_state
+            .effective()
+            .voter_ids()
+            .collect::<BTreeSet<NodeId>>()
     });
     let before = before.await.map_err(|e| AgentError::Raft(Box::new(e)))?;
     let pool: BTreeSet<NodeId> = config.pool.iter().map(|(id, _)| node_id(id)).collect();
     if before.is_empty() || before == pool {
         return Ok(());
     }
-    Err(AgentError::Pool { id: config.id.clone(), before: before.len() })
+    Err(AgentError::Pool {
+        id: config.id.clone(),
+        before: before.len(),
+    })
 }
 
 /// Initializes Raft in a new agency: the first agent of the pool at once, the others if it has not
@@ -361,14 +369,25 @@ async fn initialize_agency(agent: Arc<Agent>) {
         // the leader sends the log
         return;
     }
-    if agent.config.pool.first().is_some_and(|(first, _)| *first != agent.config.id) {
+    if agent
+        .config
+        .pool
+        .first()
+        .is_some_and(|(first, _)| *first != agent.config.id)
+    {
         tokio::time::sleep(agent.config.max_ping.max(Duration::from_millis(500))).await;
         if is_initialized().await {
             return;
         }
     }
     let members = agent.config.pool.iter().map(|(id, endpoint)| {
-        (node_id(id), AgentNode { agent_id: id.clone(), endpoint: endpoint.clone() })
+        (
+            node_id(id),
+            AgentNode {
+                agent_id: id.clone(),
+                endpoint: endpoint.clone(),
+            },
+        )
     });
     if let Err(error) = agent.raft.initialize(members.collect::<BTreeMap<_, _>>()).await {
         tracing::debug!(%error, "the agency is already initialized");

@@ -13,7 +13,9 @@ pub type PoolMembers = Vec<(String, String)>;
 
 /// The pool as `arangod` represents it: an object of ids and endpoints.
 pub(super) fn pool_json(members: &[(String, String)]) -> Json {
-    let members = members.iter().map(|(id, endpoint)| (id.clone(), endpoint.as_str().into()));
+    let members = members
+        .iter()
+        .map(|(id, endpoint)| (id.clone(), endpoint.as_str().into()));
     Json::Object(members.collect::<Map<_, _>>())
 }
 
@@ -51,12 +53,19 @@ impl Pool {
 
     /// Id and endpoint of an agent.
     pub fn member(&self, node: NodeId) -> Option<(String, String)> {
-        self.0.borrow().members.iter().find(|(id, _)| node_id(id) == node).cloned()
+        self.0
+            .borrow()
+            .members
+            .iter()
+            .find(|(id, _)| node_id(id) == node)
+            .cloned()
     }
 
     /// Adopts the endpoints of a configuration; unknown agents are ignored.
     pub fn update_endpoints(&self, configuration: &Json) {
-        let Some(new_pool) = configuration["pool"].as_object() else { return };
+        let Some(new_pool) = configuration["pool"].as_object() else {
+            return;
+        };
         self.0.send_if_modified(|state| {
             let mut changed = false;
             for (id, endpoint) in &mut state.members {
@@ -103,7 +112,10 @@ mod tests {
             assert_eq!((pool.members(), pool.version()), (before.clone(), 1), "{other}");
         }
         pool.update_endpoints(&json!({ "pool": { "c": "tcp://h:3", "b": "tcp://h:9" } }));
-        assert_eq!(pool.member(node_id("b")), Some(("b".to_owned(), "tcp://h:9".to_owned())));
+        assert_eq!(
+            pool.member(node_id("b")),
+            Some(("b".to_owned(), "tcp://h:9".to_owned()))
+        );
         assert_eq!((pool.members().len(), pool.version()), (2, 2));
     }
 }

@@ -28,7 +28,10 @@ pub(super) struct Rejoin {
 
 impl Rejoin {
     pub(super) fn new(rejoins: bool) -> Self {
-        Self { finished: watch::Sender::new(!rejoins), first_contact: Mutex::default() }
+        Self {
+            finished: watch::Sender::new(!rejoins),
+            first_contact: Mutex::default(),
+        }
     }
 
     fn is_finished(&self) -> bool {
@@ -56,10 +59,7 @@ impl Agent {
         let last = message.entries.last().map(|entry| entry.log_id).or(message.prev_log_id);
         let has_everything = message.leader_commit.is_some() && last >= message.leader_commit;
         let response = self.raft.append_entries(message).await?;
-        if !self.rejoin.is_finished()
-            && response == AppendEntriesResponse::Success
-            && has_everything
-        {
+        if !self.rejoin.is_finished() && response == AppendEntriesResponse::Success && has_everything {
             let first = *lock(&self.rejoin.first_contact).get_or_insert_with(Instant::now);
             if first.elapsed() >= self.config.lease() {
                 tracing::info!("agent {} has caught up after the loss of its data", self.config.id);
@@ -82,13 +82,7 @@ impl Agent {
             }
             let response = self
                 .peer_client
-                .send_json::<Option<LogId>>(
-                    &endpoint,
-                    Method::GET,
-                    &target,
-                    None::<&()>,
-                    REQUEST_TIMEOUT,
-                )
+                .send_json::<Option<LogId>>(&endpoint, Method::GET, &target, None::<&()>, REQUEST_TIMEOUT)
                 .await;
             match response {
                 Ok((status, last)) if status.is_success() && last <= candidate_last => {}

@@ -37,7 +37,13 @@ impl Spearhead {
     /// The state at the start of a leadership.
     pub(super) fn new(term: u64, store: Store, last_index: u64) -> Self {
         let cleanup_threshold = MIN_CLEANUP_SIZE;
-        Self { term: Some(term), store, last_index, clients: HashMap::new(), cleanup_threshold }
+        Self {
+            term: Some(term),
+            store,
+            last_index,
+            clients: HashMap::new(),
+            cleanup_threshold,
+        }
     }
 
     /// The store and its last index, if `term` is the current leadership.
@@ -108,9 +114,16 @@ impl Agent {
             }
             let entries = entries.into_iter().map(Arc::new).collect();
             // fails only at shutdown, when the proposer has ended
-            let _ = self.proposals.send(Batch { term, first_index: last_index + 1, entries });
+            let _ = self.proposals.send(Batch {
+                term,
+                first_index: last_index + 1,
+                entries,
+            });
         }
-        Ok(SpeculativeResults { results, depends_on_index: spearhead.last_index })
+        Ok(SpeculativeResults {
+            results,
+            depends_on_index: spearhead.last_index,
+        })
     }
 
     /// Evaluates a chunk of transactions. If one is malformed, none is accepted.
@@ -155,19 +168,21 @@ impl Agent {
 }
 
 /// Runs one transaction. Returns the entry to log, or the result if it is not accepted.
-fn evaluate(
-    store: &mut Store,
-    transaction: &Value,
-    is_last: bool,
-) -> ApiResult<Result<LogEntry, TransactionResult>> {
-    let operations = transaction.as_array().and_then(|elements| elements.first()?.as_object());
+fn evaluate(store: &mut Store, transaction: &Value, is_last: bool) -> ApiResult<Result<LogEntry, TransactionResult>> {
+    let operations = transaction
+        .as_array()
+        .and_then(|elements| elements.first()?.as_object());
     if operations.is_some_and(has_too_deep_path) {
         return Err(ApiError::agency_bad_request(PATH_TOO_DEEP));
     }
     Ok(Err(match transaction::apply(store, transaction) {
         TransactionOutcome::Applied { operations, client_id } => {
             let epoch_millis = now_millis();
-            return Ok(Ok(LogEntry { request: operations, client_id, epoch_millis }));
+            return Ok(Ok(LogEntry {
+                request: operations,
+                client_id,
+                epoch_millis,
+            }));
         }
         TransactionOutcome::PreconditionFailed { .. } => TransactionResult::PreconditionFailed,
         TransactionOutcome::Forbidden => TransactionResult::Forbidden,
@@ -185,8 +200,7 @@ fn evaluate(
 /// Returns whether a path of the operations exceeds the limit.
 pub(super) fn has_too_deep_path(operations: &Object) -> bool {
     operations.keys().any(|path| {
-        path.len() > MAX_PATH_SEGMENTS
-            && path.split('/').filter(|s| !s.is_empty()).count() > MAX_PATH_SEGMENTS
+        path.len() > MAX_PATH_SEGMENTS && path.split('/').filter(|s| !s.is_empty()).count() > MAX_PATH_SEGMENTS
     })
 }
 

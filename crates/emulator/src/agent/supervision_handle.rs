@@ -32,7 +32,9 @@ pub(crate) struct LeadershipLost;
 
 impl AgentGuard {
     pub(crate) fn supervision_handle(&self) -> SupervisionHandle {
-        SupervisionHandle { agent: Arc::clone(&self.agent) }
+        SupervisionHandle {
+            agent: Arc::clone(&self.agent),
+        }
     }
 }
 
@@ -42,14 +44,19 @@ impl SupervisionHandle {
         let mut role = self.agent.role.subscribe();
         let elected = role.wait_for(|role| matches!(role, RaftRole::Leader { .. }));
         let role = self.agent.tasks.shutdown.run_until_cancelled(elected).await?.ok()?;
-        Some(Leadership { agent: Arc::clone(&self.agent), term: role.leader_term()? })
+        Some(Leadership {
+            agent: Arc::clone(&self.agent),
+            term: role.leader_term()?,
+        })
     }
 }
 
 impl AgencyAccess for Leadership {
     fn tree(&self) -> RoundResult<Tree> {
         let snapshot = lock(&self.agent.spearhead).snapshot(self.term);
-        snapshot.map(|(store, _)| Tree::new(store.root().clone())).ok_or(LeadershipLost)
+        snapshot
+            .map(|(store, _)| Tree::new(store.root().clone()))
+            .ok_or(LeadershipLost)
     }
 
     fn transient(&self) -> Tree {
@@ -103,10 +110,7 @@ impl Leadership {
     }
 
     /// Waits for commits since the last call.
-    pub(crate) async fn next_commit(
-        &self,
-        commits: &mut watch::Receiver<AgencyLogPosition>,
-    ) -> RoundResult {
+    pub(crate) async fn next_commit(&self, commits: &mut watch::Receiver<AgencyLogPosition>) -> RoundResult {
         let mut role = self.agent.role.subscribe();
         tokio::select! {
             biased;

@@ -74,16 +74,18 @@ impl CoordinatorBackend for Member {
     }
 
     fn agency_state(&self) -> BoxFuture<'_, ApiResult<Json>> {
-        Box::pin(
-            async move { self.agency.client.state().await.map_err(|error| unavailable(&error)) },
-        )
+        Box::pin(async move { self.agency.client.state().await.map_err(|error| unavailable(&error)) })
     }
 
     fn heartbeats(&self) -> BoxFuture<'_, ApiResult<Json>> {
         Box::pin(async move {
             let trees = self.agency.client.transient(&[json!([HEARTBEATS])]).await;
             let trees = trees.map_err(|error| unavailable(&error))?;
-            Ok(trees.first().and_then(|tree| tree.pointer(HEARTBEATS)).cloned().unwrap_or_default())
+            Ok(trees
+                .first()
+                .and_then(|tree| tree.pointer(HEARTBEATS))
+                .cloned()
+                .unwrap_or_default())
         })
     }
 

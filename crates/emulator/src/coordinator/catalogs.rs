@@ -23,7 +23,11 @@ pub(super) fn routes() -> Routes<Coordinator> {
     LISTS.into_iter().fold(Routes::new(), |routes, (path, list)| {
         // a creation is valid but not implemented, so it must not get status 405
         routes.any(path, move |this, request| async move {
-            if request.is_read() { list(&this, &request) } else { Err(fallback_error(&request)) }
+            if request.is_read() {
+                list(&this, &request)
+            } else {
+                Err(fallback_error(&request))
+            }
         })
     })
 }
@@ -34,7 +38,9 @@ fn views(coordinator: &Coordinator, request: &ApiRequest) -> ApiResult {
 
     let summaries = views.map(|(_, view)| {
         let properties = ["id", "name", "type", "globallyUniqueId"].into_iter();
-        properties.filter_map(|key| Some((key, Json::from(view.at(key).value()?)))).collect()
+        properties
+            .filter_map(|key| Some((key, Json::from(view.at(key).value()?))))
+            .collect()
     });
     http_json::result(summaries.collect::<Vec<Json>>())
 }
@@ -57,6 +63,9 @@ mod tests {
         let view = json!({"id": "9", "name": "v", "type": "arangosearch", "links": {}});
         cluster.set("/arango/Plan/Views/_system/9", view);
         let listed = coordinator.send("GET /_api/view", None).await.1;
-        assert_eq!(listed["result"], json!([{"id": "9", "name": "v", "type": "arangosearch"}]));
+        assert_eq!(
+            listed["result"],
+            json!([{"id": "9", "name": "v", "type": "arangosearch"}])
+        );
     }
 }

@@ -26,8 +26,12 @@ const DEFAULT_TTL: Duration = Duration::from_secs(30);
 pub(super) fn routes() -> Routes<Coordinator> {
     Routes::<Coordinator>::new()
         .post("/_api/cursor", async |this, request| this.create_cursor(&request).await)
-        .post("/_api/cursor/{id}", async |this, request| this.cursors.next_batch(&request))
-        .put("/_api/cursor/{id}", async |this, request| this.cursors.next_batch(&request))
+        .post("/_api/cursor/{id}", async |this, request| {
+            this.cursors.next_batch(&request)
+        })
+        .put("/_api/cursor/{id}", async |this, request| {
+            this.cursors.next_batch(&request)
+        })
         .delete("/_api/cursor/{id}", async |this, request| this.cursors.delete(&request))
 }
 
@@ -64,8 +68,9 @@ impl Coordinator {
 
         let start = Instant::now();
         let (text, fail_on_warning) = (body.query.unwrap_or_default(), options.fail_on_warning);
-        let result =
-            self.run_query(request, text, parameters, fail_on_warning == Some(true)).await?;
+        let result = self
+            .run_query(request, text, parameters, fail_on_warning == Some(true))
+            .await?;
 
         let ttl = body.ttl.filter(|&seconds| seconds > 0.0);
         let ttl = ttl.map(|seconds| Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX));
@@ -115,8 +120,7 @@ fn extra(result: &QueryResult, duration: Duration, has_full_count: bool) -> Valu
     }
 
     let warnings = result.warnings.iter();
-    let warnings =
-        warnings.map(|warning| json!({ "code": warning.number(), "message": warning.to_string() }));
+    let warnings = warnings.map(|warning| json!({ "code": warning.number(), "message": warning.to_string() }));
     json!({ "warnings": warnings.collect::<Vec<_>>(), "stats": stats }).into()
 }
 
@@ -130,7 +134,11 @@ struct CursorKey {
 
 impl CursorKey {
     fn new(request: &ApiRequest, id: &str) -> Self {
-        Self { id: id.to_owned(), database: request.database.clone(), user: request.user.clone() }
+        Self {
+            id: id.to_owned(),
+            database: request.database.clone(),
+            user: request.user.clone(),
+        }
     }
 }
 
@@ -168,12 +176,7 @@ impl Cursors {
     }
 
     /// Takes a batch from the cursor, and stores the cursor if it has more.
-    fn respond_with_batch(
-        &self,
-        key: CursorKey,
-        mut cursor: Cursor,
-        status: StatusCode,
-    ) -> Response {
+    fn respond_with_batch(&self, key: CursorKey, mut cursor: Cursor, status: StatusCode) -> Response {
         let batch: Vec<Value> = cursor.remaining.by_ref().take(cursor.batch_size).collect();
         let has_more = cursor.remaining.len() > 0;
 
@@ -192,7 +195,13 @@ impl Cursors {
         let mut cursors = self.unexpired();
         if has_more {
             body.ensure_object().insert("id".into(), key.id.as_str().into());
-            cursors.insert(key, Cursor { last_use: Instant::now(), ..cursor });
+            cursors.insert(
+                key,
+                Cursor {
+                    last_use: Instant::now(),
+                    ..cursor
+                },
+            );
         }
         response::value(status, &body)
     }
@@ -220,7 +229,10 @@ mod tests {
             user: Some(user.into()),
             ..parse_request(line, body)
         };
-        coordinator.respond(request("ann", "POST /_api/cursor", Some(body))).await.unwrap();
+        coordinator
+            .respond(request("ann", "POST /_api/cursor", Some(body)))
+            .await
+            .unwrap();
         let id = coordinator.cursors.unexpired().keys().next().unwrap().id.clone();
 
         for (method, status) in [("PUT", 200), ("DELETE", 202)] {

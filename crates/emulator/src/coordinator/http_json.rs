@@ -72,7 +72,11 @@ impl JsonBody {
 
     /// As [`Self::read`], but an empty body counts as an empty object.
     pub(super) async fn read_or_empty(request: &ApiRequest) -> ApiResult<Self> {
-        if request.body()?.is_empty() { Ok(Self::default()) } else { Self::read(request).await }
+        if request.body()?.is_empty() {
+            Ok(Self::default())
+        } else {
+            Self::read(request).await
+        }
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&Json> {
@@ -107,7 +111,8 @@ impl JsonBody {
     }
 
     pub(super) fn required_string(&self, name: &str) -> ApiResult<&str> {
-        self.string(name)?.ok_or_else(|| bad_request(format!("'{name}' is missing")))
+        self.string(name)?
+            .ok_or_else(|| bad_request(format!("'{name}' is missing")))
     }
 
     fn typed<'a, T>(
@@ -117,7 +122,9 @@ impl JsonBody {
         convert: impl FnOnce(&'a Json) -> Option<T>,
     ) -> ApiResult<Option<T>> {
         let Some(value) = self.get(name) else { return Ok(None) };
-        convert(value).map(Some).ok_or_else(|| bad_request(format!("'{name}' must be {expected}")))
+        convert(value)
+            .map(Some)
+            .ok_or_else(|| bad_request(format!("'{name}' must be {expected}")))
     }
 }
 

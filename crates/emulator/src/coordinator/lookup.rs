@@ -19,9 +19,7 @@ pub(super) fn child_at<'a>(tree: &'a Tree, path: &str, key: &str) -> Option<&'a 
 
 /// The result of an operation of several servers, from their reports in Current: `None` while one is missing,
 /// otherwise the first error message.
-pub(super) fn combined_result<'a>(
-    reports: impl Iterator<Item = Option<&'a Value>>,
-) -> Option<Result<(), String>> {
+pub(super) fn combined_result<'a>(reports: impl Iterator<Item = Option<&'a Value>>) -> Option<Result<(), String>> {
     let mut is_complete = true;
     for report in reports {
         match report {
@@ -55,7 +53,11 @@ pub(super) fn check_server_count(required: u64, available: usize) -> ApiResult<(
         return Ok(());
     }
     let detail = format!("{required} DB-servers are required, {available} available");
-    Err(ApiError::standard_with_detail(StatusCode::INTERNAL_SERVER_ERROR, 1487, &detail))
+    Err(ApiError::standard_with_detail(
+        StatusCode::INTERNAL_SERVER_ERROR,
+        1487,
+        &detail,
+    ))
 }
 
 /// Resolves the id or short name of a DB-server in the Plan.
@@ -79,7 +81,10 @@ pub(super) fn is_valid_name(name: &str, max_bytes: usize, is_system: bool) -> bo
 /// The DB-servers in Current that have not failed.
 pub(super) fn running_db_servers(tree: &Tree) -> Vec<ServerId> {
     let current = tree.children("/arango/Current/DBServers").map(|(id, _)| id);
-    current.filter(|id| !tree.has(&paths::failed_server(id))).map(ServerId::from).collect()
+    current
+        .filter(|id| !tree.has(&paths::failed_server(id)))
+        .map(ServerId::from)
+        .collect()
 }
 
 /// The running DB-servers that may get new shards: they are not cleaned out, nor about to be.

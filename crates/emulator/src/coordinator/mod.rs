@@ -52,9 +52,7 @@ use crate::environment;
 use agencysh_client::{JwtSecret, Outcome};
 use agencysh_model::{ServerId, Transaction, Tree};
 use backend::{CommitIndexReader, CoordinatorBackend, PeerResponse};
-pub use bootstrap::{
-    BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor,
-};
+pub use bootstrap::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor};
 use cursors::Cursors;
 use http_json::{not_found, request_timeout};
 use ids::ReservedIds;
@@ -76,7 +74,9 @@ static ROUTES: LazyLock<Routes<Coordinator>> = LazyLock::new(|| {
         .merge(documents::routes())
         .merge(logs::routes())
         .merge(users::routes())
-        .get("/_api/replication/clusterInventory", async |this, request| this.inventory(&request))
+        .get("/_api/replication/clusterInventory", async |this, request| {
+            this.inventory(&request)
+        })
         .any("/_admin/deployment/id", async |this, _| this.deployment_id())
         .any("/_admin/support-info", async |this, _| this.support_info())
         .fallback(async |_, request| Err(fallback_error(&request)))
@@ -142,9 +142,7 @@ impl Coordinator {
         let tree = self.view().tree();
         match segments[..] {
             ["_api", "collection", _, "truncate" | "responsibleShard"] => Ok(()),
-            ["_api", "collection" | "database" | "index", ..]
-                if !request.is_read() && tree.is_read_only() =>
-            {
+            ["_api", "collection" | "database" | "index", ..] if !request.is_read() && tree.is_read_only() => {
                 Err(ApiError::standard(StatusCode::FORBIDDEN, 11))
             }
             ["_api", "log", ..] if !tree.uses_replication2(&request.database) => {
@@ -176,7 +174,9 @@ impl Coordinator {
     async fn catch_up(&self) {
         let request = async {
             let index = self.backend.commit_index().await;
-            index.inspect_err(|e| tracing::debug!(error = %e, "using a possibly stale tree")).ok()
+            index
+                .inspect_err(|e| tracing::debug!(error = %e, "using a possibly stale tree"))
+                .ok()
         };
         if let Some(index) = self.commit_index.read(request).await {
             self.view().catch_up(index).await;
@@ -207,10 +207,7 @@ impl Coordinator {
 
     /// Runs the transaction that `prepare` creates for the local tree, and returns the value with it. After
     /// a failed precondition, repeats this with a newer tree.
-    async fn read_and_write<T>(
-        &self,
-        prepare: impl Fn(&Tree) -> ApiResult<(Transaction, T)>,
-    ) -> ApiResult<T> {
+    async fn read_and_write<T>(&self, prepare: impl Fn(&Tree) -> ApiResult<(Transaction, T)>) -> ApiResult<T> {
         for _ in 0..MAX_WRITE_ATTEMPTS {
             let index = self.view().index();
             let (transaction, value) = prepare(&self.view().tree())?;
@@ -224,11 +221,7 @@ impl Coordinator {
     }
 
     /// Sends `GET target` to servers, given by id and endpoint, at the same time.
-    async fn probe_all(
-        &self,
-        servers: Vec<(String, String)>,
-        target: &str,
-    ) -> Vec<(String, String, PeerResponse)> {
+    async fn probe_all(&self, servers: Vec<(String, String)>, target: &str) -> Vec<(String, String, PeerResponse)> {
         let mut probes = JoinSet::new();
         for (id, endpoint) in servers {
             let (backend, target) = (Arc::clone(&self.backend), target.to_owned());
@@ -257,11 +250,7 @@ impl Coordinator {
     }
 
     /// Calls `find` for each new tree until it returns something or the timeout expires.
-    async fn wait_for<T>(
-        &self,
-        timeout: Duration,
-        mut find: impl FnMut(&Tree) -> Option<T>,
-    ) -> Option<T> {
+    async fn wait_for<T>(&self, timeout: Duration, mut find: impl FnMut(&Tree) -> Option<T>) -> Option<T> {
         let mut changes = self.view().changes();
         let waiting = async {
             loop {
@@ -283,16 +272,15 @@ impl Coordinator {
         result: impl Fn(&Tree) -> Option<Result<(), String>>,
     ) -> ApiResult<()> {
         let result = self.wait_for(self.timing.completion_timeout, result).await;
-        result.ok_or_else(|| request_timeout(message))?.map_err(ApiError::internal)
+        result
+            .ok_or_else(|| request_timeout(message))?
+            .map_err(ApiError::internal)
     }
 
     /// As [`Self::wait_for_result`], until a condition holds.
-    async fn wait_until(
-        &self,
-        message: impl Into<String>,
-        condition: impl Fn(&Tree) -> bool,
-    ) -> ApiResult<()> {
-        self.wait_for_result(message, |tree| condition(tree).then_some(Ok(()))).await
+    async fn wait_until(&self, message: impl Into<String>, condition: impl Fn(&Tree) -> bool) -> ApiResult<()> {
+        self.wait_for_result(message, |tree| condition(tree).then_some(Ok(())))
+            .await
     }
 }
 
@@ -302,15 +290,13 @@ fn fallback_error(request: &ApiRequest) -> ApiError {
     let segments = request.path.decoded_segments();
     let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();
     match segments[..] {
-        ["_admin", "cluster", ..] | ["_api", "cluster" | "database" | "index" | "user", ..] => {
-            unknown_path(path)
-        }
+        ["_admin", "cluster", ..] | ["_api", "cluster" | "database" | "index" | "user", ..] => unknown_path(path),
         ["_api", "foxx", ..] => ApiError::forbidden("service API disabled"),
         [
             "_api",
-            "aqlfunction" | "batch" | "control_pseudo" | "cursor" | "edges" | "explain" | "export"
-            | "gharial" | "import" | "query" | "query-cache" | "replication" | "simple" | "tasks"
-            | "transaction" | "traversal" | "ttl" | "view" | "wal",
+            "aqlfunction" | "batch" | "control_pseudo" | "cursor" | "edges" | "explain" | "export" | "gharial"
+            | "import" | "query" | "query-cache" | "replication" | "simple" | "tasks" | "transaction" | "traversal"
+            | "ttl" | "view" | "wal",
             ..,
         ] => documents_not_supported(path),
         _ => ApiError::NotImplemented { path: path.clone() },

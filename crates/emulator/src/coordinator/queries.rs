@@ -75,11 +75,7 @@ impl Coordinator {
         })
     }
 
-    async fn execute_query(
-        &self,
-        prepared: &PreparedQuery,
-        dry_run: bool,
-    ) -> ApiResult<QueryResult> {
+    async fn execute_query(&self, prepared: &PreparedQuery, dry_run: bool) -> ApiResult<QueryResult> {
         let (query, documents) = (Arc::clone(&prepared.query), Arc::clone(&prepared.documents));
         let mut rng = StdRng::seed_from_u64(prepared.random_seed);
         let random = Box::new(move || rng.random());
@@ -114,8 +110,9 @@ impl Coordinator {
             dry_run,
         };
 
-        let outcomes =
-            self.write_documents(collection, write.kind, &write.elements, options).await?;
+        let outcomes = self
+            .write_documents(collection, write.kind, &write.elements, options)
+            .await?;
         let results = outcomes.into_iter().map(|outcome| match outcome {
             Ok(result) => Ok(Some(result)),
             Err(_) if write.options.ignore_errors => Ok(None),
@@ -126,9 +123,7 @@ impl Coordinator {
 }
 
 /// Runs a step of a query where it does not delay heartbeats and other requests.
-async fn compute<T: Send + 'static>(
-    step: impl FnOnce() -> Result<T, QueryError> + Send + 'static,
-) -> ApiResult<T> {
+async fn compute<T: Send + 'static>(step: impl FnOnce() -> Result<T, QueryError> + Send + 'static) -> ApiResult<T> {
     let result = tasks::run_blocking(step).await;
     Ok(result.map_err(|error| ApiError::internal(format!("the query has failed: {error}")))??)
 }

@@ -64,7 +64,14 @@ impl User {
         let salt = environment::uuid().to_string();
         let hash = password_hash(&salt, "");
         let (extra, databases) = (json!({}), BTreeMap::new());
-        Self { user: name.to_owned(), active: true, extra, salt, hash, databases }
+        Self {
+            user: name.to_owned(),
+            active: true,
+            extra,
+            salt,
+            hash,
+            databases,
+        }
     }
 
     /// The first user of a cluster.
@@ -107,8 +114,7 @@ impl User {
     }
 
     fn collection_level(&self, database: &str, collection: &str) -> AccessLevel {
-        let level =
-            |database: &str, name| self.databases.get(database)?.collections.get(name).copied();
+        let level = |database: &str, name| self.databases.get(database)?.collections.get(name).copied();
         let own = level(database, collection).or_else(|| level(database, WILDCARD));
         own.unwrap_or_else(|| self.level(database))
     }
@@ -127,7 +133,9 @@ fn users(tree: &Tree) -> Vec<User> {
     if !tree.has(USERS) {
         return vec![User::root()];
     }
-    let users = tree.children(USERS).map(|(_, user)| serde_json::from_value(user.into()));
+    let users = tree
+        .children(USERS)
+        .map(|(_, user)| serde_json::from_value(user.into()));
     users.filter_map(Result::ok).collect()
 }
 
@@ -164,23 +172,32 @@ pub(super) fn routes() -> Routes<Coordinator> {
             .delete(path, async |this, request| this.revoke(&request).await);
     }
     routes
-        .get("/_api/user/{user}/database", async |this, request| this.list_levels(&request))
+        .get("/_api/user/{user}/database", async |this, request| {
+            this.list_levels(&request)
+        })
         // an unknown user is reported first
-        .other_methods(async |this, request| {
-            this.named_user(&request).and(Err(ApiError::MethodNotSupported))
-        })
-        .any("/_api/user/{user}/database/{database}/{collection}/{*rest}", async |this, request| {
-            this.named_user(&request).and(Err(unknown_path(&request.path.text)))
-        })
+        .other_methods(async |this, request| this.named_user(&request).and(Err(ApiError::MethodNotSupported)))
+        .any(
+            "/_api/user/{user}/database/{database}/{collection}/{*rest}",
+            async |this, request| this.named_user(&request).and(Err(unknown_path(&request.path.text))),
+        )
         .get("/_api/user", async |this, _| this.list_users())
         .post("/_api/user", async |this, request| this.create_user(&request).await)
         .get("/_api/user/{user}", async |this, request| {
             http_json::ok(this.named_user(&request)?.summary())
         })
-        .post("/_api/user/{user}", async |this, request| this.check_password(&request).await)
-        .put("/_api/user/{user}", async |this, request| this.update_user(&request).await)
-        .patch("/_api/user/{user}", async |this, request| this.update_user(&request).await)
-        .delete("/_api/user/{user}", async |this, request| this.delete_user(&request).await)
+        .post("/_api/user/{user}", async |this, request| {
+            this.check_password(&request).await
+        })
+        .put("/_api/user/{user}", async |this, request| {
+            this.update_user(&request).await
+        })
+        .patch("/_api/user/{user}", async |this, request| {
+            this.update_user(&request).await
+        })
+        .delete("/_api/user/{user}", async |this, request| {
+            this.delete_user(&request).await
+        })
         // users are read from the agency for each request, so there is nothing to reload
         .post("/_admin/auth/reload", async |_, _| http_json::ok(json!({})))
         .post("/_open/auth", async |this, request| this.log_in(&request).await)
@@ -197,8 +214,7 @@ impl Coordinator {
     /// `POST /_open/auth`: a session token for a user with a password.
     async fn log_in(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
-        let (name, password) =
-            (body.required_string("username")?, body.required_string("password")?);
+        let (name, password) = (body.required_string("username")?, body.required_string("password")?);
         if !AgencyUsers(self.view().clone()).has_password(name, password) {
             return Err(ApiError::numbered(StatusCode::UNAUTHORIZED, 401, "Wrong credentials"));
         }
@@ -233,7 +249,9 @@ impl Coordinator {
     pub(crate) fn authorize(&self, request: &ApiRequest) -> ApiResult<()> {
         let Some(name) = &request.user else { return Ok(()) };
         let unauthorized = ApiError::Unauthorized { silent: false };
-        let Ok(user) = find_user(&self.view().tree(), name) else { return Err(unauthorized) };
+        let Ok(user) = find_user(&self.view().tree(), name) else {
+            return Err(unauthorized);
+        };
         let is_read = request.is_read();
         // decoded as for the lookup, so that `/%5fapi` is as protected as `/_api`
         let segments = request.path.decoded_segments();
@@ -248,9 +266,7 @@ impl Coordinator {
             | ["_api", "cluster", "agency-dump" | "cluster-info", ..]
             | ["_admin", "support-info"] => Some(SYSTEM_DATABASE),
             // the entries of a shard's log are its documents
-            ["_api", "log", _, "head" | "tail" | "slice" | "poll" | "entry", ..] => {
-                Some(SYSTEM_DATABASE)
-            }
+            ["_api", "log", _, "head" | "tail" | "slice" | "poll" | "entry", ..] => Some(SYSTEM_DATABASE),
             ["_admin", ..] | ["_api", "database", ..] if !is_read => Some(SYSTEM_DATABASE),
             // see `authorize_documents`
             ["_api", "collection", _, "truncate" | "responsibleShard"] => None,
@@ -269,21 +285,13 @@ impl Coordinator {
     }
 
     /// Checks whether the user of a request may read or write the documents of a collection.
-    pub(super) fn authorize_documents(
-        &self,
-        request: &ApiRequest,
-        collection: &str,
-        access: Access,
-    ) -> ApiResult<()> {
+    pub(super) fn authorize_documents(&self, request: &ApiRequest, collection: &str, access: Access) -> ApiResult<()> {
         let Some(name) = &request.user else { return Ok(()) };
-        let user = find_user(&self.view().tree(), name)
-            .map_err(|_| ApiError::Unauthorized { silent: false })?;
+        let user = find_user(&self.view().tree(), name).map_err(|_| ApiError::Unauthorized { silent: false })?;
 
         match (user.collection_level(&request.database, collection), access) {
             (AccessLevel::None, _) => Err(ApiError::standard(StatusCode::FORBIDDEN, 11)),
-            (AccessLevel::Ro, Access::Write) => {
-                Err(ApiError::standard(StatusCode::FORBIDDEN, 1004))
-            }
+            (AccessLevel::Ro, Access::Write) => Err(ApiError::standard(StatusCode::FORBIDDEN, 1004)),
             _ => Ok(()),
         }
     }
@@ -296,9 +304,11 @@ impl Coordinator {
     ) -> ApiResult<bool> {
         let root = User::root();
         if !self.view().tree().has(USERS) {
-            self.write(Transaction::new().set(root.path(), &root).when_missing(USERS)).await?;
+            self.write(Transaction::new().set(root.path(), &root).when_missing(USERS))
+                .await?;
         }
-        self.write(condition(Transaction::new().set(user.path(), user), user.path())).await
+        self.write(condition(Transaction::new().set(user.path(), user), user.path()))
+            .await
     }
 
     async fn change_user(&self, user: &User) -> ApiResult<()> {
@@ -318,7 +328,10 @@ impl Coordinator {
         let given = body.get("users").and_then(Json::as_array).cloned().unwrap_or_default();
         let given = given.into_iter().map(|user| JsonBody(object(user)));
         for fields in given {
-            let name = fields.string("username")?.or(fields.string("user")?).unwrap_or(ROOT_USER);
+            let name = fields
+                .string("username")?
+                .or(fields.string("user")?)
+                .unwrap_or(ROOT_USER);
             let mut user = match find_user(&self.view().tree(), name) {
                 Ok(user) => user,
                 Err(_) => User::new(name).apply(&fields)?,
@@ -403,8 +416,7 @@ impl Coordinator {
         let mut user = self.named_user(request)?;
         let body = JsonBody::read(request).await?;
         let level = serde_json::from_value(body.get("grant").cloned().unwrap_or_default());
-        let level: AccessLevel =
-            level.map_err(|_| bad_request("'grant' must be \"rw\", \"ro\" or \"none\""))?;
+        let level: AccessLevel = level.map_err(|_| bad_request("'grant' must be \"rw\", \"ro\" or \"none\""))?;
         let (database, collection) = access_target(request);
         user.set_level(database, collection, Some(level));
         self.change_user(&user).await?;
@@ -442,8 +454,18 @@ mod tests {
             ("GET /_api/user/a%2Fb", json!(null), 200, None),
             ("PATCH /_api/user/a%2Fb", json!({"extra": {"x": 1}}), 200, None),
             ("PUT /_api/user/nope", json!({}), 404, Some(1703)),
-            ("PUT /_api/user/a%2Fb/database/_system", json!({"grant": "ro"}), 200, None),
-            ("PUT /_api/user/a%2Fb/database/_system", json!({"grant": "all"}), 400, Some(10)),
+            (
+                "PUT /_api/user/a%2Fb/database/_system",
+                json!({"grant": "ro"}),
+                200,
+                None,
+            ),
+            (
+                "PUT /_api/user/a%2Fb/database/_system",
+                json!({"grant": "all"}),
+                400,
+                Some(10),
+            ),
         ] {
             let (code, response) = coordinator.send(request, Some(body)).await;
             assert_eq!(

@@ -38,12 +38,7 @@ pub(crate) struct DbServer {
 }
 
 impl DbServer {
-    pub(crate) fn new(
-        member: Arc<Member>,
-        logs: LogStore,
-        shards: ShardStore,
-        timing: MemberTiming,
-    ) -> Arc<Self> {
+    pub(crate) fn new(member: Arc<Member>, logs: LogStore, shards: ShardStore, timing: MemberTiming) -> Arc<Self> {
         let (handle, engine) = LogEngine::new(Arc::clone(&member), logs, timing);
         let shards = Shards::new(Arc::clone(&member), shards, timing);
         Arc::new(Self {
@@ -57,7 +52,8 @@ impl DbServer {
 
     pub(crate) fn has_database(&self, name: &str) -> bool {
         let tree = self.member.view.tree();
-        tree.children("/arango/Plan/Databases").any(|(planned, _)| planned == name)
+        tree.children("/arango/Plan/Databases")
+            .any(|(planned, _)| planned == name)
     }
 
     /// Runs the replicated logs and the shards until a store fails.

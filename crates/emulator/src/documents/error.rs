@@ -57,9 +57,7 @@ impl DocumentError {
         let standard = error_code(self.status_and_number().1).map_or("", |error| error.message);
         match self {
             Self::KeyExists(key) => {
-                format!(
-                    "{standard} - in index primary of type primary over '_key'; conflicting key: {key}"
-                )
+                format!("{standard} - in index primary of type primary over '_key'; conflicting key: {key}")
             }
             Self::TooDeep => format!("a document is nested more than {MAX_DEPTH} levels deep"),
             _ => standard.to_owned(),

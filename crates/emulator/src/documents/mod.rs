@@ -68,14 +68,21 @@ impl ShardName {
 
     /// Path of its entry in Current.
     pub(crate) fn current(&self) -> String {
-        format!("{}/{}", paths::current_collection(&self.database, &self.collection), self.shard)
+        format!(
+            "{}/{}",
+            paths::current_collection(&self.database, &self.collection),
+            self.shard
+        )
     }
 
     /// Its replicated log; `None` with replication version 1.
     pub(crate) fn log(&self, tree: &Tree) -> Option<LogName> {
         let mut logs = tree.shard_logs(&self.database, &self.collection).into_iter();
         let (_, log) = logs.find(|(shard, _)| **shard == *self.shard)?;
-        Some(LogName { database: self.database.clone(), log })
+        Some(LogName {
+            database: self.database.clone(),
+            log,
+        })
     }
 
     /// Its planned leader, even one that has to resign.

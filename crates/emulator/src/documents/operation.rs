@@ -136,15 +136,22 @@ impl Operation {
             Self::Read(items) => {
                 return (items.iter().map(|item| item.find(documents).cloned()).collect(), None);
             }
-            Self::Truncate { .. } => {
-                (vec![Ok(Value::Null)], documents.keys().map(|key| (key.clone(), None)).collect())
-            }
+            Self::Truncate { .. } => (
+                vec![Ok(Value::Null)],
+                documents.keys().map(|key| (key.clone(), None)).collect(),
+            ),
             Self::Write(write) => write.evaluate(replica.documents_before(write.id)),
         };
 
         let write_id = self.write_id();
         let is_new = !changed.is_empty() && !write_id.is_some_and(|id| replica.has_applied(id));
-        (outcomes, is_new.then_some(Change { write_id, documents: changed }))
+        (
+            outcomes,
+            is_new.then_some(Change {
+                write_id,
+                documents: changed,
+            }),
+        )
     }
 }
 
@@ -169,8 +176,7 @@ struct Versions {
 
 impl Write {
     fn evaluate(&self, mut documents: Object) -> (Vec<Outcome>, NewVersions) {
-        let ignores_existing =
-            self.kind == WriteKind::Insert && self.options.overwrite_mode == OverwriteMode::Ignore;
+        let ignores_existing = self.kind == WriteKind::Insert && self.options.overwrite_mode == OverwriteMode::Ignore;
         let (mut outcomes, mut has_effect) = (Vec::new(), false);
 
         for (position, item) in self.items.iter().enumerate() {
@@ -197,15 +203,13 @@ impl Write {
 
         // also the keys of the items that have failed: a repeated write must find them as the first attempt did
         let keys = self.items.iter().map(|item| &item.key);
-        (outcomes, keys.map(|key| (key.clone(), documents.get(key).cloned())).collect())
+        (
+            outcomes,
+            keys.map(|key| (key.clone(), documents.get(key).cloned())).collect(),
+        )
     }
 
-    fn versions(
-        &self,
-        item: &Item,
-        position: usize,
-        documents: &Object,
-    ) -> Result<Versions, DocumentError> {
+    fn versions(&self, item: &Item, position: usize, documents: &Object) -> Result<Versions, DocumentError> {
         let (kind, old) = match (self.kind, documents.get(&item.key), self.options.overwrite_mode) {
             (WriteKind::Insert, None, _) => (WriteKind::Insert, None),
             (WriteKind::Insert, old, OverwriteMode::Replace) => (WriteKind::Replace, old),
@@ -215,24 +219,38 @@ impl Write {
         };
 
         let mut new = match (kind, old) {
-            (WriteKind::Remove, _) => return Ok(Versions { old: old.cloned(), new: None }),
+            (WriteKind::Remove, _) => {
+                return Ok(Versions {
+                    old: old.cloned(),
+                    new: None,
+                });
+            }
             (WriteKind::Update, Some(old)) => self.merged(old, &item.body),
             _ => item.body.clone(),
         };
         let id = format!("{}/{}", self.collection, item.key);
         let revision = format!("_{:x}-{position:x}", self.id);
-        let meta = [id.as_str().into(), Value::String(item.key.clone()), revision.as_str().into()];
+        let meta = [
+            id.as_str().into(),
+            Value::String(item.key.clone()),
+            revision.as_str().into(),
+        ];
         for (name, value) in META.into_iter().zip(meta) {
             new.ensure_object().insert(name.into(), value);
         }
 
         self.check(old, &new)?;
-        Ok(Versions { old: old.cloned(), new: Some(new) })
+        Ok(Versions {
+            old: old.cloned(),
+            new: Some(new),
+        })
     }
 
     /// Applies the patch of an update.
     fn merged(&self, stored: &Value, patch: &Value) -> Value {
-        let Value::Object(patch) = patch else { return patch.clone() };
+        let Value::Object(patch) = patch else {
+            return patch.clone();
+        };
         let mut merged = stored.as_object().cloned().unwrap_or_default();
 
         for (name, value) in patch.iter() {
@@ -255,9 +273,16 @@ impl Write {
             return Err(DocumentError::InvalidEdge);
         }
 
-        let moves =
-            |old| self.shard_keys.iter().any(|name| shard_key(old, name) != shard_key(new, name));
-        if old.is_some_and(moves) { Err(DocumentError::ShardKeyChanged) } else { Ok(()) }
+        let moves = |old| {
+            self.shard_keys
+                .iter()
+                .any(|name| shard_key(old, name) != shard_key(new, name))
+        };
+        if old.is_some_and(moves) {
+            Err(DocumentError::ShardKeyChanged)
+        } else {
+            Ok(())
+        }
     }
 
     /// What the HTTP API gives for a written document.

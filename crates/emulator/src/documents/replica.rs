@@ -26,7 +26,10 @@ impl Change {
     /// The change from one set of documents to another; quick if one is a modified clone of the other.
     pub(crate) fn between(before: &Object, after: &Object) -> Self {
         let documents = before.diff(after).map(|(key, _, new)| (key.clone(), new.cloned()));
-        Self { write_id: None, documents: documents.collect() }
+        Self {
+            write_id: None,
+            documents: documents.collect(),
+        }
     }
 
     /// Returns the change that undoes this one.
@@ -38,7 +41,10 @@ impl Change {
 
         let mut undo: Vec<_> = undo.collect();
         undo.reverse();
-        Self { write_id: self.write_id, documents: undo }
+        Self {
+            write_id: self.write_id,
+            documents: undo,
+        }
     }
 }
 

@@ -111,9 +111,7 @@ pub(crate) async fn crash() {
 }
 
 /// Starts a task of the current server.
-pub(crate) fn spawn<T: Send + 'static>(
-    task: impl Future<Output = T> + Send + 'static,
-) -> JoinHandle<T> {
+pub(crate) fn spawn<T: Send + 'static>(task: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
     match Node::current() {
         Some(node) => node.spawn(task),
         None => tokio::spawn(boxed(task)),
@@ -132,10 +130,12 @@ pub(crate) fn spawn_in<T: Send + 'static>(
 }
 
 /// Starts work that blocks or computes for long. In a simulation it takes no time, so that it needs no thread.
-pub(crate) fn spawn_blocking<T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> JoinHandle<T> {
-    if is_simulated() { spawn(async { work() }) } else { tokio::task::spawn_blocking(work) }
+pub(crate) fn spawn_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> JoinHandle<T> {
+    if is_simulated() {
+        spawn(async { work() })
+    } else {
+        tokio::task::spawn_blocking(work)
+    }
 }
 
 /// Starts hyper's tasks as those of the current server.
@@ -178,14 +178,23 @@ impl Environment {
     /// The threads cannot be started.
     pub fn embedded() -> io::Result<Driver> {
         let runtime = crate::runtime("embedded-servers", crate::WORKER_THREADS)?;
-        let environment =
-            Self { runtime: runtime.handle().clone(), network: Network::default(), world: None };
-        Ok(Driver { environment, threads: Threads::Own(Some(runtime)) })
+        let environment = Self {
+            runtime: runtime.handle().clone(),
+            network: Network::default(),
+            world: None,
+        };
+        Ok(Driver {
+            environment,
+            threads: Threads::Own(Some(runtime)),
+        })
     }
 
     /// A part of a simulation, with faults of its own.
     pub fn simulated(simulation: Arc<Simulation>) -> Driver {
-        Driver { environment: simulation.environment(), threads: Threads::Simulation(simulation) }
+        Driver {
+            environment: simulation.environment(),
+            threads: Threads::Simulation(simulation),
+        }
     }
 
     /// The faults of the network between the servers.
@@ -204,16 +213,18 @@ impl Environment {
 
         let reservation = PortReservation::any()?;
         let endpoint = format!("tcp://{}", loopback(reservation.port()));
-        Ok(Address { port: reservation.port(), endpoint, reservation: Some(Arc::new(reservation)) })
+        Ok(Address {
+            port: reservation.port(),
+            endpoint,
+            reservation: Some(Arc::new(reservation)),
+        })
     }
 
     /// Must be called by a task of this environment.
     pub(crate) fn listen(&self, address: &Address) -> io::Result<Listener> {
         match (&self.world, &address.reservation) {
             (Some(world), _) => Ok(Listener::Simulated(world.ports.listen(address.port))),
-            (None, Some(port)) => {
-                tokio::net::TcpListener::from_std(port.listen()?).map(Listener::Tcp)
-            }
+            (None, Some(port)) => tokio::net::TcpListener::from_std(port.listen()?).map(Listener::Tcp),
             (None, None) => Err(io::ErrorKind::AddrNotAvailable.into()),
         }
     }
@@ -239,9 +250,7 @@ impl Driver {
         let task = node.spawn(async move { drop(sender.send(task.await)) });
 
         match &self.threads {
-            Threads::Simulation(simulation) => {
-                simulation.drive(async { drop(task.await) }, deadline)?
-            }
+            Threads::Simulation(simulation) => simulation.drive(async { drop(task.await) }, deadline)?,
             Threads::Own(_) => {}
         }
         receive(&result, deadline)
@@ -264,7 +273,9 @@ impl Drop for Driver {
     /// Does not block, so that it can be dropped within another runtime: another thread joins the runtime's threads.
     /// `shutdown_background` would detach them while they end, which can crash: see [`spawn_detached`].
     fn drop(&mut self) {
-        let Threads::Own(runtime) = &mut self.threads else { return };
+        let Threads::Own(runtime) = &mut self.threads else {
+            return;
+        };
         let (sender, receiver) = mpsc::channel();
         let _ = spawn_detached("embedded-shutdown", move || drop(receiver.recv()));
         if let Err(SendError(Some(runtime))) = sender.send(runtime.take()) {

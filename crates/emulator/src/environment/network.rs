@@ -69,8 +69,7 @@ impl Network {
     /// Separates groups of servers from each other, and from all others; replaces an earlier partition.
     pub fn partition(&self, groups: &[Vec<Address>]) {
         let numbered = groups.iter().enumerate();
-        let groups = numbered
-            .flat_map(|(number, group)| group.iter().map(move |server| (server.port, number)));
+        let groups = numbered.flat_map(|(number, group)| group.iter().map(move |server| (server.port, number)));
         self.0.send_modify(|faults| faults.groups = groups.collect());
     }
 
@@ -81,12 +80,14 @@ impl Network {
 
     /// Delays every request and response that a server sends.
     pub fn delay(&self, server: &Address, delay: Duration) {
-        self.0.send_modify(|faults| faults.delays.extend([(server.port, delay)]));
+        self.0
+            .send_modify(|faults| faults.delays.extend([(server.port, delay)]));
     }
 
     /// With this probability, the server executes a request and then closes the connection without a response.
     pub fn lose_responses(&self, server: &Address, probability: f64) {
-        self.0.send_modify(|faults| faults.losses.extend([(server.port, probability)]));
+        self.0
+            .send_modify(|faults| faults.losses.extend([(server.port, probability)]));
     }
 
     /// Ends all faults.
@@ -96,8 +97,7 @@ impl Network {
 
     /// The network and the port of the current server; `None` for a client, and in a process with one server.
     fn current() -> Option<(Self, u16)> {
-        Node::with_current(|node| Some((node.environment().network.clone(), node.port()?)))
-            .flatten()
+        Node::with_current(|node| Some((node.environment().network.clone(), node.port()?))).flatten()
     }
 
     async fn wait_delay(&self, sender: u16) {
@@ -135,7 +135,9 @@ pub(crate) async fn transmit<T>(receiver: &Uri, exchange: impl Future<Output = T
 /// Runs `respond`, which makes a response of the current server; `None` if that is lost.
 pub(crate) async fn deliver<T>(respond: impl Future<Output = T>) -> Option<T> {
     let response = respond.await;
-    let Some((network, port)) = Network::current() else { return Some(response) };
+    let Some((network, port)) = Network::current() else {
+        return Some(response);
+    };
 
     network.wait_delay(port).await;
     let loss = network.0.borrow().losses.get(&port).copied();
@@ -164,11 +166,17 @@ pub(crate) struct Ports(Mutex<BTreeMap<u16, Option<mpsc::Sender<Delivery>>>>);
 impl Ports {
     pub(super) fn reserve(&self) -> io::Result<Address> {
         let mut ports = lock(&self.0);
-        let next =
-            ports.keys().next_back().map_or(Some(FIRST_SIMULATED_PORT), |last| last.checked_add(1));
+        let next = ports
+            .keys()
+            .next_back()
+            .map_or(Some(FIRST_SIMULATED_PORT), |last| last.checked_add(1));
         let port = next.ok_or(io::ErrorKind::AddrNotAvailable)?;
         ports.insert(port, None);
-        Ok(Address { port, endpoint: format!("tcp://{SIMULATED_HOST}:{port}"), reservation: None })
+        Ok(Address {
+            port,
+            endpoint: format!("tcp://{SIMULATED_HOST}:{port}"),
+            reservation: None,
+        })
     }
 
     pub(super) fn listen(&self, port: u16) -> mpsc::Receiver<Delivery> {
@@ -178,9 +186,7 @@ impl Ports {
     }
 
     /// Sends a request with an absolute URL within the simulation of the current task.
-    pub(crate) async fn request(
-        mut request: Request<Bytes>,
-    ) -> Result<Response<Bytes>, SimulatedError> {
+    pub(crate) async fn request(mut request: Request<Bytes>) -> Result<Response<Bytes>, SimulatedError> {
         let url = std::mem::take(request.uri_mut());
         if url.host() != Some(SIMULATED_HOST) || url.scheme_str() != Some("http") {
             return Err(SimulatedError::Outside);
@@ -192,11 +198,13 @@ impl Ports {
         request.headers_mut().insert(header::CONTENT_LENGTH, length.into());
 
         latency().await;
-        let listener =
-            super::with_world(|world| lock(&world.ports.0).get(&url.port_u16()?)?.clone());
+        let listener = super::with_world(|world| lock(&world.ports.0).get(&url.port_u16()?)?.clone());
         let listener = listener.flatten().ok_or(SimulatedError::Refused)?;
         let (sender, response) = oneshot::channel();
-        listener.send((request, sender)).await.map_err(|_| SimulatedError::Refused)?;
+        listener
+            .send((request, sender))
+            .await
+            .map_err(|_| SimulatedError::Refused)?;
 
         let response = response.await;
         latency().await;
@@ -221,11 +229,7 @@ mod tests {
     }
 
     /// Starts a request that takes a second; the flag tells whether it has arrived.
-    fn request(
-        environment: &Environment,
-        from: &Address,
-        to: &Address,
-    ) -> (Arc<AtomicBool>, JoinHandle<Option<()>>) {
+    fn request(environment: &Environment, from: &Address, to: &Address) -> (Arc<AtomicBool>, JoinHandle<Option<()>>) {
         let has_arrived = Arc::new(AtomicBool::new(false));
         let (flag, url) = (Arc::clone(&has_arrived), Uri::try_from(to.endpoint()).unwrap());
         let exchange = async move {
@@ -240,13 +244,16 @@ mod tests {
     fn requests_between_the_groups_of_a_partition_wait_for_its_end() {
         simulate(async |environment| {
             let [a, b, c, unlisted] = addresses(&environment);
-            environment.network().partition(&[vec![a.clone(), b.clone()], vec![c.clone()]]);
+            environment
+                .network()
+                .partition(&[vec![a.clone(), b.clone()], vec![c.clone()]]);
             let pairs = [(&a, &b), (&a, &c), (&c, &b), (&unlisted, &a), (&c, &unlisted)];
             let requests = pairs.map(|(from, to)| request(&environment, from, to));
 
             sleep(MINUTE).await;
-            let arrived =
-                requests.each_ref().map(|(has_arrived, _)| has_arrived.load(Ordering::Relaxed));
+            let arrived = requests
+                .each_ref()
+                .map(|(has_arrived, _)| has_arrived.load(Ordering::Relaxed));
             assert_eq!(arrived, [true, false, false, false, false]);
 
             environment.network().heal();
@@ -261,8 +268,7 @@ mod tests {
         simulate(async |environment| {
             let [a, b] = addresses(&environment);
             environment.network().cut(&a, &b);
-            let (forward, backward) =
-                (request(&environment, &a, &b), request(&environment, &b, &a));
+            let (forward, backward) = (request(&environment, &a, &b), request(&environment, &b, &a));
 
             sleep(MINUTE).await;
             assert!(!forward.0.load(Ordering::Relaxed));

@@ -107,11 +107,19 @@ impl Node {
     }
 
     fn adopt<T>(self: &Arc<Self>, future: Pin<Box<dyn Future<Output = T> + Send>>) -> Task<T> {
-        let counter =
-            self.environment.world.as_ref().map_or(&self.next_task, |world| &world.next_task);
+        let counter = self
+            .environment
+            .world
+            .as_ref()
+            .map_or(&self.next_task, |world| &world.next_task);
         let number = counter.fetch_add(1, Ordering::Relaxed);
         lock(&self.tasks).all.insert(number, None);
-        Task { node: Arc::clone(self), number, future: Some(future), waker: None }
+        Task {
+            node: Arc::clone(self),
+            number,
+            future: Some(future),
+            waker: None,
+        }
     }
 
     fn record(&self, number: u64, handle: AbortHandle) {
@@ -158,7 +166,9 @@ impl Node {
     fn crash(&self, panic: &(dyn Any + Send)) {
         let message = panic.downcast_ref::<String>().map(String::as_str);
         let message = message.or_else(|| panic.downcast_ref::<&str>().copied());
-        lock(&self.tasks).panic.get_or_insert_with(|| message.unwrap_or_default().to_owned());
+        lock(&self.tasks)
+            .panic
+            .get_or_insert_with(|| message.unwrap_or_default().to_owned());
         self.begin_kill();
     }
 
@@ -218,7 +228,12 @@ impl<T> Future for Task<T> {
     type Output = T;
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<T> {
-        let Self { node, number, future, waker } = self.get_mut();
+        let Self {
+            node,
+            number,
+            future,
+            waker,
+        } = self.get_mut();
         let Some(future) = future else { return Poll::Pending };
 
         let _running = node.running.read().unwrap_or_else(PoisonError::into_inner);
@@ -246,7 +261,9 @@ impl<T> Future for Task<T> {
 
 impl<T> Drop for Task<T> {
     fn drop(&mut self) {
-        let Self { node, number, future, .. } = self;
+        let Self {
+            node, number, future, ..
+        } = self;
         node.enter(|| {
             drop(future.take());
 

@@ -59,7 +59,12 @@ pub(super) struct WakeOrder {
 
 impl WakeOrder {
     pub(super) fn waker(self: &Arc<Self>, task: u64, waker: &Waker) -> Waker {
-        Arc::new(OrderedWaker { order: Arc::clone(self), task, waker: waker.clone() }).into()
+        Arc::new(OrderedWaker {
+            order: Arc::clone(self),
+            task,
+            waker: waker.clone(),
+        })
+        .into()
     }
 
     /// Holds wake-ups back until the result is dropped.
@@ -136,18 +141,23 @@ impl Simulation {
 
         // a thread of its own, because callers may be within another runtime, or have a small stack
         let published = Arc::clone(&elapsed);
-        let thread =
-            std::thread::Builder::new().name("simulation".to_owned()).stack_size(STACK_BYTES);
+        let thread = std::thread::Builder::new()
+            .name("simulation".to_owned())
+            .stack_size(STACK_BYTES);
         spawn_detached_with(thread, move || {
-            let runtime =
-                match Builder::new_current_thread().enable_time().start_paused(true).build() {
-                    Ok(runtime) => runtime,
-                    Err(error) => return drop(sender.send(Err(error))),
-                };
+            let runtime = match Builder::new_current_thread().enable_time().start_paused(true).build() {
+                Ok(runtime) => runtime,
+                Err(error) => return drop(sender.send(Err(error))),
+            };
             let start = runtime.block_on(async { tokio::time::Instant::now() });
             let _ = sender.send(Ok((runtime.handle().clone(), start)));
 
-            for Turn { until, is_wanted, ended } in queue {
+            for Turn {
+                until,
+                is_wanted,
+                ended,
+            } in queue
+            {
                 runtime.block_on(async {
                     tokio::select! {
                         biased;
@@ -168,13 +178,18 @@ impl Simulation {
             wakes: Arc::default(),
             ports: Ports::default(),
         };
-        Ok(Arc::new(Self { seed, runtime, world: Arc::new(world), elapsed, turns }))
+        Ok(Arc::new(Self {
+            seed,
+            runtime,
+            world: Arc::new(world),
+            elapsed,
+            turns,
+        }))
     }
 
     /// The simulation in which the waits under a deadline take place, if there is one.
     pub fn of(deadline: &Deadline) -> Option<Arc<Self>> {
-        let simulation: Arc<dyn Any + Send + Sync> =
-            Arc::clone(deadline.environment().simulation()?) as _;
+        let simulation: Arc<dyn Any + Send + Sync> = Arc::clone(deadline.environment().simulation()?) as _;
         simulation.downcast().ok()
     }
 
@@ -192,7 +207,11 @@ impl Simulation {
 
     pub(super) fn environment(&self) -> Environment {
         let (runtime, world) = (self.runtime.clone(), Some(Arc::clone(&self.world)));
-        Environment { runtime, network: Network::default(), world }
+        Environment {
+            runtime,
+            network: Network::default(),
+            world,
+        }
     }
 
     /// Lets all tasks run until `until` is ready, or the run of `deadline` must end.
@@ -203,7 +222,11 @@ impl Simulation {
     ) -> Result<(), Stop> {
         let (wanted, is_wanted) = oneshot::channel();
         let (ended, has_ended) = mpsc::channel();
-        let _ = self.turns.send(Turn { until: Box::pin(until), is_wanted, ended });
+        let _ = self.turns.send(Turn {
+            until: Box::pin(until),
+            is_wanted,
+            ended,
+        });
 
         let result = receive(&has_ended, deadline);
         if result.is_err() {
@@ -243,7 +266,11 @@ impl agencysh_client::environment::Simulation for Simulation {
         deadline: &Deadline,
     ) -> Result<http::Response<Vec<u8>>, HttpError> {
         let authority = request.uri().authority().map_or("", |authority| authority.as_str());
-        let scheme = if request.uri().scheme_str() == Some("https") { "ssl" } else { "tcp" };
+        let scheme = if request.uri().scheme_str() == Some("https") {
+            "ssl"
+        } else {
+            "tcp"
+        };
         let endpoint = format!("{scheme}://{authority}");
 
         let (sender, result) = mpsc::channel();
@@ -251,7 +278,8 @@ impl agencysh_client::environment::Simulation for Simulation {
             let response = tokio::time::timeout(timeout, Ports::request(request.map(Into::into)));
             drop(sender.send(response.await));
         });
-        self.drive(async { drop(exchange.await) }, deadline).map_err(HttpError::Stopped)?;
+        self.drive(async { drop(exchange.await) }, deadline)
+            .map_err(HttpError::Stopped)?;
 
         match receive(&result, deadline).map_err(HttpError::Stopped)? {
             Ok(Ok(response)) => Ok(response.map(Into::into)),
@@ -261,16 +289,18 @@ impl agencysh_client::environment::Simulation for Simulation {
                 source: io::ErrorKind::ConnectionRefused.into(),
             }),
             Ok(Err(SimulatedError::Closed)) => Err(HttpError::Closed { endpoint }),
-            Err(_) => Err(HttpError::Timeout { endpoint, after: timeout, phase: HttpPhase::Read }),
+            Err(_) => Err(HttpError::Timeout {
+                endpoint,
+                after: timeout,
+                phase: HttpPhase::Read,
+            }),
         }
     }
 }
 
 /// Runs a test as a task of a new simulation.
 #[cfg(test)]
-pub(crate) fn simulate<F: Future<Output = ()> + Send + 'static>(
-    test: impl FnOnce(Environment) -> F,
-) {
+pub(crate) fn simulate<F: Future<Output = ()> + Send + 'static>(test: impl FnOnce(Environment) -> F) {
     let driver = Environment::simulated(Simulation::start(1).unwrap());
     let test = test(driver.environment().clone());
     let result = driver.run(async { super::spawn(test).await }, &Deadline::default());

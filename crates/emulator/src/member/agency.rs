@@ -9,9 +9,7 @@ use tokio::sync::{mpsc, oneshot};
 use super::{MemberConfig, MemberError, PeerClient, Result};
 use crate::environment;
 use agencysh_client::http::Endpoint;
-use agencysh_client::{
-    AsyncAgencyClient, ClientError, ClientOptions, Outcome, Transaction as ClientTransaction,
-};
+use agencysh_client::{AsyncAgencyClient, ClientError, ClientOptions, Outcome, Transaction as ClientTransaction};
 use agencysh_model::{Transaction, Tree};
 
 const MAX_TRANSACTIONS_PER_REQUEST: usize = 200;
@@ -60,7 +58,9 @@ impl MemberAgency {
     pub(crate) async fn write(&self, transaction: Transaction) -> WriteResult {
         let (result, receiver) = oneshot::channel();
         let transaction = ClientTransaction::from(transaction);
-        self.writes.send(Write { transaction, result }).map_err(|_| AgencyError::ShuttingDown)?;
+        self.writes
+            .send(Write { transaction, result })
+            .map_err(|_| AgencyError::ShuttingDown)?;
         receiver.await.unwrap_or(Err(AgencyError::ShuttingDown))
     }
 }
@@ -71,18 +71,14 @@ async fn write_all(client: AsyncAgencyClient, mut queue: mpsc::UnboundedReceiver
     while queue.recv_many(&mut batch, MAX_TRANSACTIONS_PER_REQUEST).await > 0 {
         let (transactions, senders): (Vec<_>, Vec<_>) =
             batch.drain(..).map(|write| (write.transaction, write.result)).unzip();
-        for (sender, outcome) in senders.into_iter().zip(write_batch(&client, &transactions).await)
-        {
+        for (sender, outcome) in senders.into_iter().zip(write_batch(&client, &transactions).await) {
             // the caller may have given up
             let _ = sender.send(outcome);
         }
     }
 }
 
-async fn write_batch(
-    client: &AsyncAgencyClient,
-    transactions: &[ClientTransaction],
-) -> Vec<WriteResult> {
+async fn write_batch(client: &AsyncAgencyClient, transactions: &[ClientTransaction]) -> Vec<WriteResult> {
     match client.write(transactions).await {
         Ok(outcome) => (0..transactions.len()).map(|at| Ok(outcome.outcome(at))).collect(),
         // one invalid transaction must not fail the whole batch
@@ -112,8 +108,10 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// Waits for an agent that responds, and takes the endpoints of the others from it.
 pub(crate) async fn connect(config: &MemberConfig) -> Result<AsyncAgencyClient> {
     let endpoints = config.agency.iter().map(|text| {
-        Endpoint::parse(text)
-            .map_err(|source| MemberError::AgencyEndpoint { endpoint: text.clone(), source })
+        Endpoint::parse(text).map_err(|source| MemberError::AgencyEndpoint {
+            endpoint: text.clone(),
+            source,
+        })
     });
     let mut endpoints = endpoints.collect::<Result<Vec<_>, _>>()?;
     if endpoints.is_empty() {
@@ -122,10 +120,12 @@ pub(crate) async fn connect(config: &MemberConfig) -> Result<AsyncAgencyClient> 
 
     let transport = Arc::new(PeerClient::new(config.authentication.as_ref()));
     let client = |endpoints| {
-        let options =
-            ClientOptions { endpoints, timeout: OPERATION_TIMEOUT, ..ClientOptions::default() };
-        AsyncAgencyClient::new(options, transport.clone())
-            .map_err(|error| MemberError::Rejected(Arc::new(error)))
+        let options = ClientOptions {
+            endpoints,
+            timeout: OPERATION_TIMEOUT,
+            ..ClientOptions::default()
+        };
+        AsyncAgencyClient::new(options, transport.clone()).map_err(|error| MemberError::Rejected(Arc::new(error)))
     };
 
     let first = client(endpoints.clone())?;
@@ -148,7 +148,10 @@ pub(super) struct ErrorBackoff {
 
 impl ErrorBackoff {
     pub(super) fn new(agency: &str) -> Self {
-        Self { agency: agency.to_owned(), last_warning: None }
+        Self {
+            agency: agency.to_owned(),
+            last_warning: None,
+        }
     }
 
     /// Returns after a delay if the error is transient, otherwise fails.
@@ -180,7 +183,10 @@ pub(super) struct RetryingAgency<'a> {
 impl<'a> RetryingAgency<'a> {
     pub(super) fn new(agency: &'a MemberAgency) -> Self {
         let endpoints = agency.client.endpoints().join(", ");
-        Self { agency, backoff: ErrorBackoff::new(&endpoints) }
+        Self {
+            agency,
+            backoff: ErrorBackoff::new(&endpoints),
+        }
     }
 
     /// Runs an idempotent transaction. Returns its log index, or `None` if a precondition failed.
@@ -195,10 +201,7 @@ impl<'a> RetryingAgency<'a> {
     }
 
     /// Runs a transaction once. Returns `None` if the outcome is unknown.
-    pub(super) async fn write_once(
-        &mut self,
-        transaction: &Transaction,
-    ) -> Result<Option<Outcome>> {
+    pub(super) async fn write_once(&mut self, transaction: &Transaction) -> Result<Option<Outcome>> {
         match self.agency.write(transaction.clone()).await {
             Ok(outcome) => Ok(Some(outcome)),
             Err(error) => self.backoff.wait(error).await.map(|()| None),

@@ -157,7 +157,9 @@ impl MemberRole {
     /// Role of a server, by the prefix of its id.
     pub(crate) fn from_server_id(id: &str) -> Option<Self> {
         let (prefix, _) = id.split_once('-')?;
-        [Self::DbServer, Self::Coordinator].into_iter().find(|role| role.id_prefix() == prefix)
+        [Self::DbServer, Self::Coordinator]
+            .into_iter()
+            .find(|role| role.id_prefix() == prefix)
     }
 }
 

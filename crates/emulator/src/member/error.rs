@@ -17,7 +17,11 @@ pub enum MemberError {
     Listener(#[source] std::io::Error),
     /// An operation on the data directory failed.
     #[error("cannot {action} '{}'", .path.display())]
-    Directory { action: &'static str, path: PathBuf, source: std::io::Error },
+    Directory {
+        action: &'static str,
+        path: PathBuf,
+        source: std::io::Error,
+    },
     /// Another server uses the data directory, or it cannot be locked.
     #[error(transparent)]
     Lock(#[from] LockError),
@@ -27,7 +31,11 @@ pub enum MemberError {
         .directory.display(),
         .role.display_name()
     )]
-    RoleMismatch { directory: PathBuf, id: String, role: MemberRole },
+    RoleMismatch {
+        directory: PathBuf,
+        id: String,
+        role: MemberRole,
+    },
     /// The id file has no valid server id.
     #[error("'{}' has no valid server id; restore it, or empty the directory to begin as a new server", .path.display())]
     InvalidId { path: PathBuf },
@@ -35,13 +43,14 @@ pub enum MemberError {
     #[error("cannot use the persisted data")]
     Data(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// The configuration has no agent.
-    #[error(
-        "a DB-server or coordinator needs the endpoint of an agent: add --cluster.agency-endpoint"
-    )]
+    #[error("a DB-server or coordinator needs the endpoint of an agent: add --cluster.agency-endpoint")]
     NoAgency,
     /// The endpoint of an agent is invalid.
     #[error("'{endpoint}' is not a valid agent endpoint")]
-    AgencyEndpoint { endpoint: String, source: agencysh_client::http::EndpointError },
+    AgencyEndpoint {
+        endpoint: String,
+        source: agencysh_client::http::EndpointError,
+    },
     /// Authentication failed, or the client options are invalid.
     #[error("authentication in the agency failed")]
     Rejected(#[source] Arc<ClientError>),

@@ -40,7 +40,10 @@ pub(super) struct Heartbeats {
 impl Heartbeats {
     pub(super) fn new(client: &AsyncAgencyClient) -> Self {
         let client = Mutex::new(client.with_timeout(HEARTBEAT_TIMEOUT));
-        Self { client, failures: AtomicU64::default() }
+        Self {
+            client,
+            failures: AtomicU64::default(),
+        }
     }
 
     /// Number of heartbeats that the agency has not confirmed.

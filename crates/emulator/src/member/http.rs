@@ -32,13 +32,19 @@ const MAX_FORWARDED_BYTES: usize = 16 << 20;
 static ROUTES: LazyLock<Routes<RunningMember>> = LazyLock::new(|| {
     server_info::routes::<RunningMember>()
         // scripts use POST to check whether a server is up
-        .any("/_api/version", async |member, request| Ok(member.info().version(&request)))
+        .any("/_api/version", async |member, request| {
+            Ok(member.info().version(&request))
+        })
         .get("/_admin/shutdown", async |member, _| member.shutdown_progress())
-        .delete("/_admin/shutdown", async |member, request| Ok(member.shut_down(&request)))
+        .delete("/_admin/shutdown", async |member, request| {
+            Ok(member.shut_down(&request))
+        })
         .get("/_admin/status", async |member, _| Ok(member.status()))
         .get("/_admin/server/availability", async |member, _| member.mode())
         .get("/_admin/server/mode", async |member, _| member.mode())
-        .put("/_admin/server/mode", async |member, request| member.set_mode(&request).await)
+        .put("/_admin/server/mode", async |member, request| {
+            member.set_mode(&request).await
+        })
         .get("/_admin/server/id", async |member, _| {
             Ok(response::ok(&json!({ "error": false, "code": 200, "id": &*member.id })))
         })
@@ -125,7 +131,9 @@ impl RunningMember {
         };
         let query = form_urlencoded::parse(request.query.as_deref().unwrap_or_default().as_bytes());
         let query = query.filter(|(name, _)| name != "serverId");
-        let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(query).finish();
+        let query = form_urlencoded::Serializer::new(String::new())
+            .extend_pairs(query)
+            .finish();
         let forwarded = PeerRequest {
             method: request.method.clone(),
             endpoint,
@@ -220,8 +228,11 @@ impl RunningMember {
     fn shut_down(&self, request: &ApiRequest) -> Response {
         let leave = request.flag("remove_from_cluster", false);
         tracing::info!(leave, "shutdown of {} requested", self.id);
-        let mode =
-            if leave { ShutdownMode::RemoveFromCluster } else { ShutdownMode::KeepRegistered };
+        let mode = if leave {
+            ShutdownMode::RemoveFromCluster
+        } else {
+            ShutdownMode::KeepRegistered
+        };
         self.shutdown_requested.send_replace(Some(mode));
         response::ok(&Json::from("OK"))
     }
@@ -246,8 +257,7 @@ impl Server for RunningMember {
         };
 
         let failures = heartbeats.failures() as f64;
-        let mut metrics =
-            vec![("arangodb_heartbeat_failures_total", "Failed heartbeats", failures)];
+        let mut metrics = vec![("arangodb_heartbeat_failures_total", "Failed heartbeats", failures)];
         if member.role == MemberRole::DbServer {
             metrics.extend(shard_metrics(&member.view.tree(), &member.id));
         }
@@ -259,8 +269,7 @@ impl Server for RunningMember {
 pub(super) async fn respond(member: Arc<RunningMember>, request: Request<Body>) -> Response {
     let jobs = Arc::clone(&member.jobs);
     let next: Next = Box::new(|request| Box::pin(respond_authenticated(member, request)));
-    cors::allow_origin(request, |request| async_jobs::authenticate_and_run(jobs, request, next))
-        .await
+    cors::allow_origin(request, |request| async_jobs::authenticate_and_run(jobs, request, next)).await
 }
 
 async fn respond_authenticated(member: Arc<RunningMember>, request: Request<Body>) -> Response {

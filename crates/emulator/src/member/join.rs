@@ -17,11 +17,7 @@ const DEFAULT_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 const HEARTBEAT_INTERVAL: &str = "/arango/Sync/HeartbeatIntervalMs";
 
 /// Registers a member in the agency. Returns the interval of its heartbeats.
-pub(super) async fn join_cluster(
-    member: &Member,
-    config: &MemberConfig,
-    identity: &Identity,
-) -> Result<Duration> {
+pub(super) async fn join_cluster(member: &Member, config: &MemberConfig, identity: &Identity) -> Result<Duration> {
     let mut agency = RetryingAgency::new(&member.agency);
     if agency.write(&write_initial_tree(&initial_tree())).await?.is_some() {
         tracing::info!("initialized the agency");
@@ -38,15 +34,13 @@ pub(super) async fn join_cluster(
     Ok(heartbeat_interval(&tree))
 }
 
-async fn assign_short_id(
-    agency: &mut RetryingAgency<'_>,
-    role: MemberRole,
-    id: &str,
-) -> Result<()> {
+async fn assign_short_id(agency: &mut RetryingAgency<'_>, role: MemberRole, id: &str) -> Result<()> {
     loop {
         let paths = [paths::short_id(id), registration::latest_short_id_path(role)];
         let tree = agency.read(paths).await?;
-        let Some(step) = registration::assign_short_id(&tree, role, id) else { return Ok(()) };
+        let Some(step) = registration::assign_short_id(&tree, role, id) else {
+            return Ok(());
+        };
         // a failed precondition means that another member has taken the number
         if agency.write(&step).await?.is_some() {
             return Ok(());
@@ -55,11 +49,7 @@ async fn assign_short_id(
 }
 
 /// Registers the member exactly once. Returns the log index, or 0 if it is unknown.
-async fn register(
-    agency: &mut RetryingAgency<'_>,
-    config: &MemberConfig,
-    identity: &Identity,
-) -> Result<u64> {
+async fn register(agency: &mut RetryingAgency<'_>, config: &MemberConfig, identity: &Identity) -> Result<u64> {
     let id = &*identity.id;
     let registration = Registration::new(config, HostInfo::read(), environment::system_now());
     let step = registration::register(id, &registration, identity.is_new);

@@ -5,22 +5,43 @@ use agencysh_model::{Shard, Tree};
 
 /// Counts the shards that are planned for a server. Followers are those that the server has reported as a leader.
 pub(super) fn shard_metrics(tree: &Tree, server: &str) -> Vec<Metric> {
-    let shards: Vec<_> = tree.shards().filter(|shard| shard.planned().contains(&server)).collect();
+    let shards: Vec<_> = tree
+        .shards()
+        .filter(|shard| shard.planned().contains(&server))
+        .collect();
     let led: Vec<_> = shards.iter().filter(|shard| shard.leader() == Some(server)).collect();
 
     let followers_in_sync = |shard: &Shard<'_>| {
         let in_sync = shard.in_sync();
         shard.planned().iter().skip(1).filter(|id| in_sync.contains(id)).count()
     };
-    let out_of_sync = led.iter().filter(|shard| followers_in_sync(shard) + 1 < shard.servers.len());
+    let out_of_sync = led
+        .iter()
+        .filter(|shard| followers_in_sync(shard) + 1 < shard.servers.len());
     let not_replicated = led.iter().filter(|shard| followers_in_sync(shard) == 0);
 
     let counts = [
         ("arangodb_shards_number", "Shards on this server", shards.len()),
-        ("arangodb_shards_leader_number", "Shards that this server leads", led.len()),
-        ("arangodb_shards_follower_number", "Shards that it follows", shards.len() - led.len()),
-        ("arangodb_shards_out_of_sync", "Led shards with a follower behind", out_of_sync.count()),
-        ("arangodb_shards_not_replicated", "Led shards without a follower", not_replicated.count()),
+        (
+            "arangodb_shards_leader_number",
+            "Shards that this server leads",
+            led.len(),
+        ),
+        (
+            "arangodb_shards_follower_number",
+            "Shards that it follows",
+            shards.len() - led.len(),
+        ),
+        (
+            "arangodb_shards_out_of_sync",
+            "Led shards with a follower behind",
+            out_of_sync.count(),
+        ),
+        (
+            "arangodb_shards_not_replicated",
+            "Led shards without a follower",
+            not_replicated.count(),
+        ),
     ];
     counts.map(|(name, help, count)| (name, help, count as f64)).into()
 }

@@ -66,13 +66,19 @@ pub(super) fn latest_short_id_path(role: MemberRole) -> String {
 /// Step 1a: adds a new member to the Plan.
 pub(super) fn add_to_plan(role: MemberRole, id: &str) -> Transaction {
     let path = role.plan_path(id);
-    Transaction::new().set(&*path, "none").increment(PLAN_VERSION).when_missing(&*path)
+    Transaction::new()
+        .set(&*path, "none")
+        .increment(PLAN_VERSION)
+        .when_missing(&*path)
 }
 
 /// Step 1b: adds a member to Current.
 pub(super) fn add_to_current(role: MemberRole, id: &str) -> Transaction {
     let path = current_path(role, id);
-    Transaction::new().set(&*path, "none").increment(CURRENT_VERSION).when_missing(&*path)
+    Transaction::new()
+        .set(&*path, "none")
+        .increment(CURRENT_VERSION)
+        .when_missing(&*path)
 }
 
 /// Step 1c: assigns the next short id of the role. A DB-server keeps the one that it has (`None`).
@@ -97,8 +103,7 @@ pub(super) fn assign_short_id(tree: &Tree, role: MemberRole, id: &str) -> Option
 
 fn has_short_id(tree: &Tree, id: &str) -> bool {
     let path = paths::short_id(id);
-    tree.number(&format!("{path}/TransactionID")).is_some()
-        && tree.string(&format!("{path}/ShortName")).is_some()
+    tree.number(&format!("{path}/TransactionID")).is_some() && tree.string(&format!("{path}/ShortName")).is_some()
 }
 
 /// Step 2: writes the registration and increments the reboot id. A new member must not have one yet.
@@ -177,7 +182,13 @@ impl Identity {
     /// Reads the id from the data directory, or creates and persists one. Without persistence the id is always new.
     pub(super) fn load(storage: &Storage, role: MemberRole) -> Result<Self> {
         let directory = match storage {
-            Storage::Memory => return Ok(Self { id: new_id(role), is_new: true, _lock: None }),
+            Storage::Memory => {
+                return Ok(Self {
+                    id: new_id(role),
+                    is_new: true,
+                    _lock: None,
+                });
+            }
             Storage::Emulated(disk) => {
                 let is_new = disk.member_id.get().is_none();
                 return Ok(Self {
@@ -199,16 +210,23 @@ impl Identity {
             Some(id) => (id, false),
             None => {
                 let (id, path) = (new_id(role), directory.join(ID_FILE));
-                atomic_file::write(&path, format!("{id}\n").as_bytes(), 0o600)
-                    .map_err(failed("write", &path))?;
+                atomic_file::write(&path, format!("{id}\n").as_bytes(), 0o600).map_err(failed("write", &path))?;
                 (id, true)
             }
         };
         if MemberRole::from_server_id(&id) != Some(role) {
             let directory = directory.to_owned();
-            return Err(MemberError::RoleMismatch { directory, id: id.as_ref().to_owned(), role });
+            return Err(MemberError::RoleMismatch {
+                directory,
+                id: id.as_ref().to_owned(),
+                role,
+            });
         }
-        Ok(Self { id, is_new, _lock: Some(lock) })
+        Ok(Self {
+            id,
+            is_new,
+            _lock: Some(lock),
+        })
     }
 }
 
@@ -252,8 +270,11 @@ mod tests {
     }
 
     fn registration(seconds: u64) -> Registration {
-        let host =
-            HostInfo { host: "node5".to_owned(), physical_memory: 8 << 30, number_of_cores: 4 };
+        let host = HostInfo {
+            host: "node5".to_owned(),
+            physical_memory: 8 << 30,
+            number_of_cores: 4,
+        };
         let now = SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(seconds);
         let mut config = config(DB);
         config.version = "3.12.6".to_owned();
@@ -291,7 +312,10 @@ mod tests {
             let step = assign_short_id(&agency.tree(), role, id);
             assert!(step.as_ref().is_none_or(|step| agency.run(step)));
             let short = agency.json(&format!("/arango/Target/MapUniqueToShortID/{id}"));
-            (short["ShortName"].as_str().unwrap().to_owned(), short["TransactionID"].clone())
+            (
+                short["ShortName"].as_str().unwrap().to_owned(),
+                short["TransactionID"].clone(),
+            )
         };
         assert_eq!(number(DB, "PRMR-a"), ("DBServer0001".to_owned(), json!(1)));
         assert_eq!(number(DB, "PRMR-b"), ("DBServer0002".to_owned(), json!(2)));
@@ -311,8 +335,14 @@ mod tests {
         );
         assert!(agency.run(&one) && !agency.run(&other));
         assert!(agency.run(&assign_short_id(&agency.tree(), DB, "b").unwrap()));
-        for invalid in [json!("x"), json!(null), json!({}), json!({ "a": 1 }), json!([]), json!(-1)]
-        {
+        for invalid in [
+            json!("x"),
+            json!(null),
+            json!({}),
+            json!({ "a": 1 }),
+            json!([]),
+            json!(-1),
+        ] {
             agency.set("/arango/Target/LatestDBServerId", invalid.clone());
             agency.set("/arango/Target/MapUniqueToShortID/c", invalid.clone());
             let step = assign_short_id(&agency.tree(), DB, "c").unwrap();
@@ -328,7 +358,10 @@ mod tests {
         assert!(!agency.run(&register("PRMR-x", &registration(9), true)));
         assert!(!registration(9).is_registered_in(&agency.tree(), "PRMR-x"));
         assert!(registration(0).is_registered_in(&agency.tree(), "PRMR-x"));
-        assert_eq!(agency.json("/arango/Current/ServersKnown/PRMR-x"), json!({ "rebootId": 1 }));
+        assert_eq!(
+            agency.json("/arango/Current/ServersKnown/PRMR-x"),
+            json!({ "rebootId": 1 })
+        );
     }
 
     #[test]
@@ -350,14 +383,19 @@ mod tests {
     fn c2_2_a_stopped_member_stays_planned_and_a_removed_one_does_not() {
         let mut agency = bootstrapped();
         let before = agency.json("/arango/Current");
-        for step in
-            [add_to_plan(DB, "x"), add_to_current(DB, "x"), register("x", &registration(0), true)]
-        {
+        for step in [
+            add_to_plan(DB, "x"),
+            add_to_current(DB, "x"),
+            register("x", &registration(0), true),
+        ] {
             assert!(agency.run(&step));
         }
         assert!(agency.run(&remove_from_current(DB, "x")));
         assert_eq!(agency.json("/arango/Current/DBServers"), json!({}));
-        assert_eq!(agency.json("/arango/Current/ServersRegistered"), before["ServersRegistered"]);
+        assert_eq!(
+            agency.json("/arango/Current/ServersRegistered"),
+            before["ServersRegistered"]
+        );
         assert_eq!(agency.json("/arango/Plan/DBServers"), json!({ "x": "none" }));
         assert_eq!(agency.json("/arango/Current/ServersKnown/x/rebootId"), json!(1));
         assert_eq!(agency.json("/arango/Current/Version"), json!(4));
@@ -370,9 +408,13 @@ mod tests {
 
     #[test]
     fn versions_become_numbers() {
-        for (text, number) in
-            [("3.12.7", 31207), ("3.12.7-1", 31207), ("4.0", 40000), ("devel", 0), ("", 0)]
-        {
+        for (text, number) in [
+            ("3.12.7", 31207),
+            ("3.12.7-1", 31207),
+            ("4.0", 40000),
+            ("devel", 0),
+            ("", 0),
+        ] {
             assert_eq!(version_number(text), number, "{text}");
         }
     }
@@ -407,13 +449,10 @@ mod identity_tests {
     fn c2_1_the_prefix_of_an_id_determines_the_role() {
         let directory = tempfile::tempdir().unwrap();
         fs::write(directory.path().join(ID_FILE), "CRDN-ab12cd34\n").unwrap();
-        let identity =
-            Identity::load(&Storage::Disk(directory.path().into()), MemberRole::Coordinator)
-                .unwrap();
+        let identity = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::Coordinator).unwrap();
         assert_eq!((&*identity.id, identity.is_new), ("CRDN-ab12cd34", false));
         drop(identity);
-        let other = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::DbServer)
-            .unwrap_err();
+        let other = Identity::load(&Storage::Disk(directory.path().into()), MemberRole::DbServer).unwrap_err();
         assert!(matches!(other, MemberError::RoleMismatch { .. }));
         assert!(other.to_string().contains("CRDN-ab12cd34"), "{other}");
     }
@@ -422,8 +461,7 @@ mod identity_tests {
     fn an_unusable_data_directory_is_rejected() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
-        let refused =
-            || Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).unwrap_err();
+        let refused = || Identity::load(&Storage::Disk(path.into()), MemberRole::DbServer).unwrap_err();
         fs::write(path.join(AGENT_FILE), "{}").unwrap();
         assert!(matches!(refused(), MemberError::RoleMismatch { .. }));
         fs::remove_file(path.join(AGENT_FILE)).unwrap();

@@ -32,7 +32,12 @@ impl MemberService {
                     ),
                     Storage::Memory => Default::default(),
                 };
-                Ok(Self::DbServer(DbServer::new(member.clone(), logs, shards, config.timing)))
+                Ok(Self::DbServer(DbServer::new(
+                    member.clone(),
+                    logs,
+                    shards,
+                    config.timing,
+                )))
             }
             MemberRole::Coordinator => {
                 let secret = config.authentication.as_ref().map(JwtSecrets::secret).cloned();
@@ -63,9 +68,7 @@ impl MemberService {
     /// Handles an authorized request for an endpoint of this role.
     pub(super) async fn handle(&self, request: ApiRequest) -> ApiResult {
         match self {
-            Self::DbServer(_) if request.is_for_coordinators() => {
-                Err(ApiError::only_on_coordinators())
-            }
+            Self::DbServer(_) if request.is_for_coordinators() => Err(ApiError::only_on_coordinators()),
             Self::DbServer(server) => server.respond(request).await,
             Self::Coordinator(coordinator) => coordinator.respond(request).await,
         }
@@ -74,12 +77,12 @@ impl MemberService {
     /// Runs the background tasks of this role. After an error, the server cannot continue.
     pub(super) async fn run_background_tasks(self, config: &MemberConfig) -> Result<()> {
         match self {
-            Self::DbServer(server) => {
-                server.run().await.map_err(|error| MemberError::Data(Box::new(error)))
-            }
+            Self::DbServer(server) => server.run().await.map_err(|error| MemberError::Data(Box::new(error))),
             Self::Coordinator(coordinator) => {
                 coordinator.remove_unfinished_databases().await;
-                coordinator.bootstrap(config.system_replication_factor, &config.version).await;
+                coordinator
+                    .bootstrap(config.system_replication_factor, &config.version)
+                    .await;
                 Ok(())
             }
         }

@@ -9,8 +9,7 @@ use super::http::{self, RegisteredMember, RunningMember, ShutdownMode};
 use super::registration::Identity;
 use super::service::MemberService;
 use super::{
-    AgencyView, Member, MemberAgency, MemberConfig, MemberError, MemberRole, PeerClient, Result,
-    join, registration,
+    AgencyView, Member, MemberAgency, MemberConfig, MemberError, MemberRole, PeerClient, Result, join, registration,
 };
 use crate::coordinator::AgencyUsers;
 use crate::tasks::run_blocking;
@@ -40,7 +39,9 @@ pub(crate) async fn start(listener: Listener, config: MemberConfig) -> Result<Me
     let identity = Arc::new(identity.map_err(|_| MemberError::ShuttingDown)??);
     let running = Arc::new(RunningMember::new(identity.id.clone(), config));
     let shutdown = running.tasks.shutdown.clone();
-    running.tasks.spawn_graceful(listener::run(listener, listener_config(&running), shutdown));
+    running
+        .tasks
+        .spawn_graceful(listener::run(listener, listener_config(&running), shutdown));
     let (starting, own_identity) = (running.clone(), identity.clone());
     running.tasks.spawn(async move {
         let result = join_and_serve(&starting, &own_identity).await;
@@ -122,9 +123,7 @@ impl MemberHandle {
     }
 
     /// Returns once the member serves its API, or has failed to start.
-    pub(crate) fn wait_serving(
-        &self,
-    ) -> impl Future<Output = Result<(), Arc<MemberError>>> + Send + use<> {
+    pub(crate) fn wait_serving(&self) -> impl Future<Output = Result<(), Arc<MemberError>>> + Send + use<> {
         let mut started = self.running.started.subscribe();
         async move {
             let result = started.wait_for(Option::is_some).await.ok().and_then(|one| one.clone());
@@ -146,9 +145,7 @@ impl MemberHandle {
 
     /// Returns when a client requests a shutdown, which the owner of the handle has to carry out; `None` if the member
     /// ends before.
-    pub(crate) fn shutdown_requested(
-        &self,
-    ) -> impl Future<Output = Option<ShutdownMode>> + Send + use<> {
+    pub(crate) fn shutdown_requested(&self) -> impl Future<Output = Option<ShutdownMode>> + Send + use<> {
         let mut requested = self.running.shutdown_requested.subscribe();
         async move { requested.wait_for(Option::is_some).await.ok().and_then(|mode| *mode) }
     }

@@ -63,7 +63,10 @@ impl Member {
     /// A DB-server without a reachable agency.
     pub(crate) fn without_agency(id: &str) -> Self {
         let endpoints = vec![Endpoint::parse("tcp://127.0.0.1:1").unwrap()];
-        let options = ClientOptions { endpoints, ..ClientOptions::default() };
+        let options = ClientOptions {
+            endpoints,
+            ..ClientOptions::default()
+        };
         let client = AsyncAgencyClient::new(options, Arc::new(PeerClient::new(None))).unwrap();
         Self::without_view(id, client)
     }

@@ -32,10 +32,19 @@ impl AsyncTransport for PeerClient {
 
 /// The peer client adds the token and the content type.
 async fn send(peers: &PeerClient, request: Request) -> Result<Response, HttpError> {
-    let Request { method, url, body, timeout, max_body_bytes, .. } = request;
-    let invalid = |reason: String| HttpError::BadRequest { url: url.clone(), reason };
-    let (endpoint, target) =
-        Endpoint::split_url(&url).map_err(|error| invalid(error.to_string()))?;
+    let Request {
+        method,
+        url,
+        body,
+        timeout,
+        max_body_bytes,
+        ..
+    } = request;
+    let invalid = |reason: String| HttpError::BadRequest {
+        url: url.clone(),
+        reason,
+    };
+    let (endpoint, target) = Endpoint::split_url(&url).map_err(|error| invalid(error.to_string()))?;
     let method = Method::try_from(method.as_str()).map_err(|error| invalid(error.to_string()))?;
     let Some(timeout) = timeout.filter(|timeout| !timeout.is_zero()) else {
         return Err(HttpError::NoTimeLeft { url });
@@ -53,21 +62,27 @@ async fn send(peers: &PeerClient, request: Request) -> Result<Response, HttpErro
     let response = peers.exchange(request).await.map_err(|error| {
         let (endpoint, phase) = (endpoint.to_string(), HttpPhase::Read);
         match error {
-            PeerError::Unreachable { source, .. } => {
-                HttpError::Unreachable { endpoint, source: io::Error::other(source) }
-            }
-            PeerError::Timeout { .. } => HttpError::Timeout { endpoint, after: timeout, phase },
-            PeerError::InvalidEndpoint { .. } | PeerError::NoToken { .. } => {
-                invalid(error.to_string())
-            }
-            _ => HttpError::Broken { endpoint, phase, source: io::Error::other(error) },
+            PeerError::Unreachable { source, .. } => HttpError::Unreachable {
+                endpoint,
+                source: io::Error::other(source),
+            },
+            PeerError::Timeout { .. } => HttpError::Timeout {
+                endpoint,
+                after: timeout,
+                phase,
+            },
+            PeerError::InvalidEndpoint { .. } | PeerError::NoToken { .. } => invalid(error.to_string()),
+            _ => HttpError::Broken {
+                endpoint,
+                phase,
+                source: io::Error::other(error),
+            },
         }
     })?;
 
     let (head, body) = response.into_parts();
     let headers = head.headers.iter();
-    let headers = headers
-        .map(|(name, value)| (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into()));
+    let headers = headers.map(|(name, value)| (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into()));
     Ok(Response {
         status: head.status.as_u16(),
         message: head.status.canonical_reason().unwrap_or_default().to_owned(),

@@ -92,7 +92,11 @@ impl AgencyView {
             poll.commit_index
         } else if poll.first_index.is_none() {
             // no new entries, or a new agency with fewer entries
-            if poll.commit_index.saturating_add(1) < requested { 0 } else { self.index() }
+            if poll.commit_index.saturating_add(1) < requested {
+                0
+            } else {
+                self.index()
+            }
         } else {
             let mut last = requested.saturating_sub(1);
             for item in poll.log.into_iter().filter(|item| item.index >= requested) {

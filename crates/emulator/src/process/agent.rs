@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::{ServerProcessError, termination_signal, tokio_listener};
 use crate::agent::{
-    self, AgentConfig, AgentGuard, PoolMembers, Storage, agent_id_or_create, announce_endpoint,
-    discover, new_agent_id,
+    self, AgentConfig, AgentGuard, PoolMembers, Storage, agent_id_or_create, announce_endpoint, discover, new_agent_id,
 };
 use crate::{WORKER_THREADS, atomic_file, environment, runtime, supervision};
 
@@ -54,15 +53,18 @@ impl ResumableTask {
     }
 
     fn create(self, directory: Option<&Path>) -> Result<(), ServerProcessError> {
-        let Some(path) = directory.map(|directory| self.path(directory)) else { return Ok(()) };
-        atomic_file::write(&path, &[], 0o600)
-            .map_err(|source| ServerProcessError::Pool { path, source })
+        let Some(path) = directory.map(|directory| self.path(directory)) else {
+            return Ok(());
+        };
+        atomic_file::write(&path, &[], 0o600).map_err(|source| ServerProcessError::Pool { path, source })
     }
 
     /// Deletes the file after the task.
     async fn finish(self, directory: Option<PathBuf>, task: impl Future<Output = ()>) {
         task.await;
-        let Some(path) = directory.map(|directory| self.path(&directory)) else { return };
+        let Some(path) = directory.map(|directory| self.path(&directory)) else {
+            return;
+        };
         if path.exists()
             && let Err(error) = std::fs::remove_file(&path)
         {
@@ -81,7 +83,8 @@ fn read_pool(directory: &Path) -> Result<Option<PoolMembers>, ServerProcessError
         Err(error) => Err(error),
         Ok(text) => serde_json::from_slice(&text).map_err(io::Error::from),
     };
-    read.map(Some).map_err(|source| ServerProcessError::Pool { path, source })
+    read.map(Some)
+        .map_err(|source| ServerProcessError::Pool { path, source })
 }
 
 fn write_pool(directory: &Path, pool: &PoolMembers) -> Result<(), ServerProcessError> {
@@ -149,8 +152,7 @@ impl AgentProcess {
     /// Starts the agent. If the others may know another endpoint of it, also returns the task that announces the new one.
     async fn start(
         mut self,
-    ) -> Result<(AgentGuard, Option<impl Future<Output = ()> + Send + use<>>), ServerProcessError>
-    {
+    ) -> Result<(AgentGuard, Option<impl Future<Output = ()> + Send + use<>>), ServerProcessError> {
         let directory = self.directory().map(Path::to_owned);
         let recovery_id = self.recovery_id.take();
         let new_id = recovery_id.clone().unwrap_or_else(new_agent_id);
@@ -202,7 +204,12 @@ impl AgentProcess {
         if has_moved {
             ResumableTask::Move.create(directory.as_deref())?;
         }
-        let config = AgentConfig { pool, rejoins, incarnations, ..self.config };
+        let config = AgentConfig {
+            pool,
+            rejoins,
+            incarnations,
+            ..self.config
+        };
         let announcement = has_moved.then(|| announce_endpoint(config.clone(), self.peers));
         let agent = agent::start(listener, config).await?;
         tracing::info!("agent {} serves at {}", agent.id(), agent.url());

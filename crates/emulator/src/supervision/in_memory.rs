@@ -65,7 +65,10 @@ impl InMemoryLogSupervision {
     /// Supervises the logs of a tree.
     pub fn new(tree: Store) -> Self {
         Self {
-            agency: InMemoryAgency { persisted: tree, ..InMemoryAgency::default() },
+            agency: InMemoryAgency {
+                persisted: tree,
+                ..InMemoryAgency::default()
+            },
             logs: LogSupervisor::default(),
             settings: SupervisionConfig::default(),
             random: StdRng::seed_from_u64(1),
@@ -87,7 +90,9 @@ impl InMemoryLogSupervision {
             settings: &self.settings,
             random: &mut self.random,
         };
-        self.logs.supervise(round).expect("an agency in memory is always the leader");
+        self.logs
+            .supervise(round)
+            .expect("an agency in memory is always the leader");
         self.agency.written.len() - before
     }
 }

@@ -37,7 +37,9 @@ struct BuildingCoordinator {
 
 /// Completes or removes everything whose coordinator is gone. `checked` is the last tree in which there was nothing to do.
 pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree) -> RoundResult {
-    let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else { return Ok(()) };
+    let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
+        return Ok(());
+    };
     let mut transactions = Vec::new();
     for (database, plan) in tree.children(DATABASES) {
         transactions.extend(orphaned(&tree, plan).map(|coordinator| {
@@ -49,8 +51,9 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, checked: &mut Tree
         transactions.extend(repair_analyzers(&tree, database, plan));
     }
     // The supervision of groups would plan removed members again.
-    for (database, id, plan) in
-        tree.database_entries(COLLECTIONS).filter(|it| it.2.get("groupId").is_none())
+    for (database, id, plan) in tree
+        .database_entries(COLLECTIONS)
+        .filter(|it| it.2.get("groupId").is_none())
     {
         transactions.extend(clean_up_collection(&tree, database, id, plan));
     }
@@ -109,7 +112,8 @@ fn clean_up_collection(tree: &Tree, database: &str, id: &str, plan: &Value) -> O
     let all_shards_have = |index: &str| {
         let current = paths::current_collection(database, id);
         tree.children(&format!("{path}/shards")).all(|(shard, _)| {
-            tree.get(&format!("{current}/{shard}")).is_some_and(|shard| has_index(shard, index))
+            tree.get(&format!("{current}/{shard}"))
+                .is_some_and(|shard| has_index(shard, index))
         })
     };
     let old = indexes(plan);
@@ -161,7 +165,10 @@ mod tests {
         let attributes = json!({
             "isBuilding": true, "coordinator": "CRDN-a", "coordinatorRebootId": reboot_id,
         });
-        object.as_object_mut().unwrap().extend(attributes.as_object().unwrap().clone());
+        object
+            .as_object_mut()
+            .unwrap()
+            .extend(attributes.as_object().unwrap().clone());
         object
     }
 
@@ -186,9 +193,12 @@ mod tests {
             }
             let before = version(&agency);
             supervised(&mut agency);
-            for part in
-                ["Plan/Databases", "Plan/Collections", "Plan/Analyzers", "Target/CollectionGroups"]
-            {
+            for part in [
+                "Plan/Databases",
+                "Plan/Collections",
+                "Plan/Analyzers",
+                "Target/CollectionGroups",
+            ] {
                 let there = agency.get(&format!("/arango/{part}/shop")).is_some();
                 assert_eq!(there, !removed, "{name}: {part}");
             }
@@ -199,7 +209,11 @@ mod tests {
         agency.set("/arango/Plan/Databases/shop", database(3));
         agency.delete("/arango/Current/ServersKnown/CRDN-a");
         supervised(&mut agency);
-        assert_eq!(agency.get("/arango/Plan/Databases/shop"), None, "the coordinator was removed");
+        assert_eq!(
+            agency.get("/arango/Plan/Databases/shop"),
+            None,
+            "the coordinator was removed"
+        );
     }
 
     #[test]
@@ -315,8 +329,10 @@ mod tests {
             "id": "1000213", "name": "shop", "isBuilding": true, "coordinator": "CRDN-a",
             "coordinatorRebootId": 7, "replicationFactor": "satellite",
         });
-        let coordinator =
-            BuildingCoordinator { coordinator: "CRDN-a".into(), coordinator_reboot_id: 7 };
+        let coordinator = BuildingCoordinator {
+            coordinator: "CRDN-a".into(),
+            coordinator_reboot_id: 7,
+        };
         assert_eq!(read(&json.clone().into()), Some(coordinator));
         for invalid in [json!(null), json!("7"), json!(-7), json!({})] {
             json["coordinatorRebootId"] = invalid;

@@ -93,7 +93,11 @@ impl IdPool {
     /// A pool with the ids from `next` to `end - 1`.
     #[cfg(test)]
     pub(super) fn between(next: u64, end: u64) -> Self {
-        Self { next, end, error_logged: false }
+        Self {
+            next,
+            end,
+            error_logged: false,
+        }
     }
 
     /// Reserves a block unless `count` ids are left; returns whether there are enough now.
@@ -102,10 +106,16 @@ impl IdPool {
             return Ok(true);
         }
         let tree = round.tree()?;
-        let latest = if tree.has(LATEST_ID) { tree.number(LATEST_ID) } else { Some(0) };
+        let latest = if tree.has(LATEST_ID) {
+            tree.number(LATEST_ID)
+        } else {
+            Some(0)
+        };
         // Other clients use either the old or the new number. Leaving out both ends of a block avoids all of theirs.
         let step = count.saturating_add(1).max(BLOCK_SIZE);
-        let end = latest.and_then(|latest| latest.checked_add(step)).filter(|end| *end < 1 << 62);
+        let end = latest
+            .and_then(|latest| latest.checked_add(step))
+            .filter(|end| *end < 1 << 62);
         let Some(end) = end else {
             if !std::mem::replace(&mut self.error_logged, true) {
                 tracing::error!("cannot reserve ids: {LATEST_ID} is not a valid number");
@@ -154,7 +164,10 @@ impl HealthMap {
             let server = tree.server(id);
             Some((
                 id.into(),
-                ServerHealth { reboot_id: server.reboot_id()?, ok: server.is_alive() },
+                ServerHealth {
+                    reboot_id: server.reboot_id()?,
+                    ok: server.is_alive(),
+                },
             ))
         });
         Self(servers.collect())
@@ -172,7 +185,10 @@ impl HealthMap {
 
     /// Returns the servers that were added, removed or changed in `newer`.
     pub(super) fn changed_servers(&self, newer: &Self) -> Vec<ServerId> {
-        let ids = self.0.keys().chain(newer.0.keys().filter(|id| !self.0.contains_key(*id)));
+        let ids = self
+            .0
+            .keys()
+            .chain(newer.0.keys().filter(|id| !self.0.contains_key(*id)));
         ids.filter(|id| self.0.get(*id) != newer.0.get(*id)).cloned().collect()
     }
 }
@@ -255,7 +271,10 @@ mod health_map_tests {
             ("e", Some("GOOD"), None),
         ]));
         let found: Vec<_> = map.0.iter().map(|(id, h)| (&**id, h.reboot_id, h.ok)).collect();
-        assert_eq!(found, [("a", 1, true), ("b", 2, true), ("c", 3, false), ("d", 4, false)]);
+        assert_eq!(
+            found,
+            [("a", 1, true), ("b", 2, true), ("c", 3, false), ("d", 4, false)]
+        );
         assert!(map.is_ok("a") && !map.is_ok("c") && !map.is_ok("e") && !map.is_ok("unplanned"));
         assert_eq!((map.reboot_id("c"), map.reboot_id("e")), (Some(3), None));
     }

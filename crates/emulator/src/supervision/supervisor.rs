@@ -163,6 +163,9 @@ mod tests {
         assert_eq!(agency.string("/arango/Supervision/State/Mode"), None);
         let mut agency = TestAgency::bootstrapped();
         agency.round();
-        assert_eq!(agency.string("/arango/Supervision/State/Mode").as_deref(), Some("Normal"));
+        assert_eq!(
+            agency.string("/arango/Supervision/State/Mode").as_deref(),
+            Some("Normal")
+        );
     }
 }

@@ -17,8 +17,8 @@ use tokio::task::AbortHandle;
 
 use super::auth::{self, Access};
 use super::{
-    ApiError, ApiRequest, ApiResult, BoxFuture, JwtSecrets, ResponseFormat, ServerLimits,
-    TrackedConnection, UserDirectory, body, response,
+    ApiError, ApiRequest, ApiResult, BoxFuture, JwtSecrets, ResponseFormat, ServerLimits, TrackedConnection,
+    UserDirectory, body, response,
 };
 use crate::environment;
 use crate::lock;
@@ -38,7 +38,9 @@ pub(crate) struct ResponseGuard {
 
 impl ResponseGuard {
     pub(crate) fn new(guard: impl Any + Send + Sync) -> Self {
-        Self { _guard: Arc::new(guard) }
+        Self {
+            _guard: Arc::new(guard),
+        }
     }
 }
 
@@ -72,7 +74,10 @@ struct JobTable {
 #[derive(Debug)]
 enum AsyncJob {
     Running(Option<AbortHandle>),
-    Done { result: Box<http::Response<Bytes>>, since: SystemTime },
+    Done {
+        result: Box<http::Response<Bytes>>,
+        since: SystemTime,
+    },
 }
 
 impl JobTable {
@@ -85,15 +90,20 @@ impl JobTable {
     /// Stores the result of a job, unless it was cancelled. Drops the oldest results beyond the limits,
     /// but never this one.
     fn finish(&mut self, id: u64, result: http::Response<Bytes>, limits: &ServerLimits) {
-        let Some(job @ AsyncJob::Running(_)) = self.jobs.get_mut(&id) else { return };
+        let Some(job @ AsyncJob::Running(_)) = self.jobs.get_mut(&id) else {
+            return;
+        };
         self.results += 1;
         self.result_bytes += result.body().len();
-        *job = AsyncJob::Done { result: Box::new(result), since: environment::system_now() };
-        while self.results > limits.max_job_results
-            || self.result_bytes > limits.max_job_result_bytes
-        {
+        *job = AsyncJob::Done {
+            result: Box::new(result),
+            since: environment::system_now(),
+        };
+        while self.results > limits.max_job_results || self.result_bytes > limits.max_job_result_bytes {
             let mut done = self.jobs.iter().filter(|(_, job)| matches!(job, AsyncJob::Done { .. }));
-            let Some(oldest) = done.find(|(other, _)| **other != id) else { return };
+            let Some(oldest) = done.find(|(other, _)| **other != id) else {
+                return;
+            };
             self.remove(*oldest.0);
         }
     }
@@ -116,9 +126,7 @@ impl JobTable {
     /// Removes the expired results that a user may access.
     fn remove_done(&mut self, user: Option<&Arc<str>>, expired: impl Fn(SystemTime) -> bool) {
         let done = self.jobs.iter().filter_map(|(id, job)| match job {
-            AsyncJob::Done { since, .. } if expired(*since) && self.is_visible(*id, user) => {
-                Some(*id)
-            }
+            AsyncJob::Done { since, .. } if expired(*since) && self.is_visible(*id, user) => Some(*id),
             _ => None,
         });
         for id in done.collect::<Vec<u64>>() {
@@ -172,11 +180,7 @@ impl AsyncJobs {
 pub(crate) type Next = Box<dyn FnOnce(Request<Body>) -> BoxFuture<'static, Response> + Send>;
 
 /// Middleware that authenticates a request and runs it, at once or as an async job.
-pub(crate) async fn authenticate_and_run(
-    jobs: Arc<AsyncJobs>,
-    request: Request<Body>,
-    next: Next,
-) -> Response {
+pub(crate) async fn authenticate_and_run(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next) -> Response {
     let format = ResponseFormat::requested(&request);
     let (mut head, body) = request.into_parts();
     let users = jobs.users.get().map(|users| &**users);
@@ -216,13 +220,12 @@ async fn respond_now(next: Next, request: Request<Body>) -> Response {
 }
 
 /// Starts an async job. The body is read first, because the connection continues with the next request.
-async fn start_job(
-    jobs: Arc<AsyncJobs>,
-    request: Request<Body>,
-    next: Next,
-    store_result: bool,
-) -> ApiResult {
-    let permit = jobs.permits.clone().try_acquire_owned().map_err(|_| ApiError::QueueFull)?;
+async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, store_result: bool) -> ApiResult {
+    let permit = jobs
+        .permits
+        .clone()
+        .try_acquire_owned()
+        .map_err(|_| ApiError::QueueFull)?;
     let (head, body) = request.into_parts();
     let body = match body::receive(&head.headers, body, jobs.limits.max_body_bytes).await {
         // the handler rejects the request, and the client gets that as the result
@@ -230,7 +233,10 @@ async fn start_job(
         received => received?,
     };
     let request = Request::from_parts(head, Body::from(body));
-    let user = request.extensions().get::<AuthenticatedUser>().map(|user| Arc::clone(&user.0));
+    let user = request
+        .extensions()
+        .get::<AuthenticatedUser>()
+        .map(|user| Arc::clone(&user.0));
     let id = store_result.then(|| {
         let mut table = lock(&jobs.table);
         let id = table.insert();
@@ -340,7 +346,10 @@ fn list_ids(table: &JobTable, list: &str, request: &ApiRequest) -> Response {
     let wants_done = list == "done";
     let is_listed = |job: &AsyncJob| matches!(job, AsyncJob::Done { .. }) == wants_done;
     let user = request.user.as_ref();
-    let ids = table.jobs.iter().filter(|(id, job)| is_listed(job) && table.is_visible(**id, user));
+    let ids = table
+        .jobs
+        .iter()
+        .filter(|(id, job)| is_listed(job) && table.is_visible(**id, user));
     let ids = ids.take(count);
     let ids: Vec<String> = ids.map(|(id, _)| id.to_string()).collect();
     response::json(StatusCode::OK, &json!(ids))

@@ -31,7 +31,10 @@ impl JwtSecrets {
             secrets.push(JwtSecret::random());
         }
         let own_tokens = Arc::new(TokenSource::new(secrets[0].clone(), "agent"));
-        Self { secrets: secrets.into(), own_tokens }
+        Self {
+            secrets: secrets.into(),
+            own_tokens,
+        }
     }
 
     /// The secret that signs tokens.
@@ -87,22 +90,22 @@ pub(crate) fn authenticate(
         return Ok(Access::User(user.into()));
     }
     let raw_path = head.uri.path();
-    let claims = header.and_then(bearer_token).and_then(|token| auth::verify(token, secrets).ok());
+    let claims = header
+        .and_then(bearer_token)
+        .and_then(|token| auth::verify(token, secrets).ok());
     if claims.is_some_and(|claims| claims.allows(raw_path)) {
         return Ok(Access::Superuser);
     }
     if head.method == Method::OPTIONS || is_public(raw_path) {
         return Ok(Access::Public);
     }
-    Err(ApiError::Unauthorized { silent: head.headers.contains_key(&OMIT_AUTHENTICATE) })
+    Err(ApiError::Unauthorized {
+        silent: head.headers.contains_key(&OMIT_AUTHENTICATE),
+    })
 }
 
 /// The user of a valid session token, or of a valid password.
-fn authenticate_user(
-    header: &HeaderValue,
-    secrets: &[JwtSecret],
-    users: &dyn UserDirectory,
-) -> Option<String> {
+fn authenticate_user(header: &HeaderValue, secrets: &[JwtSecret], users: &dyn UserDirectory) -> Option<String> {
     if let Some(token) = bearer_token(header) {
         let user = auth::verify_session(token, secrets).ok()?;
         return users.is_active(&user).then_some(user);
@@ -119,8 +122,7 @@ fn authenticate_user(
 fn is_public(raw_path: &str) -> bool {
     let path = RequestPath::new(raw_path).text;
     let path = percent_encoding::percent_decode_str(&path).decode_utf8_lossy();
-    !path.trim_start_matches('/').starts_with('_')
-        || PUBLIC_PATHS.iter().any(|public| path.starts_with(public))
+    !path.trim_start_matches('/').starts_with('_') || PUBLIC_PATHS.iter().any(|public| path.starts_with(public))
 }
 
 /// Returns whether a request is a login, the only public one that needs a body.

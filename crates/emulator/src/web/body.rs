@@ -25,7 +25,9 @@ const MAX_INLINE_DECODE_BYTES: usize = 256 << 10;
 /// Reads a body and undoes its content encoding. `limit` applies before and after decompression.
 pub(crate) async fn read(headers: &HeaderMap, body: Body, limit: usize) -> ApiResult<Bytes> {
     let bytes = receive(headers, body, limit).await?;
-    let encoding = headers.get(header::CONTENT_ENCODING).map(|e| e.as_bytes().to_ascii_lowercase());
+    let encoding = headers
+        .get(header::CONTENT_ENCODING)
+        .map(|e| e.as_bytes().to_ascii_lowercase());
     let compressed = Cursor::new(bytes.clone());
     let decoder: Option<Box<dyn Read + Send>> = match encoding.as_deref() {
         Some(b"gzip") => Some(Box::new(MultiGzDecoder::new(compressed))),
@@ -55,10 +57,7 @@ pub(crate) async fn read(headers: &HeaderMap, body: Body, limit: usize) -> ApiRe
 
 /// Replaces the body of a request without a token: only a login keeps it, if it is small. It is
 /// never decompressed.
-pub(super) async fn limit_public_request(
-    request: Request<Body>,
-    has_users: bool,
-) -> ApiResult<Request<Body>> {
+pub(super) async fn limit_public_request(request: Request<Body>, has_users: bool) -> ApiResult<Request<Body>> {
     let (mut head, body) = request.into_parts();
     let body = match has_users && auth::is_login(&head) {
         true => {
@@ -67,7 +66,11 @@ pub(super) async fn limit_public_request(
         }
         false => Bytes::new(),
     };
-    for name in [header::CONTENT_ENCODING, header::CONTENT_LENGTH, header::TRANSFER_ENCODING] {
+    for name in [
+        header::CONTENT_ENCODING,
+        header::CONTENT_LENGTH,
+        header::TRANSFER_ENCODING,
+    ] {
         head.headers.remove(name);
     }
     Ok(Request::from_parts(head, Body::from(body)))
@@ -77,7 +80,9 @@ pub(super) async fn limit_public_request(
 pub(crate) async fn receive(headers: &HeaderMap, body: Body, limit: usize) -> ApiResult<Bytes> {
     if is_chunked(headers) {
         discard(body, limit).await;
-        return Err(ApiError::UnsupportedEncoding { encoding: "chunked transfer encoding" });
+        return Err(ApiError::UnsupportedEncoding {
+            encoding: "chunked transfer encoding",
+        });
     }
     // rejected unread, so that a client with `Expect: 100-continue` does not send it
     if content_length(headers).is_some_and(|length| length > limit as u64) {
@@ -105,7 +110,9 @@ async fn discard(mut body: Body, limit: usize) {
     let mut remaining = limit;
     while let Some(Ok(frame)) = body.frame().await {
         let length = frame.data_ref().map_or(0, Bytes::len);
-        let Some(rest) = remaining.checked_sub(length) else { return };
+        let Some(rest) = remaining.checked_sub(length) else {
+            return;
+        };
         remaining = rest;
     }
 }
@@ -136,15 +143,14 @@ pub(crate) async fn decode<T: Send + 'static>(
     if bytes.len() < MAX_INLINE_DECODE_BYTES {
         return Ok(decoder(&bytes));
     }
-    run_blocking(move || decoder(&bytes)).await.map_err(|_| ApiError::ShuttingDown)
+    run_blocking(move || decoder(&bytes))
+        .await
+        .map_err(|_| ApiError::ShuttingDown)
 }
 
 /// Parses a body in the format of its content type; `None` if it is empty. The inner error is the
 /// parser's message.
-pub(crate) async fn parse(
-    headers: &HeaderMap,
-    body: Bytes,
-) -> ApiResult<Result<Option<Value>, String>> {
+pub(crate) async fn parse(headers: &HeaderMap, body: Bytes) -> ApiResult<Result<Option<Value>, String>> {
     let format = BodyFormat::named(headers.get(header::CONTENT_TYPE));
     let parse = move |bytes: &[u8]| match format {
         _ if bytes.is_empty() => Ok(None),

@@ -17,8 +17,8 @@ pub(crate) async fn allow_origin<F: Future<Output = Response>>(
     request: Request,
     next: impl FnOnce(Request) -> F,
 ) -> Response {
-    let [origin, requested] = [header::ORIGIN, header::ACCESS_CONTROL_REQUEST_HEADERS]
-        .map(|name| request.headers().get(name).cloned());
+    let [origin, requested] =
+        [header::ORIGIN, header::ACCESS_CONTROL_REQUEST_HEADERS].map(|name| request.headers().get(name).cloned());
     let is_preflight = request.method() == Method::OPTIONS;
     let mut response = next(request).await;
     let Some(origin) = origin else { return response };
@@ -27,7 +27,10 @@ pub(crate) async fn allow_origin<F: Future<Output = Response>>(
     add(header::ACCESS_CONTROL_ALLOW_CREDENTIALS, "false");
     add(header::ACCESS_CONTROL_EXPOSE_HEADERS, EXPOSED_HEADERS);
     if is_preflight {
-        add(header::ACCESS_CONTROL_ALLOW_METHODS, "DELETE, GET, HEAD, OPTIONS, PATCH, POST, PUT");
+        add(
+            header::ACCESS_CONTROL_ALLOW_METHODS,
+            "DELETE, GET, HEAD, OPTIONS, PATCH, POST, PUT",
+        );
         add(header::ACCESS_CONTROL_MAX_AGE, MAX_AGE_SECONDS);
         if let Some(requested) = requested {
             headers.insert(header::ACCESS_CONTROL_ALLOW_HEADERS, requested);

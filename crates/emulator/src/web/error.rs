@@ -40,7 +40,11 @@ pub(crate) enum ApiError {
     Message { status: StatusCode, message: String },
     /// An error object with one of ArangoDB's error numbers.
     #[error("{message}")]
-    Numbered { status: StatusCode, number: u32, message: String },
+    Numbered {
+        status: StatusCode,
+        number: u32,
+        message: String,
+    },
     #[error("bad parameter")]
     BadParameter,
     /// A Raft message from outside the agency, or for another agent.
@@ -88,17 +92,27 @@ pub(crate) enum ApiError {
 impl ApiError {
     /// Status 400 in the agency's short form.
     pub(crate) fn agency_bad_request(message: impl Into<String>) -> Self {
-        Self::Message { status: StatusCode::BAD_REQUEST, message: message.into() }
+        Self::Message {
+            status: StatusCode::BAD_REQUEST,
+            message: message.into(),
+        }
     }
 
     /// Status 500 in the agency's short form.
     pub(crate) fn agency_internal_error(message: impl Into<String>) -> Self {
-        Self::Message { status: StatusCode::INTERNAL_SERVER_ERROR, message: message.into() }
+        Self::Message {
+            status: StatusCode::INTERNAL_SERVER_ERROR,
+            message: message.into(),
+        }
     }
 
     /// An error object with one of ArangoDB's error numbers.
     pub(crate) fn numbered(status: StatusCode, number: u32, message: impl Into<String>) -> Self {
-        Self::Numbered { status, number, message: message.into() }
+        Self::Numbered {
+            status,
+            number,
+            message: message.into(),
+        }
     }
 
     /// An error object with one of ArangoDB's error numbers and its standard message.
@@ -144,23 +158,15 @@ impl ApiError {
             Self::Unauthorized { silent } => return unauthorized(&message, silent),
             Self::NotFound => (StatusCode::NOT_FOUND, 404),
             Self::MethodNotSupported => (StatusCode::METHOD_NOT_ALLOWED, 405),
-            Self::NotImplemented { .. } | Self::UnsupportedEncoding { .. } => {
-                (StatusCode::NOT_IMPLEMENTED, 9)
-            }
+            Self::NotImplemented { .. } | Self::UnsupportedEncoding { .. } => (StatusCode::NOT_IMPLEMENTED, 9),
             Self::DatabaseNotFound => (StatusCode::NOT_FOUND, 1228),
             Self::BodyTooLarge => (StatusCode::PAYLOAD_TOO_LARGE, 413),
             Self::BodyUnreadable | Self::BadParameter => (StatusCode::BAD_REQUEST, 400),
             Self::Numbered { status, number, .. } => (status, number),
             Self::WrongRecipient => (StatusCode::FORBIDDEN, 403),
-            Self::LeaderResigned | Self::LeadershipLost | Self::Starting => {
-                (StatusCode::SERVICE_UNAVAILABLE, 503)
-            }
-            Self::CommitTimeout | Self::BodyTimeout | Self::JobTimeout => {
-                (StatusCode::REQUEST_TIMEOUT, 408)
-            }
-            Self::QueueFull | Self::TooManyPolls | Self::TooManyClients => {
-                (StatusCode::SERVICE_UNAVAILABLE, 21003)
-            }
+            Self::LeaderResigned | Self::LeadershipLost | Self::Starting => (StatusCode::SERVICE_UNAVAILABLE, 503),
+            Self::CommitTimeout | Self::BodyTimeout | Self::JobTimeout => (StatusCode::REQUEST_TIMEOUT, 408),
+            Self::QueueFull | Self::TooManyPolls | Self::TooManyClients => (StatusCode::SERVICE_UNAVAILABLE, 21003),
             Self::ShuttingDown => (StatusCode::SERVICE_UNAVAILABLE, 30),
         };
         error_object(status, number, &message)
@@ -180,9 +186,10 @@ fn short_message(status: StatusCode, message: &str) -> Response {
 fn unauthorized(message: &str, silent: bool) -> Response {
     let mut response = error_object(StatusCode::UNAUTHORIZED, 11, message);
     if !silent {
-        for scheme in
-            [r#"Basic, realm="ArangoDB""#, r#"Bearer, token_type="JWT", realm="ArangoDB""#]
-        {
+        for scheme in [
+            r#"Basic, realm="ArangoDB""#,
+            r#"Bearer, token_type="JWT", realm="ArangoDB""#,
+        ] {
             let scheme = HeaderValue::from_static(scheme);
             response.headers_mut().append(header::WWW_AUTHENTICATE, scheme);
         }

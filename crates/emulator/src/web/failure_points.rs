@@ -48,8 +48,12 @@ pub(super) fn routes<S: Server>() -> Routes<S> {
             lock(&server.info().failure_points.0).clear();
             confirmed()
         })
-        .get("/_admin/debug/failat/{name}", async |server, request| list(&*server, &request))
-        .put("/_admin/debug/failat/{name}", async |server, request| set(&*server, &request))
+        .get("/_admin/debug/failat/{name}", async |server, request| {
+            list(&*server, &request)
+        })
+        .put("/_admin/debug/failat/{name}", async |server, request| {
+            set(&*server, &request)
+        })
         .delete("/_admin/debug/failat/{name}", async |server, request| {
             server.info().failure_points.remove(&name(&request));
             confirmed()
@@ -60,8 +64,7 @@ pub(super) fn routes<S: Server>() -> Routes<S> {
             tracing::warn!("{} crashes, as a client has requested", server.info().id);
             environment::crash().await;
 
-            let message =
-                "this server cannot crash without ending the program that it is a part of";
+            let message = "this server cannot crash without ending the program that it is a part of";
             Err(ApiError::numbered(StatusCode::NOT_IMPLEMENTED, 9, message))
         })
 }
@@ -87,7 +90,9 @@ fn set(server: &impl Server, request: &ApiRequest) -> ApiResult {
 }
 
 fn name(request: &ApiRequest) -> String {
-    percent_decode_str(request.path_parameter("name")).decode_utf8_lossy().into_owned()
+    percent_decode_str(request.path_parameter("name"))
+        .decode_utf8_lossy()
+        .into_owned()
 }
 
 fn confirmed() -> ApiResult {

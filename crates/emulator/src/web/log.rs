@@ -37,10 +37,7 @@ pub struct LogControl {
 
 impl LogControl {
     /// `on_change` is called with the new levels after every change.
-    pub fn new(
-        levels: TopicLevels,
-        on_change: impl Fn(&TopicLevels) + Send + Sync + 'static,
-    ) -> Self {
+    pub fn new(levels: TopicLevels, on_change: impl Fn(&TopicLevels) + Send + Sync + 'static) -> Self {
         Self {
             agency_level: Arc::new(AtomicU8::new(levels.level_of("agency") as u8)),
             initial_levels: levels.clone(),
@@ -59,7 +56,11 @@ impl LogControl {
     /// Uses messages that the log of the process is added to already.
     #[must_use]
     pub fn with_messages(self, messages: LogMessages) -> Self {
-        Self { messages, has_process_log: true, ..self }
+        Self {
+            messages,
+            has_process_log: true,
+            ..self
+        }
     }
 
     /// Returns whether the topic `agency` has at least this level.
@@ -88,15 +89,13 @@ impl LogControl {
     ///
     /// # Errors
     /// Those of `change`.
-    pub fn change<E>(
-        &self,
-        change: impl FnOnce(&mut TopicLevels) -> Result<(), E>,
-    ) -> Result<TopicLevels, E> {
+    pub fn change<E>(&self, change: impl FnOnce(&mut TopicLevels) -> Result<(), E>) -> Result<TopicLevels, E> {
         let mut levels = lock(&self.levels);
         let mut changed = levels.clone();
         change(&mut changed)?;
         (self.on_change)(&changed);
-        self.agency_level.store(changed.level_of("agency") as u8, Ordering::Relaxed);
+        self.agency_level
+            .store(changed.level_of("agency") as u8, Ordering::Relaxed);
         levels.clone_from(&changed);
         Ok(changed)
     }
@@ -126,7 +125,9 @@ pub(crate) async fn respond(control: &LogControl, request: &ApiRequest) -> ApiRe
     let changes = body::parse(&request.headers, request.body()?).await?;
     let changes = changes.map_err(ApiError::invalid_request)?;
     let Some(changes @ Value::Object(_)) = changes else {
-        return Err(ApiError::invalid_request("expecting an object of log topics and levels"));
+        return Err(ApiError::invalid_request(
+            "expecting an object of log topics and levels",
+        ));
     };
     let changes = Json::from(changes);
     let levels = control.change(|levels| apply(levels, &changes))?;
@@ -139,9 +140,9 @@ fn apply(levels: &mut TopicLevels, changes: &Json) -> ApiResult<()> {
     // `all` comes first, so that it does not override single topics
     let (all, topics): (Vec<_>, Vec<_>) = changes.partition(|(topic, _)| *topic == "all");
     for (topic, level) in all.into_iter().chain(topics) {
-        let level = level.as_str().ok_or_else(|| {
-            ApiError::invalid_request(format!("the log level of '{topic}' is not a string"))
-        })?;
+        let level = level
+            .as_str()
+            .ok_or_else(|| ApiError::invalid_request(format!("the log level of '{topic}' is not a string")))?;
         levels.set(topic, level.parse::<LogLevel>()?)?;
     }
     Ok(())
@@ -154,7 +155,9 @@ impl From<LogLevelError> for ApiError {
 }
 
 fn levels_response(levels: &TopicLevels) -> Response {
-    let levels = levels.iter().map(|(topic, level)| (topic.to_owned(), level.to_string().into()));
+    let levels = levels
+        .iter()
+        .map(|(topic, level)| (topic.to_owned(), level.to_string().into()));
     response::ok(&Json::Object(levels.collect::<Map<String, Json>>()))
 }
 
@@ -179,7 +182,13 @@ impl LogMessages {
     pub fn add(&self, level: LogLevel, topic: &'static str, text: String) {
         let mut messages = lock(&self.0);
         let id = messages.back().map_or(0, |last| last.id + 1);
-        messages.push_back(LogMessage { id, level, topic, time: environment::system_now(), text });
+        messages.push_back(LogMessage {
+            id,
+            level,
+            topic,
+            time: environment::system_now(),
+            text,
+        });
         if messages.len() > MAX_ENTRIES {
             messages.pop_front();
         }
@@ -219,8 +228,7 @@ impl LogMessages {
     /// Handles `/_admin/log`, the older form.
     pub(super) fn entries_as_columns(&self, request: &ApiRequest) -> ApiResult {
         let (total, messages) = self.select(request)?;
-        let column =
-            |value: fn(&LogMessage) -> Json| messages.iter().map(value).collect::<Vec<Json>>();
+        let column = |value: fn(&LogMessage) -> Json| messages.iter().map(value).collect::<Vec<Json>>();
         Ok(response::ok(&json!({
             "totalAmount": total,
             "lid": column(|message| message.id.into()),
@@ -245,7 +253,10 @@ const LEVELS: [LogLevel; 6] = [
 ];
 
 fn parse_level(text: &str) -> ApiResult<LogLevel> {
-    let by_number = text.parse::<usize>().ok().and_then(|number| LEVELS.get(number).copied());
+    let by_number = text
+        .parse::<usize>()
+        .ok()
+        .and_then(|number| LEVELS.get(number).copied());
     by_number.or_else(|| text.parse().ok()).ok_or(ApiError::BadParameter)
 }
 

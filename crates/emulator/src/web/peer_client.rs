@@ -83,28 +83,28 @@ impl PeerClient {
                 .pool_idle_timeout(IDLE_TIMEOUT)
                 .build(tls::connector(CONNECT_TIMEOUT))
         });
-        Self { tcp, tokens: authentication.map(JwtSecrets::own_tokens) }
+        Self {
+            tcp,
+            tokens: authentication.map(JwtSecrets::own_tokens),
+        }
     }
 
     /// A client without tokens for the tasks of a simulation.
     pub(crate) fn simulated() -> Self {
-        Self { tcp: None, tokens: None }
+        Self {
+            tcp: None,
+            tokens: None,
+        }
     }
 
     /// Sends a request and returns status and body, whatever the status is.
-    pub(crate) async fn send(
-        &self,
-        request: PeerRequest<'_>,
-    ) -> Result<(StatusCode, Bytes), PeerError> {
+    pub(crate) async fn send(&self, request: PeerRequest<'_>) -> Result<(StatusCode, Bytes), PeerError> {
         let response = self.exchange(request).await?;
         Ok((response.status(), response.into_body()))
     }
 
     /// As [`Self::send`], with the headers of the response.
-    pub(crate) async fn exchange(
-        &self,
-        request: PeerRequest<'_>,
-    ) -> Result<Response<Bytes>, PeerError> {
+    pub(crate) async fn exchange(&self, request: PeerRequest<'_>) -> Result<Response<Bytes>, PeerError> {
         let endpoint = || request.endpoint.to_owned();
         let mut message = Request::builder()
             .method(request.method)
@@ -114,7 +114,9 @@ impl PeerClient {
             message = message.header(name, value);
         }
         if let Some(tokens) = &self.tokens {
-            let token = tokens.token().map_err(|_| PeerError::NoToken { endpoint: endpoint() })?;
+            let token = tokens
+                .token()
+                .map_err(|_| PeerError::NoToken { endpoint: endpoint() })?;
             message = message.header(header::AUTHORIZATION, format!("bearer {token}"));
         }
         let message = message
@@ -148,12 +150,13 @@ impl PeerClient {
         let response = match &self.tcp {
             Some(tcp) => {
                 let response = tcp.request(message.map(Body::from)).await;
-                response.map_err(|error| failed(!error.is_connect(), error.into()))?.map(Body::new)
+                response
+                    .map_err(|error| failed(!error.is_connect(), error.into()))?
+                    .map(Body::new)
             }
             None => {
                 let response = Ports::request(message).await;
-                let response = response
-                    .map_err(|error| failed(matches!(error, SimulatedError::Closed), error.into()));
+                let response = response.map_err(|error| failed(matches!(error, SimulatedError::Closed), error.into()));
                 response?.map(Body::from)
             }
         };
@@ -177,15 +180,25 @@ impl PeerClient {
         body: Option<&(impl Serialize + ?Sized)>,
         timeout: Duration,
     ) -> Result<(StatusCode, T), PeerError> {
-        let codec = |source| PeerError::Codec { endpoint: endpoint.to_owned(), source };
+        let codec = |source| PeerError::Codec {
+            endpoint: endpoint.to_owned(),
+            source,
+        };
         let body = match body {
             Some(body) => serde_json::to_vec(body).map_err(|error| codec(error.into()))?.into(),
             None => Bytes::new(),
         };
         let max_response_bytes = MAX_BODY_BYTES as usize;
         let header = None;
-        let request =
-            PeerRequest { method, endpoint, target, header, body, timeout, max_response_bytes };
+        let request = PeerRequest {
+            method,
+            endpoint,
+            target,
+            header,
+            body,
+            timeout,
+            max_response_bytes,
+        };
         let (status, bytes) = self.send(request).await?;
         if bytes.is_empty() {
             return Ok((status, T::default()));
@@ -195,6 +208,8 @@ impl PeerClient {
         }
         // entries of logs may exceed the nesting limit of serde_json
         let value = json::parse(&bytes).map_err(|error| codec(error.into()))?;
-        from_value(&value).map(|value| (status, value)).map_err(|error| codec(error.into()))
+        from_value(&value)
+            .map(|value| (status, value))
+            .map_err(|error| codec(error.into()))
     }
 }

@@ -18,11 +18,15 @@ struct Content(Option<Value>);
 
 /// Encodes the body of a response, unless it is encoded already.
 pub(crate) fn encode(mut response: Response, format: BodyFormat) -> Response {
-    let Some(Content(value)) = response.extensions_mut().remove() else { return response };
+    let Some(Content(value)) = response.extensions_mut().remove() else {
+        return response;
+    };
     if let Some(value) = value {
         *response.body_mut() = Body::from(format.encode(&value));
     }
-    response.headers_mut().insert(header::CONTENT_TYPE, format.content_type());
+    response
+        .headers_mut()
+        .insert(header::CONTENT_TYPE, format.content_type());
     response
 }
 
@@ -67,7 +71,9 @@ pub(crate) fn ok(body: &serde_json::Value) -> Response {
 /// A response between servers, which is JSON whatever the request accepts.
 pub(crate) fn raw_json(body: Vec<u8>) -> Response {
     let mut response = Response::new(Body::from(body));
-    response.headers_mut().insert(header::CONTENT_TYPE, BodyFormat::Json.content_type());
+    response
+        .headers_mut()
+        .insert(header::CONTENT_TYPE, BodyFormat::Json.content_type());
     response
 }
 

@@ -52,7 +52,10 @@ macro_rules! method_routes {
 
 impl<S: Send + Sync + 'static> Routes<S> {
     pub(crate) fn new() -> Self {
-        Self { router: Router::new(), server: PhantomData }
+        Self {
+            router: Router::new(),
+            server: PhantomData,
+        }
     }
 
     // `get` handles HEAD as well
@@ -109,12 +112,7 @@ impl<S: Send + Sync + 'static> Routes<S> {
     }
 
     /// Calls the handler for the path of the request. The response is not encoded yet.
-    pub(crate) async fn respond(
-        &self,
-        server: Arc<S>,
-        segments: Segments,
-        request: ApiRequest,
-    ) -> ApiResult {
+    pub(crate) async fn respond(&self, server: Arc<S>, segments: Segments, request: ApiRequest) -> ApiResult {
         call(&self.router, segments, RoutedRequest { server, request }).await
     }
 }
@@ -144,7 +142,9 @@ async fn call(router: &Router, segments: Segments, routed: RoutedRequest) -> Api
     }
     let Ok(mut request) = Request::builder().method(method).uri(uri).body(Body::empty()) else {
         // too long after encoding
-        return Err(ApiError::NotImplemented { path: routed.request.path.text });
+        return Err(ApiError::NotImplemented {
+            path: routed.request.path.text,
+        });
     };
     request.extensions_mut().insert(routed);
     let Ok(mut response) = TowerToHyperService::new(router.clone()).call(request).await;
@@ -195,7 +195,10 @@ impl Handler<(), ()> for Endpoint {
     fn call(self, request: Request, (): ()) -> Self::Future {
         Box::pin(async move {
             // `Routes::respond` always passes the arguments
-            let result = self.respond(request).await.unwrap_or(Err(ApiError::InternalWithoutBody));
+            let result = self
+                .respond(request)
+                .await
+                .unwrap_or(Err(ApiError::InternalWithoutBody));
             result.unwrap_or_else(ApiError::into_response)
         })
     }
@@ -225,7 +228,10 @@ mod tests {
         let response = routes.respond(Arc::new("server"), segments, request).await.unwrap();
         assert!(response.headers().keys().all(|name| name == header::CONTENT_TYPE));
         let status = response.status().as_u16();
-        (status, axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap())
+        (
+            status,
+            axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap(),
+        )
     }
 
     #[tokio::test]

@@ -69,11 +69,15 @@ pub(crate) fn routes<S: Server>() -> Routes<S> {
             let now = environment::system_now().duration_since(UNIX_EPOCH).unwrap_or_default();
             ok(json!({ "error": false, "code": 200, "time": now.as_secs_f64() }))
         })
-        .get("/_admin/version", async |server, request| Ok(server.info().version(&request)))
+        .get("/_admin/version", async |server, request| {
+            Ok(server.info().version(&request))
+        })
         .get("/_admin/server/role", async |server, _| {
             ok(json!({ "error": false, "code": 200, "role": server.info().role, "mode": "default" }))
         })
-        .get("/_admin/statistics", async |server, _| ok(server.info().statistics.to_json()))
+        .get("/_admin/statistics", async |server, _| {
+            ok(server.info().statistics.to_json())
+        })
         .get("/_admin/statistics-description", async |server, _| {
             ok(server.info().statistics.descriptions())
         })
@@ -82,7 +86,9 @@ pub(crate) fn routes<S: Server>() -> Routes<S> {
         .get("/_admin/license", async |_, _| ok(license()))
         // there are no documents and no Foxx services, so there is nothing to do
         .put("/_admin/compact", async |_, _| ok(json!({})))
-        .post("/_admin/routing/reload", async |_, _| ok(json!({ "error": false, "code": 200 })))
+        .post("/_admin/routing/reload", async |_, _| {
+            ok(json!({ "error": false, "code": 200 }))
+        })
         .get("/_admin/log", async |server, request| {
             server.info().log.messages().entries_as_columns(&request)
         })
@@ -123,8 +129,7 @@ impl ServerInfo<'_> {
 
     /// Handles `/_api/version`.
     pub(crate) fn version(&self, request: &ApiRequest) -> Response {
-        let mut body =
-            json!({ "server": "arango", "license": "community", "version": self.version });
+        let mut body = json!({ "server": "arango", "license": "community", "version": self.version });
         if request.flag("details", false) {
             body["details"] = json!({
                 "role": self.role,
@@ -191,14 +196,15 @@ fn license() -> Json {
 
 /// The request as the server has received it.
 fn echo(request: &ApiRequest) -> Json {
-    let headers = request.headers.iter().filter(|(name, _)| **name != header::AUTHORIZATION);
-    let headers = headers.map(|(name, value)| {
-        (name.to_string(), Json::from(String::from_utf8_lossy(value.as_bytes())))
-    });
+    let headers = request
+        .headers
+        .iter()
+        .filter(|(name, _)| **name != header::AUTHORIZATION);
+    let headers =
+        headers.map(|(name, value)| (name.to_string(), Json::from(String::from_utf8_lossy(value.as_bytes()))));
     let query = request.query.as_deref().unwrap_or_default();
     let parameters = url::form_urlencoded::parse(query.as_bytes());
-    let parameters =
-        parameters.map(|(name, value)| (name.into_owned(), Json::from(value.into_owned())));
+    let parameters = parameters.map(|(name, value)| (name.into_owned(), Json::from(value.into_owned())));
     let body = request.body().unwrap_or_default();
     json!({
         "authorized": true,

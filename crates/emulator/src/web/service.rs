@@ -78,10 +78,11 @@ impl ApiRequest {
 
     /// A query parameter that must be an unsigned integer.
     pub(crate) fn number(&self, name: &str) -> ApiResult<Option<u64>> {
-        let Some(text) = self.parameter(name) else { return Ok(None) };
+        let Some(text) = self.parameter(name) else {
+            return Ok(None);
+        };
         let number = text.parse().map(Some);
-        number
-            .map_err(|_| ApiError::invalid_request(format!("'{name}' must be a number: '{text}'")))
+        number.map_err(|_| ApiError::invalid_request(format!("'{name}' must be a number: '{text}'")))
     }
 
     /// A boolean query parameter.
@@ -134,7 +135,9 @@ pub(crate) async fn respond<F: Future<Output = ApiResult>>(
 fn allowed_methods() -> Response {
     let mut response = response::empty(StatusCode::OK);
     let methods = "DELETE, GET, HEAD, OPTIONS, PATCH, POST, PUT";
-    response.headers_mut().insert(header::ALLOW, header::HeaderValue::from_static(methods));
+    response
+        .headers_mut()
+        .insert(header::ALLOW, header::HeaderValue::from_static(methods));
     response
 }
 
@@ -154,7 +157,10 @@ impl RequestPath {
             return Self { database: None, text };
         };
         let (database, rest) = rest.split_once('/').unwrap_or((rest, ""));
-        Self { database: Some(database.to_owned()), text: format!("/{rest}") }
+        Self {
+            database: Some(database.to_owned()),
+            text: format!("/{rest}"),
+        }
     }
 
     /// The segments; a trailing slash is ignored.
@@ -227,7 +233,15 @@ mod tests {
         for good in ["tcp://h:1", "ssl://[::1]:8531", "http+tcp://10.0.0.7:1"] {
             assert!(is_agent_endpoint(good), "{good}");
         }
-        for bad in ["", "h:1", "http://h:1", "tcp://h", "tcp://:1", "tcp://h:1/x", "tcp://h:x"] {
+        for bad in [
+            "",
+            "h:1",
+            "http://h:1",
+            "tcp://h",
+            "tcp://:1",
+            "tcp://h:1/x",
+            "tcp://h:x",
+        ] {
             assert!(!is_agent_endpoint(bad), "{bad}");
         }
     }

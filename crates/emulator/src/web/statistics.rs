@@ -31,7 +31,11 @@ const RESPONSE_TIME_BUCKETS: [f64; 9] = [0.01, 0.05, 0.1, 0.2, 0.5, 1.0, 5.0, 15
 /// Groups of figures: identifier, name, prefix of the metrics.
 const GROUPS: [(&str, &str, &str); 4] = [
     ("system", "Process Statistics", "arangodb_process_statistics"),
-    ("client", "Client Connection Statistics", "arangodb_client_connection_statistics"),
+    (
+        "client",
+        "Client Connection Statistics",
+        "arangodb_client_connection_statistics",
+    ),
     ("http", "HTTP Request Statistics", "arangodb_http_request_statistics"),
     ("server", "Server Statistics", "arangodb_server_statistics"),
 ];
@@ -102,29 +106,46 @@ impl ServerStatistics {
         let load = |number: &AtomicU64| number.load(Ordering::Relaxed) as f64;
         let (open, in_background) = (load(&self.connections), load(&self.async_requests));
         let total = self.requests.iter().map(load).sum();
-        let by_method = METHODS.into_iter().zip(&self.requests).map(|((_, id, name), number)| {
-            (id, name, "HTTP requests with this method", load(number))
-        });
+        let by_method = METHODS
+            .into_iter()
+            .zip(&self.requests)
+            .map(|((_, id, name), number)| (id, name, "HTTP requests with this method", load(number)));
         let mut http = vec![
             ("requestsTotal", "total_requests_total", "HTTP requests", total),
-            ("requestsAsync", "async_requests_total", "Asynchronous requests", in_background),
+            (
+                "requestsAsync",
+                "async_requests_total",
+                "Asynchronous requests",
+                in_background,
+            ),
         ];
         http.extend(by_method);
         let memory = physical_memory().unwrap_or(0) as f64;
         let uptime = self.started.elapsed().as_secs_f64();
         let server = vec![
-            ("uptime", "server_uptime_total", "Seconds since the start of the server", uptime),
-            ("physicalMemory", "physical_memory", "Memory of the system in bytes", memory),
+            (
+                "uptime",
+                "server_uptime_total",
+                "Seconds since the start of the server",
+                uptime,
+            ),
+            (
+                "physicalMemory",
+                "physical_memory",
+                "Memory of the system in bytes",
+                memory,
+            ),
         ];
-        let client =
-            vec![("httpConnections", "client_connections", "Open client connections", open)];
+        let client = vec![("httpConnections", "client_connections", "Open client connections", open)];
         [process_figures(memory).unwrap_or_default(), client, http, server]
     }
 
     /// The body of `/_admin/statistics`.
     pub(crate) fn to_json(&self) -> Json {
-        let time =
-            environment::system_now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
+        let time = environment::system_now()
+            .duration_since(UNIX_EPOCH)
+            .unwrap_or_default()
+            .as_secs_f64();
         let mut body = json!({ "error": false, "code": 200, "time": time, "enabled": true });
         for ((group, ..), figures) in GROUPS.into_iter().zip(self.figures()) {
             for (id, _, _, value) in figures {
@@ -141,8 +162,7 @@ impl ServerStatistics {
 
     /// The body of `/_admin/statistics-description`.
     pub(crate) fn descriptions(&self) -> Json {
-        let groups = GROUPS
-            .map(|(group, name, _)| json!({ "group": group, "name": name, "description": name }));
+        let groups = GROUPS.map(|(group, name, _)| json!({ "group": group, "name": name, "description": name }));
         let mut figures = vec![json!({
             "group": "client", "identifier": "totalTime", "name": "Total time",
             "description": "Time until the response", "type": "distribution",
@@ -161,9 +181,7 @@ impl ServerStatistics {
     /// All figures and `others` in the text format of Prometheus.
     pub(crate) fn to_prometheus(&self, role: &str, others: Vec<Metric>) -> String {
         let mut text = String::new();
-        let header = |name: &str, help: &str, kind: &str| {
-            format!("# HELP {name} {help}.\n# TYPE {name} {kind}\n")
-        };
+        let header = |name: &str, help: &str, kind: &str| format!("# HELP {name} {help}.\n# TYPE {name} {kind}\n");
         let mut add = |name: &str, help: &str, value: f64| {
             text += &header(name, help, if is_counter(name) { "counter" } else { "gauge" });
             text += &format!("{name}{{role=\"{role}\"}} {value}\n");
@@ -178,7 +196,10 @@ impl ServerStatistics {
         }
         text += &header(TOTAL_TIME, "Seconds until the response", "histogram");
         let ResponseTimes { sum, buckets } = lock(&self.response_times).clone();
-        let limits = RESPONSE_TIME_BUCKETS.iter().map(f64::to_string).chain(["+Inf".to_owned()]);
+        let limits = RESPONSE_TIME_BUCKETS
+            .iter()
+            .map(f64::to_string)
+            .chain(["+Inf".to_owned()]);
         let mut count = 0;
         for (limit, number) in limits.zip(buckets) {
             count += number;
@@ -202,12 +223,37 @@ fn process_figures(system_memory: f64) -> Option<Vec<Figure>> {
     Some(vec![
         ("minorPageFaults", "minor_page_faults_total", "Minor page faults", minor),
         ("majorPageFaults", "major_page_faults_total", "Major page faults", major),
-        ("userTime", "user_time", "Seconds of processor time in user mode", stat.user_time),
-        ("systemTime", "system_time", "Seconds of processor time in kernel mode", stat.system_time),
+        (
+            "userTime",
+            "user_time",
+            "Seconds of processor time in user mode",
+            stat.user_time,
+        ),
+        (
+            "systemTime",
+            "system_time",
+            "Seconds of processor time in kernel mode",
+            stat.system_time,
+        ),
         ("numberOfThreads", "number_of_threads", "Threads", stat.threads as f64),
-        ("residentSize", "resident_set_size", "Resident memory in bytes", resident),
-        ("residentSizePercent", "resident_set_size_percent", "Resident share of memory", fraction),
-        ("virtualSize", "virtual_memory_size", "Virtual memory in bytes", stat.virtual_size as f64),
+        (
+            "residentSize",
+            "resident_set_size",
+            "Resident memory in bytes",
+            resident,
+        ),
+        (
+            "residentSizePercent",
+            "resident_set_size_percent",
+            "Resident share of memory",
+            fraction,
+        ),
+        (
+            "virtualSize",
+            "virtual_memory_size",
+            "Virtual memory in bytes",
+            stat.virtual_size as f64,
+        ),
     ])
 }
 
@@ -233,7 +279,10 @@ mod tests {
             assert_eq!(body["http"][figure], number, "{figure}");
         }
         assert_eq!(body["client"]["httpConnections"], 1);
-        assert_eq!(body["client"]["totalTime"]["counts"], json!([1, 1, 0, 0, 0, 0, 0, 0, 0, 1]));
+        assert_eq!(
+            body["client"]["totalTime"]["counts"],
+            json!([1, 1, 0, 0, 0, 0, 0, 0, 0, 1])
+        );
         drop(connection);
         let text = statistics.to_prometheus("AGENT", Vec::new());
         for line in [

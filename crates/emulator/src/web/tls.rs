@@ -59,8 +59,13 @@ impl ServerCertificate {
     /// [`KeyFileError`].
     pub fn from_file(path: &Path) -> Result<Self, KeyFileError> {
         let config = read_key_file(path);
-        let config = config.map_err(|source| KeyFileError { path: path.to_owned(), source })?;
-        Ok(Self { config: Arc::new(config) })
+        let config = config.map_err(|source| KeyFileError {
+            path: path.to_owned(),
+            source,
+        })?;
+        Ok(Self {
+            config: Arc::new(config),
+        })
     }
 }
 
@@ -88,7 +93,9 @@ fn matching_certificate_first(
     key: &Arc<dyn SigningKey>,
 ) -> Option<Vec<CertificateDer<'static>>> {
     let belongs = |certificate: &CertificateDer<'static>| {
-        CertifiedKey::new(vec![certificate.clone()], Arc::clone(key)).keys_match().is_ok()
+        CertifiedKey::new(vec![certificate.clone()], Arc::clone(key))
+            .keys_match()
+            .is_ok()
     };
     let own = chain.iter().position(belongs)?;
     chain[..=own].rotate_right(1);
@@ -290,7 +297,10 @@ mod tests {
         let mismatch = read(&format!("{foreign}{key}"));
         assert!(matches!(mismatch, Err(KeyFileProblem::Mismatch)));
         let incomplete = read(&format!("{certificate}-----BEGIN PRIVATE KEY-----\nMIG"));
-        assert!(matches!(incomplete, Err(KeyFileProblem::InvalidPem(_))), "{incomplete:?}");
+        assert!(
+            matches!(incomplete, Err(KeyFileProblem::InvalidPem(_))),
+            "{incomplete:?}"
+        );
         let damaged = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
         let damaged = read(&format!("{certificate}{damaged}"));
         assert!(matches!(damaged, Err(KeyFileProblem::InvalidKey(_))), "{damaged:?}");
@@ -311,7 +321,11 @@ mod handshakes_tests {
         let pem = format!("{}{}", made.cert.pem(), made.signing_key.serialize_pem());
         std::fs::write(file.path(), pem).unwrap();
         let certificate = ServerCertificate::from_file(file.path()).unwrap();
-        TlsHandshakes { timeout, max_ongoing, ..TlsHandshakes::new(&certificate) }
+        TlsHandshakes {
+            timeout,
+            max_ongoing,
+            ..TlsHandshakes::new(&certificate)
+        }
     }
 
     #[tokio::test(start_paused = true)]
@@ -337,8 +351,10 @@ mod handshakes_tests {
         let mut handshakes = handshakes(HANDSHAKE_TIMEOUT, 2);
         let clients: Vec<_> = (0..3).map(|_| duplex(64)).collect();
         let (_open, servers): (Vec<_>, Vec<_>) = clients.into_iter().unzip();
-        let mut started: VecDeque<_> =
-            servers.into_iter().map(|server| Box::pin(handshakes.start(server))).collect();
+        let mut started: VecDeque<_> = servers
+            .into_iter()
+            .map(|server| Box::pin(handshakes.start(server)))
+            .collect();
         let oldest = started.pop_front().unwrap();
         assert!(matches!(oldest.await, Err(HandshakeError::Evicted)));
         assert_eq!(handshakes.ongoing.len(), 2);

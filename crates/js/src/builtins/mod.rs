@@ -41,9 +41,10 @@ pub enum Builtin {
 /// Finds a name of JavaScript by its path, such as `Math.floor`, `lodash.sortBy` or `assertions.assertEqual`.
 pub fn builtin(path: &str) -> Option<Builtin> {
     Some(match NODES.get(path)?.definition {
-        Definition::Function(native) => {
-            Builtin::Function { name: native.name(), arguments: native.arguments() }
-        }
+        Definition::Function(native) => Builtin::Function {
+            name: native.name(),
+            arguments: native.arguments(),
+        },
         Definition::Number(_) | Definition::Text(_) | Definition::Method(_) => Builtin::Value,
         Definition::Namespace => Builtin::Namespace,
         Definition::Class(_) => Builtin::Class,
@@ -95,7 +96,13 @@ static NODES: LazyLock<HashMap<String, Node>> = LazyLock::new(|| {
     let definitions = definitions();
     let mut nodes: HashMap<String, Node> = HashMap::new();
     for (path, definition) in &definitions {
-        nodes.insert(path.clone(), Node { definition: *definition, members: Vec::new() });
+        nodes.insert(
+            path.clone(),
+            Node {
+                definition: *definition,
+                members: Vec::new(),
+            },
+        );
     }
     for (parent, name) in definitions.iter().filter_map(|(path, _)| path.rsplit_once('.')) {
         if let Some(parent) = nodes.get_mut(parent) {
@@ -130,7 +137,10 @@ fn definitions() -> Vec<(String, Definition)> {
     for class in table::PROTOTYPES {
         add(&format!("{class}.prototype"), Definition::Namespace);
         for method in Method::all(class) {
-            add(&format!("{class}.prototype.{}", method.name), Definition::Method(method));
+            add(
+                &format!("{class}.prototype.{}", method.name),
+                Definition::Method(method),
+            );
         }
     }
     for error in error_codes() {
@@ -144,7 +154,9 @@ fn definitions() -> Vec<(String, Definition)> {
 
 /// Creates the value of a path, with all its members.
 fn create(path: &str) -> Dynamic {
-    let Some(node) = NODES.get(path) else { return Dynamic::UNIT };
+    let Some(node) = NODES.get(path) else {
+        return Dynamic::UNIT;
+    };
     let value = match node.definition {
         Definition::Number(number) => from_number(number),
         Definition::Text(text) => text.into(),
@@ -157,7 +169,11 @@ fn create(path: &str) -> Dynamic {
     if let Some(object) = JsObject::of(&value) {
         // `for…in` over an object that inherits from a prototype does not get its methods
         let is_enumerable = object.function().is_none() && !path.ends_with(".prototype");
-        let insert = if is_enumerable { JsObject::insert } else { JsObject::insert_hidden };
+        let insert = if is_enumerable {
+            JsObject::insert
+        } else {
+            JsObject::insert_hidden
+        };
         for name in &node.members {
             insert(&object, name.as_str(), create(&format!("{path}.{name}")));
         }
@@ -176,7 +192,10 @@ pub(crate) fn value(ctx: &Call, path: &str) -> Result {
     }
     let Some((parent, name)) = path.rsplit_once('.') else {
         let roots = run_of(ctx)?.extension::<Roots>();
-        return Ok(lock(&roots.0).entry(path.to_owned()).or_insert_with(|| create(path)).clone());
+        return Ok(lock(&roots.0)
+            .entry(path.to_owned())
+            .or_insert_with(|| create(path))
+            .clone());
     };
 
     // a script may have replaced the member
@@ -216,7 +235,8 @@ mod tests {
                 "{path}"
             );
             assert!(
-                path.rsplit_once('.').is_none_or(|(parent, _)| builtin(parent).is_some()),
+                path.rsplit_once('.')
+                    .is_none_or(|(parent, _)| builtin(parent).is_some()),
                 "{path}"
             );
         }
@@ -225,8 +245,20 @@ mod tests {
     #[test]
     fn paths_tell_what_a_name_is() {
         for (path, expected) in [
-            ("JSON.stringify", Some(Builtin::Function { name: "stringify", arguments: 1..=3 })),
-            ("Math.max", Some(Builtin::Function { name: "max", arguments: 0..=12 })),
+            (
+                "JSON.stringify",
+                Some(Builtin::Function {
+                    name: "stringify",
+                    arguments: 1..=3,
+                }),
+            ),
+            (
+                "Math.max",
+                Some(Builtin::Function {
+                    name: "max",
+                    arguments: 0..=12,
+                }),
+            ),
             ("Number.MAX_SAFE_INTEGER", Some(Builtin::Value)),
             ("errors.ERROR_ARANGO_CONFLICT.code", Some(Builtin::Value)),
             ("lodash", Some(Builtin::Namespace)),

@@ -5,8 +5,7 @@ use std::f64::consts;
 use crate::convert::MAX_SAFE_INTEGER;
 
 /// Objects that only have members. The members of `errors` are ArangoDB's errors.
-pub(super) const NAMESPACES: &[&str] =
-    &["JSON", "Math", "assertions", "console", "errors", "lodash"];
+pub(super) const NAMESPACES: &[&str] = &["JSON", "Math", "assertions", "console", "errors", "lodash"];
 
 pub(super) const CLASSES: &[&str] = &[
     "ArangoError",
@@ -27,8 +26,9 @@ pub(super) const CLASSES: &[&str] = &[
 ];
 
 /// The classes and functions whose `prototype` has their methods.
-pub(super) const PROTOTYPES: &[&str] =
-    &["Array", "Date", "Error", "Function", "Map", "Number", "Object", "RegExp", "Set", "String"];
+pub(super) const PROTOTYPES: &[&str] = &[
+    "Array", "Date", "Error", "Function", "Map", "Number", "Object", "RegExp", "Set", "String",
+];
 
 pub(super) const CONSTANTS: &[(&str, f64)] = &[
     ("Infinity", f64::INFINITY),

@@ -26,9 +26,15 @@ fn iteratees(by: &Dynamic) -> Vec<Iteratee> {
 /// Sorts stably by several iteratees; `orders` has "desc" for those in descending order.
 fn sort(ctx: &Call, collection: &Dynamic, by: &Dynamic, orders: &Dynamic) -> Result {
     let by = iteratees(by);
-    let orders = if orders.is_string() { vec![orders.clone()] } else { elements_of(orders) };
+    let orders = if orders.is_string() {
+        vec![orders.clone()]
+    } else {
+        elements_of(orders)
+    };
     let is_descending = |index: usize| {
-        let order = orders.get(index).and_then(|order| order.clone().into_immutable_string().ok());
+        let order = orders
+            .get(index)
+            .and_then(|order| order.clone().into_immutable_string().ok());
         order.is_some_and(|order| order == "desc")
     };
     let mut keyed = Vec::new();

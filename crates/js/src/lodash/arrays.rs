@@ -16,8 +16,10 @@ use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, arg, error, properti
 
 /// The numbers of `_.range(start, end, step)`, of which only `end` is required.
 pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
-    let args =
-        args.iter().map(|argument| to_number(ctx, argument)).collect::<Result<Vec<f64>>>()?;
+    let args = args
+        .iter()
+        .map(|argument| to_number(ctx, argument))
+        .collect::<Result<Vec<f64>>>()?;
     let (start, end) = match args.as_slice() {
         [] => (0.0, 0.0),
         [end] => (0.0, *end),
@@ -26,9 +28,14 @@ pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
     let step = args.get(2).copied().unwrap_or(if end < start { -1.0 } else { 1.0 });
     let length = ((end - start) / if step == 0.0 { 1.0 } else { step }).ceil().max(0.0);
     let length = properties::to_index(&length.into()).filter(|length| *length <= MAX_ARRAY_LENGTH);
-    let Some(length) = length else { return Err(error::range_error(ctx, "the range is too long")) };
+    let Some(length) = length else {
+        return Err(error::range_error(ctx, "the range is too long"));
+    };
     let numbers = std::iter::successors(Some(0.0), |index| Some(index + 1.0));
-    Ok(numbers.take(length).map(|index| from_number(start + index * step)).collect())
+    Ok(numbers
+        .take(length)
+        .map(|index| from_number(start + index * step))
+        .collect())
 }
 
 /// The elements whose keys, returned by the iteratee, occur for the first time.
@@ -47,23 +54,26 @@ fn distinct(ctx: &Call, elements: Vec<Dynamic>, by: &Dynamic) -> Result {
 
 /// The elements of several lists in one.
 fn values_of_all(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Dynamic>> {
-    Ok(lists.iter().map(|list| values_of(ctx, list)).collect::<Result<Vec<_>>>()?.concat())
+    Ok(lists
+        .iter()
+        .map(|list| values_of(ctx, list))
+        .collect::<Result<Vec<_>>>()?
+        .concat())
 }
 
 /// The elements of a list that are in `others`, or not.
 fn select(ctx: &Call, list: &Dynamic, others: Vec<Dynamic>, included: bool) -> Result {
     let others: Entries = others.into_iter().map(|other| (to_js(other), Dynamic::UNIT)).collect();
     let elements = values_of(ctx, list)?.into_iter();
-    Ok(new_array(elements.filter(|element| others.contains(element) == included).collect()))
+    Ok(new_array(
+        elements
+            .filter(|element| others.contains(element) == included)
+            .collect(),
+    ))
 }
 
 /// Returns whether a function takes one of the elements for equal to a value.
-fn contains_with(
-    ctx: &Call,
-    elements: &[Dynamic],
-    value: &Dynamic,
-    is_equal: &Dynamic,
-) -> Result<bool> {
+fn contains_with(ctx: &Call, elements: &[Dynamic], value: &Dynamic, is_equal: &Dynamic) -> Result<bool> {
     for element in elements {
         if truthy(&call(ctx, is_equal, None, vec![value.clone(), element.clone()])?) {
             return Ok(true);
@@ -74,10 +84,15 @@ fn contains_with(
 
 /// Lists of the first elements, the second elements, and so on.
 fn zip(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Vec<Dynamic>>> {
-    let lists = lists.iter().map(|list| values_of(ctx, list)).collect::<Result<Vec<_>>>()?;
+    let lists = lists
+        .iter()
+        .map(|list| values_of(ctx, list))
+        .collect::<Result<Vec<_>>>()?;
     let length = lists.iter().map(Vec::len).max().unwrap_or_default();
     let element = |list: &Vec<Dynamic>, index: usize| list.get(index).cloned().unwrap_or_default();
-    Ok((0..length).map(|at| lists.iter().map(|list| element(list, at)).collect()).collect())
+    Ok((0..length)
+        .map(|at| lists.iter().map(|list| element(list, at)).collect())
+        .collect())
 }
 
 #[natives("js")]
@@ -246,7 +261,9 @@ pub mod natives {
     /// assert_eq(js::zip(["a", "b"], [1, 2])[1], ["b", 2]);
     /// ```
     fn zip(ctx: &Call, lists: Rest) -> Result {
-        Ok(new_array(super::zip(ctx, &lists.0)?.into_iter().map(new_array).collect()))
+        Ok(new_array(
+            super::zip(ctx, &lists.0)?.into_iter().map(new_array).collect(),
+        ))
     }
 
     /// Combines the first elements of all lists with a function, then the second ones, and so on.
@@ -264,7 +281,9 @@ pub mod natives {
             return zip(ctx, lists);
         };
         let rows = super::zip(ctx, &lists.0)?.into_iter();
-        rows.map(|row| call(ctx, &combine, None, row)).collect::<Result<_>>().map(new_array)
+        rows.map(|row| call(ctx, &combine, None, row))
+            .collect::<Result<_>>()
+            .map(new_array)
     }
 
     /// Returns numbers in equal steps from `start` up to, but not including, `end`.

@@ -17,7 +17,10 @@ use crate::{Call, Optional, Result};
 fn select(ctx: &Call, collection: &Dynamic, by: &Dynamic, accepted: bool) -> Result {
     let by = Iteratee::new(by);
     let selected = collection::filter(ctx, collection, &by, accepted);
-    selected.map(|visited| Ok(visited?.value)).collect::<Result<_>>().map(new_array)
+    selected
+        .map(|visited| Ok(visited?.value))
+        .collect::<Result<_>>()
+        .map(new_array)
 }
 
 /// The first entry for which the iteratee is truthy.
@@ -26,12 +29,7 @@ fn find_entry(ctx: &Call, collection: &Dynamic, by: &Dynamic) -> Result<Option<I
 }
 
 /// The first of these indexes of a list for whose element the iteratee is truthy.
-fn find_among(
-    ctx: &Call,
-    list: &Dynamic,
-    by: Optional,
-    indexes: impl Iterator<Item = usize>,
-) -> Result<Option<usize>> {
+fn find_among(ctx: &Call, list: &Dynamic, by: Optional, indexes: impl Iterator<Item = usize>) -> Result<Option<usize>> {
     let by = Iteratee::new(&by.unwrap_or_default());
     for index in indexes {
         let key = from_len(index);
@@ -96,7 +94,11 @@ pub mod natives {
     /// assert_eq(js::flat_map([1, 2], |n| [n, n]), [1, 1, 2, 2]);
     /// ```
     fn flat_map(ctx: &Call, collection: Dynamic, iteratee: Optional) -> Result {
-        Ok(collection::concat(elements_of(&map(ctx, collection, iteratee.unwrap_or_default())?)))
+        Ok(collection::concat(elements_of(&map(
+            ctx,
+            collection,
+            iteratee.unwrap_or_default(),
+        )?)))
     }
 
     /// Returns the elements that fulfil a predicate.
@@ -142,7 +144,11 @@ pub mod natives {
         let (mut accepted, mut rejected) = (Vec::new(), Vec::new());
         for visited in visit(ctx, &collection, &Iteratee::new(&predicate)) {
             let IterateeResult { value, result, .. } = visited?;
-            if truthy(&result) { accepted.push(value) } else { rejected.push(value) }
+            if truthy(&result) {
+                accepted.push(value)
+            } else {
+                rejected.push(value)
+            }
         }
         Ok(new_array(vec![new_array(accepted), new_array(rejected)]))
     }
@@ -158,7 +164,9 @@ pub mod natives {
     /// assert_eq(js::find([1, 2, 3], |n| n > 1), 2);
     /// ```
     fn find(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
-        Ok(find_entry(ctx, &collection, &predicate)?.map(|found| found.value).unwrap_or_default())
+        Ok(find_entry(ctx, &collection, &predicate)?
+            .map(|found| found.value)
+            .unwrap_or_default())
     }
 
     /// Returns the index of the first element that fulfils a predicate, or -1.
@@ -206,7 +214,9 @@ pub mod natives {
     /// assert_eq(js::find_key(#{ a: 1, b: 2 }, |n| n > 1), "b");
     /// ```
     fn find_key(ctx: &Call, object: Dynamic, predicate: Dynamic) -> Result {
-        Ok(find_entry(ctx, &object, &predicate)?.map(|found| found.key).unwrap_or_default())
+        Ok(find_entry(ctx, &object, &predicate)?
+            .map(|found| found.key)
+            .unwrap_or_default())
     }
 
     /// Returns whether any element fulfils a predicate.

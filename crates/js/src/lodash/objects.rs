@@ -5,9 +5,7 @@ use rhai::Dynamic;
 
 use crate::class::class_name;
 use crate::coercion::to_string;
-use crate::collection::{
-    self, concat, filter, own_entries, own_keys, own_pairs, target_object, visit,
-};
+use crate::collection::{self, concat, filter, own_entries, own_keys, own_pairs, target_object, visit};
 use crate::convert::{elements_of, from_len, to_js};
 use crate::iteratee::Iteratee;
 use crate::methods::call_method;
@@ -20,7 +18,10 @@ const MAX_MERGE_DEPTH: usize = 100;
 /// Copies all properties to `target`, recursively for arrays and plain objects.
 fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> Result<()> {
     if depth == 0 {
-        return Err(error::range_error(ctx, "the objects are nested too deeply to be merged"));
+        return Err(error::range_error(
+            ctx,
+            "the objects are nested too deeply to be merged",
+        ));
     }
     let kind_of = |value: &Dynamic| {
         let content = JsObject::of(value)?.content();
@@ -97,7 +98,11 @@ pub mod natives {
     /// ```
     fn get(ctx: &Call, value: Dynamic, path: Dynamic, default: Optional) -> Result {
         let found = path::get(ctx, &value, &path)?;
-        Ok(if found.is_unit() { to_js(default.unwrap_or_default()) } else { found })
+        Ok(if found.is_unit() {
+            to_js(default.unwrap_or_default())
+        } else {
+            found
+        })
     }
 
     /// Sets the property at a path, and returns the object.
@@ -350,10 +355,7 @@ pub mod natives {
     /// assert_eq(js::omit(#{ a: 1, b: 2 }, ["a"]).keys(), ["b"]);
     /// ```
     fn omit(ctx: &Call, object: Dynamic, names: Rest) -> Result {
-        let copy = JsObject::with_properties(
-            Kind::Plain,
-            own_entries(ctx, &object)?.into_iter().collect(),
-        );
+        let copy = JsObject::with_properties(Kind::Plain, own_entries(ctx, &object)?.into_iter().collect());
         for path in elements_of(&concat(names.0)) {
             path::omit(ctx, &copy, &path)?;
         }

@@ -38,7 +38,10 @@ pub mod natives {
     /// assert(js::random_between(1, 3) in [1, 2, 3]);
     /// ```
     fn random_between(ctx: &Call, lower: Optional, upper: Optional, floating: Optional) -> Result {
-        let given = [lower, upper, floating].into_iter().flatten().filter(|value| !value.is_unit());
+        let given = [lower, upper, floating]
+            .into_iter()
+            .flatten()
+            .filter(|value| !value.is_unit());
         let (flags, bounds): (Vec<_>, Vec<_>) = given.partition(Dynamic::is_bool);
         let (a, b) = match bounds.as_slice() {
             [] => (0.0, 1.0),
@@ -50,7 +53,12 @@ pub mod natives {
         let is_floating = flags.iter().any(truthy) || a.fract() != 0.0 || b.fract() != 0.0;
         let share: f64 = draw(ctx, StdRng::random)?;
         Ok(from_number(
-            lower + if is_floating { share * width } else { (share * (width + 1.0)).floor() },
+            lower
+                + if is_floating {
+                    share * width
+                } else {
+                    (share * (width + 1.0)).floor()
+                },
         ))
     }
 

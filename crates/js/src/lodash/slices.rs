@@ -14,15 +14,15 @@ use crate::{Call, Optional, Result};
 fn element(ctx: &Call, list: &Dynamic, index: INT) -> Result {
     let length = member(ctx, list, &"length".into())?.as_int().unwrap_or_default();
     let index = if index < 0 { index.saturating_add(length) } else { index };
-    if (0..length).contains(&index) { member(ctx, list, &index.into()) } else { Ok(Dynamic::UNIT) }
+    if (0..length).contains(&index) {
+        member(ctx, list, &index.into())
+    } else {
+        Ok(Dynamic::UNIT)
+    }
 }
 
 /// The elements before the last ones, and these.
-fn split_right(
-    ctx: &Call,
-    list: &Dynamic,
-    count: Optional,
-) -> Result<(Vec<Dynamic>, Vec<Dynamic>)> {
+fn split_right(ctx: &Call, list: &Dynamic, count: Optional) -> Result<(Vec<Dynamic>, Vec<Dynamic>)> {
     let mut elements = values_of(ctx, list)?;
     let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?;
     let last = elements.split_off(elements.len().saturating_sub(count));

@@ -49,7 +49,13 @@ pub(super) fn explain(signature: &str, offset: usize, names: &Names<'_>) -> Diag
     let before = source.index.token_at(offset).checked_sub(1);
     let is_method = before.is_some_and(|dot| matches!(source.index.token(dot), "." | "?."));
     let arguments = types.len().saturating_sub(usize::from(is_method));
-    let call = FailedCall { name: written_name(name), offset, is_method, arguments, types: &types };
+    let call = FailedCall {
+        name: written_name(name),
+        offset,
+        is_method,
+        arguments,
+        types: &types,
+    };
 
     let message = format!("no function matches this call: {} ({list})", call.name);
     source.diagnostic(KIND, offset, message).with_hint(hint(&call, names))
@@ -67,15 +73,13 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 /// For the library `js`, whose `null` has the type of its objects.
 fn object_hint(call: &FailedCall<'_>) -> Option<Hint> {
     let is_on_object = call.is_method && call.types.first() == Some(&"Object");
-    is_on_object
-        .then(|| Hint::new(format!("the value is null, or it has no method '{}'", call.name)))
+    is_on_object.then(|| Hint::new(format!("the value is null, or it has no method '{}'", call.name)))
 }
 
 /// Returns the hint for `name(…)` if `name`, at these bytes, is a variable.
 pub(crate) fn call_of_variable(name: &str, range: Range<usize>) -> Hint {
     let call = format!("{name}.call");
-    Hint::new(format!("a closure in a variable is called with {call}(…)"))
-        .with_fix(Fix::replace(range, call))
+    Hint::new(format!("a closure in a variable is called with {call}(…)")).with_fix(Fix::replace(range, call))
 }
 
 fn variable_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
@@ -86,11 +90,12 @@ fn variable_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 
     let declaration = match index.visible_at(call.offset).find(|other| other.name == name) {
         Some(visible) => visible,
-        None => index.declarations.iter().find(|other| other.name == name && other.is_global)?,
+        None => index
+            .declarations
+            .iter()
+            .find(|other| other.name == name && other.is_global)?,
     };
-    if declaration.is_import()
-        || !index.holds_closure(declaration) && names.host_functions().contains_key(name)
-    {
+    if declaration.is_import() || !index.holds_closure(declaration) && names.host_functions().contains_key(name) {
         return None;
     }
 
@@ -116,8 +121,9 @@ fn scripted_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         )));
     }
 
-    let signatures =
-        overloads.iter().map(|parameters| format!("{name}({})", parameters.join(", ")));
+    let signatures = overloads
+        .iter()
+        .map(|parameters| format!("{name}({})", parameters.join(", ")));
     signature_hint(signatures.collect())
 }
 
@@ -136,15 +142,21 @@ fn built_in_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     names.host_function(name)?;
 
     let docs = reference().iter().chain(language_reference());
-    let docs = docs
-        .filter(|doc| if name.contains("::") { doc.full_name() == name } else { doc.name == name });
+    let docs = docs.filter(|doc| {
+        if name.contains("::") {
+            doc.full_name() == name
+        } else {
+            doc.name == name
+        }
+    });
     let mut signatures: Vec<String> = docs.map(|doc| doc.signature.clone()).collect();
 
     // those of namespaces are not called without them
     signatures.retain(|signature| name.contains("::") || !signature.contains("::"));
     let is_of_receiver = |signature: &String| {
         let own = signature.split_once('.').map(|(own, _)| own);
-        own.zip(receiver).is_some_and(|(own, receiver)| own.eq_ignore_ascii_case(receiver))
+        own.zip(receiver)
+            .is_some_and(|(own, receiver)| own.eq_ignore_ascii_case(receiver))
     };
     if signatures.iter().any(is_of_receiver) {
         signatures.retain(is_of_receiver);
@@ -171,11 +183,9 @@ fn similar_name(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 
 /// Explains a call of a closure with a wrong number of arguments; the engine counts the captured variables among them.
 fn closure_arguments(name: &str, values: usize, offset: usize, names: &Names<'_>) -> Diagnostic {
-    let diagnostic = names.source.diagnostic(
-        KIND,
-        offset,
-        "a closure is called with a wrong number of arguments",
-    );
+    let diagnostic = names
+        .source
+        .diagnostic(KIND, offset, "a closure is called with a wrong number of arguments");
     let Some((text, parameters)) = names.linter.interpreter.sources.closure(name) else {
         return diagnostic;
     };
@@ -183,8 +193,7 @@ fn closure_arguments(name: &str, values: usize, offset: usize, names: &Names<'_>
     // the captured variables come first, and only the others are written between bars
     let index = ScriptIndex::new(text.to_string());
     let is_written = |own: &[String]| {
-        let mut tokens: Vec<&str> =
-            own.iter().flat_map(|parameter| [",", parameter]).chain(["|"]).collect();
+        let mut tokens: Vec<&str> = own.iter().flat_map(|parameter| [",", parameter]).chain(["|"]).collect();
         tokens[0] = "|";
         index.has_tokens(&tokens)
     };
@@ -195,7 +204,11 @@ fn closure_arguments(name: &str, values: usize, offset: usize, names: &Names<'_>
     let own = &parameters[captured..];
     let given = values.saturating_sub(captured);
     // a closure that is called as a method has its receiver among the values
-    let got = if given == own.len() { String::new() } else { format!(", not {given}") };
+    let got = if given == own.len() {
+        String::new()
+    } else {
+        format!(", not {given}")
+    };
     diagnostic.with_hint(Hint::new(format!("|{}| takes {}{got}", own.join(", "), own.len())))
 }
 

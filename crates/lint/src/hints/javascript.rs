@@ -15,11 +15,20 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
         "loops are written for x in list { … }, for i in 0..3 { … }",
     ),
     (&["^var"], "variables are declared with let"),
-    (&["let/const ^[/{"], "there is no destructuring: let a = list[0]; let b = map.b;"),
+    (
+        &["let/const ^[/{"],
+        "there is no destructuring: let a = list[0]; let b = map.b;",
+    ),
     (&["let/const _ ^,"], "each variable has its own let"),
     (&["^null/undefined/void"], "the empty value is written ()"),
-    (&["^function", "function ( ^_"], "functions are written fn name(x) { … }, closures |x| …"),
-    (&["^=>", "=/(/, ^_ =>", "( ^_ ) =>", "( ^_ , _ ) =>"], "closures are written |x| x + 1"),
+    (
+        &["^function", "function ( ^_"],
+        "functions are written fn name(x) { … }, closures |x| …",
+    ),
+    (
+        &["^=>", "=/(/, ^_ =>", "( ^_ ) =>", "( ^_ , _ ) =>"],
+        "closures are written |x| x + 1",
+    ),
     (&["{ _ ^:", "{ ^_ :"], "maps are written #{ a: 1, \"b\": 2 }"),
     (&["^?"], "`if` is a value: if x > 0 { \"a\" } else { \"b\" }"),
     (&["^===/!=="], "== and != never convert"),
@@ -29,9 +38,15 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
         &["^typeof/instanceof"],
         "type_of(x) returns \"string\", \"i64\", \"f64\", \"bool\", \"array\", \"map\", \"()\"",
     ),
-    (&["^case", "^default :"], "cases are written switch x { 1 | 2 => \"few\", _ => \"many\" }"),
+    (
+        &["^case", "^default :"],
+        "cases are written switch x { 1 | 2 => \"few\", _ => \"many\" }",
+    ),
     (&["^finally"], "there is no finally: clean up in catch and after it"),
-    (&["throw ^new"], "throw \"message\"; or throw errors::of_kind(\"my.kind\", \"message\");"),
+    (
+        &["throw ^new"],
+        "throw \"message\"; or throw errors::of_kind(\"my.kind\", \"message\");",
+    ),
     (
         &["^class", "=/(/,/return ^new _ ("],
         "there are no classes: a function returns a map, whose closures use `this`",
@@ -43,10 +58,16 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
     ),
     (&["^console"], "print(values) prints, log::info(text) logs"),
     (&["^JSON"], "write json::parse(text), json::stringify(value)"),
-    (&["^Math"], "write max(a, b), x.floor(), x.abs(); random:: has random numbers"),
+    (
+        &["^Math"],
+        "write max(a, b), x.floor(), x.abs(); random:: has random numbers",
+    ),
     (&["^Object"], "maps have methods: map.keys(), map.values()"),
     (&["^Date"], "write time::now(), time::iso8601()"),
-    (&["^db ."], "this declares arangosh's object: let db = js::require(\"arangosh/db\");"),
+    (
+        &["^db ."],
+        "this declares arangosh's object: let db = js::require(\"arangosh/db\");",
+    ),
     (
         &["^arango ."],
         "this declares arangosh's object: let arango = js::require(\"arangosh/arango\");",
@@ -78,7 +99,9 @@ pub(super) fn construct_hint(index: &ScriptIndex, offset: usize) -> Option<Hint>
 
 fn matches(index: &ScriptIndex, error: usize, pattern: &str) -> bool {
     let before = pattern.split(' ').take_while(|part| !part.starts_with('^')).count();
-    let Some(first) = error.checked_sub(before) else { return false };
+    let Some(first) = error.checked_sub(before) else {
+        return false;
+    };
 
     pattern.split(' ').zip(first..).all(|(part, at)| {
         let mut alternatives = part.trim_start_matches('^').split('/');
@@ -147,9 +170,12 @@ mod tests {
 
     #[test]
     fn mistakes_in_rhai_get_no_advice_about_javascript() {
-        for text in
-            ["switch 1 { 1 => totl }", "let m = #{ a: totl };", "let new = 1;", "let x = (1 + ;"]
-        {
+        for text in [
+            "switch 1 { 1 => totl }",
+            "let m = #{ a: totl };",
+            "let new = 1;",
+            "let x = (1 + ;",
+        ] {
             assert!(!error_of(text).hint.unwrap_or_default().contains("port"), "{text}");
         }
     }

@@ -18,9 +18,7 @@ use crate::rules::data_race;
 /// Explains an error at an offset of a script. It is the innermost one: no call or import.
 pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> Diagnostic {
     let source = names.source;
-    let simple = |kind, message: &str, hint| {
-        source.diagnostic(kind, offset, message).with_hint(Hint::new(hint))
-    };
+    let simple = |kind, message: &str, hint| source.diagnostic(kind, offset, message).with_hint(Hint::new(hint));
 
     let diagnostic = match error {
         EvalAltResult::ErrorRuntime(value, _) => {
@@ -28,23 +26,20 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
         }
         EvalAltResult::ErrorTerminated(token, _) => {
             let stopped = token.clone().try_cast::<Stop>().map(stop_error);
-            let error =
-                stopped.unwrap_or_else(|| ScriptError::new("run.ended", "the run was ended"));
+            let error = stopped.unwrap_or_else(|| ScriptError::new("run.ended", "the run was ended"));
             return source.locate(error, offset);
         }
         EvalAltResult::ErrorParsing(ParseErrorType::VariableUndefined(name), _)
         | EvalAltResult::ErrorVariableNotFound(name, _) => variables::unknown(name, offset, names),
         EvalAltResult::ErrorParsing(ParseErrorType::ModuleUndefined(name), _)
-        | EvalAltResult::ErrorModuleNotFound(name, _) => {
-            variables::unknown_module(name, offset, names)
-        }
+        | EvalAltResult::ErrorModuleNotFound(name, _) => variables::unknown_module(name, offset, names),
         EvalAltResult::ErrorParsing(error, _) => syntax::explain(error, offset, source),
-        EvalAltResult::ErrorFunctionNotFound(signature, _) => {
-            functions::explain(signature, offset, names)
-        }
-        EvalAltResult::ErrorDataRace(..) => {
-            simple("script.data_race", "a closure uses a variable that is locked", data_race::HINT)
-        }
+        EvalAltResult::ErrorFunctionNotFound(signature, _) => functions::explain(signature, offset, names),
+        EvalAltResult::ErrorDataRace(..) => simple(
+            "script.data_race",
+            "a closure uses a variable that is locked",
+            data_race::HINT,
+        ),
         EvalAltResult::ErrorStackOverflow(_) => {
             let levels = names
                 .linter
@@ -68,19 +63,22 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
         ),
         other => {
             let hint = values::hint(other, offset, names);
-            source.diagnostic("script.failed", offset, message_of(other)).with_hint(hint)
+            source
+                .diagnostic("script.failed", offset, message_of(other))
+                .with_hint(hint)
         }
     };
 
     // advice about Rhai is of no use to the author of JavaScript
     if names.linter.interpreter.sources.is_translated(&source.name) {
         let command = format!("agencysh port --stdout {}", source.name);
-        return diagnostic
-            .with_hint(Hint::new(format!("`{command}` shows the Rhai that this file runs as")));
+        return diagnostic.with_hint(Hint::new(format!("`{command}` shows the Rhai that this file runs as")));
     }
     if source.name.ends_with(".js") {
-        return diagnostic
-            .with_hint(Hint::new(format!("this is a host of Rhai: {}", javascript::PORT_ADVICE)));
+        return diagnostic.with_hint(Hint::new(format!(
+            "this is a host of Rhai: {}",
+            javascript::PORT_ADVICE
+        )));
     }
     diagnostic
 }
@@ -88,12 +86,8 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
 /// Restores an error of which a `catch` block got only the message.
 pub(crate) fn from_message(message: String) -> EvalAltResult {
     match message.strip_prefix("Function not found: ") {
-        Some(signature) => {
-            EvalAltResult::ErrorFunctionNotFound(signature.to_owned(), Position::NONE)
-        }
-        None if message.contains(" property '") => {
-            EvalAltResult::ErrorDotExpr(message, Position::NONE)
-        }
+        Some(signature) => EvalAltResult::ErrorFunctionNotFound(signature.to_owned(), Position::NONE),
+        None if message.contains(" property '") => EvalAltResult::ErrorDotExpr(message, Position::NONE),
         None => EvalAltResult::ErrorSystem(String::new(), message.into()),
     }
 }
@@ -104,16 +98,16 @@ pub fn stop_error(stop: Stop) -> ScriptError {
         Stop::Interrupted => ("run.interrupted", None),
         Stop::TooManyOperations { .. } => (
             "limit.operations",
-            Some(
-                "is there an infinite loop? --max-operations, or the limits of the host, can be raised",
-            ),
+            Some("is there an infinite loop? --max-operations, or the limits of the host, can be raised"),
         ),
-        Stop::TooMuchMemory { .. } => {
-            ("limit.memory", Some("--max-memory, or the limits of the host, can be raised"))
-        }
-        Stop::TooMuchOutput { .. } => {
-            ("limit.output", Some("print less, or raise --max-output or the limits of the host"))
-        }
+        Stop::TooMuchMemory { .. } => (
+            "limit.memory",
+            Some("--max-memory, or the limits of the host, can be raised"),
+        ),
+        Stop::TooMuchOutput { .. } => (
+            "limit.output",
+            Some("print less, or raise --max-output or the limits of the host"),
+        ),
         Stop::ScriptDeadline { .. } => (stop.kind(), None),
         _ => (
             "deadline.reached",

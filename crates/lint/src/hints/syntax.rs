@@ -12,9 +12,7 @@ pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &Source) ->
     let at = index.token_at(offset);
     let diagnostic = |offset| source.diagnostic("script.syntax", offset, error.to_string());
 
-    if let Some(hint) =
-        reserved_key_hint(error, index, at).or_else(|| javascript::construct_hint(index, offset))
-    {
+    if let Some(hint) = reserved_key_hint(error, index, at).or_else(|| javascript::construct_hint(index, offset)) {
         return diagnostic(offset).with_hint(hint);
     }
 
@@ -24,7 +22,10 @@ pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &Source) ->
         && index.line_before(offset).1.trim().is_empty()
     {
         let end = index.token_range(at - 1).end;
-        return Diagnostic { fix: Some(Fix::insert(end, ";")), ..diagnostic(end) };
+        return Diagnostic {
+            fix: Some(Fix::insert(end, ";")),
+            ..diagnostic(end)
+        };
     }
 
     diagnostic(offset).with_hint(hint(error, index, at))
@@ -34,8 +35,7 @@ pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &Source) ->
 fn reserved_key_hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> Option<Hint> {
     let word = index.token(at);
     let is_reserved =
-        matches!(error, ParseErrorType::Reserved(_) | ParseErrorType::PropertyExpected)
-            || KEYWORDS.contains(&word);
+        matches!(error, ParseErrorType::Reserved(_) | ParseErrorType::PropertyExpected) || KEYWORDS.contains(&word);
     if !is_reserved || !word.starts_with(char::is_alphabetic) {
         return None;
     }
@@ -48,9 +48,7 @@ fn reserved_key_hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> 
         }
         _ => return None,
     };
-    let text = format!(
-        "'{word}' is a reserved word: as a key write #{{ \"{word}\": … }} and map[\"{word}\"]"
-    );
+    let text = format!("'{word}' is a reserved word: as a key write #{{ \"{word}\": … }} and map[\"{word}\"]");
     Some(Hint::new(text).with_fix(fix))
 }
 
@@ -61,21 +59,13 @@ fn hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> Option<Hint> 
         ParseErrorType::Reserved(word) if word.starts_with(char::is_alphabetic) => {
             return Some(Hint::new(format!("'{word}' is a reserved word: use another name")));
         }
-        ParseErrorType::MismatchedType(expected, _) if expected.contains("boolean") => {
-            values::CONDITION
-        }
+        ParseErrorType::MismatchedType(expected, _) if expected.contains("boolean") => values::CONDITION,
         ParseErrorType::ExprExpected(expected) if expected.contains("literal") => {
             "cases are literals and ranges; for others write if x == LIMIT { … } else if x > 5 { … }"
         }
-        ParseErrorType::WrongFnDefinition => {
-            "define it outside, or as a closure: let name = |x| { … }; name.call(1);"
-        }
-        ParseErrorType::FnDuplicatedDefinition(..) => {
-            "functions of the same name need different numbers of parameters"
-        }
-        ParseErrorType::WrongDocComment => {
-            "comments with /// belong to functions; begin others with //"
-        }
+        ParseErrorType::WrongFnDefinition => "define it outside, or as a closure: let name = |x| { … }; name.call(1);",
+        ParseErrorType::FnDuplicatedDefinition(..) => "functions of the same name need different numbers of parameters",
+        ParseErrorType::WrongDocComment => "comments with /// belong to functions; begin others with //",
         ParseErrorType::ExprTooDeep => "use a variable or a function for a part of it",
         ParseErrorType::BadInput(LexError::MalformedEscapeSequence(_)) => {
             "regular expressions are written in back-quotes, where a backslash stays as it is: `\\d+`"
@@ -92,9 +82,7 @@ fn hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> Option<Hint> 
         ParseErrorType::BadInput(_) if token == "=" => "a comparison is written ==",
         ParseErrorType::MissingToken(missing, _) => match (missing.as_str(), token) {
             ("{", _) => "braces are required: if x > 0 { … } else { … }",
-            (",", "=") => {
-                "parameters have no default values: define fn f(a) { f(a, 1) } and fn f(a, b) { … }"
-            }
+            (",", "=") => "parameters have no default values: define fn f(a) { f(a, 1) } and fn f(a, b) { … }",
             ("=>", ",") => "several values of a case are separated by |: \"a\" | \"b\" => …",
             (":", _) => "maps have keys and values: #{ a: a, get: || 1 }",
             _ => return None,

@@ -62,13 +62,9 @@ fn thrown_text(value: &Dynamic) -> String {
 fn hint_for(kind: &str) -> Option<&'static str> {
     Some(match kind {
         "agency.unreachable" => "is an agent running there? --embedded starts an agency of its own",
-        "agency.no_leader" => {
-            "is a majority of the agents running? agency.health() shows each of them"
-        }
+        "agency.no_leader" => "is a majority of the agents running? agency.health() shows each of them",
         "agency.unauthorized" => "give the agents' secret with --jwt-secret-file",
-        "agency.unknown_outcome" => {
-            "agency.inquire(ids) returns the outcome once the agency is available again"
-        }
+        "agency.unknown_outcome" => "agency.inquire(ids) returns the outcome once the agency is available again",
         "agency.operation_failed" => {
             "does the operation match the type of the value at the path? keys must not contain '/'"
         }
@@ -84,9 +80,7 @@ fn hint_for(kind: &str) -> Option<&'static str> {
             "the server must redirect to https:// and announce ssl:// endpoints; \
              to trust an agent without TLS, name it with --endpoint, too"
         }
-        "http.too_large" => {
-            "read a smaller part: agency.get of a path further down; agencysh dump takes up to 1 GiB"
-        }
+        "http.too_large" => "read a smaller part: agency.get of a path further down; agencysh dump takes up to 1 GiB",
         "limit.memory" => "--max-memory, or the limits of the host, can be raised",
         "script.stack_overflow" => "is there an infinite recursion?",
         "deadline.script" => "the script's own deadline: time::clear_deadline() removes it",

@@ -16,16 +16,14 @@ pub(super) const UNIT: &str = "a value is () here: missing keys and paths return
 /// Returns the hint for an error that has no kind of its own.
 pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> Option<Hint> {
     Some(Hint::new(match error {
-        EvalAltResult::ErrorMismatchDataType(expected, actual, _) => {
-            match (expected.as_str(), actual.as_str()) {
-                ("bool", _) => CONDITION,
-                (_, "()") => UNIT,
-                ("string", _) => "keys of maps are strings: map[`${key}`]",
-                ("i64", "f64") => "indexes are integers: list[x.to_int()]",
-                ("char", "string") => "a character is written in single quotes: 'a'",
-                _ => return None,
-            }
-        }
+        EvalAltResult::ErrorMismatchDataType(expected, actual, _) => match (expected.as_str(), actual.as_str()) {
+            ("bool", _) => CONDITION,
+            (_, "()") => UNIT,
+            ("string", _) => "keys of maps are strings: map[`${key}`]",
+            ("i64", "f64") => "indexes are integers: list[x.to_int()]",
+            ("char", "string") => "a character is written in single quotes: 'a'",
+            _ => return None,
+        },
         // the engine has the type only in its message
         EvalAltResult::ErrorDotExpr(message, _) if message.contains("type '()'") => {
             "the value before the dot is (): maps return that for missing keys; \
@@ -37,11 +35,8 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> O
         }
         EvalAltResult::ErrorDotExpr(..) => return property_hint(offset, names),
         EvalAltResult::ErrorArrayBounds(..) => "list.get(index) returns () in place of an error",
-        EvalAltResult::ErrorFor(_) => {
-            "for maps: for key in map.keys() { … }; for numbers: for i in 0..count { … }"
-        }
-        EvalAltResult::ErrorNonPureMethodCallOnConstant(..)
-        | EvalAltResult::ErrorAssignmentToConstant(..) => {
+        EvalAltResult::ErrorFor(_) => "for maps: for key in map.keys() { … }; for numbers: for i in 0..count { … }",
+        EvalAltResult::ErrorNonPureMethodCallOnConstant(..) | EvalAltResult::ErrorAssignmentToConstant(..) => {
             "the parts of a constant cannot be changed either: declare it with let"
         }
         EvalAltResult::ErrorArithmetic(message, _) if message.contains("negative power") => {
@@ -66,8 +61,7 @@ fn property_hint(offset: usize, names: &Names<'_>) -> Option<Hint> {
     let method = javascript::member_name(nearest(name, ["length"]).unwrap_or(name));
     let call = format!("{method}()");
     let takes_no_arguments = names.arities(&method, true)?.contains(&0);
-    takes_no_arguments
-        .then(|| Hint::new(format!("call the method: {call}")).with_fix(Fix::replace(range, call)))
+    takes_no_arguments.then(|| Hint::new(format!("call the method: {call}")).with_fix(Fix::replace(range, call)))
 }
 
 /// Explains why an operator does not take values of these types.
@@ -77,16 +71,12 @@ pub(super) fn operand_hint(operator: &str, types: &[&str]) -> Option<Hint> {
     Some(Hint::new(match operator {
         "!" => CONDITION,
         _ if has("()") => UNIT,
-        "&" | "|" | "^" if has("bool") => {
-            "comparisons are calculated before bit operations: write (x & 1) != 0"
-        }
+        "&" | "|" | "^" if has("bool") => "comparisons are calculated before bit operations: write (x & 1) != 0",
         "+" if has("array") => "an element is added in brackets: list + [x]",
         _ if has("i64") && has("f64") => {
             "integers and floats cannot be mixed here: convert with x.to_int() or x.to_float()"
         }
-        _ if has("string") || has("char") => {
-            "parse_int(text) and parse_float(text) convert strings to numbers"
-        }
+        _ if has("string") || has("char") => "parse_int(text) and parse_float(text) convert strings to numbers",
         _ => return None,
     }))
 }

@@ -21,12 +21,7 @@ pub(crate) fn unknown(name: &str, offset: usize, names: &Names<'_>) -> Diagnosti
     diagnostic.with_hint(hint)
 }
 
-fn module_variable_hint(
-    module: &str,
-    own: &str,
-    diagnostic: &Diagnostic,
-    names: &Names<'_>,
-) -> Hint {
+fn module_variable_hint(module: &str, own: &str, diagnostic: &Diagnostic, names: &Names<'_>) -> Hint {
     let name = format!("{module}::{own}");
     if module == "global" {
         return Hint::new("global:: has the constants of the file, for its functions");
@@ -39,20 +34,22 @@ fn module_variable_hint(
 
     match nearest(own, &names.variables_of(module).unwrap_or_default()) {
         Some(near) => Hint::did_you_mean(diagnostic.range.clone(), &format!("{module}::{near}")),
-        None => {
-            Hint::new(format!("modules show variables that they export: export const {own} = …;"))
-        }
+        None => Hint::new(format!(
+            "modules show variables that they export: export const {own} = …;"
+        )),
     }
 }
 
 /// Explains why a variable of the script is not visible.
 fn scope_hint(name: &str, offset: usize, names: &Names<'_>) -> Option<Hint> {
     let index = &names.source.index;
-    let declarations =
-        index.declarations.iter().filter(|other| other.name == name && !other.is_import());
+    let declarations = index
+        .declarations
+        .iter()
+        .filter(|other| other.name == name && !other.is_import());
     // the nearest one before the error, or else the first after it
-    let declaration = declarations
-        .min_by_key(|other| (other.range.start > offset, other.range.start.abs_diff(offset)))?;
+    let declaration =
+        declarations.min_by_key(|other| (other.range.start > offset, other.range.start.abs_diff(offset)))?;
 
     let line = index.line_before(declaration.range.start).0 + 1;
     let is_in_function = index.functions().any(|function| function.full_range.contains(&offset));
@@ -68,16 +65,16 @@ fn scope_hint(name: &str, offset: usize, names: &Names<'_>) -> Option<Hint> {
         }
         // JavaScript has parameters in places where Rhai has none
         _ if javascript::construct_hint(index, offset).is_some() => return None,
-        _ if declaration.range.start > offset => {
-            Hint::new(format!("it is declared later, in line {line}"))
-        }
+        _ if declaration.range.start > offset => Hint::new(format!("it is declared later, in line {line}")),
         _ if declaration.full_range.contains(&offset) => Hint::new(format!(
             "it does not exist yet: declare it first, let {name} = (); in a closure of a map, the map is `this`"
         )),
         _ if declaration.is_global => Hint::new(format!(
             "functions see only their parameters: pass '{name}' of line {line} as one"
         )),
-        _ => Hint::new(format!("'{name}' of line {line} is out of scope: it ends with its block")),
+        _ => Hint::new(format!(
+            "'{name}' of line {line} is out of scope: it ends with its block"
+        )),
     })
 }
 
@@ -101,8 +98,7 @@ fn undeclared_hint(name: &str, offset: usize, names: &Names<'_>) -> Hint {
     }
 
     // `list.map(parse_int)`
-    let is_callback =
-        next >= 4 && [next - 4, next - 2, next].map(|at| index.token(at)) == [".", "(", ")"];
+    let is_callback = next >= 4 && [next - 4, next - 2, next].map(|at| index.token(at)) == [".", "(", ")"];
     if is_callback && names.host_functions().contains_key(name) {
         return Hint::new(format!("a built-in function is passed as a closure: |x| {name}(x)"));
     }
@@ -111,11 +107,9 @@ fn undeclared_hint(name: &str, offset: usize, names: &Names<'_>) -> Hint {
 
 pub(super) fn unknown_module(name: &str, offset: usize, names: &Names<'_>) -> Diagnostic {
     let index = &names.source.index;
-    let diagnostic = names.source.diagnostic(
-        "script.unknown_module",
-        offset,
-        format!("unknown module '{name}'"),
-    );
+    let diagnostic = names
+        .source
+        .diagnostic("script.unknown_module", offset, format!("unknown module '{name}'"));
     let import = format!("import \"{name}\" as {name};");
 
     let hint = if stdlib::module_source(name).is_some() {

@@ -13,7 +13,9 @@ pub(super) fn check(call: Node<'_>, linter: &Linter<'_>) -> Option<Diagnostic> {
     };
 
     let index = &call.script.source.index;
-    let Target::Local(declaration) = index.name_at(call.offset())?.target else { return None };
+    let Target::Local(declaration) = index.name_at(call.offset())?.target else {
+        return None;
+    };
     if !index.holds_closure(&index.declarations[declaration]) {
         return None;
     }
@@ -23,8 +25,7 @@ pub(super) fn check(call: Node<'_>, linter: &Linter<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    let message =
-        format!("this calls the built-in function '{name}', not the closure in the variable");
+    let message = format!("this calls the built-in function '{name}', not the closure in the variable");
     Some(
         call.diagnostic("warning.closure_call", message)
             .with_hint(call_of_variable(name, call.range())),

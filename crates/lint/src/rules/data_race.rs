@@ -9,8 +9,10 @@ pub(crate) const HINT: &str = "a variable is locked while a chain of methods run
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let variable = locked_variable(call)?;
 
-    let message =
-        format!("the closure uses '{}', which is locked during this call", variable.name());
+    let message = format!(
+        "the closure uses '{}', which is locked during this call",
+        variable.name()
+    );
     Some(call.diagnostic("warning.data_race", message).with_hint(Hint::new(HINT)))
 }
 
@@ -20,7 +22,9 @@ pub(crate) fn locked_variable(call: Node<'_>) -> Option<Variable<'_>> {
     let variable = call.root().variable()?;
 
     let mut closures = call.arguments().filter_map(Node::closure);
-    closures.any(|closure| variable.uses().any(|place| closure.contains(place))).then_some(variable)
+    closures
+        .any(|closure| variable.uses().any(|place| closure.contains(place)))
+        .then_some(variable)
 }
 
 #[cfg(test)]

@@ -6,8 +6,12 @@ use crate::diagnostic::{Diagnostic, Edit, Fix, Hint};
 use crate::semantic::{Kind, Node, Script};
 
 /// Sequences that an author expects to work, and how to write them.
-const SEQUENCES: &[(&str, &str)] =
-    &[("\\n", "${\"\\n\"}"), ("\\r", "${\"\\r\"}"), ("\\t", "${\"\\t\"}"), ("\\\"", "\"")];
+const SEQUENCES: &[(&str, &str)] = &[
+    ("\\n", "${\"\\n\"}"),
+    ("\\r", "${\"\\r\"}"),
+    ("\\t", "${\"\\t\"}"),
+    ("\\\"", "\""),
+];
 
 /// Functions that interpret escape sequences themselves, besides those of `regex`.
 const INTERPRETERS: &[&str] = &["eval", "matches", "not_matches", "parse", "parse_json", "regex"];
@@ -29,18 +33,29 @@ pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
         }
 
         let edits = edits(token, &index.text);
-        let Some(first) = edits.first().map(|edit| edit.range.clone()) else { continue };
-        let mut strings =
-            script.nodes().filter(|node| matches!(node.kind(), Kind::String(_) | Kind::Template));
+        let Some(first) = edits.first().map(|edit| edit.range.clone()) else {
+            continue;
+        };
+        let mut strings = script
+            .nodes()
+            .filter(|node| matches!(node.kind(), Kind::String(_) | Kind::Template));
         if strings.any(|string| string.offset() == start && is_interpreted(string)) {
             continue;
         }
 
         let message = format!("'{}' in back-quotes stays as it is", &index.text[first.clone()]);
-        let hint = Hint::new(format!("write {}", edits[0].text))
-            .with_fix(Fix { title: "Replace the escape sequences".to_owned(), edits });
+        let hint = Hint::new(format!("write {}", edits[0].text)).with_fix(Fix {
+            title: "Replace the escape sequences".to_owned(),
+            edits,
+        });
         let diagnostic = script.source.diagnostic("warning.escape", first.start, message);
-        found.push(Diagnostic { range: first, ..diagnostic }.with_hint(hint));
+        found.push(
+            Diagnostic {
+                range: first,
+                ..diagnostic
+            }
+            .with_hint(hint),
+        );
     }
     found
 }
@@ -50,7 +65,10 @@ fn edits(token: &Token, text: &str) -> Vec<Edit> {
     let mut edits = Vec::new();
     for (offset, _) in token.text(text).match_indices('\\') {
         let start = token.start + offset;
-        match SEQUENCES.iter().find(|(sequence, _)| text[start..].starts_with(sequence)) {
+        match SEQUENCES
+            .iter()
+            .find(|(sequence, _)| text[start..].starts_with(sequence))
+        {
             Some((sequence, replacement)) => {
                 edits.push(Edit {
                     range: start..start + sequence.len(),
@@ -66,14 +84,9 @@ fn edits(token: &Token, text: &str) -> Vec<Edit> {
 
 /// Returns whether a string, or the variable that holds it, is passed to a function that knows escape sequences.
 fn is_interpreted(string: Node<'_>) -> bool {
-    let is_argument = |value: Node<'_>| match value
-        .ancestors()
-        .find(|node| node.operator().is_none())
-        .map(Node::kind)
-    {
+    let is_argument = |value: Node<'_>| match value.ancestors().find(|node| node.operator().is_none()).map(Node::kind) {
         Some(Kind::Call { module, name }) => {
-            module.as_deref().is_some_and(|module| module == "regex")
-                || INTERPRETERS.contains(&name.as_str())
+            module.as_deref().is_some_and(|module| module == "regex") || INTERPRETERS.contains(&name.as_str())
         }
         _ => false,
     };

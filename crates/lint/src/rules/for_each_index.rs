@@ -14,10 +14,8 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     let closure = call.arguments().next()?.closure()?;
     let parameter = closure.declared().next().filter(|_| closure.declared().len() == 1)?;
 
-    let is_index = |place: Node<'_>| {
-        !place.is_first_child()
-            && place.parent().is_some_and(|parent| *parent.kind() == Kind::Index)
-    };
+    let is_index =
+        |place: Node<'_>| !place.is_first_child() && place.parent().is_some_and(|parent| *parent.kind() == Kind::Index);
     let is_meant = INDEX_NAMES.contains(&parameter.name())
         || parameter.uses().all(is_index)
         || closure.descendants().any(|node| *node.kind() == Kind::This);
@@ -27,8 +25,9 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
 
     let name = parameter.name();
     let message = format!("'{name}' is the index, not the element");
-    let hint =
-        Hint::new(format!("the element is `this`; or write a loop: for {name} in list {{ … }}"));
+    let hint = Hint::new(format!(
+        "the element is `this`; or write a loop: for {name} in list {{ … }}"
+    ));
     Some(call.diagnostic("warning.for_each_index", message).with_hint(hint))
 }
 

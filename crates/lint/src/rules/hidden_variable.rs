@@ -6,9 +6,7 @@ use crate::semantic::{Kind, Node};
 pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
     let variable = place.variable()?;
     let closure = place.function()?;
-    if *closure.kind() != (Kind::Function { name: None })
-        || closure.contains(variable.declaration())
-    {
+    if *closure.kind() != (Kind::Function { name: None }) || closure.contains(variable.declaration()) {
         return None;
     }
 

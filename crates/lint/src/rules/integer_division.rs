@@ -31,7 +31,9 @@ const INTEGER_FUNCTIONS: &[&str] = &[
 const FLOAT_METHODS: &[&str] = &["ceiling", "round", "to_fixed", "to_float"];
 
 pub(super) fn check(division: Node<'_>) -> Option<Diagnostic> {
-    let ("/", dividend, divisor) = division.binary()? else { return None };
+    let ("/", dividend, divisor) = division.binary()? else {
+        return None;
+    };
     if !is_integer(divisor) || !(is_integer(dividend) || is_average(dividend, divisor)) {
         return None;
     }
@@ -41,8 +43,10 @@ pub(super) fn check(division: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    let wants_fraction =
-        division.parent().and_then(Node::method).is_some_and(|name| FLOAT_METHODS.contains(&name));
+    let wants_fraction = division
+        .parent()
+        .and_then(Node::method)
+        .is_some_and(|name| FLOAT_METHODS.contains(&name));
     if !wants_fraction && is_deliberate(division, dividend, divisor) {
         return None;
     }
@@ -55,11 +59,8 @@ pub(super) fn check(division: Node<'_>) -> Option<Diagnostic> {
         Fix::replace(range, float)
     });
 
-    let hint = Hint::new(
-        "one float is enough for a float: a.to_float() / b; (a / b).to_int() says that this is meant",
-    );
-    let diagnostic =
-        division.diagnostic("warning.integer_division", "integers are divided without remainder");
+    let hint = Hint::new("one float is enough for a float: a.to_float() / b; (a / b).to_int() says that this is meant");
+    let diagnostic = division.diagnostic("warning.integer_division", "integers are divided without remainder");
     Some(diagnostic.with_hint(hint.with_fix(fix)))
 }
 
@@ -69,10 +70,15 @@ fn is_integer(value: Node<'_>) -> bool {
 
 /// `sum / list.len()` after `let sum = 0`: whether the fraction is lost depends on the data.
 fn is_average(sum: Node<'_>, count: Node<'_>) -> bool {
-    let Some(sum) = sum.variable().filter(|_| count.method() == Some("len")) else { return false };
-    let adds_float = sum
-        .changes()
-        .any(|change| change.node.descendants().any(|part| part.value_type() == Some(Type::Float)));
+    let Some(sum) = sum.variable().filter(|_| count.method() == Some("len")) else {
+        return false;
+    };
+    let adds_float = sum.changes().any(|change| {
+        change
+            .node
+            .descendants()
+            .any(|part| part.value_type() == Some(Type::Float))
+    });
     sum.initial_value().is_some_and(is_integer) && !adds_float
 }
 
@@ -93,18 +99,16 @@ fn is_deliberate(division: Node<'_>, dividend: Node<'_>, divisor: Node<'_>) -> b
 /// Returns whether the code around a value needs a whole number, or does the same with one.
 fn needs_integer(value: Node<'_>, follows_variables: bool) -> bool {
     let Some(parent) = value.parent() else { return false };
-    let is_half = value.binary().is_some_and(|(.., divisor)| *divisor.kind() == Kind::Integer(2));
+    let is_half = value
+        .binary()
+        .is_some_and(|(.., divisor)| *divisor.kind() == Kind::Integer(2));
 
     match parent.kind() {
         Kind::Index | Kind::Switch => true,
         Kind::Method(name) | Kind::Call { name, .. } => INTEGER_FUNCTIONS.contains(&name.as_str()),
         // majorities: `votes > total / 2`, `total / 2 + 1`
-        Kind::Operator(name) if is_half && ["+", "<", "<=", ">", ">="].contains(&name.as_str()) => {
-            true
-        }
-        Kind::Operator(name) if name == "+" || name == "-" || name == "/" => {
-            needs_integer(parent, follows_variables)
-        }
+        Kind::Operator(name) if is_half && ["+", "<", "<=", ">", ">="].contains(&name.as_str()) => true,
+        Kind::Operator(name) if name == "+" || name == "-" || name == "/" => needs_integer(parent, follows_variables),
         Kind::Operator(name) => INTEGER_OPERATORS.contains(&name.as_str()),
         Kind::Let | Kind::Assignment { .. } if follows_variables => {
             let mut variables = parent.declared().chain(parent.child(0).variable());

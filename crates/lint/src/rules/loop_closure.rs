@@ -18,9 +18,10 @@ pub(super) fn check(closure: Node<'_>) -> Option<Diagnostic> {
     let name = variable.name();
     let copy = format!("let {name} = {name};");
     let body = variable.declaration().child(1);
-    let hint =
-        Hint::new(format!("give each round a variable of its own: begin the loop with `{copy}`"))
-            .with_fix(Fix::insert(body.range().end, format!(" {copy}")));
+    let hint = Hint::new(format!(
+        "give each round a variable of its own: begin the loop with `{copy}`"
+    ))
+    .with_fix(Fix::insert(body.range().end, format!(" {copy}")));
 
     let message = format!("the closures of all rounds share '{name}', and will see its last value");
     Some(place.diagnostic("warning.loop_closure", message).with_hint(hint))
@@ -38,8 +39,9 @@ fn outlives_round(value: Node<'_>, for_loop: Node<'_>) -> bool {
         }
         Kind::Assignment { .. } | Kind::Method(_) if !value.is_first_child() => {
             let root = parent.child(0).root();
-            let stores =
-                parent.method().is_none_or(|name| matches!(name, "append" | "insert" | "push"));
+            let stores = parent
+                .method()
+                .is_none_or(|name| matches!(name, "append" | "insert" | "push"));
             let is_outside = match root.variable() {
                 Some(variable) => !for_loop.child(1).contains(variable.declaration()),
                 None => *root.kind() == Kind::This,

@@ -16,14 +16,22 @@ pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
     let is_repetition = variable
         .changes()
         .any(|other| change.node.is_after(other.node) && is_lost(variable, other));
-    let is_exported =
-        place.script.source.index.exported_variables().any(|name| name == variable.name());
+    let is_exported = place
+        .script
+        .source
+        .index
+        .exported_variables()
+        .any(|name| name == variable.name());
     if is_repetition || is_exported {
         return None;
     }
 
     let message = format!("'{}' is a copy: this does not change {original}", variable.name());
-    Some(place.diagnostic("warning.lost_change", message).with_hint(Hint::new(hint)))
+    Some(
+        place
+            .diagnostic("warning.lost_change", message)
+            .with_hint(Hint::new(hint)),
+    )
 }
 
 /// Describes the value of which a variable is a copy, and how to change that.
@@ -60,18 +68,17 @@ fn original(variable: Variable<'_>, change: Change<'_>) -> Option<(String, Strin
 
 fn is_counter(variable: Variable<'_>) -> bool {
     let declaration = variable.declaration();
-    *declaration.kind() == Kind::For
-        && (variable.place() > 0 || declaration.child(0).value_type() == Some(Type::Range))
+    *declaration.kind() == Kind::For && (variable.place() > 0 || declaration.child(0).value_type() == Some(Type::Range))
 }
 
 /// `if args[i] == "--name" { i += 1; … }` is meant for the next round, too, whatever reads `i` in this one.
 fn skips_round(variable: Variable<'_>, change: Change<'_>) -> bool {
     let is_step = matches!(change.node.binary(), Some(("+" | "-", _, step)) if *step.kind() == Kind::Integer(1));
-    let mut inside_loop =
-        change.node.ancestors().take_while(|node| *node != variable.declaration());
-    is_counter(variable)
-        && is_step
-        && inside_loop.any(|node| matches!(node.kind(), Kind::If | Kind::Switch))
+    let mut inside_loop = change
+        .node
+        .ancestors()
+        .take_while(|node| *node != variable.declaration());
+    is_counter(variable) && is_step && inside_loop.any(|node| matches!(node.kind(), Kind::If | Kind::Switch))
 }
 
 fn is_lost(variable: Variable<'_>, change: Change<'_>) -> bool {
@@ -85,8 +92,9 @@ fn is_lost(variable: Variable<'_>, change: Change<'_>) -> bool {
     }
 
     // loops and closures may run after the change although they are written before it
-    let outermost_loop =
-        between().filter(|node| matches!(node.kind(), Kind::For | Kind::Loop)).last();
+    let outermost_loop = between()
+        .filter(|node| matches!(node.kind(), Kind::For | Kind::Loop))
+        .last();
     let may_follow = |place: Node<'_>| {
         place.is_after(change.node)
             || place.function() != change.node.function()

@@ -4,13 +4,18 @@ use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Node, Type};
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
-    let (None, "reduce" | "reduce_rev") = call.built_in_call()? else { return None };
+    let (None, "reduce" | "reduce_rev") = call.built_in_call()? else {
+        return None;
+    };
     if call.method().is_none() || call.arguments().len() != 1 || !call.child(0).is_plain(0) {
         return None;
     }
 
     // with a third parameter, the index, it can tell the first call
-    let closure = call.child(1).closure().filter(|closure| closure.declared().len() <= 2)?;
+    let closure = call
+        .child(1)
+        .closure()
+        .filter(|closure| closure.declared().len() <= 2)?;
     let accumulator = closure.declared().next()?;
     if accumulator.uses().any(may_expect_unit) || accumulator.uses().next().is_none() {
         return None;
@@ -25,7 +30,9 @@ fn may_expect_unit(place: Node<'_>) -> bool {
     let Some(parent) = place.parent() else { return false };
 
     parent.operator() == Some("??")
-        || parent.children().any(|operand| operand.value_type() == Some(Type::Unit))
+        || parent
+            .children()
+            .any(|operand| operand.value_type() == Some(Type::Unit))
         || parent.built_in_call() == Some((None, "type_of"))
         || parent.callee().is_some()
 }

@@ -4,7 +4,9 @@ use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Kind, Node, Type};
 
 pub(super) fn check(node: Node<'_>) -> Option<Diagnostic> {
-    let ("-", left, right) = node.binary()? else { return None };
+    let ("-", left, right) = node.binary()? else {
+        return None;
+    };
     if left.value_type()? != Type::String || right.value_type()? != Type::String {
         return None;
     }
@@ -14,9 +16,7 @@ pub(super) fn check(node: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    let hint = Hint::new(
-        "parse_int(text) converts to a number; text.replaced(part, \"\") says that this is meant",
-    );
+    let hint = Hint::new("parse_int(text) converts to a number; text.replaced(part, \"\") says that this is meant");
     Some(
         node.diagnostic("warning.string_subtraction", "'-' between strings removes a part")
             .with_hint(hint),
@@ -37,6 +37,10 @@ mod tests {
 
     #[test]
     fn numbers_and_the_removal_of_a_word_are_not() {
-        assert_silent(&[r#"parse_int("15") - 5"#, r#""a.rhai" - ".rhai""#, "fn f(a, b) { a - b }"]);
+        assert_silent(&[
+            r#"parse_int("15") - 5"#,
+            r#""a.rhai" - ".rhai""#,
+            "fn f(a, b) { a - b }",
+        ]);
     }
 }

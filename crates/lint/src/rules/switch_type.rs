@@ -19,7 +19,11 @@ pub(super) fn check(switch: Node<'_>) -> Option<Diagnostic> {
         _ => "convert the value: x.to_int(), x.to_float(), x.to_string(), parse_int(text)",
     };
     let message = format!("this case is {}, and never matches {}", case.noun(), subject.noun());
-    Some(source.diagnostic("warning.switch_type", offset, message).with_hint(Hint::new(hint)))
+    Some(
+        source
+            .diagnostic("warning.switch_type", offset, message)
+            .with_hint(Hint::new(hint)),
+    )
 }
 
 fn literal_type(literal: &str) -> Type {

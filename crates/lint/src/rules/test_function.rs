@@ -27,8 +27,7 @@ pub(super) fn check(source: &Source) -> Vec<Diagnostic> {
         let is_called = source.index.references(&Target::Function(name.clone())).count() > 1;
         if !is_called {
             let message = format!("'{name}' is not called by the test runner");
-            let diagnostic =
-                source.diagnostic("warning.test_function", function.range.start, message);
+            let diagnostic = source.diagnostic("warning.test_function", function.range.start, message);
             let fix = Fix::replace(function.range.clone(), right);
             found.push(diagnostic.with_hint(Hint::new(format!("write fn {right}")).with_fix(fix)));
         }
@@ -41,7 +40,10 @@ mod tests {
     use super::*;
 
     fn hints(file: &str, text: &str) -> Vec<String> {
-        check(&Source::new(file, text)).into_iter().filter_map(|found| found.error.hint).collect()
+        check(&Source::new(file, text))
+            .into_iter()
+            .filter_map(|found| found.error.hint)
+            .collect()
     }
 
     #[test]

@@ -11,7 +11,9 @@ pub(super) fn check(statement: Node<'_>) -> Option<Diagnostic> {
     // a call may be there for its effect
     let is_fallback = |call: Node<'_>| {
         statement.is_used()
-            && call.callee().is_some_and(|function| function.results().into_iter().any(is_value))
+            && call
+                .callee()
+                .is_some_and(|function| function.results().into_iter().any(is_value))
     };
     let value = statement
         .child(1)
@@ -19,8 +21,9 @@ pub(super) fn check(statement: Node<'_>) -> Option<Diagnostic> {
         .into_iter()
         .find(|tail| is_value(*tail) || is_fallback(*tail))?;
 
-    let ends_function =
-        statement.function().is_some_and(|function| function.results().contains(&statement));
+    let ends_function = statement
+        .function()
+        .is_some_and(|function| function.results().contains(&statement));
     let hint = if ends_function {
         Hint::new("write `return` before it").with_fix(return_before(value))
     } else {
@@ -42,16 +45,18 @@ fn is_value(node: Node<'_>) -> bool {
         Kind::Literal(Type::Unit) => false,
         Kind::Variable(_) | Kind::ModuleVariable { .. } | Kind::Member(_) | Kind::Index => true,
         // `done || retry()`
-        Kind::Operator(name) if ["&&", "||", "??"].contains(&name.as_str()) => {
-            node.children().all(is_value)
-        }
+        Kind::Operator(name) if ["&&", "||", "??"].contains(&name.as_str()) => node.children().all(is_value),
         Kind::Operator(_) => true,
         _ => node.value_type().is_some(),
     }
 }
 
 fn return_before(value: Node<'_>) -> Option<Fix> {
-    let start = value.descendants().chain([value]).map(|part| part.range().start).min()?;
+    let start = value
+        .descendants()
+        .chain([value])
+        .map(|part| part.range().start)
+        .min()?;
 
     // not within parentheses, which have no node
     let index = &value.script.source.index;

@@ -14,7 +14,9 @@ const TYPE_NAMES: &[(&str, &[&str])] = &[
 ];
 
 pub(super) fn check(comparison: Node<'_>) -> Option<Diagnostic> {
-    let ("==" | "!=", call, literal) = comparison.binary()? else { return None };
+    let ("==" | "!=", call, literal) = comparison.binary()? else {
+        return None;
+    };
     let ((None, "type_of"), Kind::String(name)) = (call.built_in_call()?, literal.kind()) else {
         return None;
     };
@@ -36,7 +38,11 @@ mod tests {
 
     #[test]
     fn names_of_javascript_are_reported() {
-        assert_fixed("warning.type_name", r#"type_of(1) == "boolean""#, r#"type_of(1) == "bool""#);
+        assert_fixed(
+            "warning.type_name",
+            r#"type_of(1) == "boolean""#,
+            r#"type_of(1) == "bool""#,
+        );
         assert_reported("warning.type_name", &[r#"fn f(x) { x.type_of() != "number" }"#]);
     }
 

@@ -8,7 +8,9 @@ use crate::semantic::{Kind, Node};
 const JAVASCRIPT_METHODS: &[&str] = &["append", "push", "reverse", "sort", "splice"];
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
-    let name = call.method().filter(|name| returns_unit(name, call.arguments().len()))?;
+    let name = call
+        .method()
+        .filter(|name| returns_unit(name, call.arguments().len()))?;
     // the objects of `js` may have any method
     let is_js = |node: Node<'_>| matches!(node.kind(), Kind::Call { module: Some(module), .. } if module == "js");
     let may_be_of_js = || JAVASCRIPT_METHODS.contains(&name) || call.script.nodes().any(is_js);
@@ -18,8 +20,9 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     }
 
     let hint = match copying_method(name) {
-        Some(copying) => Hint::new(format!("'{copying}' returns a changed copy"))
-            .with_fix(Fix::replace(call.range(), copying)),
+        Some(copying) => {
+            Hint::new(format!("'{copying}' returns a changed copy")).with_fix(Fix::replace(call.range(), copying))
+        }
         None => Hint::new("call it in a statement of its own, then use the variable"),
     };
     let message = format!("'{name}' changes the value itself and returns ()");

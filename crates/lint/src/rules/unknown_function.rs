@@ -12,7 +12,10 @@ pub(crate) fn check(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     let name = match call.kind() {
         Kind::Method(name) | Kind::Call { module: None, name } => name.to_string(),
         // the others may come from an import with a computed path
-        Kind::Call { module: Some(module), name } if names.has_module(module) => {
+        Kind::Call {
+            module: Some(module),
+            name,
+        } if names.has_module(module) => {
             format!("{module}::{name}")
         }
         _ => return None,
@@ -34,8 +37,13 @@ pub(crate) fn check(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
             accepted.join(" or ")
         )
     };
-    let failed =
-        FailedCall { name: &name, offset: call.offset(), is_method, arguments, types: &[] };
+    let failed = FailedCall {
+        name: &name,
+        offset: call.offset(),
+        is_method,
+        arguments,
+        types: &[],
+    };
     Some(
         call.diagnostic("script.unknown_function", message)
             .with_hint(functions::hint(&failed, names)),

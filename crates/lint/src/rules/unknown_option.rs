@@ -7,10 +7,16 @@ use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Kind, Node};
 
 pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
-    let (Kind::Map(keys), Some(call)) = (map.kind(), map.parent()) else { return Vec::new() };
-    let Some((Some(namespace), name)) = call.built_in_call() else { return Vec::new() };
+    let (Kind::Map(keys), Some(call)) = (map.kind(), map.parent()) else {
+        return Vec::new();
+    };
+    let Some((Some(namespace), name)) = call.built_in_call() else {
+        return Vec::new();
+    };
 
-    let doc = reference().iter().find(|doc| doc.name == name && doc.namespace == namespace);
+    let doc = reference()
+        .iter()
+        .find(|doc| doc.name == name && doc.namespace == namespace);
     let known = match doc.and_then(|doc| doc.options) {
         Some(options) if call.arguments().nth(options.argument) == Some(map) => options.keys(),
         _ => return Vec::new(),
@@ -21,8 +27,7 @@ pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     for (key, position) in keys.iter().filter(|(key, _)| !known.contains(&key.as_str())) {
         let message = format!("'{function}' has no option '{key}'");
-        let diagnostic =
-            source.diagnostic("script.unknown_option", source.offset(*position), message);
+        let diagnostic = source.diagnostic("script.unknown_option", source.offset(*position), message);
         let hint = match nearest(key, &known) {
             Some(near) => Hint::did_you_mean(diagnostic.range.clone(), near),
             None => Hint::new(format!("see `agencysh doc {function}`")),

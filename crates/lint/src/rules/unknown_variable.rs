@@ -6,8 +6,14 @@ use crate::names::Names;
 use crate::semantic::{Kind, Node};
 
 pub(super) fn check(node: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
-    let Kind::ModuleVariable { module, name } = node.kind() else { return None };
-    if names.variables_of(module)?.iter().any(|exported| exported == name.as_str()) {
+    let Kind::ModuleVariable { module, name } = node.kind() else {
+        return None;
+    };
+    if names
+        .variables_of(module)?
+        .iter()
+        .any(|exported| exported == name.as_str())
+    {
         return None;
     }
 

@@ -38,8 +38,7 @@ impl<'a> Node<'a> {
     }
 
     fn changes_receiver(self, method: &str) -> bool {
-        in_place::changes_receiver(method, self.arguments().len())
-            && !self.script.may_define(method)
+        in_place::changes_receiver(method, self.arguments().len()) && !self.script.may_define(method)
     }
 }
 

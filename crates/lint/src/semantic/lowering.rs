@@ -4,16 +4,17 @@ use std::collections::{HashMap, HashSet};
 
 use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
 use rhai::{
-    AST, ASTFlags, ASTNode, Expr, FlowControl, FnCallExpr, FnPtr, Ident, Module, Position,
-    ScriptFuncDef, Shared, Stmt, StmtBlock,
+    AST, ASTFlags, ASTNode, Expr, FlowControl, FnCallExpr, FnPtr, Ident, Module, Position, ScriptFuncDef, Shared, Stmt,
+    StmtBlock,
 };
 
 use super::{Kind, Name, NodeEntry, NodeId, Script, Type, VariableEntry, VariableId};
 use crate::diagnostic::Source;
 
 pub(super) fn lower<'a>(source: &'a Source, ast: &AST) -> Script<'a> {
-    let (closures, mut functions): (Vec<_>, Vec<_>) =
-        ast.iter_fn_def().partition(|function| function.name.starts_with(CLOSURE_PREFIX));
+    let (closures, mut functions): (Vec<_>, Vec<_>) = ast
+        .iter_fn_def()
+        .partition(|function| function.name.starts_with(CLOSURE_PREFIX));
     functions.sort_by_key(|function| function.body.start_position());
 
     let mut lowering = Lowering {
@@ -25,14 +26,22 @@ pub(super) fn lower<'a>(source: &'a Source, ast: &AST) -> Script<'a> {
             callers: HashMap::new(),
             keys: HashSet::new(),
         },
-        closures: closures.into_iter().map(|closure| (closure.name.as_str(), closure)).collect(),
+        closures: closures
+            .into_iter()
+            .map(|closure| (closure.name.as_str(), closure))
+            .collect(),
         visible: Vec::new(),
     };
 
     lowering.block(ast.statements(), Position::START);
     for function in functions {
         let node = lowering.function(function, None);
-        lowering.script.functions.entry(function.name.clone()).or_default().push(node);
+        lowering
+            .script
+            .functions
+            .entry(function.name.clone())
+            .or_default()
+            .push(node);
     }
     lowering.script
 }
@@ -68,12 +77,14 @@ impl Lowering<'_, '_> {
     /// Makes variables visible. Their node does not exist yet: [`Self::declare`] names it.
     fn show<'n>(&mut self, names: impl IntoIterator<Item = &'n Name>) -> Vec<VariableId> {
         let first = self.script.variables.len();
-        self.script.variables.extend(names.into_iter().map(|name| VariableEntry {
-            name: name.clone(),
-            declaration: 0,
-            uses: Vec::new(),
-            value_type: None,
-        }));
+        self.script
+            .variables
+            .extend(names.into_iter().map(|name| VariableEntry {
+                name: name.clone(),
+                declaration: 0,
+                uses: Vec::new(),
+                value_type: None,
+            }));
 
         let variables: Vec<VariableId> = (first..self.script.variables.len()).collect();
         self.visible.extend(&variables);
@@ -93,11 +104,7 @@ impl Lowering<'_, '_> {
     }
 
     /// Adds a function, or a closure with its position and the number of variables that it captures.
-    fn function(
-        &mut self,
-        function: &Shared<ScriptFuncDef>,
-        closure: Option<(Position, usize)>,
-    ) -> NodeId {
+    fn function(&mut self, function: &Shared<ScriptFuncDef>, closure: Option<(Position, usize)>) -> NodeId {
         let (position, captured) = closure.unwrap_or((function.body.start_position(), 0));
         let outer = self.visible.len();
         let parameters = self.show(function.params.iter().skip(captured));
@@ -147,7 +154,10 @@ impl Lowering<'_, '_> {
             }
             Stmt::If(parts, _) => {
                 let condition = self.expression(&parts.expr);
-                (Kind::If, vec![condition, self.body(&parts.body), self.body(&parts.branch)])
+                (
+                    Kind::If,
+                    vec![condition, self.body(&parts.body), self.body(&parts.branch)],
+                )
             }
             Stmt::While(parts, _) | Stmt::Do(parts, ..) => {
                 (Kind::Loop, vec![self.expression(&parts.expr), self.body(&parts.body)])
@@ -162,7 +172,11 @@ impl Lowering<'_, '_> {
             }
             // the flag distinguishes `throw` from `return`, and `break` from `continue`
             Stmt::Return(value, flags, _) => {
-                let kind = if flags.contains(ASTFlags::BREAK) { Kind::Throw } else { Kind::Return };
+                let kind = if flags.contains(ASTFlags::BREAK) {
+                    Kind::Throw
+                } else {
+                    Kind::Return
+                };
                 (kind, self.expressions(value.as_deref()))
             }
             Stmt::BreakLoop(value, flags, _) if flags.contains(ASTFlags::BREAK) => {
@@ -177,7 +191,10 @@ impl Lowering<'_, '_> {
     /// Notes the key that an assignment to `map.key` or `map["key"]` creates.
     fn add_key(&mut self, target: NodeId) {
         let nodes = &self.script.nodes;
-        let last = nodes[target].children.get(1).map_or(&nodes[target], |index| &nodes[*index]);
+        let last = nodes[target]
+            .children
+            .get(1)
+            .map_or(&nodes[target], |index| &nodes[*index]);
         if let Kind::Member(key) | Kind::String(key) = &last.kind {
             self.script.keys.insert(key.clone());
         }
@@ -190,11 +207,7 @@ impl Lowering<'_, '_> {
         self.declare(node, variables)
     }
 
-    fn for_loop(
-        &mut self,
-        parts: &(Ident, Option<Ident>, FlowControl),
-        position: Position,
-    ) -> NodeId {
+    fn for_loop(&mut self, parts: &(Ident, Option<Ident>, FlowControl), position: Position) -> NodeId {
         let (element, counter, flow) = parts;
         let iterated = self.expression(&flow.expr);
 
@@ -221,7 +234,10 @@ impl Lowering<'_, '_> {
     }
 
     fn expressions<'e>(&mut self, expressions: impl IntoIterator<Item = &'e Expr>) -> Vec<NodeId> {
-        expressions.into_iter().map(|expression| self.expression(expression)).collect()
+        expressions
+            .into_iter()
+            .map(|expression| self.expression(expression))
+            .collect()
     }
 
     fn expression(&mut self, expression: &Expr) -> NodeId {
@@ -244,7 +260,13 @@ impl Lowering<'_, '_> {
             }
             Expr::Variable(variable, ..) => {
                 let module = variable.2.to_string().into();
-                (Kind::ModuleVariable { module, name: variable.1.clone() }, Vec::new())
+                (
+                    Kind::ModuleVariable {
+                        module,
+                        name: variable.1.clone(),
+                    },
+                    Vec::new(),
+                )
             }
             Expr::InterpolatedString(parts, _) => (Kind::Template, self.expressions(parts)),
             Expr::Array(elements, _) => (Kind::Array, self.expressions(elements)),
@@ -253,24 +275,23 @@ impl Lowering<'_, '_> {
                 let keys = map.0.iter().map(|(key, _)| (key.name.clone(), key.pos)).collect();
                 (Kind::Map(keys), self.expressions(map.0.iter().map(|(_, value)| value)))
             }
-            Expr::And(operands, _) => {
-                (Kind::Operator("&&".into()), self.expressions(operands.iter()))
-            }
-            Expr::Or(operands, _) => {
-                (Kind::Operator("||".into()), self.expressions(operands.iter()))
-            }
-            Expr::Coalesce(operands, _) => {
-                (Kind::Operator("??".into()), self.expressions(operands.iter()))
-            }
+            Expr::And(operands, _) => (Kind::Operator("&&".into()), self.expressions(operands.iter())),
+            Expr::Or(operands, _) => (Kind::Operator("||".into()), self.expressions(operands.iter())),
+            Expr::Coalesce(operands, _) => (Kind::Operator("??".into()), self.expressions(operands.iter())),
             other => (leaf(other), Vec::new()),
         };
         self.add(kind, position, children)
     }
 
     fn variable(&mut self, name: &Name, position: Position) -> NodeId {
-        let found = self.visible.iter().rfind(|id| self.script.variables[**id].name == *name);
+        let found = self
+            .visible
+            .iter()
+            .rfind(|id| self.script.variables[**id].name == *name);
         // otherwise it is the name of a function, or a variable of the host
-        let Some(&variable) = found else { return self.add(Kind::Other, position, Vec::new()) };
+        let Some(&variable) = found else {
+            return self.add(Kind::Other, position, Vec::new());
+        };
 
         let node = self.add(Kind::Variable(variable), position, Vec::new());
         self.script.variables[variable].uses.push(node);
@@ -292,15 +313,15 @@ impl Lowering<'_, '_> {
 
     /// Applies the right side of a dot or bracket to a value: Rhai stores `a.b[0].c` as `a.(b[0.c])`.
     fn chain(&mut self, value: NodeId, link: &Expr) -> NodeId {
-        let (Expr::Dot(pair, flags, _) | Expr::Index(pair, flags, _)) = link else { return value };
+        let (Expr::Dot(pair, flags, _) | Expr::Index(pair, flags, _)) = link else {
+            return value;
+        };
 
         // the flag marks an index that is a chain of its own, as in `a[b.c]`
         let is_index = matches!(link, Expr::Index(..));
         let is_last = is_index && flags.contains(ASTFlags::BREAK);
         let (step, rest) = match &pair.rhs {
-            rest @ (Expr::Dot(next, ..) | Expr::Index(next, ..)) if !is_last => {
-                (&next.lhs, Some(rest))
-            }
+            rest @ (Expr::Dot(next, ..) | Expr::Index(next, ..)) if !is_last => (&next.lhs, Some(rest)),
             step => (step, None),
         };
 
@@ -339,15 +360,15 @@ fn leaf(expression: &Expr) -> Kind {
 fn closure_of(expression: &Expr) -> Option<(String, usize)> {
     let parts = match expression {
         Expr::Stmt(block) => match block.statements() {
-            [Stmt::Share(_), Stmt::Expr(curry)] if let Expr::FnCall(call, _) = &**curry => {
-                &call.args[..]
-            }
+            [Stmt::Share(_), Stmt::Expr(curry)] if let Expr::FnCall(call, _) = &**curry => &call.args[..],
             _ => return None,
         },
         other => std::slice::from_ref(other),
     };
 
-    let [Expr::DynamicConstant(function, _), captured @ ..] = parts else { return None };
+    let [Expr::DynamicConstant(function, _), captured @ ..] = parts else {
+        return None;
+    };
     let name = function.read_lock::<FnPtr>()?.fn_name().to_owned();
     Some((name, captured.len()))
 }

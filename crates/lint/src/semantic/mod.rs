@@ -141,7 +141,11 @@ impl<'a> Script<'a> {
     }
 
     pub(crate) fn functions_named(&self, name: &str) -> impl Iterator<Item = Node<'_>> {
-        self.functions.get(name).into_iter().flatten().map(|id| Node { script: self, id: *id })
+        self.functions
+            .get(name)
+            .into_iter()
+            .flatten()
+            .map(|id| Node { script: self, id: *id })
     }
 
     /// Returns whether `value.name()` may call a function of the script, or a closure in one of its maps.
@@ -218,20 +222,27 @@ impl<'a> Node<'a> {
 
     /// Returns the innermost function or closure around it.
     pub(crate) fn function(self) -> Option<Self> {
-        self.ancestors().find(|node| matches!(node.kind(), Kind::Function { .. }))
+        self.ancestors()
+            .find(|node| matches!(node.kind(), Kind::Function { .. }))
     }
 
     /// Returns the variable that this node names.
     pub(crate) fn variable(self) -> Option<Variable<'a>> {
         match self.kind() {
-            Kind::Variable(id) => Some(Variable { script: self.script, id: *id }),
+            Kind::Variable(id) => Some(Variable {
+                script: self.script,
+                id: *id,
+            }),
             _ => None,
         }
     }
 
     /// Returns the variables that a `let`, a loop, a function or a `catch` declares.
     pub(crate) fn declared(self) -> impl ExactSizeIterator<Item = Variable<'a>> {
-        self.entry().variables.iter().map(move |id| Variable { script: self.script, id: *id })
+        self.entry().variables.iter().map(move |id| Variable {
+            script: self.script,
+            id: *id,
+        })
     }
 
     /// Returns the value with which a chain such as `a.b[0].c()` begins.
@@ -291,7 +302,12 @@ impl<'a> Node<'a> {
 
     /// Returns the calls of a function or closure.
     pub(crate) fn callers(self) -> impl Iterator<Item = Self> {
-        self.script.callers.get(&self.id).into_iter().flatten().map(move |id| self.at(*id))
+        self.script
+            .callers
+            .get(&self.id)
+            .into_iter()
+            .flatten()
+            .map(move |id| self.at(*id))
     }
 
     /// Returns the offset of its characteristic token: the name of a call, an operator, a keyword.
@@ -333,16 +349,25 @@ impl<'a> Variable<'a> {
 
     /// Returns its `let`, loop, function or `try`.
     pub(crate) fn declaration(self) -> Node<'a> {
-        Node { script: self.script, id: self.entry().declaration }
+        Node {
+            script: self.script,
+            id: self.entry().declaration,
+        }
     }
 
     /// Returns its place among the parameters of its function, or the variables of its loop.
     pub(crate) fn place(self) -> usize {
-        self.declaration().declared().position(|other| other == self).unwrap_or_default()
+        self.declaration()
+            .declared()
+            .position(|other| other == self)
+            .unwrap_or_default()
     }
 
     pub(crate) fn uses(self) -> impl Iterator<Item = Node<'a>> {
-        self.entry().uses.iter().map(move |id| Node { script: self.script, id: *id })
+        self.entry().uses.iter().map(move |id| Node {
+            script: self.script,
+            id: *id,
+        })
     }
 
     /// Returns the value in its `let`.

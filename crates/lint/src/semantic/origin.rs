@@ -9,12 +9,10 @@ use super::{Kind, Node, Type, Variable};
 const MAX_STEPS: usize = 200;
 
 /// Methods whose callback gets the elements of the receiver.
-const ITERATING_METHODS: &[&str] =
-    &["all", "drain", "filter", "find", "find_map", "map", "retain", "some"];
+const ITERATING_METHODS: &[&str] = &["all", "drain", "filter", "find", "find_map", "map", "retain", "some"];
 
 /// Methods whose result comes from a callback.
-const DELEGATING_METHODS: &[&str] =
-    &["call", "find_map", "map", "reduce", "reduce_rev", "update", "zip"];
+const DELEGATING_METHODS: &[&str] = &["call", "find_map", "map", "reduce", "reduce_rev", "update", "zip"];
 
 impl Node<'_> {
     /// Returns whether a value certainly comes from literals and built-in functions other than those of `js`.
@@ -43,24 +41,23 @@ impl Search {
         self.steps_left -= 1;
 
         match value.kind() {
-            Kind::Array | Kind::Map(_) => {
-                value.children().all(|part| self.is_plain(part, depth - 1))
-            }
+            Kind::Array | Kind::Map(_) => value.children().all(|part| self.is_plain(part, depth - 1)),
             Kind::Member(_) | Kind::Index => self.is_plain(value.child(0), depth + 1),
             Kind::Operator(_) => value.children().all(|operand| self.is_plain(operand, depth)),
-            Kind::Block | Kind::If => {
-                value.tails().into_iter().all(|tail| self.is_plain(tail, depth))
-            }
-            Kind::Variable(_) => {
-                value.variable().is_some_and(|variable| self.holds_plain(variable, depth))
-            }
+            Kind::Block | Kind::If => value.tails().into_iter().all(|tail| self.is_plain(tail, depth)),
+            Kind::Variable(_) => value
+                .variable()
+                .is_some_and(|variable| self.holds_plain(variable, depth)),
             _ => self.returns_plain(value, depth),
         }
     }
 
     fn returns_plain(&mut self, call: Node<'_>, depth: usize) -> bool {
         if let Some(function) = call.callee() {
-            return function.results().into_iter().all(|result| self.is_plain(result, depth));
+            return function
+                .results()
+                .into_iter()
+                .all(|result| self.is_plain(result, depth));
         }
 
         match call.built_in_call() {
@@ -68,12 +65,9 @@ impl Search {
                 namespace != "js" && call.arguments().all(|argument| argument.closure().is_none())
             }
             Some((None, method)) if call.method().is_some() => {
-                let is_from_receiver =
-                    !DELEGATING_METHODS.contains(&method) || method == "map" && depth == 0;
+                let is_from_receiver = !DELEGATING_METHODS.contains(&method) || method == "map" && depth == 0;
                 let receiver = call.child(0);
-                is_from_receiver
-                    && self.is_plain(receiver, depth)
-                    && self.is_plain(receiver, depth + 1)
+                is_from_receiver && self.is_plain(receiver, depth) && self.is_plain(receiver, depth + 1)
             }
             _ => false,
         }
@@ -89,12 +83,12 @@ impl Search {
         };
 
         begins_plain
-            && variable.changes().all(|change| {
-                match (change.stored_value(), depth.checked_sub(change.depth)) {
+            && variable.changes().all(
+                |change| match (change.stored_value(), depth.checked_sub(change.depth)) {
                     (Some(stored), Some(below)) => self.is_plain(stored, below),
                     _ => true,
-                }
-            })
+                },
+            )
     }
 
     fn receives_plain(&mut self, function: Node<'_>, parameter: usize, depth: usize) -> bool {

@@ -78,7 +78,9 @@ impl Variable<'_> {
     }
 
     fn changes_type(self) -> bool {
-        let Some(known) = self.entry().value_type else { return false };
+        let Some(known) = self.entry().value_type else {
+            return false;
+        };
 
         let assignments = self.changes().filter(|change| change.depth == 0);
         let mut assigned = assignments.map(|change| match change.node.binary() {
@@ -100,27 +102,19 @@ impl Node<'_> {
             Kind::Map(_) => Some(Type::Map),
             Kind::Function { .. } => Some(Type::Function),
             Kind::Variable(id) => self.script.variables[*id].value_type,
-            Kind::Index if self.child(1).value_type()? == Type::Integer => {
-                self.child(0).element_type()
-            }
+            Kind::Index if self.child(1).value_type()? == Type::Integer => self.child(0).element_type(),
             Kind::Member(name) if name == "len" => {
-                matches!(self.child(0).value_type()?, Type::Array | Type::String)
-                    .then_some(Type::Integer)
+                matches!(self.child(0).value_type()?, Type::Array | Type::String).then_some(Type::Integer)
             }
             Kind::Operator(operator) => match self.binary() {
                 Some((operator, left, right)) => binary_type(operator, left, right),
-                None if operator == "-" => {
-                    self.child(0).value_type().filter(|found| found.is_number())
-                }
+                None if operator == "-" => self.child(0).value_type().filter(|found| found.is_number()),
                 None => None,
             },
             _ => match self.built_in_call()? {
                 (None, "index_of" | "len" | "parse_int" | "to_int") => Some(Type::Integer),
                 (None, "parse_float" | "to_float") | (Some("time"), "now") => Some(Type::Float),
-                (
-                    None,
-                    "sub_string" | "to_lower" | "to_string" | "to_upper" | "trimmed" | "type_of",
-                ) => {
+                (None, "sub_string" | "to_lower" | "to_string" | "to_upper" | "trimmed" | "type_of") => {
                     // `to_lower` and `to_upper` return a character for a character
                     let is_char = self.children().next()?.value_type() == Some(Type::Char);
                     (!is_char).then_some(Type::String)
@@ -143,17 +137,16 @@ impl Node<'_> {
         if *list.kind() == Kind::Array {
             // the types of other expressions may take a walk through the whole script
             let is_literal = |element: &Self| element.children().len() == 0;
-            let mut types =
-                list.children().map(|element| Some(element).filter(is_literal)?.value_type());
+            let mut types = list
+                .children()
+                .map(|element| Some(element).filter(is_literal)?.value_type());
             let first = types.next()?;
             return first.filter(|_| types.all(|other| other == first));
         }
 
         match list.built_in_call()? {
             (Some("env"), "args") | (None, "keys") => Some(Type::String),
-            (None, "split") if list.children().next()?.value_type()? == Type::String => {
-                Some(Type::String)
-            }
+            (None, "split") if list.children().next()?.value_type()? == Type::String => Some(Type::String),
             _ => None,
         }
     }
@@ -165,10 +158,12 @@ impl<'a> Node<'a> {
         match self.kind() {
             Kind::Method(name) if !self.script.may_define(name) => Some((None, name)),
             Kind::Call { module: None, name } if self.callee().is_none() => Some((None, name)),
-            Kind::Call { module: Some(module), name } => {
+            Kind::Call {
+                module: Some(module),
+                name,
+            } => {
                 let is_namespace = NAMESPACES.iter().any(|(known, _)| module == known);
-                let is_built_in =
-                    is_namespace && !self.script.source.aliases.contains(module.as_str());
+                let is_built_in = is_namespace && !self.script.source.aliases.contains(module.as_str());
                 is_built_in.then_some((Some(module), name))
             }
             _ => None,

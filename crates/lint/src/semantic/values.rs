@@ -19,16 +19,12 @@ impl Node<'_> {
         let is_first = self.is_first_child();
 
         match parent.kind() {
-            Kind::Block => {
-                parent.children().next_back() == Some(self) && parent.is_used_within(calls)
-            }
+            Kind::Block => parent.children().next_back() == Some(self) && parent.is_used_within(calls),
             Kind::If | Kind::Switch | Kind::Case => is_first || parent.is_used_within(calls),
             Kind::Loop | Kind::For => is_first,
             Kind::Try => is_first && parent.is_used_within(calls),
             Kind::Function { .. } => {
-                let collects = |call: &Self| {
-                    call.method().is_some_and(|name| COLLECTING_METHODS.contains(&name))
-                };
+                let collects = |call: &Self| call.method().is_some_and(|name| COLLECTING_METHODS.contains(&name));
                 let mut users = parent.callers().chain(parent.parent().filter(collects));
                 calls > 0 && users.any(|call| call.is_used_within(calls - 1))
             }
@@ -48,8 +44,9 @@ impl Node<'_> {
     /// Returns the expressions that this function may return.
     pub(crate) fn results(self) -> Vec<Self> {
         let returns = self.descendants().filter(|node| *node.kind() == Kind::Return);
-        let returned =
-            returns.filter(|node| node.function() == Some(self)).flat_map(Self::children);
+        let returned = returns
+            .filter(|node| node.function() == Some(self))
+            .flat_map(Self::children);
 
         let mut results = self.child(0).tails();
         results.retain(|tail| !matches!(tail.kind(), Kind::Return | Kind::Throw));

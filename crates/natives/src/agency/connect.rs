@@ -3,9 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::http::{Endpoint, TlsOptions};
-use agencysh_client::{
-    AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret, JwtSecretError,
-};
+use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret, JwtSecretError};
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::{NativeContext, resolve};
@@ -72,17 +70,22 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
         _ => options.strings("endpoints")?.unwrap_or_default(),
     };
     let endpoints: Result<Vec<_>, _> = endpoints.iter().map(|text| Endpoint::parse(text)).collect();
-    let endpoints =
-        endpoints.map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
-    let ca_file =
-        options.string("ca_file")?.map(|path| resolve(run, &path)).transpose()?.map(Into::into);
+    let endpoints = endpoints.map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
+    let ca_file = options
+        .string("ca_file")?
+        .map(|path| resolve(run, &path))
+        .transpose()?
+        .map(Into::into);
     let defaults = ClientOptions::default();
     let client = ClientOptions {
         endpoints,
         auth: auth(run, options)?,
         timeout: options.duration("timeout")?.unwrap_or(defaults.timeout),
         connect_timeout: options.duration("connect_timeout")?.unwrap_or(defaults.connect_timeout),
-        tls: TlsOptions { insecure: options.bool("insecure", false)?, ca_file },
+        tls: TlsOptions {
+            insecure: options.bool("insecure", false)?,
+            ca_file,
+        },
         learn_leaders: options.bool("learn_leaders", true)?,
         hosts,
         ..defaults
@@ -96,8 +99,7 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
     reason = "the path is checked, and links in a folder are skipped"
 )]
 fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
-    let invalid =
-        |error: JwtSecretError| NativeError::arango(error.kind(), 10, with_causes(&error));
+    let invalid = |error: JwtSecretError| NativeError::arango(error.kind(), 10, with_causes(&error));
     if let Some(secret) = options.string("jwt_secret")? {
         return Ok(ClientAuth::secret(JwtSecret::new(secret.as_bytes()).map_err(invalid)?));
     }
@@ -133,7 +135,10 @@ pub struct AgencyTarget {
 impl AgencyTarget {
     /// Creates the client on first use. After an error the next use tries again.
     pub fn lazy(connector: AgencyConnector) -> Self {
-        Self { connector: Some(connector), client: Mutex::default() }
+        Self {
+            connector: Some(connector),
+            client: Mutex::default(),
+        }
     }
 
     /// Connects later uses to another agency; clients that scripts hold keep theirs.

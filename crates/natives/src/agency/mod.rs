@@ -185,7 +185,10 @@ pub mod natives {
     /// ```
     #[required_options("method", "path", "body", "agent", "timeout")]
     fn request(run: &Run, agency: &mut AgencyClient, options: CallOptions) -> Result<Map> {
-        let method = options.string("method")?.unwrap_or_else(|| "GET".to_owned()).to_uppercase();
+        let method = options
+            .string("method")?
+            .unwrap_or_else(|| "GET".to_owned())
+            .to_uppercase();
         let target = options
             .string("path")?
             .ok_or_else(|| NativeError::bad_parameter("option 'path' is required"))?;
@@ -193,9 +196,12 @@ pub mod natives {
         let body = options.value("body")?.map(to_json).transpose()?;
         let body = body.map(|body| body.to_string().into_bytes());
         let timeout = options.duration("timeout")?;
-        let agency =
-            timeout.map_or_else(|| agency.clone(), |time| agency.clone().with_timeout(time));
-        let request = AgencyRequest { method: &method, target: &target, body: body.as_deref() };
+        let agency = timeout.map_or_else(|| agency.clone(), |time| agency.clone().with_timeout(time));
+        let request = AgencyRequest {
+            method: &method,
+            target: &target,
+            body: body.as_deref(),
+        };
         let response = match options.string("agent")? {
             Some(agent) => agency.send_to_agent(&agent, &request)?,
             None => agency.send(&request)?,

@@ -20,9 +20,7 @@ struct TreeAdvised(AtomicBool);
 fn read_maps(run: &Run, agency: &AgencyClient, paths: &[&str]) -> Result<Dynamic> {
     let (tree, bytes) = agency.read_into(paths, &response_parser(run))?;
 
-    if bytes >= LARGE_RESPONSE_BYTES
-        && !run.extension::<TreeAdvised>().0.swap(true, Ordering::Relaxed)
-    {
+    if bytes >= LARGE_RESPONSE_BYTES && !run.extension::<TreeAdvised>().0.swap(true, Ordering::Relaxed) {
         let advice = format!(
             "{} has {} MiB, which are copied whenever the value is passed on; agency.tree(path) avoids that",
             paths.join(", "),

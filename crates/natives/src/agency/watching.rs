@@ -31,10 +31,13 @@ pub mod natives {
     /// assert_eq(response.log[0].index, index);
     /// ```
     fn poll(agency: &mut AgencyClient, index: INT, timeout: Dynamic) -> Result<Map> {
-        let index = u64::try_from(index)
-            .map_err(|_| NativeError::bad_parameter("the index must not be negative"))?;
-        let PollResult { commit_index, first_index, snapshot, log } =
-            agency.poll(index, seconds(&timeout, "the timeout")?)?;
+        let index = u64::try_from(index).map_err(|_| NativeError::bad_parameter("the index must not be negative"))?;
+        let PollResult {
+            commit_index,
+            first_index,
+            snapshot,
+            log,
+        } = agency.poll(index, seconds(&timeout, "the timeout")?)?;
         // not `json!`, which copies values: a snapshot can be large
         let log = log.into_iter().map(|entry| {
             let operations = from_json(entry.operations);
@@ -45,7 +48,10 @@ pub mod natives {
         });
         Ok(map_of([
             ("commit_index", to_int(commit_index).into()),
-            ("first_index", first_index.map_or(Dynamic::UNIT, |index| to_int(index).into())),
+            (
+                "first_index",
+                first_index.map_or(Dynamic::UNIT, |index| to_int(index).into()),
+            ),
             ("snapshot", snapshot.map_or(Dynamic::UNIT, from_json)),
             ("log", log.collect::<Array>().into()),
         ]))
@@ -64,13 +70,7 @@ pub mod natives {
     /// a.set("Test/watch", 1);
     /// assert(a.watch("Test/watch", |value| value == 1, 5));
     /// ```
-    fn watch(
-        ctx: &Call,
-        agency: &mut AgencyClient,
-        path: &str,
-        changed: FnPtr,
-        timeout: Dynamic,
-    ) -> Result<bool> {
+    fn watch(ctx: &Call, agency: &mut AgencyClient, path: &str, changed: FnPtr, timeout: Dynamic) -> Result<bool> {
         agency.watch(path, seconds(&timeout, "the timeout")?, |value| {
             Ok(match call_with(ctx, &changed, value)?.as_bool() {
                 Ok(true) => ControlFlow::Break(()),

@@ -264,12 +264,7 @@ pub mod natives {
     /// a.replace("Test/replace", 1, 5);
     /// assert_eq(a.get("Test/replace"), [5, 2]);
     /// ```
-    fn replace(
-        agency: &mut AgencyClient,
-        path: &str,
-        old: Dynamic,
-        new_value: Dynamic,
-    ) -> Result<INT> {
+    fn replace(agency: &mut AgencyClient, path: &str, old: Dynamic, new_value: Dynamic) -> Result<INT> {
         Ok(to_int(agency.replace(path, to_json(&old)?, to_json(&new_value)?)?))
     }
 
@@ -288,12 +283,7 @@ pub mod natives {
     /// assert(!a.cas("Test/cas", 5, 2));
     /// assert(a.cas("Test/cas", 1, 2));
     /// ```
-    fn cas(
-        agency: &mut AgencyClient,
-        path: &str,
-        old: Dynamic,
-        new_value: Dynamic,
-    ) -> Result<bool> {
+    fn cas(agency: &mut AgencyClient, path: &str, old: Dynamic, new_value: Dynamic) -> Result<bool> {
         let old = if old.is_unit() { None } else { Some(to_json(&old)?) };
         Ok(agency.cas(path, old, to_json(&new_value)?)?)
     }

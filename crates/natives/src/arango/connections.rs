@@ -236,8 +236,14 @@ pub mod natives {
         run.deadline.check()?;
         let seconds = argument::number(&seconds, "seconds")?;
         ensure!(seconds >= 0.0, "seconds must not be negative");
-        let timeout = if seconds == 0.0 { MAX_TIMEOUT } else { argument::duration(seconds) };
-        target(run).connections.change_settings(|settings| settings.timeout = timeout);
+        let timeout = if seconds == 0.0 {
+            MAX_TIMEOUT
+        } else {
+            argument::duration(seconds)
+        };
+        target(run)
+            .connections
+            .change_settings(|settings| settings.timeout = timeout);
         Ok(())
     }
 
@@ -254,7 +260,9 @@ pub mod natives {
     /// ```
     fn set_force_json(run: &Run, on: bool) -> Result<()> {
         run.deadline.check()?;
-        target(run).connections.change_settings(|settings| settings.force_json = on);
+        target(run)
+            .connections
+            .change_settings(|settings| settings.force_json = on);
         Ok(())
     }
 
@@ -270,7 +278,9 @@ pub mod natives {
     /// assert_eq(arango::get("/_api/version").server, "arango");
     /// ```
     fn set_compress(run: &Run, on: bool) -> Result<()> {
-        target(run).connections.change_settings(|settings| settings.compress = on);
+        target(run)
+            .connections
+            .change_settings(|settings| settings.compress = on);
         Ok(())
     }
 
@@ -331,8 +341,7 @@ pub mod natives {
         run.deadline.check()?;
         let target = target(run);
         let mut server = ConnectionOptions::parse(endpoint).map_err(|error| {
-            NativeError::arango(error.kind(), 10, error.to_string())
-                .with_context("endpoint", endpoint.to_owned())
+            NativeError::arango(error.kind(), 10, error.to_string()).with_context("endpoint", endpoint.to_owned())
         })?;
         server.auth = auth(run, &options)?;
         server.tls = target.tls.clone();

@@ -16,7 +16,10 @@ const TRANSPORT_ERRORS: [(i64, &str); 5] = [
 
 /// The kind of a transport error with this number.
 fn transport_kind(error_num: i64) -> Option<&'static str> {
-    TRANSPORT_ERRORS.iter().find(|(number, _)| *number == error_num).map(|(_, kind)| *kind)
+    TRANSPORT_ERRORS
+        .iter()
+        .find(|(number, _)| *number == error_num)
+        .map(|(_, kind)| *kind)
 }
 
 /// Converts the error of a request for its result.
@@ -34,15 +37,9 @@ pub(super) fn transport_failure(error: ConnectionError, path: &str) -> Result<(I
 }
 
 /// Converts an error to one that is raised, with its own number by default.
-pub(super) fn transport_error(
-    error: ConnectionError,
-    path: &str,
-    number: Option<INT>,
-) -> NativeError {
+pub(super) fn transport_error(error: ConnectionError, path: &str, number: Option<INT>) -> NativeError {
     match error {
-        ConnectionError::Http(HttpError::CaFile { .. }) => {
-            NativeError::arango("http.ca_file", 10, error.to_string())
-        }
+        ConnectionError::Http(HttpError::CaFile { .. }) => NativeError::arango("http.ca_file", 10, error.to_string()),
         ConnectionError::Http(_) => match transport_failure(error, path) {
             Ok((error_num, message)) => {
                 let kind = transport_kind(error_num).unwrap_or("arango.transport");
@@ -52,8 +49,7 @@ pub(super) fn transport_error(
         },
         ConnectionError::Rejected { status, .. } => {
             let status = i64::from(status);
-            NativeError::arango(error.kind(), number.unwrap_or(status), error.to_string())
-                .with_code(status)
+            NativeError::arango(error.kind(), number.unwrap_or(status), error.to_string()).with_code(status)
         }
         other => NativeError::arango(other.kind(), 10, with_causes(&other)),
     }

@@ -14,9 +14,7 @@ use error::{transport_error, transport_failure};
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::Deadline;
-use agencysh_client::connection::{
-    Connection, ConnectionOptions, Connections, SharedConnectionSettings,
-};
+use agencysh_client::connection::{Connection, ConnectionOptions, Connections, SharedConnectionSettings};
 use agencysh_client::http::TlsOptions;
 use agencysh_runtime::prelude::*;
 
@@ -44,18 +42,25 @@ impl Default for ArangoTarget {
 impl ArangoTarget {
     /// Without a current server. Certificates of servers that scripts connect to are not verified.
     pub fn none(settings: SharedConnectionSettings) -> Self {
-        let tls = TlsOptions { insecure: true, ca_file: None };
-        Self { connections: Connections::new(settings), tls, first: Mutex::default() }
+        let tls = TlsOptions {
+            insecure: true,
+            ca_file: None,
+        };
+        Self {
+            connections: Connections::new(settings),
+            tls,
+            first: Mutex::default(),
+        }
     }
 
     /// Connects on first use. After an error the next use tries again.
-    pub fn lazy(
-        connector: ArangoConnector,
-        settings: SharedConnectionSettings,
-        tls: TlsOptions,
-    ) -> Self {
+    pub fn lazy(connector: ArangoConnector, settings: SharedConnectionSettings, tls: TlsOptions) -> Self {
         let first = Mutex::new(Some(connector));
-        Self { connections: Connections::new(settings), tls, first }
+        Self {
+            connections: Connections::new(settings),
+            tls,
+            first,
+        }
     }
 
     /// The current connection.
@@ -72,10 +77,11 @@ impl ArangoTarget {
             let message = "there is no current server: start the run with --endpoint or --embedded, or use arango::reconnect(endpoint)";
             return Err(NativeError::arango("arango.no_connection", 2001, message));
         };
-        let connection =
-            Connection::new(ConnectionOptions { tls: self.tls.clone(), ..connector(deadline)? });
-        let connection =
-            Arc::new(connection.map_err(|error| transport_error(error, "arango", None))?);
+        let connection = Connection::new(ConnectionOptions {
+            tls: self.tls.clone(),
+            ..connector(deadline)?
+        });
+        let connection = Arc::new(connection.map_err(|error| transport_error(error, "arango", None))?);
         self.connections.set_current(Arc::clone(&connection));
         *first = None;
         Ok(connection)

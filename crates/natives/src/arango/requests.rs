@@ -7,13 +7,7 @@ use agencysh_runtime::prelude::*;
 type Headers = Option<Map>;
 
 /// Sends a request and returns the body of the response, or a map with the status if it is empty.
-fn body_of(
-    run: &Run,
-    method: &'static str,
-    path: &str,
-    body: Dynamic,
-    headers: Headers,
-) -> Result<Dynamic> {
+fn body_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
     let mut response = response_of(run, method, path, body, headers)?;
     if let Some(body) = response.remove("parsed_body").or_else(|| response.remove("body")) {
         return Ok(body);
@@ -27,13 +21,7 @@ fn body_of(
 }
 
 /// Sends a request and returns the complete response.
-fn response_of(
-    run: &Run,
-    method: &'static str,
-    path: &str,
-    body: Dynamic,
-    headers: Headers,
-) -> Result<Map> {
+fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: Headers) -> Result<Map> {
     let mut request = ServerRequest::new(method, path).body(request_body(&body)?);
     for (name, value) in headers.unwrap_or_default() {
         request = request.header(&name, value.to_string());
@@ -44,9 +32,7 @@ fn response_of(
     let connection = target.current(&run.deadline)?;
     match connection.send(request, target.connections.settings(), &run.deadline) {
         // the deadline may pass while a large response is converted
-        Ok(response) if response.is_large() => {
-            Ok(run.deadline.run_detached(move || to_map(response))?)
-        }
+        Ok(response) if response.is_large() => Ok(run.deadline.run_detached(move || to_map(response))?),
         Ok(response) => Ok(to_map(response)),
         Err(error) => {
             let (error_num, message) = transport_failure(error, path)?;

@@ -1,8 +1,6 @@
 //! Decides whether the claim of an assertion holds. Each function returns the failure, if any.
 
-use agencysh_runtime::difference::{
-    Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle,
-};
+use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::operands::{Comparison, Operands};
 use agencysh_runtime::tree::round_large_integer;
@@ -72,13 +70,17 @@ pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<
     let found = differences(ctx, actual, expected)?;
     Ok((!found.is_empty()).then(|| {
         let headline = format!("{} is not the expected {}", brief(actual), brief(expected));
-        Failure::new(found.below(&headline)).with("actual", actual).with("expected", expected)
+        Failure::new(found.below(&headline))
+            .with("actual", actual)
+            .with("expected", expected)
     }))
 }
 
 pub(super) fn not_equal(ctx: &Call, actual: &Dynamic, other: &Dynamic) -> Result<Option<Failure>> {
     let failure = || Failure::new(format!("both values are {}", shown(actual)));
-    Ok(differences(ctx, actual, other)?.is_empty().then(|| failure().with("actual", actual)))
+    Ok(differences(ctx, actual, other)?
+        .is_empty()
+        .then(|| failure().with("actual", actual)))
 }
 
 /// `relation` is `operator` in words.
@@ -93,11 +95,7 @@ pub(super) fn order(
     Ok(failure.map(|failure| failure.with("expected", limit)))
 }
 
-pub(super) fn close(
-    actual: &Dynamic,
-    expected: &Dynamic,
-    tolerance: &Dynamic,
-) -> Result<Option<Failure>> {
+pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -> Result<Option<Failure>> {
     let (Some(center), Some(radius)) = (as_number(expected), as_number(tolerance)) else {
         return Err(NativeError::wrong_type(
             "the expected value and the tolerance must be numbers",
@@ -117,8 +115,7 @@ pub(super) fn close(
         (number - center).abs()
     };
     let problem = format!("is not the expected {expected} ± {tolerance}: it is off by {distance}");
-    Ok(about(actual, distance <= radius, &problem)
-        .map(|failure| failure.with("expected", expected)))
+    Ok(about(actual, distance <= radius, &problem).map(|failure| failure.with("expected", expected)))
 }
 
 /// The condition of `is_true` and `is_false`; the failure shows the comparisons that were evaluated in it.
@@ -139,8 +136,20 @@ pub(super) fn condition(ctx: &Call, run: &Run, actual: &Dynamic, wanted: bool) -
     Some(failure)
 }
 
-fn describe(ctx: &Call, Comparison { left, operator, right, result }: &Comparison) -> String {
-    let second = if operator.ends_with("in") { shown(right) } else { brief(right) };
+fn describe(
+    ctx: &Call,
+    Comparison {
+        left,
+        operator,
+        right,
+        result,
+    }: &Comparison,
+) -> String {
+    let second = if operator.ends_with("in") {
+        shown(right)
+    } else {
+        brief(right)
+    };
     let headline = format!("{} {operator} {second} is {result}", brief(left));
 
     let is_unequal = *operator == if *result { "!=" } else { "==" };
@@ -151,12 +160,7 @@ fn describe(ctx: &Call, Comparison { left, operator, right, result }: &Compariso
 }
 
 /// With `wanted` false, the claim is that `container` lacks `item`.
-pub(super) fn contains(
-    ctx: &Call,
-    container: &Dynamic,
-    item: &Dynamic,
-    wanted: bool,
-) -> Result<Option<Failure>> {
+pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic, wanted: bool) -> Result<Option<Failure>> {
     let index = if let Some(elements) = container.read_lock::<Array>() {
         let mut found = None;
         for (index, element) in elements.iter().enumerate() {
@@ -171,23 +175,33 @@ pub(super) fn contains(
             let message = format!("a string contains only strings, not {}", brief(item));
             return Err(NativeError::wrong_type(message));
         }
-        text.find(&item.to_string()).map(|offset| text[..offset].chars().count())
+        text.find(&item.to_string())
+            .map(|offset| text[..offset].chars().count())
     } else {
-        let remedy = if container.is_map() { "; `has_key` is for maps" } else { "" };
-        return Ok(about(container, false, &format!("is neither an array nor a string{remedy}")));
+        let remedy = if container.is_map() {
+            "; `has_key` is for maps"
+        } else {
+            ""
+        };
+        return Ok(about(
+            container,
+            false,
+            &format!("is neither an array nor a string{remedy}"),
+        ));
     };
 
     let problem = match index {
         Some(index) => format!("contains {} at index {index}", brief(item)),
         None => format!("does not contain {}", brief(item)),
     };
-    Ok(about(container, index.is_some() == wanted, &problem)
-        .map(|failure| failure.with("item", item)))
+    Ok(about(container, index.is_some() == wanted, &problem).map(|failure| failure.with("item", item)))
 }
 
 /// With `wanted` false, the claim is that `actual` lacks the key.
 pub(super) fn has_key(actual: &Dynamic, key: &str, wanted: bool) -> Option<Failure> {
-    let Some(map) = actual.read_lock::<Map>() else { return about(actual, false, "is not a map") };
+    let Some(map) = actual.read_lock::<Map>() else {
+        return about(actual, false, "is not a map");
+    };
     if map.contains_key(key) == wanted {
         return None;
     }
@@ -209,17 +223,19 @@ pub(super) fn has_key(actual: &Dynamic, key: &str, wanted: bool) -> Option<Failu
 }
 
 /// `holds` judges the length of an array, a map, a string or a blob; `expected` says it in words.
-pub(super) fn length(
-    actual: &Dynamic,
-    holds: impl Fn(usize) -> bool,
-    expected: &str,
-) -> Option<Failure> {
+pub(super) fn length(actual: &Dynamic, holds: impl Fn(usize) -> bool, expected: &str) -> Option<Failure> {
     let length = (actual.read_lock::<Array>().map(|elements| elements.len()))
         .or_else(|| Some(actual.read_lock::<Map>()?.len()))
         .or_else(|| Some(actual.read_lock::<Blob>()?.len()))
         .or_else(|| Some(actual.read_lock::<ImmutableString>()?.chars().count()));
-    let Some(length) = length else { return about(actual, false, "has no length") };
-    about(actual, holds(length), &format!("has length {length}, expected {expected}"))
+    let Some(length) = length else {
+        return about(actual, false, "has no length");
+    };
+    about(
+        actual,
+        holds(length),
+        &format!("has length {length}, expected {expected}"),
+    )
 }
 
 /// With `wanted` false, the claim is that the pattern matches nowhere.
@@ -238,7 +254,11 @@ pub(super) fn matches(actual: &Dynamic, pattern: &str, wanted: bool) -> Result<O
 pub(super) fn has_type(ctx: &Call, actual: &Dynamic, name: &str, wanted: bool) -> Option<Failure> {
     let found = ctx.engine().map_type_name(actual.type_name());
     let expected = if wanted { format!(", not {name}") } else { String::new() };
-    about(actual, (found == name) == wanted, &format!("is of type {found}{expected}"))
+    about(
+        actual,
+        (found == name) == wanted,
+        &format!("is of type {found}{expected}"),
+    )
 }
 
 /// Calls a function of the script. Returns its result, or its error as `errors::normalize` has it.
@@ -271,11 +291,7 @@ pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, Map>
 }
 
 /// Returns the error that `action` throws if it is of this kind, or else the failure.
-pub(super) fn throws(
-    ctx: &Call,
-    action: &Dynamic,
-    kind: Option<&str>,
-) -> Result<Result<Map, Failure>> {
+pub(super) fn throws(ctx: &Call, action: &Dynamic, kind: Option<&str>) -> Result<Result<Map, Failure>> {
     let Some(function) = action.read_lock::<FnPtr>().map(|function| function.clone()) else {
         let text = format!("{} is not a function", shown(action));
         return Ok(Err(Failure::new(text).with("actual", action)));
@@ -289,8 +305,7 @@ pub(super) fn throws(
             shown(&value)
         )),
         Err(error) => {
-            let [found, message] =
-                ["kind", "message"].map(|key| error.get(key).cloned().unwrap_or_default());
+            let [found, message] = ["kind", "message"].map(|key| error.get(key).cloned().unwrap_or_default());
             if kind.is_none_or(|kind| found.to_string() == kind) {
                 return Ok(Ok(error));
             }

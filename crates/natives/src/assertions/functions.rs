@@ -64,12 +64,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// assert::not_equal(1, "1");
     /// ```
-    fn not_equal(
-        ctx: &Call,
-        actual: Dynamic,
-        unexpected: Dynamic,
-        message: Message,
-    ) -> Result<Dynamic> {
+    fn not_equal(ctx: &Call, actual: Dynamic, unexpected: Dynamic, message: Message) -> Result<Dynamic> {
         conclude(ctx, message, claims::not_equal(ctx, &actual, &unexpected)?)
     }
 
@@ -97,12 +92,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// assert::less_or_equal(2, 2);
     /// ```
-    fn less_or_equal(
-        ctx: &Call,
-        actual: Dynamic,
-        limit: Dynamic,
-        message: Message,
-    ) -> Result<Dynamic> {
+    fn less_or_equal(ctx: &Call, actual: Dynamic, limit: Dynamic, message: Message) -> Result<Dynamic> {
         conclude(
             ctx,
             message,
@@ -121,7 +111,11 @@ pub(crate) mod natives {
     /// assert::greater(2.5, 2);
     /// ```
     fn greater(ctx: &Call, actual: Dynamic, limit: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::order(ctx, &actual, [">", "greater than"], &limit)?)
+        conclude(
+            ctx,
+            message,
+            claims::order(ctx, &actual, [">", "greater than"], &limit)?,
+        )
     }
 
     /// Fails unless a value is greater than or equal to a limit.
@@ -134,12 +128,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// assert::greater_or_equal("b", "a");
     /// ```
-    fn greater_or_equal(
-        ctx: &Call,
-        actual: Dynamic,
-        limit: Dynamic,
-        message: Message,
-    ) -> Result<Dynamic> {
+    fn greater_or_equal(ctx: &Call, actual: Dynamic, limit: Dynamic, message: Message) -> Result<Dynamic> {
         conclude(
             ctx,
             message,
@@ -157,13 +146,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// assert::close(2.0 / 3.0, 0.667, 0.001);
     /// ```
-    fn close(
-        ctx: &Call,
-        actual: Dynamic,
-        expected: Dynamic,
-        tolerance: Dynamic,
-        message: Message,
-    ) -> Result<Dynamic> {
+    fn close(ctx: &Call, actual: Dynamic, expected: Dynamic, tolerance: Dynamic, message: Message) -> Result<Dynamic> {
         conclude(ctx, message, claims::close(&actual, &expected, &tolerance)?)
     }
 
@@ -177,12 +160,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// assert::contains(["DB1", "DB2"], "DB2");
     /// ```
-    fn contains(
-        ctx: &Call,
-        container: Dynamic,
-        item: Dynamic,
-        message: Message,
-    ) -> Result<Dynamic> {
+    fn contains(ctx: &Call, container: Dynamic, item: Dynamic, message: Message) -> Result<Dynamic> {
         conclude(ctx, message, claims::contains(ctx, &container, &item, true)?)
     }
 
@@ -197,12 +175,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// assert::not_contains("all is well", "FAILED");
     /// ```
-    fn not_contains(
-        ctx: &Call,
-        container: Dynamic,
-        item: Dynamic,
-        message: Message,
-    ) -> Result<Dynamic> {
+    fn not_contains(ctx: &Call, container: Dynamic, item: Dynamic, message: Message) -> Result<Dynamic> {
         conclude(ctx, message, claims::contains(ctx, &container, &item, false)?)
     }
 
@@ -304,12 +277,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// assert::not_matches("PRMR-17", "^AGNT-");
     /// ```
-    fn not_matches(
-        ctx: &Call,
-        actual: Dynamic,
-        pattern: &str,
-        message: Message,
-    ) -> Result<Dynamic> {
+    fn not_matches(ctx: &Call, actual: Dynamic, pattern: &str, message: Message) -> Result<Dynamic> {
         conclude(ctx, message, claims::matches(&actual, pattern, false)?)
     }
 
@@ -340,12 +308,7 @@ pub(crate) mod natives {
     /// ```rhai
     /// assert::type_is_not("1", "i64");
     /// ```
-    fn type_is_not(
-        ctx: &Call,
-        actual: Dynamic,
-        unexpected: &str,
-        message: Message,
-    ) -> Result<Dynamic> {
+    fn type_is_not(ctx: &Call, actual: Dynamic, unexpected: &str, message: Message) -> Result<Dynamic> {
         conclude(ctx, message, claims::has_type(ctx, &actual, unexpected, false))
     }
 
@@ -376,7 +339,11 @@ pub(crate) mod natives {
     /// assert::not_unit(#{ leader: "DB1" }.leader);
     /// ```
     fn not_unit(ctx: &Call, actual: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, actual.is_unit().then(|| Failure::new("there is no value")))
+        conclude(
+            ctx,
+            message,
+            actual.is_unit().then(|| Failure::new("there is no value")),
+        )
     }
 
     /// Fails unless a value is the float NaN.
@@ -391,7 +358,11 @@ pub(crate) mod natives {
     /// assert::is_nan(0.0 / 0.0);
     /// ```
     fn is_nan(ctx: &Call, actual: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::about(&actual, claims::is_nan(&actual), "is not NaN"))
+        conclude(
+            ctx,
+            message,
+            claims::about(&actual, claims::is_nan(&actual), "is not NaN"),
+        )
     }
 
     /// Fails if a value is the float NaN.
@@ -406,7 +377,11 @@ pub(crate) mod natives {
     /// assert::not_nan(1.5);
     /// ```
     fn not_nan(ctx: &Call, actual: Dynamic, message: Message) -> Result<Dynamic> {
-        conclude(ctx, message, claims::is_nan(&actual).then(|| Failure::new("the value is NaN")))
+        conclude(
+            ctx,
+            message,
+            claims::is_nan(&actual).then(|| Failure::new("the value is NaN")),
+        )
     }
 
     /// Fails unless a function throws.

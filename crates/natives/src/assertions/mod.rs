@@ -33,7 +33,10 @@ struct Failure {
 
 impl Failure {
     fn new(text: impl Into<String>) -> Self {
-        Self { text: text.into(), values: Vec::new() }
+        Self {
+            text: text.into(),
+            values: Vec::new(),
+        }
     }
 
     fn with(mut self, key: &'static str, value: &Dynamic) -> Self {
@@ -47,7 +50,9 @@ impl Failure {
             Some(message) => format!("{message}: {}", self.text),
         };
         let error = NativeError::without_number(kind, ErrorName::Error, text);
-        self.values.into_iter().fold(error, |error, (key, value)| error.with_context(key, value))
+        self.values
+            .into_iter()
+            .fold(error, |error, (key, value)| error.with_context(key, value))
     }
 }
 
@@ -93,7 +98,9 @@ pub(crate) fn register_short_form(module: &mut Module) {
 pub(crate) fn comment_for_check(comment: &str) -> String {
     let returns = [") -> ()`", ") -> map`", ") -> never`"].into_iter();
     returns
-        .fold(comment.to_owned(), |comment, result| comment.replace(result, ") -> boolean`"))
+        .fold(comment.to_owned(), |comment, result| {
+            comment.replace(result, ") -> boolean`")
+        })
         .replace("assert::", "check::")
         .replace("\"assert.", "\"check.")
         .replace(

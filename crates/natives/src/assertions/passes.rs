@@ -18,7 +18,9 @@ pub(crate) mod natives {
     /// assert(check::passes(|| agency::current().leader()));
     /// ```
     fn passes(ctx: &Call, action: FnPtr) -> Result<bool> {
-        let Err(error) = attempt(ctx, &action)? else { return Ok(true) };
+        let Err(error) = attempt(ctx, &action)? else {
+            return Ok(true);
+        };
         record_failure(ctx, error)?;
         Ok(false)
     }

@@ -172,7 +172,11 @@ pub mod natives {
     fn wait_until_failed(run: &Run, instance: &mut Instance, options: CallOptions) -> Result<()> {
         let (id, goal) = (supervised_id(instance)?, format!("{} to be FAILED", instance.name()));
         wait_for(run, instance.cluster(), &goal, &options, |seen| {
-            if seen.tree.server(&id).is_failed() { Ok(()) } else { Err(seen.describe(&id)) }
+            if seen.tree.server(&id).is_failed() {
+                Ok(())
+            } else {
+                Err(seen.describe(&id))
+            }
         })
     }
 
@@ -223,14 +227,18 @@ pub mod natives {
     /// assert_eq(cluster::current().find("agent1").log_tail(10), "");
     /// ```
     fn log_tail(run: &Run, instance: &mut Instance, max_lines: INT) -> Result<String> {
-        let Some(path) = instance.server()?.log_file else { return Ok(String::new()) };
+        let Some(path) = instance.server()?.log_file else {
+            return Ok(String::new());
+        };
         let log = run.permitted_host_path(&path)?.read().map_err(|error| {
             let message = format!("cannot read the log of {}: {error}", instance.name());
             NativeError::arango("cluster.no_log", 2, message)
         })?;
         let log = String::from_utf8_lossy(&log);
         let lines: Vec<&str> = log.lines().collect();
-        let start = lines.len().saturating_sub(usize::try_from(max_lines).unwrap_or_default());
+        let start = lines
+            .len()
+            .saturating_sub(usize::try_from(max_lines).unwrap_or_default());
         Ok(lines[start..].join("\n"))
     }
 
@@ -250,18 +258,13 @@ pub mod natives {
     /// assert_eq(json::parse(response.body).configuration.id, agent.id);
     /// ```
     #[options("json", "timeout")]
-    fn request(
-        run: &Run,
-        instance: &mut Instance,
-        method: &str,
-        path: &str,
-        options: CallOptions,
-    ) -> Result<Map> {
+    fn request(run: &Run, instance: &mut Instance, method: &str, path: &str, options: CallOptions) -> Result<Map> {
         run.check_send_to_arangodb(method, path)?;
         let body = options.value("json")?.map(to_json).transpose()?;
         let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_REQUEST_TIMEOUT);
-        let mut response =
-            instance.cluster().request(instance.name(), method, path, body.as_ref(), timeout)?;
+        let mut response = instance
+            .cluster()
+            .request(instance.name(), method, path, body.as_ref(), timeout)?;
         let body = lossy_string(std::mem::take(&mut response.body));
         let mut map = response_map(response);
         map.insert("body".into(), body.into());

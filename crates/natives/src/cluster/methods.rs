@@ -6,9 +6,7 @@ use serde_json::{Map as JsonMap, Value, json};
 
 use super::shard::{read_tree, shard_handle, unknown_shard};
 use super::wait::wait_for;
-use super::{
-    Cluster, Fault, Instance, Role, Shard, State, crashes_json, exit_json, paths_json, snapshot,
-};
+use super::{Cluster, Fault, Instance, Role, Shard, State, crashes_json, exit_json, paths_json, snapshot};
 use crate::agency::apply_run_permissions;
 use crate::dump;
 use agencysh_agency::json::has_too_many_values;
@@ -26,7 +24,10 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const AGENT_SETTINGS: [(&str, &str); 5] = [
     ("delayAddFollower", "supervision delay add follower job time"),
     ("delayFailedFollower", "supervision delay failed follower job time"),
-    ("failedLeaderAddsFollower", "supervision FailedLeader job adds a new follower"),
+    (
+        "failedLeaderAddsFollower",
+        "supervision FailedLeader job adds a new follower",
+    ),
     ("gracePeriod", "supervision grace period"),
     ("okThreshold", "supervision ok threshold"),
 ];
@@ -34,9 +35,7 @@ const AGENT_SETTINGS: [(&str, &str); 5] = [
 /// The running instances, or those with one role.
 fn running_instances(cluster: &Cluster, role: Option<Role>) -> Result<Vec<Instance>> {
     let mut servers = cluster.servers()?;
-    servers.retain(|server| {
-        server.state == State::Running && role.is_none_or(|role| server.role == role)
-    });
+    servers.retain(|server| server.state == State::Running && role.is_none_or(|role| server.role == role));
     Ok(servers.iter().map(|server| Instance::new(cluster, server)).collect())
 }
 
@@ -44,16 +43,11 @@ fn running_instances(cluster: &Cluster, role: Option<Role>) -> Result<Vec<Instan
 ///
 /// # Errors
 /// `cluster.refused` for any status but 200.
-pub(super) fn send(
-    instance: &Instance,
-    method: &str,
-    path: &str,
-    body: Option<&Value>,
-    run: &Run,
-) -> Result<Value> {
+pub(super) fn send(instance: &Instance, method: &str, path: &str, body: Option<&Value>, run: &Run) -> Result<Value> {
     run.check_send_to_arangodb(method, path)?;
-    let response =
-        instance.cluster().request(instance.name(), method, path, body, REQUEST_TIMEOUT)?;
+    let response = instance
+        .cluster()
+        .request(instance.name(), method, path, body, REQUEST_TIMEOUT)?;
     if response.status != 200 {
         let (name, status) = (instance.name(), response.status);
         let body = String::from_utf8_lossy(&response.body);
@@ -81,9 +75,7 @@ fn change_all(
     for instance in instances {
         match change(instance) {
             Ok(result) => previous.insert(instance.name().into(), result),
-            Err(error) => {
-                failures.insert(instance.name().into(), error.message().to_owned().into())
-            }
+            Err(error) => failures.insert(instance.name().into(), error.message().to_owned().into()),
         };
         run.deadline.check()?;
     }
@@ -93,7 +85,9 @@ fn change_all(
     let names: Vec<String> = failures.keys().map(ToString::to_string).collect();
     let message = format!("{description} failed on {}", names.join(", "));
     let error = NativeError::arango("cluster.not_configured", 4, message);
-    Err(error.with_context("failures", failures).with_context("previous", previous))
+    Err(error
+        .with_context("failures", failures)
+        .with_context("previous", previous))
 }
 
 /// Checked before the first request, as agents ignore invalid values.
@@ -180,7 +174,10 @@ pub mod natives {
             Some(role) => cluster.servers_with(role.parse()?)?,
             None => cluster.servers()?,
         };
-        Ok(servers.iter().map(|server| Dynamic::from(Instance::new(cluster, server))).collect())
+        Ok(servers
+            .iter()
+            .map(|server| Dynamic::from(Instance::new(cluster, server)))
+            .collect())
     }
 
     /// Finds an instance of a cluster by its id, name, short name, URL or endpoint.
@@ -242,7 +239,9 @@ pub mod natives {
         };
 
         let shards = found.shard_names().into_iter().filter_map(|name| found.shard(name));
-        Ok(shards.map(|shard| Dynamic::from(shard_handle(cluster, &shard))).collect())
+        Ok(shards
+            .map(|shard| Dynamic::from(shard_handle(cluster, &shard)))
+            .collect())
     }
 
     /// Finds a shard by its name, such as `s1234`.
@@ -282,7 +281,9 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn wait_until_healthy(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<()> {
-        wait_for(run, cluster, "the cluster to be healthy", &options, |seen| seen.check_cluster())
+        wait_for(run, cluster, "the cluster to be healthy", &options, |seen| {
+            seen.check_cluster()
+        })
     }
 
     /// Returns which features a cluster supports.
@@ -351,7 +352,10 @@ pub mod natives {
     /// ```
     fn cut(run: &Run, cluster: &mut Cluster, from: Dynamic, to: Dynamic) -> Result<()> {
         run.require(Permission::Processes)?;
-        Ok(cluster.inject(Fault::Cut { from: instance_name(&from)?, to: instance_name(&to)? })?)
+        Ok(cluster.inject(Fault::Cut {
+            from: instance_name(&from)?,
+            to: instance_name(&to)?,
+        })?)
     }
 
     /// Delays every request and response that an instance sends, also its responses to the script.
@@ -370,8 +374,7 @@ pub mod natives {
     /// ```
     fn delay(run: &Run, cluster: &mut Cluster, instance: Dynamic, seconds: Dynamic) -> Result<()> {
         run.require(Permission::Processes)?;
-        let (server, delay) =
-            (instance_name(&instance)?, argument::seconds(&seconds, "the delay")?);
+        let (server, delay) = (instance_name(&instance)?, argument::seconds(&seconds, "the delay")?);
         Ok(cluster.inject(Fault::Delay { server, delay })?)
     }
 
@@ -389,17 +392,13 @@ pub mod natives {
     /// try { c.find("coordinator1").request("GET", "/_api/version"); } catch (error) { kind = error.kind; }
     /// assert_eq(kind, "http.closed");
     /// ```
-    fn lose_responses(
-        run: &Run,
-        cluster: &mut Cluster,
-        instance: Dynamic,
-        probability: Option<Dynamic>,
-    ) -> Result<()> {
+    fn lose_responses(run: &Run, cluster: &mut Cluster, instance: Dynamic, probability: Option<Dynamic>) -> Result<()> {
         run.require(Permission::Processes)?;
-        let probability =
-            probability.map_or(Ok(1.0), |given| argument::number(&given, "the probability"))?;
-        Ok(cluster
-            .inject(Fault::LoseResponses { server: instance_name(&instance)?, probability })?)
+        let probability = probability.map_or(Ok(1.0), |given| argument::number(&given, "the probability"))?;
+        Ok(cluster.inject(Fault::LoseResponses {
+            server: instance_name(&instance)?,
+            probability,
+        })?)
     }
 
     /// Ends all faults of the network: partition, cuts, delays and lost responses.
@@ -466,10 +465,8 @@ pub mod natives {
         let backend = cluster.backend();
         backend.check_shutdown_allowed()?;
         // before the first server stops, or the supervision would start failovers
-        let maintenance = backend.is_started()
-            && maintenance
-            && backend.capabilities().control
-            && enable_maintenance(cluster, run)?;
+        let maintenance =
+            backend.is_started() && maintenance && backend.capabilities().control && enable_maintenance(cluster, run)?;
         let dump = match with_dump && backend.is_started() {
             true => dump_agency(cluster, run),
             false => Dynamic::UNIT,
@@ -564,10 +561,18 @@ pub mod natives {
                 true => changes.get(agent.name()).and_then(|own| own.clone().try_cast::<Map>()),
                 false => Some(changes.clone()),
             };
-            let Some(changes) = changes else { return Ok(Dynamic::UNIT) };
+            let Some(changes) = changes else {
+                return Ok(Dynamic::UNIT);
+            };
             let path = "/_api/agency/config";
             let before = send(agent, "GET", path, None, run)?;
-            send(agent, "PUT", path, Some(&to_json(&Dynamic::from_map(changes.clone()))?), run)?;
+            send(
+                agent,
+                "PUT",
+                path,
+                Some(&to_json(&Dynamic::from_map(changes.clone()))?),
+                run,
+            )?;
             let changed = AGENT_SETTINGS.iter().filter(|(key, _)| changes.contains_key(*key));
             let previous = changed.filter_map(|(key, label)| {
                 let value = before.get("configuration")?.get(label)?;
@@ -592,13 +597,7 @@ pub mod natives {
     /// assert_eq(before.keys(), ["agent1", "agent2", "agent3"]);
     /// c.set_log_level((), "supervision", before.agent1);
     /// ```
-    fn set_log_level(
-        run: &Run,
-        cluster: &mut Cluster,
-        role: Dynamic,
-        topic: &str,
-        level: &str,
-    ) -> Result<Map> {
+    fn set_log_level(run: &Run, cluster: &mut Cluster, role: Dynamic, topic: &str, level: &str) -> Result<Map> {
         run.require(Permission::AgencyWrites)?;
         let role = Some(role).filter(|role| !role.is_unit());
         let role = role.map(|role| argument::string(&role, "role")).transpose()?;

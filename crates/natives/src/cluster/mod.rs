@@ -169,7 +169,10 @@ pub mod natives {
     fn agents(run: &Run) -> Result<Array> {
         let mut instances = current(run)?.servers()?;
         instances.retain(|one| one.role == Role::Agent && one.state == State::Running);
-        Ok(instances.into_iter().filter_map(|agent| agent.id.map(Dynamic::from)).collect())
+        Ok(instances
+            .into_iter()
+            .filter_map(|agent| agent.id.map(Dynamic::from))
+            .collect())
     }
 
     /// Lists the servers of the run's own cluster.

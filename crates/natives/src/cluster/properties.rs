@@ -44,8 +44,7 @@ pub fn register(module: &mut Module) {
 }
 
 fn unknown_property(of: &str, key: &str, known: &[&str]) -> NativeError {
-    let hint = did_you_mean(key, known)
-        .unwrap_or_else(|| format!("the properties are {}", known.join(", ")));
+    let hint = did_you_mean(key, known).unwrap_or_else(|| format!("the properties are {}", known.join(", ")));
     NativeError::bad_parameter(format!("{of} has no property '{key}': {hint}"))
 }
 
@@ -56,7 +55,11 @@ fn cluster_property(cluster: &Cluster, key: &str) -> Result<Dynamic> {
         "seed" => from_json(cluster.seed().into()),
         "root" => from_json(to_lossy(cluster.backend().root())),
         _ => {
-            return Err(unknown_property("a cluster", key, &["backend", "number", "root", "seed"]));
+            return Err(unknown_property(
+                "a cluster",
+                key,
+                &["backend", "number", "root", "seed"],
+            ));
         }
     })
 }
@@ -65,9 +68,10 @@ fn instance_property(instance: &Instance, key: &str) -> Result<Dynamic> {
     Ok(match key {
         "name" => instance.name().to_owned().into(),
         "cluster" => Dynamic::from(instance.cluster().clone()),
-        "short_name" => {
-            instance.cluster().short_name(&instance.server()?).map_or(Dynamic::UNIT, Into::into)
-        }
+        "short_name" => instance
+            .cluster()
+            .short_name(&instance.server()?)
+            .map_or(Dynamic::UNIT, Into::into),
         _ => {
             let mut properties = status_json(instance.server()?);
             let Some(value) = properties.remove(key) else {
@@ -113,13 +117,19 @@ pub(super) fn status_json(status: Server) -> JsonMap<String, Value> {
         ("state", status.state.to_string().into()),
         ("url", status.url.into()),
     ];
-    properties.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
+    properties
+        .into_iter()
+        .map(|(key, value)| (key.to_owned(), value))
+        .collect()
 }
 
 /// An object with `exit` or `signal`.
 pub(super) fn exit_json(exit: Exit) -> JsonMap<String, Value> {
     let members = [("exit", exit.code), ("signal", exit.signal)];
-    members.into_iter().filter_map(|(key, number)| Some((key.into(), number?.into()))).collect()
+    members
+        .into_iter()
+        .filter_map(|(key, number)| Some((key.into(), number?.into())))
+        .collect()
 }
 
 pub(super) fn crashes_json(crashes: Vec<Crash>) -> Value {

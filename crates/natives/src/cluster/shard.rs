@@ -49,12 +49,14 @@ fn wait_for_shard<T>(
     options: &CallOptions,
     check: impl Fn(&Observation<'_>, &PlannedShard<'_>) -> Verdict<T>,
 ) -> Result<T> {
-    wait_for(run, &shard.cluster, goal, options, |seen| match find_planned(shard, &seen.tree) {
-        Ok(planned) => check(seen, &planned)
-            .map(Ok)
-            .map_err(|missing| format!("{missing}; {}", seen.describe_shard(&planned))),
-        // A dropped shard does not come back.
-        Err(dropped) => Ok(Err(dropped)),
+    wait_for(run, &shard.cluster, goal, options, |seen| {
+        match find_planned(shard, &seen.tree) {
+            Ok(planned) => check(seen, &planned)
+                .map(Ok)
+                .map_err(|missing| format!("{missing}; {}", seen.describe_shard(&planned))),
+            // A dropped shard does not come back.
+            Err(dropped) => Ok(Err(dropped)),
+        }
     })?
 }
 
@@ -76,8 +78,7 @@ pub mod natives {
     fn leader(shard: &mut Shard) -> Result<Instance> {
         let tree = read_tree(&shard.cluster)?;
         let Some(id) = leader_of(&find_planned(shard, &tree)?) else {
-            let message =
-                format!("{shard} has no leader now; wait_for_failover() returns the next one");
+            let message = format!("{shard} has no leader now; wait_for_failover() returns the next one");
             return Err(NativeError::arango("cluster.no_leader", 4, message));
         };
 
@@ -100,9 +101,12 @@ pub mod natives {
     fn followers(shard: &mut Shard) -> Result<Array> {
         let tree = read_tree(&shard.cluster)?;
         let planned = find_planned(shard, &tree)?;
-        let followers =
-            replicas_of(&planned).into_iter().filter(|id| Some(*id) != leader_of(&planned));
-        followers.map(|id| find_instance(shard, id).map(Dynamic::from)).collect()
+        let followers = replicas_of(&planned)
+            .into_iter()
+            .filter(|id| Some(*id) != leader_of(&planned));
+        followers
+            .map(|id| find_instance(shard, id).map(Dynamic::from))
+            .collect()
     }
 
     /// Waits until another server has taken over as the leader of a shard, and returns it.
@@ -131,8 +135,7 @@ pub mod natives {
             &format!("a failover of {shard}"),
             &options,
             |seen, planned| {
-                if let Some(former) = former.as_deref().filter(|id| leader_of(planned) == Some(id))
-                {
+                if let Some(former) = former.as_deref().filter(|id| leader_of(planned) == Some(id)) {
                     return Err(format!("{} is still the leader", seen.name(former)));
                 }
                 seen.check_leader(planned).map(str::to_owned)

@@ -21,9 +21,12 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     let options = backend.options();
     let flag = |key, default| options.get(key).and_then(Value::as_bool).unwrap_or(default);
     let with_role = |role: Role| instances.iter().filter(|one| one.role == role).collect();
-    let (agents, coordinators): (Vec<_>, Vec<_>) =
-        (with_role(Role::Agent), with_role(Role::Coordinator));
-    let client_facing = if coordinators.is_empty() { &agents } else { &coordinators };
+    let (agents, coordinators): (Vec<_>, Vec<_>) = (with_role(Role::Agent), with_role(Role::Coordinator));
+    let client_facing = if coordinators.is_empty() {
+        &agents
+    } else {
+        &coordinators
+    };
     let uses_tls = instances.first().is_some_and(|one| one.url.starts_with("https:"));
     let jwt_secret = Value::from(backend.jwt_secret());
     let jwt_file = options.get("jwt_secret_file").cloned().unwrap_or_default();
@@ -81,9 +84,9 @@ fn leader(cluster: &Cluster, agents: &[&Server]) -> String {
     }
     let leader = cluster.agency().ok().and_then(|agency| agency.leader().ok());
     let instance = leader.and_then(|leader| {
-        agents.iter().find(|agent| {
-            agent.id.as_deref() == Some(&*leader.id) || agent.endpoint == leader.endpoint
-        })
+        agents
+            .iter()
+            .find(|agent| agent.id.as_deref() == Some(&*leader.id) || agent.endpoint == leader.endpoint)
     });
     instance.map(|agent| agent.name.clone()).unwrap_or_default()
 }
@@ -96,7 +99,11 @@ fn instance_json(instance: &Server, jwt_secret: &Value, jwt_file: &Value) -> Val
     let to_string = |path: &Path| path.to_string_lossy().into_owned();
     let root = instance.data_dir.as_deref().and_then(Path::parent);
     let directory = |name: &str| root.map(|root| to_string(&root.join(name)));
-    let port = instance.url.rsplit(':').next().and_then(|port| port.parse::<u16>().ok());
+    let port = instance
+        .url
+        .rsplit(':')
+        .next()
+        .and_then(|port| port.parse::<u16>().ok());
     let is_up = instance.state.is_alive();
     json!({
         "name": instance.name,

@@ -45,13 +45,7 @@ fn io_error(error: io::Error) -> NativeError {
 }
 
 impl RunningTool {
-    fn start(
-        run: &Run,
-        cluster: &Cluster,
-        name: &str,
-        arguments: &Dynamic,
-        options: &CallOptions,
-    ) -> Result<Self> {
+    fn start(run: &Run, cluster: &Cluster, name: &str, arguments: &Dynamic, options: &CallOptions) -> Result<Self> {
         run.deadline.check()?;
         let call = ToolCall {
             tool: name.to_owned(),
@@ -65,22 +59,24 @@ impl RunningTool {
         let process = cluster.start_tool(&call).map_err(|error| match error {
             ToolError::Cluster(error) => error.into(),
             ToolError::Unknown { .. } => NativeError::bad_parameter(error.to_string()),
-            ToolError::NotFound { .. } => {
-                NativeError::arango("cluster.tool_not_found", 14, error.to_string())
-            }
+            ToolError::NotFound { .. } => NativeError::arango("cluster.tool_not_found", 14, error.to_string()),
             _ => NativeError::arango("cluster.tool_start", 4, error.to_string()),
         })?;
-        Ok(Self { name: call.tool, process })
+        Ok(Self {
+            name: call.tool,
+            process,
+        })
     }
 
     /// Removes the tool that `start_tool` has returned as `handle` from those in the background.
     fn take(run: &Run, handle: &Map) -> Result<Self> {
         let tools: Arc<BackgroundTools> = run.extension();
-        let tool =
-            handle.get("pid").and_then(as_integer).and_then(|pid| lock(&tools.0).remove(&pid));
+        let tool = handle
+            .get("pid")
+            .and_then(as_integer)
+            .and_then(|pid| lock(&tools.0).remove(&pid));
         tool.ok_or_else(|| {
-            let message =
-                "no such tool in the background: pass the result of start_tool, and only once";
+            let message = "no such tool in the background: pass the result of start_tool, and only once";
             NativeError::bad_parameter(message)
         })
     }
@@ -180,13 +176,7 @@ pub mod natives {
     /// c.run_tool("arangorestore", ["--input-directory", fixture_dir + "/dump"]);
     /// ```
     #[options(CONNECTION_OPTIONS, "timeout", "check")]
-    fn run_tool(
-        run: &Run,
-        cluster: &mut Cluster,
-        tool: &str,
-        args: Dynamic,
-        options: CallOptions,
-    ) -> Result<Map> {
+    fn run_tool(run: &Run, cluster: &mut Cluster, tool: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         let (timeout, check) = (options.duration("timeout")?, options.bool("check", true)?);
         RunningTool::start(run, cluster, tool, &args, &options)?.finish(run, timeout, check)
@@ -208,18 +198,15 @@ pub mod natives {
     /// print(c.stop_tool(load).output);
     /// ```
     #[options(CONNECTION_OPTIONS)]
-    fn start_tool(
-        run: &Run,
-        cluster: &mut Cluster,
-        tool: &str,
-        args: Dynamic,
-        options: CallOptions,
-    ) -> Result<Map> {
+    fn start_tool(run: &Run, cluster: &mut Cluster, tool: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         let running = RunningTool::start(run, cluster, tool, &args, &options)?;
         let pid = INT::from(running.process.pid());
         lock(&run.extension::<BackgroundTools>().0).insert(pid, running);
-        Ok(Map::from([("tool".into(), tool.to_owned().into()), ("pid".into(), pid.into())]))
+        Ok(Map::from([
+            ("tool".into(), tool.to_owned().into()),
+            ("pid".into(), pid.into()),
+        ]))
     }
 
     /// Waits until a client tool in the background exits.
@@ -237,12 +224,7 @@ pub mod natives {
     /// assert_eq(c.wait_tool(load, #{ timeout: 60 }).exit, 0);
     /// ```
     #[options("timeout", "check")]
-    fn wait_tool(
-        run: &Run,
-        _cluster: &mut Cluster,
-        started: Map,
-        options: CallOptions,
-    ) -> Result<Map> {
+    fn wait_tool(run: &Run, _cluster: &mut Cluster, started: Map, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         let (timeout, check) = (options.duration("timeout")?, options.bool("check", true)?);
         RunningTool::take(run, &started)?.finish(run, timeout, check)
@@ -265,12 +247,7 @@ pub mod natives {
     /// assert(result.stopped || result.exit == 0);
     /// ```
     #[options("check")]
-    fn stop_tool(
-        run: &Run,
-        _cluster: &mut Cluster,
-        started: Map,
-        options: CallOptions,
-    ) -> Result<Map> {
+    fn stop_tool(run: &Run, _cluster: &mut Cluster, started: Map, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         let check = options.bool("check", true)?;
         RunningTool::take(run, &started)?.stop(run, check)

@@ -40,7 +40,9 @@ impl Heartbeats {
         let servers = results.first().and_then(|tree| tree.pointer(HEARTBEATS)?.as_object());
 
         for (id, heartbeat) in servers.into_iter().flatten() {
-            let Some(time) = heartbeat["time"].as_str() else { continue };
+            let Some(time) = heartbeat["time"].as_str() else {
+                continue;
+            };
             let seen = self.0.entry(id.clone()).or_insert_with(|| (time.into(), time.into()));
             time.clone_into(&mut seen.1);
         }
@@ -70,7 +72,9 @@ pub(super) fn replicas_of<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
 }
 
 fn is_in_sync(shard: &Shard<'_>, id: &str) -> bool {
-    shard.log().map_or_else(|| shard.in_sync().contains(&id), |log| log.is_in_sync(id))
+    shard
+        .log()
+        .map_or_else(|| shard.in_sync().contains(&id), |log| log.is_in_sync(id))
 }
 
 impl Observation<'_> {
@@ -86,8 +90,13 @@ impl Observation<'_> {
 
     /// Name, state and health, such as `dbserver1 (stopped, FAILED)`.
     pub(super) fn describe(&self, id: &str) -> String {
-        let health =
-            self.tree.server(id).health().at("Status").string().unwrap_or("health unknown");
+        let health = self
+            .tree
+            .server(id)
+            .health()
+            .at("Status")
+            .string()
+            .unwrap_or("health unknown");
         match self.server(id).map(|server| server.state) {
             None | Some(State::Running) => format!("{} ({health})", self.name(id)),
             Some(state) => format!("{} ({state}, {health})", self.name(id)),
@@ -149,7 +158,11 @@ impl Observation<'_> {
         // The supervision adds and removes followers only some time after the replication factor has changed.
         let dbservers = self.tree.planned_servers(MemberRole::DbServer);
         let usable = dbservers.filter(|server| !server.is_cleaned()).count() as u64;
-        let factor = shard.prototype().collection.replication_factor().filter(|factor| *factor > 0);
+        let factor = shard
+            .prototype()
+            .collection
+            .replication_factor()
+            .filter(|factor| *factor > 0);
         let count = replicas.len() as u64;
         match factor {
             Some(factor) if count > factor || count < factor.min(usable) => {
@@ -165,14 +178,16 @@ impl Observation<'_> {
         if let Some(agent) = agents.find(|agent| agent.state != State::Running) {
             return Err(format!("{} is {}", agent.name, agent.state));
         }
-        for server in MemberRole::ALL.into_iter().flat_map(|role| self.tree.planned_servers(role)) {
+        for server in MemberRole::ALL
+            .into_iter()
+            .flat_map(|role| self.tree.planned_servers(role))
+        {
             self.check_server(server.id)?;
         }
 
         for shard in self.tree.shards() {
             self.check_in_sync(&shard).map_err(|missing| {
-                let (collection, replicas) =
-                    (shard.collection.full_name(), self.describe_shard(&shard));
+                let (collection, replicas) = (shard.collection.full_name(), self.describe_shard(&shard));
                 format!("shard {} of {collection}: {missing}; {replicas}", shard.name)
             })?;
         }
@@ -205,7 +220,11 @@ pub(super) fn wait_for<T>(
         match heartbeats.read(&agency).and_then(|()| agency.snapshot_of_tree()) {
             Ok(snapshot) => {
                 let (tree, servers) = (snapshot.tree, cluster.servers()?);
-                match check(&Observation { tree, servers, heartbeats: &heartbeats }) {
+                match check(&Observation {
+                    tree,
+                    servers,
+                    heartbeats: &heartbeats,
+                }) {
                     Ok(result) => return Ok(result),
                     Err(missing) => reason = missing,
                 }
@@ -219,7 +238,9 @@ pub(super) fn wait_for<T>(
         // For the report of a test that runs out of time during the pause.
         let _waiting = note_wait(run, goal, reason.clone().into())?;
         let elapsed = clock.now().saturating_duration_since(start);
-        let pause = (elapsed / 10).clamp(MIN_PAUSE, MAX_PAUSE).min(timeout.saturating_sub(elapsed));
+        let pause = (elapsed / 10)
+            .clamp(MIN_PAUSE, MAX_PAUSE)
+            .min(timeout.saturating_sub(elapsed));
         match run.deadline.check().and_then(|()| run.deadline.sleep(pause)) {
             Err(stop) if stop.ends_run() => return Err(stop.into()),
             Err(stop) => break ("deadline.reached", stop.to_string()),
@@ -229,8 +250,7 @@ pub(super) fn wait_for<T>(
     };
 
     let elapsed = clock.now().saturating_duration_since(start).as_secs_f64();
-    let message =
-        format!("{cause} after {elapsed:.1} s of waiting for {goal}; last seen: {reason}");
+    let message = format!("{cause} after {elapsed:.1} s of waiting for {goal}; last seen: {reason}");
     Err(NativeError::without_number(kind, ErrorName::Error, message)
         .with_context("label", goal.to_owned())
         .with_context("elapsed", elapsed)

@@ -64,7 +64,10 @@ impl CommandLine {
 
     /// Returns a map with the value of each parameter.
     pub fn values(&self, matches: &ArgMatches) -> Map {
-        self.parameters.iter().map(|one| (one.name.as_str().into(), one.value(matches))).collect()
+        self.parameters
+            .iter()
+            .map(|one| (one.name.as_str().into(), one.value(matches)))
+            .collect()
     }
 
     fn after_help(&self, usage: &str) -> String {
@@ -74,8 +77,10 @@ impl CommandLine {
             parts.push(format!("Examples:{}", lines.collect::<String>()));
         }
         if !self.exit_codes.is_empty() {
-            let lines =
-                self.exit_codes.iter().map(|(code, meaning)| format!("\n  {code:>3}  {meaning}"));
+            let lines = self
+                .exit_codes
+                .iter()
+                .map(|(code, meaning)| format!("\n  {code:>3}  {meaning}"));
             parts.push(format!("Exit codes:{}", lines.collect::<String>()));
         }
         parts.join("\n\n")
@@ -83,10 +88,15 @@ impl CommandLine {
 }
 
 fn maps(options: &CallOptions, key: &str) -> Result<Vec<Map>> {
-    let Some(value) = options.value(key)? else { return Ok(Vec::new()) };
+    let Some(value) = options.value(key)? else {
+        return Ok(Vec::new());
+    };
     let wrong = || NativeError::wrong_type(format!("'{key}' must be an array of maps"));
     let items = value.read_lock::<Array>().ok_or_else(wrong)?;
-    items.iter().map(|item| item.clone().try_cast::<Map>().ok_or_else(wrong)).collect()
+    items
+        .iter()
+        .map(|item| item.clone().try_cast::<Map>().ok_or_else(wrong))
+        .collect()
 }
 
 #[natives("env")]
@@ -113,9 +123,13 @@ pub(super) mod natives {
     fn parse(ctx: &Call, run: &Run, declaration: Map, words: Option<Array>) -> Result<Dynamic> {
         let line = CommandLine::from_declaration(&declaration)?;
         let script = run.invocation().script.unwrap_or_default();
-        let name = script.file_name().map_or("script".into(), |name| name.to_string_lossy());
+        let name = script
+            .file_name()
+            .map_or("script".into(), |name| name.to_string_lossy());
         let usage = format!("agencysh run {name}");
-        let command = Command::new(usage.clone()).bin_name(&usage).disable_help_subcommand(true);
+        let command = Command::new(usage.clone())
+            .bin_name(&usage)
+            .disable_help_subcommand(true);
         let command = line.add_to(command.no_binary_name(true), &usage);
         let words = match words {
             Some(words) => words.iter().map(ToString::to_string).collect(),

@@ -26,8 +26,7 @@ enum ValueType {
 
 impl Parameter {
     pub(super) fn argument(map: Map) -> Result<Self> {
-        let options =
-            CallOptions::new(map, &["name", "help", "required", "repeated", "trailing", "kind"])?;
+        let options = CallOptions::new(map, &["name", "help", "required", "repeated", "trailing", "kind"])?;
         let parameter = Self::new(&options)?;
         let clap = parameter.clap.value_name(parameter.name.to_uppercase());
         let clap = clap.required(options.bool("required", false)?);
@@ -35,14 +34,29 @@ impl Parameter {
             true => (clap.last(true), true),
             false => (clap.allow_negative_numbers(true), parameter.repeated),
         };
-        let clap = if repeated { clap.action(ArgAction::Append).num_args(1..) } else { clap };
-        Ok(Self { clap, repeated, ..parameter })
+        let clap = if repeated {
+            clap.action(ArgAction::Append).num_args(1..)
+        } else {
+            clap
+        };
+        Ok(Self {
+            clap,
+            repeated,
+            ..parameter
+        })
     }
 
     pub(super) fn option(map: Map) -> Result<Self> {
-        let known = &["name", "short", "help", "value", "default", "values", "kind", "repeated"];
+        let known = &[
+            "name", "short", "help", "value", "default", "values", "kind", "repeated",
+        ];
         let options = CallOptions::new(map, known)?;
-        let Self { name, value_type, repeated, clap } = Self::new(&options)?;
+        let Self {
+            name,
+            value_type,
+            repeated,
+            clap,
+        } = Self::new(&options)?;
         let short = options.string("short")?.map(|text| letter(&name, &text)).transpose()?;
         let clap = clap.long(name.replace('_', "-")).short(short);
         let default = options.value("default")?.map(ToString::to_string);
@@ -53,7 +67,12 @@ impl Parameter {
                 !takes_value && value_type == ValueType::Text,
                 "option '{name}' needs `value`, the placeholder of its value"
             );
-            return Ok(Self { clap: clap.action(ArgAction::SetTrue), name, value_type, repeated });
+            return Ok(Self {
+                clap: clap.action(ArgAction::SetTrue),
+                name,
+                value_type,
+                repeated,
+            });
         };
         let is_valid = default.as_ref().is_none_or(|default| match value_type {
             ValueType::Text => values.is_empty() || values.contains(default),
@@ -74,17 +93,20 @@ impl Parameter {
         if let Some(default) = default {
             clap = clap.default_value(default);
         }
-        Ok(Self { clap, name, value_type, repeated })
+        Ok(Self {
+            clap,
+            name,
+            value_type,
+            repeated,
+        })
     }
 
     /// Reads the common keys of arguments and options.
     fn new(options: &CallOptions) -> Result<Self> {
         let name = options.string("name")?.unwrap_or_default();
-        let is_valid =
-            |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit() || letter == '_';
+        let is_valid = |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit() || letter == '_';
         ensure!(
-            name.starts_with(|letter: char| letter.is_ascii_lowercase())
-                && name.chars().all(is_valid),
+            name.starts_with(|letter: char| letter.is_ascii_lowercase()) && name.chars().all(is_valid),
             "invalid name '{name}': use lower-case letters, digits and _"
         );
         // the colon avoids clashes with options of the program itself
@@ -97,7 +119,12 @@ impl Parameter {
             Some(other) => bail!("unknown kind '{other}', expected text, integer or number"),
         };
         let clap = clap.allow_negative_numbers(value_type != ValueType::Text);
-        Ok(Self { name, value_type, repeated: options.bool("repeated", false)?, clap })
+        Ok(Self {
+            name,
+            value_type,
+            repeated: options.bool("repeated", false)?,
+            clap,
+        })
     }
 
     /// Converts the parameter for clap; `position` is its order in the help.
@@ -116,15 +143,21 @@ impl Parameter {
             ValueType::Integer => all::<i64>(matches, id),
             ValueType::Number => all::<f64>(matches, id),
         };
-        if self.repeated { values.into() } else { values.pop().unwrap_or(Dynamic::UNIT) }
+        if self.repeated {
+            values.into()
+        } else {
+            values.pop().unwrap_or(Dynamic::UNIT)
+        }
     }
 }
 
-fn all<T: Clone + Send + Sync + 'static + Into<Dynamic>>(
-    matches: &ArgMatches,
-    id: &str,
-) -> Vec<Dynamic> {
-    matches.get_many::<T>(id).into_iter().flatten().map(|value| value.clone().into()).collect()
+fn all<T: Clone + Send + Sync + 'static + Into<Dynamic>>(matches: &ArgMatches, id: &str) -> Vec<Dynamic> {
+    matches
+        .get_many::<T>(id)
+        .into_iter()
+        .flatten()
+        .map(|value| value.clone().into())
+        .collect()
 }
 
 /// Checks that names are unique, and that required arguments precede optional ones, repeated and trailing ones come last.

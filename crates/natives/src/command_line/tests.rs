@@ -9,16 +9,17 @@ use agencysh_runtime::lock;
 fn parsed(declaration: &str, words: &[&str]) -> Result<serde_json::Value, String> {
     let printed = Arc::new(std::sync::Mutex::new(String::new()));
     let output = Arc::clone(&printed);
-    let output: Arc<dyn Fn(&str) + Send + Sync> =
-        Arc::new(move |text| lock(&output).push_str(text));
-    let run = NativeContextBuilder { output: Some(output), ..NativeContextBuilder::default() };
+    let output: Arc<dyn Fn(&str) + Send + Sync> = Arc::new(move |text| lock(&output).push_str(text));
+    let run = NativeContextBuilder {
+        output: Some(output),
+        ..NativeContextBuilder::default()
+    };
     let mut engine = rhai::Engine::new();
     register(&mut engine, run.build());
     let mut scope = Scope::new();
     scope.push("declaration", engine.parse_json(declaration, true).unwrap());
     scope.push("words", words.iter().map(|&word| word.into()).collect::<rhai::Array>());
-    let found =
-        engine.eval_with_scope::<rhai::Dynamic>(&mut scope, "env::parse(declaration, words)");
+    let found = engine.eval_with_scope::<rhai::Dynamic>(&mut scope, "env::parse(declaration, words)");
     match found.map_err(|error| *error) {
         Ok(values) => Ok(to_json(&values).unwrap()),
         Err(EvalAltResult::ErrorTerminated(..)) => Ok(lock(&printed).clone().into()),
@@ -67,7 +68,10 @@ fn invalid_arguments_are_errors() {
         (&["Plan", "--sort-by", "age"], "possible values: id, name"),
     ] {
         let error = parsed(WHOLE, words).unwrap_err();
-        assert!(error.starts_with("usage.arguments: ") && error.contains(part), "{error}");
+        assert!(
+            error.starts_with("usage.arguments: ") && error.contains(part),
+            "{error}"
+        );
     }
 }
 
@@ -79,13 +83,25 @@ fn invalid_declarations_are_rejected() {
         (r#"{"arguments": [{"name": "Path"}]}"#, "invalid name 'Path'"),
         (r#"{"arguments": [{"name": "a"}, {"name": "a"}]}"#, "'a' is taken"),
         (r#"{"options": [{"name": "help"}]}"#, "'help' is taken"),
-        (r#"{"arguments": [{"name": "a"}, {"name": "b", "required": true}]}"#, "cannot come here"),
-        (r#"{"arguments": [{"name": "a", "repeated": true}, {"name": "b"}]}"#, "cannot come here"),
-        (r#"{"arguments": [{"name": "a", "trailing": true}, {"name": "b"}]}"#, "cannot come here"),
+        (
+            r#"{"arguments": [{"name": "a"}, {"name": "b", "required": true}]}"#,
+            "cannot come here",
+        ),
+        (
+            r#"{"arguments": [{"name": "a", "repeated": true}, {"name": "b"}]}"#,
+            "cannot come here",
+        ),
+        (
+            r#"{"arguments": [{"name": "a", "trailing": true}, {"name": "b"}]}"#,
+            "cannot come here",
+        ),
         (r#"{"options": [{"name": "a", "short": "ab"}]}"#, "'ab' of option 'a'"),
         (r#"{"options": [{"name": "a", "short": "h"}]}"#, "letter 'h'"),
         (r#"{"options": [{"name": "a", "default": "x"}]}"#, "needs `value`"),
-        (r#"{"options": [{"name": "a", "value": "A", "kind": "date"}]}"#, "unknown kind 'date'"),
+        (
+            r#"{"options": [{"name": "a", "value": "A", "kind": "date"}]}"#,
+            "unknown kind 'date'",
+        ),
         (
             r#"{"options": [{"name": "a", "value": "A", "values": ["x"], "default": "y"}]}"#,
             "default 'y'",

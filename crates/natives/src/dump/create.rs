@@ -8,8 +8,8 @@ use crate::cluster::{Clusters, Instance};
 use agencysh_client::AgencyClient;
 use agencysh_client::deadline::{Deadline, Stop};
 use agencysh_client::dump::{
-    CompletedDump, DumpDeduplicator, DumpDestination, DumpError, DumpFormat, DumpOptions,
-    DumpTarget, cluster_dump_stem, discover_agents, dump_agency, failure_dump_timeout,
+    CompletedDump, DumpDeduplicator, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget,
+    cluster_dump_stem, discover_agents, dump_agency, failure_dump_timeout,
 };
 use agencysh_cluster::Cluster;
 use agencysh_runtime::argument::string;
@@ -17,23 +17,16 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
 
 /// Options of all functions that take a dump.
-pub(super) const COMMON_OPTIONS: &[&str] =
-    &["output", "number", "format", "request_timeout", "test", "secrets"];
+pub(super) const COMMON_OPTIONS: &[&str] = &["output", "number", "format", "request_timeout", "test", "secrets"];
 
 /// Further options of `dump::if_not_yet`.
-const IF_NOT_YET_OPTIONS: &[&str] =
-    &["one_test_timeout", "dump_agency_on_error", "dump_agency_on_shutdown"];
+const IF_NOT_YET_OPTIONS: &[&str] = &["one_test_timeout", "dump_agency_on_error", "dump_agency_on_shutdown"];
 
 /// Default of `one_test_timeout`.
 const DEFAULT_TEST_TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Dumps all agents, or only `agent`.
-pub(super) fn dump(
-    run: &Run,
-    agency: &Dynamic,
-    agent: Option<&Dynamic>,
-    options: &CallOptions,
-) -> Result<Map> {
+pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options: &CallOptions) -> Result<Map> {
     let agent = agent.map(agent_name).transpose()?;
     let source = DumpSource::from_dynamic(run, agency)?;
     let mut dump = dump_options(run, options, &source, options.string("reason")?)?;
@@ -42,15 +35,20 @@ pub(super) fn dump(
     let (client, mut agents) = source.agents(&run.deadline)?;
     if let Some(agent) = agent {
         let known = agents.iter().map(|known| &*known.name).collect::<Vec<_>>().join(", ");
-        agents.retain(|known| {
-            known.name == agent || known.id.as_deref() == Some(&*agent) || known.url == agent
-        });
+        agents.retain(|known| known.name == agent || known.id.as_deref() == Some(&*agent) || known.url == agent);
         if agents.is_empty() {
             return Err(DumpError::UnknownAgent { agent, known }.into());
         }
     }
     let (secrets, check) = (secrets(options)?, || run.deadline.check());
-    Ok(to_map(&dump_agency(&client, &agents, secrets, &dump, &check, &mut |_| {})?))
+    Ok(to_map(&dump_agency(
+        &client,
+        &agents,
+        secrets,
+        &dump,
+        &check,
+        &mut |_| {},
+    )?))
 }
 
 /// Calls `dump::if_not_yet` for a cluster that is about to shut down.
@@ -65,15 +63,9 @@ fn secrets(options: &CallOptions) -> Result<Vec<Vec<u8>>> {
     Ok(secrets.into_iter().map(String::into_bytes).collect())
 }
 
-fn dump_options(
-    run: &Run,
-    options: &CallOptions,
-    source: &DumpSource,
-    reason: Option<String>,
-) -> Result<DumpOptions> {
+fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: Option<String>) -> Result<DumpOptions> {
     let number = options.int("number")?.unwrap_or_else(|| source.number());
-    let number = u64::try_from(number)
-        .map_err(|_| NativeError::bad_parameter("the number must not be negative"))?;
+    let number = u64::try_from(number).map_err(|_| NativeError::bad_parameter("the number must not be negative"))?;
     let format = match options.string("format")?.as_deref() {
         None | Some("zip") => DumpFormat::Zip,
         Some("gzip") => DumpFormat::Gzip,
@@ -81,10 +73,20 @@ fn dump_options(
         Some(other) => bail!("the format must be zip, gzip or json, not '{other}'"),
     };
     let of_cluster = source.options();
-    let output = of_cluster.get("output_directory").and_then(Value::as_str).unwrap_or("out");
+    let output = of_cluster
+        .get("output_directory")
+        .and_then(Value::as_str)
+        .unwrap_or("out");
     let folder = resolve(run, options.string("output")?.as_deref().unwrap_or(output))?.into();
-    let destination = DumpDestination::Folder { folder, stem: cluster_dump_stem(number) };
-    let mut dump = DumpOptions { format, number: Some(number), ..DumpOptions::new(destination) };
+    let destination = DumpDestination::Folder {
+        folder,
+        stem: cluster_dump_stem(number),
+    };
+    let mut dump = DumpOptions {
+        format,
+        number: Some(number),
+        ..DumpOptions::new(destination)
+    };
     dump.request_timeout = options.duration("request_timeout")?.unwrap_or(dump.request_timeout);
     dump.reason = reason.unwrap_or(dump.reason);
     dump.test = options.string("test")?;
@@ -101,9 +103,7 @@ fn to_map(dump: &CompletedDump) -> Map {
             error
         })
     });
-    let skipped = agents().filter_map(|agent| {
-        Some(json!({ "agent": agent.name, "reason": agent.skipped.as_ref()? }))
-    });
+    let skipped = agents().filter_map(|agent| Some(json!({ "agent": agent.name, "reason": agent.skipped.as_ref()? })));
     let map = json!({
         "archive": dump.archive.to_string_lossy(),
         "files": files.chain(["manifest.json"]).collect::<Vec<_>>(),
@@ -154,7 +154,9 @@ impl DumpSource {
 
     /// Launch options of the cluster.
     fn options(&self) -> JsonMap<String, Value> {
-        self.cluster().map(|cluster| cluster.backend().options()).unwrap_or_default()
+        self.cluster()
+            .map(|cluster| cluster.backend().options())
+            .unwrap_or_default()
     }
 
     /// Returns a stable key.
@@ -181,7 +183,10 @@ impl DumpSource {
 
         // finding the agents may have taken a part of the time
         let total_timeout = deadline.clamp(options.total_timeout);
-        let options = DumpOptions { total_timeout, ..options.clone() };
+        let options = DumpOptions {
+            total_timeout,
+            ..options.clone()
+        };
         Ok(dump_agency(&client, &agents, secrets, &options, check, &mut |_| {})?)
     }
 
@@ -210,7 +215,11 @@ fn agent_name(agent: &Dynamic) -> Result<String> {
 fn is_client_of(cluster: &Cluster, client: &AgencyClient) -> bool {
     let endpoints = client.endpoints();
     cluster.backend().is_started()
-        && cluster.agent_urls().unwrap_or_default().iter().any(|url| endpoints.contains(url))
+        && cluster
+            .agent_urls()
+            .unwrap_or_default()
+            .iter()
+            .any(|url| endpoints.contains(url))
 }
 
 #[natives("dump")]
@@ -234,12 +243,7 @@ pub mod natives {
     /// assert_eq(dump::if_not_yet(agency, "forced", options), ());
     /// ```
     #[options(COMMON_OPTIONS, IF_NOT_YET_OPTIONS)]
-    fn if_not_yet(
-        run: &Run,
-        agency: Dynamic,
-        reason: &str,
-        options: CallOptions,
-    ) -> Result<Dynamic> {
+    fn if_not_yet(run: &Run, agency: Dynamic, reason: &str, options: CallOptions) -> Result<Dynamic> {
         let test = match reason {
             "shutdown" | "forced" => String::new(),
             "test_failed" => options.string("test")?.unwrap_or_default(),
@@ -247,8 +251,7 @@ pub mod natives {
         };
         let source = DumpSource::from_dynamic(run, &agency)?;
         let of_cluster = source.options();
-        let is_enabled =
-            |key| options.bool(key, of_cluster.get(key).and_then(Value::as_bool).unwrap_or(true));
+        let is_enabled = |key| options.bool(key, of_cluster.get(key).and_then(Value::as_bool).unwrap_or(true));
         if !is_enabled("dump_agency_on_error")?
             || reason == "shutdown" && !is_enabled("dump_agency_on_shutdown")?
             || source.cluster().is_some_and(|cluster| !cluster.backend().is_started())
@@ -260,7 +263,11 @@ pub mod natives {
         dump.total_timeout = failure_dump_timeout(test_timeout);
         // the script's deadline is often the reason for the dump: only that of the run applies
         run.deadline.check_run()?;
-        let timeout = run.deadline.run_remaining().unwrap_or(Duration::MAX).min(dump.total_timeout);
+        let timeout = run
+            .deadline
+            .run_remaining()
+            .unwrap_or(Duration::MAX)
+            .min(dump.total_timeout);
         let deadline = run.deadline.independent_after(timeout);
         let once = run
             .extension::<DumpDeduplicator>()

@@ -20,15 +20,16 @@ use create::COMMON_OPTIONS;
 pub(super) use create::before_shutdown;
 
 /// Reads a file of a dump; `read` stops when its argument says so.
-pub(crate) fn read_part<T>(
-    run: &Run,
-    read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>,
-) -> Result<T> {
+pub(crate) fn read_part<T>(run: &Run, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T> {
     read(&cancel_check(&run.deadline)).map_err(|error| match error {
-        DumpError::Malformed { source: LenientParseError::Cancelled, .. } => stop_error(run),
-        DumpError::Forbidden { ref path } => {
-            run.permitted_path(path, FinalSymlink::Follow).err().unwrap_or_else(|| error.into())
-        }
+        DumpError::Malformed {
+            source: LenientParseError::Cancelled,
+            ..
+        } => stop_error(run),
+        DumpError::Forbidden { ref path } => run
+            .permitted_path(path, FinalSymlink::Follow)
+            .err()
+            .unwrap_or_else(|| error.into()),
         other => other.into(),
     })
 }
@@ -40,14 +41,19 @@ pub(crate) fn read_part<T>(
 #[expect(clippy::disallowed_methods, reason = "the dump checks each file that it reads")]
 pub fn open_dump(run: &Run, path: &str) -> Result<agencysh_client::dump::Dump> {
     run.require(Permission::Files)?;
-    let path = if path == "-" { PathBuf::from(path) } else { resolve(run, path)?.into() };
+    let path = if path == "-" {
+        PathBuf::from(path)
+    } else {
+        resolve(run, path)?.into()
+    };
 
     // the dump outlives this call
     let run_permissions = run.with_same_permissions();
-    let may_read = Arc::new(move |path: &Path| {
-        path == "-" || run_permissions.permitted_path(path, FinalSymlink::Follow).is_ok()
-    });
-    read_part(run, |check| agencysh_client::dump::Dump::open_restricted(&path, may_read, check))
+    let may_read =
+        Arc::new(move |path: &Path| path == "-" || run_permissions.permitted_path(path, FinalSymlink::Follow).is_ok());
+    read_part(run, |check| {
+        agencysh_client::dump::Dump::open_restricted(&path, may_read, check)
+    })
 }
 
 #[natives("dump")]
@@ -143,10 +149,8 @@ pub mod natives {
             };
             read_part(run, |check| dump.tree(agent.as_deref(), check))
         };
-        let (before, after) =
-            (tree_of(&before, "the first dump")?, tree_of(&after, "the second dump")?);
-        let changes = diff_trees(&before, &after, &cancel_check(&run.deadline))
-            .map_err(|_| stop_error(run))?;
+        let (before, after) = (tree_of(&before, "the first dump")?, tree_of(&after, "the second dump")?);
+        let changes = diff_trees(&before, &after, &cancel_check(&run.deadline)).map_err(|_| stop_error(run))?;
         let found = changes.into_iter().map(|change| {
             let mut map = Map::new();
             map.insert("path".into(), change.path.into());

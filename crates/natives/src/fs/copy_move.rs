@@ -67,13 +67,20 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
     }
     let real = parent_directory(to).canonicalize().ok().zip(from.canonicalize().ok());
     if real.is_some_and(|(parent, from)| parent.starts_with(from)) {
-        return Err(fs_error("exists", 10, "copying to", to, "lies inside the directory to copy"));
+        return Err(fs_error(
+            "exists",
+            10,
+            "copying to",
+            to,
+            "lies inside the directory to copy",
+        ));
     }
     to.create_dir().map_err(io_error("creating directory", to))?;
     for name in entry_names(from, &run.deadline)? {
         copy_dir(&entry(run, from, &name)?, &entry(run, to, &name)?, run)?;
     }
-    to.set_permissions(metadata.permissions()).map_err(io_error("copying to", to))
+    to.set_permissions(metadata.permissions())
+        .map_err(io_error("copying to", to))
 }
 
 /// A shorter path of the temporary directory, such as `/`, would allow to remove too much.
@@ -107,10 +114,19 @@ fn remove_dir_all(path: &Path, within: Option<&Path>, run: &Run) -> Result<()> {
 fn check_is_directory(path: &Path) -> Result<()> {
     // collecting the components drops a trailing slash, with which a link would stand for its target
     let bare: std::path::PathBuf = path.components().collect();
-    if fs::symlink_metadata(bare).map_err(io_error(REMOVING_DIRECTORY, path))?.is_dir() {
+    if fs::symlink_metadata(bare)
+        .map_err(io_error(REMOVING_DIRECTORY, path))?
+        .is_dir()
+    {
         return Ok(());
     }
-    Err(fs_error("not_directory", 10, REMOVING_DIRECTORY, path, "not a directory"))
+    Err(fs_error(
+        "not_directory",
+        10,
+        REMOVING_DIRECTORY,
+        path,
+        "not a directory",
+    ))
 }
 
 #[natives("fs")]
@@ -239,7 +255,8 @@ pub(crate) mod natives {
     fn set_mode(run: &Run, path: &str, mode: Dynamic) -> Result<()> {
         let path = &resolve(run, path)?;
         let permissions = fs::Permissions::from_mode(paths::parse_mode(&mode)?);
-        path.set_permissions(permissions).map_err(io_error("setting the mode of", path))
+        path.set_permissions(permissions)
+            .map_err(io_error("setting the mode of", path))
     }
 
     /// Creates a directory in an existing one.
@@ -309,11 +326,17 @@ pub(crate) mod natives {
     /// ```
     fn remove_dir_all(run: &Run, path: &str, force: Option<bool>) -> Result<()> {
         let target = resolve_no_follow(run, path)?;
-        let within = if force == Some(true) { None } else { Some(temp_directory(run)?) };
-        if within.as_ref().is_some_and(|within| within.as_os_str().len() < MIN_TEMP_PATH_BYTES) {
+        let within = if force == Some(true) {
+            None
+        } else {
+            Some(temp_directory(run)?)
+        };
+        if within
+            .as_ref()
+            .is_some_and(|within| within.as_os_str().len() < MIN_TEMP_PATH_BYTES)
+        {
             let message = "the path of the temporary directory is too short to remove trees in it";
-            return Err(NativeError::arango("fs.outside_temp", 10, message)
-                .with_context("path", path.to_owned()));
+            return Err(NativeError::arango("fs.outside_temp", 10, message).with_context("path", path.to_owned()));
         }
         super::remove_dir_all(&target, within.as_deref(), run)
     }

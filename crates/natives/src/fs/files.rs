@@ -71,7 +71,11 @@ impl<'d> DeadlineFile<'d> {
         let file = open_non_blocking(path).map_err(&failed)?;
         let metadata = file.metadata().map_err(&failed)?;
         let can_block = !metadata.is_file() && !metadata.is_dir();
-        Ok(Self { file: DeadlineReader::new(file, deadline), can_block, len: metadata.len() })
+        Ok(Self {
+            file: DeadlineReader::new(file, deadline),
+            can_block,
+            len: metadata.len(),
+        })
     }
 
     /// The length according to the system, which is 0 for some files with content.
@@ -114,11 +118,7 @@ pub(super) fn is_named_pipe(path: &Path) -> bool {
 }
 
 /// Waits for a reader and until it has taken all bytes.
-pub(super) fn write_to_pipe(
-    path: &PermittedPath,
-    content: &[u8],
-    deadline: &Deadline,
-) -> Result<()> {
+pub(super) fn write_to_pipe(path: &PermittedPath, content: &[u8], deadline: &Deadline) -> Result<()> {
     let failed = io_error("writing", path);
     let mut pipe = loop {
         deadline.check()?;
@@ -186,7 +186,11 @@ impl StagedFile {
         let target = self.target.clone();
         let persisted = match overwrite {
             true => self.persist(),
-            false => self.file.persist_noclobber(&target).map(drop).map_err(|error| error.error),
+            false => self
+                .file
+                .persist_noclobber(&target)
+                .map(drop)
+                .map_err(|error| error.error),
         };
         persisted.map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists | ErrorKind::IsADirectory => exists(action, &target),
@@ -215,5 +219,7 @@ pub(crate) fn cannot_write(action: &str, path: &Path) -> impl Fn(io::Error) -> N
 
 /// The directory of a path; the working directory for a bare name.
 pub(super) fn parent_directory(path: &Path) -> &Path {
-    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+    path.parent()
+        .filter(|parent| !parent.as_os_str().is_empty())
+        .unwrap_or(Path::new("."))
 }

@@ -13,9 +13,7 @@ use agencysh_runtime::prelude::*;
 /// The sorted names in a directory.
 pub(super) fn entry_names(path: &PermittedPath, deadline: &Deadline) -> Result<Vec<OsString>> {
     let entries = path.read_dir().map_err(|error| match error.kind() {
-        ErrorKind::NotADirectory => {
-            fs_error("not_directory", 10, "listing", path, "not a directory")
-        }
+        ErrorKind::NotADirectory => fs_error("not_directory", 10, "listing", path, "not a directory"),
         _ => io_error("listing", path)(error),
     })?;
     let mut names = Vec::new();
@@ -143,12 +141,14 @@ pub(crate) mod natives {
     fn list(run: &Run, path: &str, options: CallOptions) -> Result<Array> {
         let missing_ok = options.bool("missing_ok", false)?;
         let path = &resolve(run, path)?;
-        if missing_ok && fs::metadata(path).is_err_and(|error| error.kind() == ErrorKind::NotFound)
-        {
+        if missing_ok && fs::metadata(path).is_err_and(|error| error.kind() == ErrorKind::NotFound) {
             return Ok(Array::new());
         }
         let names = entry_names(path, &run.deadline)?;
-        Ok(names.iter().map(|name| name.to_string_lossy().into_owned().into()).collect())
+        Ok(names
+            .iter()
+            .map(|name| name.to_string_lossy().into_owned().into())
+            .collect())
     }
 
     /// Lists all files and directories below a directory, sorted, as paths relative to it.

@@ -32,8 +32,12 @@ const CHUNK_BYTES: usize = 1 << 20;
 /// The error `fs.<kind>`; `action` is a gerund such as "reading".
 fn fs_error(kind: &str, number: INT, action: &str, path: &Path, message: &str) -> NativeError {
     let path = path.to_string_lossy();
-    NativeError::arango(format!("fs.{kind}"), number, format!("{message}: while {action} {path}"))
-        .with_context("path", path.into_owned())
+    NativeError::arango(
+        format!("fs.{kind}"),
+        number,
+        format!("{message}: while {action} {path}"),
+    )
+    .with_context("path", path.into_owned())
 }
 
 /// Converts I/O errors of an action on `path`; a passed deadline in them is raised as such.
@@ -45,9 +49,7 @@ pub(crate) fn io_error(action: &str, path: &Path) -> impl Fn(io::Error) -> Nativ
         let (kind, number) = match error.kind() {
             ErrorKind::NotFound => ("not_found", 14),
             ErrorKind::AlreadyExists => ("exists", 27),
-            ErrorKind::PermissionDenied if error.raw_os_error() == Some(Errno::EPERM as i32) => {
-                ("forbidden", 11)
-            }
+            ErrorKind::PermissionDenied if error.raw_os_error() == Some(Errno::EPERM as i32) => ("forbidden", 11),
             _ => ("failed", 2),
         };
         with_errno(fs_error(kind, number, action, path, &error.to_string()), &error)

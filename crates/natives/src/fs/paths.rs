@@ -56,7 +56,9 @@ pub(crate) mod natives {
             true => first.into_array().unwrap_or_default(),
             false => vec![first],
         };
-        let others = [second, third, fourth, fifth, sixth, seventh, eighth].into_iter().flatten();
+        let others = [second, third, fourth, fifth, sixth, seventh, eighth]
+            .into_iter()
+            .flatten();
         let mut strings = Vec::new();
         for segment in first.into_iter().chain(others) {
             let string = segment.read_lock::<ImmutableString>().ok_or_else(|| {
@@ -94,8 +96,7 @@ pub(crate) mod natives {
                 segment => segments.push(segment),
             }
         }
-        let mut normalized =
-            format!("{}{}", if is_absolute { "/" } else { "" }, segments.join("/"));
+        let mut normalized = format!("{}{}", if is_absolute { "/" } else { "" }, segments.join("/"));
         if normalized.is_empty() {
             normalized.push('.');
         }
@@ -122,10 +123,13 @@ pub(crate) mod natives {
         let inside = normalize(relative.trim_start_matches('/'));
         if inside == ".." || inside.starts_with("../") || inside.contains('\0') {
             let message = format!("'{relative}' is not below '{base}'");
-            return Err(NativeError::arango("fs.outside_base", 10, message)
-                .with_context("path", relative.to_owned()));
+            return Err(NativeError::arango("fs.outside_base", 10, message).with_context("path", relative.to_owned()));
         }
-        Ok(normalize(&if base.is_empty() { inside } else { format!("{base}/{inside}") }))
+        Ok(normalize(&if base.is_empty() {
+            inside
+        } else {
+            format!("{base}/{inside}")
+        }))
     }
 
     /// Makes a path absolute, relative to the working directory.
@@ -144,10 +148,13 @@ pub(crate) mod natives {
         if path.starts_with('/') {
             return Ok(path.to_owned());
         }
-        let directory = std::env::current_dir().map_err(|error| {
-            NativeError::arango("fs.failed", 2, format!("no working directory: {error}"))
-        })?;
-        let path = if path.is_empty() { directory } else { directory.join(path) };
+        let directory = std::env::current_dir()
+            .map_err(|error| NativeError::arango("fs.failed", 2, format!("no working directory: {error}")))?;
+        let path = if path.is_empty() {
+            directory
+        } else {
+            directory.join(path)
+        };
         Ok(path.to_string_lossy().into_owned())
     }
 
@@ -159,7 +166,11 @@ pub(crate) mod natives {
     /// assert_eq(fs::base_name("/a/b.txt"), "b.txt");
     /// ```
     fn base_name(path: &str) -> String {
-        Path::new(path).file_name().unwrap_or_default().to_string_lossy().into_owned()
+        Path::new(path)
+            .file_name()
+            .unwrap_or_default()
+            .to_string_lossy()
+            .into_owned()
     }
 
     /// Returns the directory of a path, or `.` for a bare name.

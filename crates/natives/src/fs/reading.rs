@@ -17,13 +17,26 @@ fn read_text(run: &Run, path: &str) -> Result<String> {
 }
 
 fn too_large(action: &str, path: &Path) -> NativeError {
-    fs_error("too_large", 2, action, path, &format!("more than {MAX_FILE_BYTES} bytes"))
+    fs_error(
+        "too_large",
+        2,
+        action,
+        path,
+        &format!("more than {MAX_FILE_BYTES} bytes"),
+    )
 }
 
 fn read_all(action: &str, path: &Path, reader: impl Read, expected_bytes: u64) -> Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(usize::try_from(expected_bytes).unwrap_or_default());
-    reader.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes).map_err(io_error(action, path))?;
-    if bytes.len() as u64 > MAX_FILE_BYTES { Err(too_large(action, path)) } else { Ok(bytes) }
+    reader
+        .take(MAX_FILE_BYTES + 1)
+        .read_to_end(&mut bytes)
+        .map_err(io_error(action, path))?;
+    if bytes.len() as u64 > MAX_FILE_BYTES {
+        Err(too_large(action, path))
+    } else {
+        Ok(bytes)
+    }
 }
 
 #[natives("fs")]
@@ -96,8 +109,7 @@ pub(crate) mod natives {
     fn read_gzip(run: &Run, path: &str) -> Result<String> {
         let path = &resolve(run, path)?;
         let compressed = DeadlineFile::open(path, &run.deadline)?;
-        let reader =
-            DeadlineReader::new(flate2::read::MultiGzDecoder::new(compressed), &run.deadline);
+        let reader = DeadlineReader::new(flate2::read::MultiGzDecoder::new(compressed), &run.deadline);
         read_all("unpacking", path, reader, 0).map(lossy_string)
     }
 
@@ -115,6 +127,8 @@ pub(crate) mod natives {
     fn adler32(run: &Run, path: &str) -> Result<INT> {
         let path = &resolve(run, path)?;
         let reader = BufReader::with_capacity(64 * 1024, DeadlineFile::open(path, &run.deadline)?);
-        adler2::adler32(reader).map(INT::from).map_err(io_error("reading", path))
+        adler2::adler32(reader)
+            .map(INT::from)
+            .map_err(io_error("reading", path))
     }
 }

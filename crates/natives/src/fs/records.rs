@@ -64,8 +64,10 @@ fn ascii_character(option: &str, text: &str) -> Result<u8> {
         [byte] if byte.is_ascii() && !matches!(byte, b'\r' | b'\n') => Ok(*byte),
         _ => {
             let message = format!("option '{option}' must be one ASCII character, not '{text}'");
-            Err(NativeError::without_number("fs.bad_separator", ErrorName::TypeError, message)
-                .with_context("option", option.to_owned()))
+            Err(
+                NativeError::without_number("fs.bad_separator", ErrorName::TypeError, message)
+                    .with_context("option", option.to_owned()),
+            )
         }
     }
 }
@@ -90,13 +92,7 @@ pub(crate) mod natives {
     /// assert_eq(seen, [[0, ["a", "b;c"]], [1, ["1", "2"]]]);
     /// ```
     #[options("separator", "quote")]
-    fn each_csv_row(
-        ctx: &Call,
-        run: &Run,
-        path: &str,
-        f: FnPtr,
-        options: CallOptions,
-    ) -> Result<()> {
+    fn each_csv_row(ctx: &Call, run: &Run, path: &str, f: FnPtr, options: CallOptions) -> Result<()> {
         let builder = reader_builder(&options)?;
         let path = &resolve(run, path)?;
         let file = DeadlineFile::open(path, &run.deadline)?;
@@ -160,8 +156,7 @@ pub(crate) mod natives {
                     .with_context("line", line_number)
             };
             let text = str::from_utf8(&line).map_err(|error| malformed(&error.to_string()))?;
-            let value = json::natives::parse(run, text.trim_end())
-                .map_err(|error| malformed(error.message()))?;
+            let value = json::natives::parse(run, text.trim_end()).map_err(|error| malformed(error.message()))?;
             call_with_record(ctx, &f, value, &mut value_number)?;
         }
     }

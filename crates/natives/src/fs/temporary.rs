@@ -47,7 +47,9 @@ pub(crate) mod natives {
         let subdirectory = subdirectory.unwrap_or_default();
         let directory = paths::natives::safe_join(&to_string(&temp_directory(run)?), subdirectory)?;
         let directory = resolve(run, &directory)?;
-        directory.create_dir_all().map_err(io_error("creating directory", &directory))?;
+        directory
+            .create_dir_all()
+            .map_err(io_error("creating directory", &directory))?;
         // also in a simulation: runs with the same seed may share the directory
         let random = format!("{:016x}", rand::random::<u64>());
         let path = directory.join(format!("tmp-{}-{random}", std::process::id()));
@@ -72,7 +74,10 @@ pub(crate) mod natives {
     fn home_dir(run: &Run) -> Result<String> {
         run.require(Permission::Files)?;
         run.check_env_variable("HOME")?;
-        Ok(run.extension::<Environment>().get("HOME").unwrap_or_else(|| ".".to_owned()))
+        Ok(run
+            .extension::<Environment>()
+            .get("HOME")
+            .unwrap_or_else(|| ".".to_owned()))
     }
 
     /// Returns the absolute path of the working directory.

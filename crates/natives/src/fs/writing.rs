@@ -21,12 +21,7 @@ fn resolve_non_empty(run: &Run, path: &str) -> Result<PermittedPath> {
     resolve(run, path)
 }
 
-fn write_staged(
-    path: &PermittedPath,
-    content: &[u8],
-    sync: bool,
-    deadline: &Deadline,
-) -> io::Result<()> {
+fn write_staged(path: &PermittedPath, content: &[u8], sync: bool, deadline: &Deadline) -> io::Result<()> {
     let mut staged = StagedFile::create_for(path)?;
     write_to(staged.file(), content, sync, deadline)?;
     let directory = sync.then(|| staged.open_directory()).transpose()?;
@@ -39,7 +34,11 @@ fn write_to(mut file: &File, content: &[u8], sync: bool, deadline: &Deadline) ->
         deadline.check_run().map_err(io::Error::other)?;
         file.write_all(chunk)?;
     }
-    if sync { sync_to_disk(file.try_clone()?, deadline) } else { Ok(()) }
+    if sync {
+        sync_to_disk(file.try_clone()?, deadline)
+    } else {
+        Ok(())
+    }
 }
 
 fn sync_to_disk(file: File, deadline: &Deadline) -> io::Result<()> {

@@ -167,8 +167,7 @@ pub(super) mod natives {
         if !overwrite && target.symlink_metadata().is_ok() {
             return Err(exists(DOWNLOADING, target));
         }
-        let mut staged =
-            StagedFile::create_for(target).map_err(cannot_write(DOWNLOADING, target))?;
+        let mut staged = StagedFile::create_for(target).map_err(cannot_write(DOWNLOADING, target))?;
         let keep_errors = options.bool("body_on_error", false)?;
         let mut keep = false;
         let url = request.url.clone();

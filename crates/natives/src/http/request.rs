@@ -11,9 +11,7 @@ use crate::arango::ArangoTarget;
 use crate::fs::resolve;
 use crate::response::{lossy_string, response_map, to_map};
 use crate::transport::TransportError;
-use agencysh_client::http::{
-    Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions,
-};
+use agencysh_client::http::{Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions};
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
 
@@ -41,8 +39,7 @@ pub(super) const COMMON_OPTIONS: &[&str] = &[
 /// Options of all functions but `http::download`.
 pub(super) const BODY_OPTIONS: &[&str] = &["body", "json", "as_blob"];
 /// Unreserved characters of RFC 3986 are not encoded in queries.
-const QUERY_ENCODE_SET: &AsciiSet =
-    &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+const QUERY_ENCODE_SET: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// HTTP clients of a run, one for each combination of TLS options.
 #[derive(Debug, Default)]
@@ -55,9 +52,13 @@ fn client(run: &Run, tls: TlsOptions) -> Result<HttpClient> {
         return Ok(client.clone());
     }
     let (timeout, hosts) = (DEFAULT_TIMEOUT, run.hosts()?);
-    let options = HttpOptions { timeout, tls: tls.clone(), hosts, ..HttpOptions::default() };
-    let client = HttpClient::new(options)
-        .map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
+    let options = HttpOptions {
+        timeout,
+        tls: tls.clone(),
+        hosts,
+        ..HttpOptions::default()
+    };
+    let client = HttpClient::new(options).map_err(|error| NativeError::arango(error.kind(), 10, error.to_string()))?;
     clients.push((tls, client.clone()));
     Ok(client)
 }
@@ -87,11 +88,12 @@ pub(super) fn prepare_request(
     request.timeout = Some(options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT));
     let max_redirects = u32::try_from(options.int("max_redirects")?.unwrap_or(5))
         .map_err(|_| NativeError::bad_parameter("option 'max_redirects' must not be negative"))?;
-    let follow =
-        options.bool("follow_redirects", true)? && run.may_follow_redirects(&request.method);
+    let follow = options.bool("follow_redirects", true)? && run.may_follow_redirects(&request.method);
     request.max_redirects = if follow { max_redirects } else { 0 };
     if let Some(agent) = options.string("user_agent")? {
-        request.headers.retain(|(name, _)| !name.eq_ignore_ascii_case("user-agent"));
+        request
+            .headers
+            .retain(|(name, _)| !name.eq_ignore_ascii_case("user-agent"));
         request.headers.push(("user-agent".to_owned(), agent));
     }
     ensure!(
@@ -102,7 +104,10 @@ pub(super) fn prepare_request(
         options.string("min_tls")?.is_none_or(|version| version == "1.2"),
         "option 'min_tls' must be \"1.2\": TLS 1.2 and 1.3 are supported"
     );
-    let ca_file = options.string("ca_file")?.map(|file| resolve_ca_file(run, &file)).transpose()?;
+    let ca_file = options
+        .string("ca_file")?
+        .map(|file| resolve_ca_file(run, &file))
+        .transpose()?;
     let insecure = !options.bool("verify_certificates", false)?;
     Ok((request, client(run, TlsOptions { insecure, ca_file })?))
 }
@@ -112,9 +117,7 @@ fn resolve_ca_file(run: &Run, file: &str) -> Result<PathBuf> {
     let path = resolve(run, file)?;
     if path.exists() && !path.is_file() {
         let message = format!("cannot use the CA file '{file}': not a regular file");
-        return Err(
-            NativeError::arango("http.ca_file", 10, message).with_context("path", file.to_owned())
-        );
+        return Err(NativeError::arango("http.ca_file", 10, message).with_context("path", file.to_owned()));
     }
     Ok(path.into())
 }
@@ -122,12 +125,8 @@ fn resolve_ca_file(run: &Run, file: &str) -> Result<PathBuf> {
 /// Validates a URL and removes its credentials.
 fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
     let bad = |reason: &str| {
-        NativeError::without_number(
-            "http.bad_url",
-            ErrorName::SyntaxError,
-            format!("'{url}' {reason}"),
-        )
-        .with_context("url", url.to_owned())
+        NativeError::without_number("http.bad_url", ErrorName::SyntaxError, format!("'{url}' {reason}"))
+            .with_context("url", url.to_owned())
     };
     if url.starts_with('/') {
         let current = run.extension::<ArangoTarget>().current(&run.deadline)?;
@@ -145,9 +144,7 @@ fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
     let url = format!("{scheme}://{rest}");
     match Endpoint::split_url(&url) {
         Ok(_) => Ok((url, user)),
-        Err(error @ EndpointError::AnyAddress { .. }) => {
-            Err(NativeError::bad_parameter(error.to_string()))
-        }
+        Err(error @ EndpointError::AnyAddress { .. }) => Err(NativeError::bad_parameter(error.to_string())),
         Err(error) => Err(bad(&format!("cannot be requested: {error}"))),
     }
 }
@@ -156,15 +153,22 @@ fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
 fn split_credentials(rest: &str) -> (Option<Auth>, String) {
     let end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
     let (authority, path) = rest.split_at(end);
-    let Some((user, host)) = authority.rsplit_once('@') else { return (None, rest.to_owned()) };
+    let Some((user, host)) = authority.rsplit_once('@') else {
+        return (None, rest.to_owned());
+    };
     let (username, password) = user.split_once(':').unwrap_or((user, ""));
     let decoded = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
-    let auth = Auth::Basic { username: decoded(username), password: decoded(password) };
+    let auth = Auth::Basic {
+        username: decoded(username),
+        password: decoded(password),
+    };
     (Some(auth), format!("{host}{path}"))
 }
 
 fn append_query(url: &mut String, query: Option<Map>) {
-    let Some(query) = query.filter(|query| !query.is_empty()) else { return };
+    let Some(query) = query.filter(|query| !query.is_empty()) else {
+        return;
+    };
     let encoded = |text: &str| utf8_percent_encode(text, QUERY_ENCODE_SET).to_string();
     let pairs: Vec<String> = query
         .iter()
@@ -188,8 +192,14 @@ fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions
         ensure!(request.body.is_empty(), "give either a body or option 'json', not both");
         let text = serde_json::to_vec(&to_json(json)?);
         request.body = text.map_err(|error| NativeError::bad_parameter(error.to_string()))?;
-        if !request.headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("content-type")) {
-            request.headers.push(("content-type".to_owned(), "application/json".to_owned()));
+        if !request
+            .headers
+            .iter()
+            .any(|(name, _)| name.eq_ignore_ascii_case("content-type"))
+        {
+            request
+                .headers
+                .push(("content-type".to_owned(), "application/json".to_owned()));
         }
     }
     ensure!(
@@ -205,7 +215,9 @@ fn auth(options: &CallOptions) -> Result<Option<Auth>> {
         return Ok(Some(Auth::Bearer(token)));
     }
     let password = options.string("password")?.unwrap_or_default();
-    Ok(options.string("username")?.map(|username| Auth::Basic { username, password }))
+    Ok(options
+        .string("username")?
+        .map(|username| Auth::Basic { username, password }))
 }
 
 pub(super) fn request(
@@ -227,7 +239,11 @@ pub(super) fn request(
             return Ok((response, Dynamic::UNIT));
         }
         let body = velocypack::to_json(&response, body, &run.deadline)?;
-        let body = if as_blob { Dynamic::from_blob(body) } else { lossy_string(body).into() };
+        let body = if as_blob {
+            Dynamic::from_blob(body)
+        } else {
+            lossy_string(body).into()
+        };
         Ok((response, body))
     });
     let (mut map, body) = match sent {
@@ -240,6 +256,8 @@ pub(super) fn request(
 
 /// Converts a transport error to a response map; errors in the request itself are raised.
 pub(super) fn failure(error: HttpError, url: &str) -> Result<Map> {
-    let TransportError { code, kind, message, .. } = TransportError::from_http(error, url)?;
+    let TransportError {
+        code, kind, message, ..
+    } = TransportError::from_http(error, url)?;
     Ok(to_map(code, message, Map::new().into(), url.to_owned(), kind.into()))
 }

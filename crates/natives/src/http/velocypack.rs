@@ -10,7 +10,9 @@ use agencysh_client::http::{HttpError, HttpPhase, Response};
 
 /// Checks the content type.
 fn is_velocypack(response: &Response) -> bool {
-    let media_type = response.header("content-type").and_then(|value| value.split(';').next());
+    let media_type = response
+        .header("content-type")
+        .and_then(|value| value.split(';').next());
     media_type.is_some_and(|name| name.trim().eq_ignore_ascii_case("application/x-velocypack"))
 }
 
@@ -18,11 +20,7 @@ fn is_velocypack(response: &Response) -> bool {
 ///
 /// # Errors
 /// [`HttpError::Protocol`] for invalid VelocyPack; the run's deadline passes.
-pub(super) fn to_json(
-    response: &Response,
-    body: Vec<u8>,
-    deadline: &Deadline,
-) -> Result<Vec<u8>, HttpError> {
+pub(super) fn to_json(response: &Response, body: Vec<u8>, deadline: &Deadline) -> Result<Vec<u8>, HttpError> {
     if body.is_empty() || !is_velocypack(response) {
         return Ok(body);
     }
@@ -34,24 +32,27 @@ pub(super) fn to_json(
     match converted {
         Ok(json) => json.map_err(|reason| HttpError::Protocol { endpoint, reason }),
         Err(stop) if stop.ends_run() => Err(HttpError::Stopped(stop)),
-        Err(_) => {
-            Err(HttpError::Timeout { endpoint, after: Duration::ZERO, phase: HttpPhase::Read })
-        }
+        Err(_) => Err(HttpError::Timeout {
+            endpoint,
+            after: Duration::ZERO,
+            phase: HttpPhase::Read,
+        }),
     }
 }
 
 /// [`to_json`] for a body that was written to a file.
-pub(super) fn file_to_json(
-    response: &Response,
-    file: &mut File,
-    deadline: &Deadline,
-) -> Result<(), HttpError> {
+pub(super) fn file_to_json(response: &Response, file: &mut File, deadline: &Deadline) -> Result<(), HttpError> {
     if !is_velocypack(response) {
         return Ok(());
     }
-    let failed = |source| HttpError::Sink { endpoint: response.url.clone(), source };
+    let failed = |source| HttpError::Sink {
+        endpoint: response.url.clone(),
+        source,
+    };
     let mut body = Vec::new();
-    file.rewind().and_then(|()| file.read_to_end(&mut body)).map_err(failed)?;
+    file.rewind()
+        .and_then(|()| file.read_to_end(&mut body))
+        .map_err(failed)?;
     let json = to_json(response, body, deadline)?;
     let emptied = file.rewind().and_then(|()| file.set_len(0));
     emptied.and_then(|()| file.write_all(&json)).map_err(failed)

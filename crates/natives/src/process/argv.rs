@@ -66,7 +66,9 @@ fn typed(value: &str) -> Dynamic {
     match value {
         "true" => true.into(),
         "false" => false.into(),
-        text => text.parse::<INT>().map_or_else(|_| text.to_owned().into(), Dynamic::from),
+        text => text
+            .parse::<INT>()
+            .map_or_else(|_| text.to_owned().into(), Dynamic::from),
     }
 }
 
@@ -135,8 +137,10 @@ pub(crate) mod natives {
     /// assert_eq(process::parse_argv(["s", "--n", "5", "-v"]), #{ n: 5, commandSwitches: ["v"], flatCommands: ["s"] });
     /// ```
     fn parse_argv(args: Array) -> Result<Map> {
-        let argv: Vec<String> =
-            args.iter().map(|one| scalar_to_string(one, "each argument")).collect::<Result<_>>()?;
+        let argv: Vec<String> = args
+            .iter()
+            .map(|one| scalar_to_string(one, "each argument"))
+            .collect::<Result<_>>()?;
         let mut map = Map::new();
         let (mut switches, mut positional) = (Array::new(), Array::new());
         let mut argv = argv.into_iter().peekable();
@@ -148,8 +152,7 @@ pub(crate) mod natives {
                     Some(value) => insert(&mut map, name, &value)?,
                     None => switches.push(name.into()),
                 }
-            } else if let Some(letters) = argument.strip_prefix('-').filter(|rest| !rest.is_empty())
-            {
+            } else if let Some(letters) = argument.strip_prefix('-').filter(|rest| !rest.is_empty()) {
                 switches.extend(letters.chars().map(|letter| Dynamic::from(letter.to_string())));
             } else {
                 positional.push(argument.into());

@@ -75,7 +75,8 @@ impl Child {
         if let Some(Ok(mut output)) = self.output.as_ref().map(|output| output.try_lock()) {
             output.drain();
         }
-        self.unread_pipes.retain(|pipe| !read_available(pipe, &mut Vec::new(), MAX_PIPE_CAPACITY));
+        self.unread_pipes
+            .retain(|pipe| !read_available(pipe, &mut Vec::new(), MAX_PIPE_CAPACITY));
     }
 
     fn update_state(&mut self) {
@@ -127,15 +128,14 @@ impl ChildTable {
 
     /// Updates all children; returns whether any is still alive.
     fn update_states(&mut self) -> bool {
-        self.iter().fold(false, |is_alive, child| is_alive | !child.state.has_ended())
+        self.iter()
+            .fold(false, |is_alive, child| is_alive | !child.state.has_ended())
     }
 
     /// Returns false when there is no such child, or it has ended.
     pub(super) fn send(&mut self, pid: INT, signal: Option<Signal>) -> Result<bool> {
         match self.get(pid) {
-            Some(child) if !child.state.has_ended() => {
-                send_signal(Pid::from_raw(child.pid), signal)
-            }
+            Some(child) if !child.state.has_ended() => send_signal(Pid::from_raw(child.pid), signal),
             _ => Ok(false),
         }
     }
@@ -153,7 +153,11 @@ impl SharedTable {
     fn watch(&self) {
         let mut table = lock(&self.table);
         while !table.is_closed {
-            let timeout = if table.update_states() { REAP_INTERVAL } else { Duration::MAX };
+            let timeout = if table.update_states() {
+                REAP_INTERVAL
+            } else {
+                Duration::MAX
+            };
             let waited = self.changed.wait_timeout(table, timeout);
             table = waited.unwrap_or_else(PoisonError::into_inner).0;
         }
@@ -259,9 +263,15 @@ mod tests {
         let pid = i32::try_from(other.id()).unwrap();
         other.wait().unwrap();
         let children = Children::default();
-        children.insert(Child { pid, ..Child::default() });
+        children.insert(Child {
+            pid,
+            ..Child::default()
+        });
         let state = children.with_child(pid.into(), |child| child.state);
         assert_eq!(state, Some(ChildState::Unknown));
-        assert!(!children.lock().send(pid.into(), None).unwrap(), "its pid is not used any more");
+        assert!(
+            !children.lock().send(pid.into(), None).unwrap(),
+            "its pid is not used any more"
+        );
     }
 }

@@ -17,8 +17,7 @@ use children::{Child, ChildState, Children};
 use pipes::{OutputPipe, write_available};
 use signals::{parse_pid, send_signal};
 use status::{
-    Communication, child_status_map, poll_interval, status_map, unknown_child_status,
-    unknown_process_status,
+    Communication, child_status_map, poll_interval, status_map, unknown_child_status, unknown_process_status,
 };
 
 use agencysh_client::proc_stat::{ProcessStat, physical_memory};
@@ -144,7 +143,10 @@ pub(super) mod natives {
         let mut table = children.lock();
         let unreported = table.iter().filter(|child| !child.is_reported).map(|child| {
             let mut map = child_status_map(child.pid, child.state);
-            map.insert("executable".into(), child.argv.first().cloned().unwrap_or_default().into());
+            map.insert(
+                "executable".into(),
+                child.argv.first().cloned().unwrap_or_default().into(),
+            );
             let arguments: Array = child.argv.iter().cloned().map(Dynamic::from).collect();
             map.insert("arguments".into(), arguments.into());
             Dynamic::from(map)

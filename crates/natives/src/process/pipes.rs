@@ -29,7 +29,8 @@ pub(super) struct OutputPipe {
 impl OutputPipe {
     /// Buffers the remaining output of a child that has ended and closes the pipe.
     pub(super) fn drain(&mut self) {
-        self.pipe.take_if(|pipe| read_available(pipe, &mut self.bytes, MAX_PIPE_CAPACITY));
+        self.pipe
+            .take_if(|pipe| read_available(pipe, &mut self.bytes, MAX_PIPE_CAPACITY));
     }
 
     /// Takes `max` bytes, and up to three more to complete a character. Returns `None` while fewer are buffered
@@ -99,9 +100,7 @@ fn no_pipe(pid: INT) -> NativeError {
 pub(super) fn write_available(mut pipe: &PipeWriter, bytes: &[u8]) -> Option<usize> {
     match pipe.write(bytes) {
         Ok(count) => Some(count),
-        Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {
-            Some(0)
-        }
+        Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => Some(0),
         Err(_) => None,
     }
 }
@@ -163,9 +162,7 @@ pub(crate) mod natives {
         run.deadline.check().map_err(with_pid(pid))?;
         let bytes = bytes(&text, "text")?;
         let children = run.extension::<Children>();
-        let stdin = match children
-            .with_child(pid, |child| (child.stdin.clone(), child.state.has_ended()))
-        {
+        let stdin = match children.with_child(pid, |child| (child.stdin.clone(), child.state.has_ended())) {
             Some((Some(stdin), _)) => stdin,
             Some((None, true)) => return Ok(false),
             _ => return Err(no_pipe(pid)),

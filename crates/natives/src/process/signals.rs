@@ -8,9 +8,7 @@ use nix::errno::Errno;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 
-use super::{
-    Child, ChildState, Children, poll_interval, status_map, unknown_process_status, with_pid,
-};
+use super::{Child, ChildState, Children, poll_interval, status_map, unknown_process_status, with_pid};
 use crate::with_errno;
 use agencysh_client::foreign_process::ForeignProcess;
 use agencysh_runtime::prelude::*;
@@ -32,7 +30,9 @@ pub(super) fn parse_pid(pid: INT) -> Result<Option<Pid>> {
 }
 
 fn by_number(number: INT) -> Option<Signal> {
-    i32::try_from(number).ok().and_then(|number| Signal::try_from(number).ok())
+    i32::try_from(number)
+        .ok()
+        .and_then(|number| Signal::try_from(number).ok())
 }
 
 /// The signal with this number; `None` for 0, which only checks that the process exists.
@@ -41,9 +41,9 @@ fn by_number(number: INT) -> Option<Signal> {
 /// `argument.invalid` for numbers without a named signal.
 fn parse_signal(number: INT) -> Result<Option<Signal>> {
     match by_number(number) {
-        None if number != 0 => {
-            Err(NativeError::bad_parameter(format!("{number} is not a signal that can be sent")))
-        }
+        None if number != 0 => Err(NativeError::bad_parameter(format!(
+            "{number} is not a signal that can be sent"
+        ))),
         signal => Ok(signal),
     }
 }
@@ -105,9 +105,7 @@ impl SignalTarget {
     fn send(&self, signal: Option<Signal>) -> Result<bool> {
         match self {
             Self::Child(children, pid) => children.lock().send(*pid, signal),
-            Self::Foreign(process) => {
-                Ok(process.status().is_some() && send_signal(process.pid, signal)?)
-            }
+            Self::Foreign(process) => Ok(process.status().is_some() && send_signal(process.pid, signal)?),
         }
     }
 
@@ -127,21 +125,16 @@ impl SignalTarget {
 
     fn has_ended(&self) -> bool {
         match self {
-            Self::Child(children, pid) => {
-                children.with_child(*pid, |child| child.state.has_ended()).unwrap_or(true)
-            }
+            Self::Child(children, pid) => children
+                .with_child(*pid, |child| child.state.has_ended())
+                .unwrap_or(true),
             Self::Foreign(process) => process.status().is_none(),
         }
     }
 
     /// Waits until the process has ended, and kills it after the grace period. The script's own deadline does not
     /// apply, so that scripts can clean up after it.
-    fn wait_for_end(
-        &self,
-        run: &Run,
-        mut grace: Option<Duration>,
-        timeout: Duration,
-    ) -> Result<()> {
+    fn wait_for_end(&self, run: &Run, mut grace: Option<Duration>, timeout: Duration) -> Result<()> {
         let started = Instant::now();
         while !self.has_ended() {
             run.deadline.check_run()?;
@@ -180,7 +173,9 @@ impl SignalTarget {
 /// Sends SIGSTOP or SIGCONT; returns false when the process does not exist.
 fn send_job_control(run: &Run, pid: INT, signal: Signal) -> Result<bool> {
     run.require(Permission::Processes)?;
-    let Some(target) = SignalTarget::find(run, pid)? else { return Ok(false) };
+    let Some(target) = SignalTarget::find(run, pid)? else {
+        return Ok(false);
+    };
     let is_sent = target.send(Some(signal))?;
     target.wait_for_state_change(Some(signal));
     Ok(is_sent)
@@ -214,7 +209,9 @@ pub(crate) mod natives {
         let waits = options.bool("wait", signal.is_some_and(is_fatal))?;
         let grace = options.duration("grace")?.unwrap_or(DEFAULT_GRACE_PERIOD);
         let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
-        let Some(target) = target else { return Ok(unknown_process_status(pid)) };
+        let Some(target) = target else {
+            return Ok(unknown_process_status(pid));
+        };
         target.send(signal)?;
         if waits {
             // signal 0 only asks whether the process exists

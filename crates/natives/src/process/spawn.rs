@@ -51,8 +51,7 @@ impl SpawnRequest {
         run.require_real_time("other processes")?;
 
         let arguments = &self.c_strings().map_err(|_| {
-            let message =
-                "programs, arguments and environment variables cannot contain NUL characters";
+            let message = "programs, arguments and environment variables cannot contain NUL characters";
             NativeError::bad_parameter(message)
         })?;
         let Some(directory) = &self.directory else {
@@ -77,7 +76,10 @@ impl SpawnRequest {
                 }
                 self.try_candidates(|path| self.std_spawn(directory, path))
             });
-            started.map_err(failed)?.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+            started
+                .map_err(failed)?
+                .join()
+                .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
         })
     }
 
@@ -119,16 +121,17 @@ impl SpawnRequest {
         }
         let path = self.environment.get(OsStr::new("PATH"));
         let path = path.map_or(OsStr::new(DEFAULT_PATH), OsString::as_os_str);
-        let directories = std::env::split_paths(path)
-            .map(|path| if path.as_os_str().is_empty() { ".".into() } else { path });
+        let directories =
+            std::env::split_paths(path).map(|path| if path.as_os_str().is_empty() { ".".into() } else { path });
         directories.map(|directory| directory.join(&self.program)).collect()
     }
 
     /// `argv` and `envp` of the program.
     fn c_strings(&self) -> Result<(Vec<CString>, Vec<CString>), NulError> {
         let argv = std::iter::once(&self.program).chain(&self.arguments);
-        let argv =
-            argv.map(|argument| CString::new(argument.as_str())).collect::<Result<_, _>>()?;
+        let argv = argv
+            .map(|argument| CString::new(argument.as_str()))
+            .collect::<Result<_, _>>()?;
         let variable = |(name, value): (&OsString, &OsString)| {
             let mut entry = name.clone();
             entry.push("=");
@@ -139,14 +142,9 @@ impl SpawnRequest {
     }
 
     #[expect(clippy::disallowed_methods, reason = "`spawn` has checked the permission")]
-    fn posix_spawn(
-        &self,
-        path: &Path,
-        (argv, envp): &(Vec<CString>, Vec<CString>),
-    ) -> io::Result<i32> {
+    fn posix_spawn(&self, path: &Path, (argv, envp): &(Vec<CString>, Vec<CString>)) -> io::Result<i32> {
         let mut attributes = PosixSpawnAttr::init()?;
-        let mut flags =
-            PosixSpawnFlags::POSIX_SPAWN_SETSIGDEF | PosixSpawnFlags::POSIX_SPAWN_SETSIGMASK;
+        let mut flags = PosixSpawnFlags::POSIX_SPAWN_SETSIGDEF | PosixSpawnFlags::POSIX_SPAWN_SETSIGMASK;
         attributes.set_sigdefault(&SigSet::all())?;
         attributes.set_sigmask(&SigSet::empty())?;
         if self.new_group {
@@ -182,7 +180,10 @@ impl SpawnRequest {
             None => Ok(Stdio::inherit()),
         };
         let [stdin, stdout, stderr] = &self.stdio;
-        command.stdin(stdio(stdin)?).stdout(stdio(stdout)?).stderr(stdio(stderr)?);
+        command
+            .stdin(stdio(stdin)?)
+            .stdout(stdio(stdout)?)
+            .stderr(stdio(stderr)?);
         i32::try_from(command.spawn()?.id()).map_err(io::Error::other)
     }
 }
@@ -190,9 +191,7 @@ impl SpawnRequest {
 fn spawn_error(message: &str, path: String, error: &io::Error) -> NativeError {
     let message = format!("{message}: {error}");
     let native = match error.kind() {
-        io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {
-            NativeError::arango("process.not_found", 14, message)
-        }
+        io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => NativeError::arango("process.not_found", 14, message),
         _ => NativeError::without_number("process.not_started", ErrorName::Error, message),
     };
     with_errno(native.with_context("path", path), error)
@@ -213,7 +212,10 @@ mod tests {
     /// Runs a program in `/` by means of the standard library and returns its output.
     fn output_of(request: SpawnRequest) -> String {
         let (mut reader, writer) = io::pipe().unwrap();
-        let request = SpawnRequest { stdio: [None, Some(writer.into()), None], ..request };
+        let request = SpawnRequest {
+            stdio: [None, Some(writer.into()), None],
+            ..request
+        };
         let spawn = || request.try_candidates(|path| request.std_spawn(Path::new("/"), path));
         let pid = std::thread::scope(|scope| scope.spawn(spawn).join()).unwrap().unwrap();
         drop(request);

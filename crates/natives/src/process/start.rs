@@ -21,7 +21,12 @@ const START_OPTIONS: &[&str] = &["env", "cwd", "stdin", "stdout", "stderr", "new
 fn store_pipes(children: &Children, pid: INT, pipes: StdioPipes) {
     children.with_child(pid, |child| {
         child.stdin = pipes.stdin.map(Arc::new);
-        let output = |pipe| Mutex::new(OutputPipe { pipe: Some(pipe), bytes: Vec::new() });
+        let output = |pipe| {
+            Mutex::new(OutputPipe {
+                pipe: Some(pipe),
+                bytes: Vec::new(),
+            })
+        };
         child.output = pipes.stdout.map(output).map(Arc::new);
         child.unread_pipes.extend(pipes.stderr);
         if child.state.has_ended() {
@@ -58,16 +63,21 @@ fn spawn(
     request.stdio = std::mem::take(&mut pipes.child);
     let pid = request.spawn(run)?;
     let argv = std::iter::once(request.program).chain(request.arguments).collect();
-    children.insert(Child { pid, argv, ..Child::default() });
+    children.insert(Child {
+        pid,
+        argv,
+        ..Child::default()
+    });
     Ok((pid.into(), pipes))
 }
 
 /// The arguments of a program: an array, or a single string.
 pub(crate) fn argument_strings(arguments: &Dynamic) -> Result<Vec<String>> {
     match arguments.read_lock::<Array>() {
-        Some(arguments) => {
-            arguments.iter().map(|one| scalar_to_string(one, "each argument")).collect()
-        }
+        Some(arguments) => arguments
+            .iter()
+            .map(|one| scalar_to_string(one, "each argument"))
+            .collect(),
         None if arguments.is_string() => Ok(vec![arguments.to_string()]),
         None => Err(wrong_type("args", "an array", arguments)),
     }
@@ -78,8 +88,7 @@ pub(crate) fn argument_strings(arguments: &Dynamic) -> Result<Vec<String>> {
 /// # Errors
 /// `argument.type` naming `subject` for any other type.
 pub(super) fn scalar_to_string(value: &Dynamic, subject: &str) -> Result<String> {
-    if value.is_string() || value.is_int() || value.is_float() || value.is_bool() || value.is_char()
-    {
+    if value.is_string() || value.is_int() || value.is_float() || value.is_bool() || value.is_char() {
         return Ok(value.to_string());
     }
     Err(wrong_type(subject, "a string, a number or a boolean", value))
@@ -96,7 +105,9 @@ pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
 /// The inherited environment with the changes of option `env`.
 fn environment(run: &Run, options: &CallOptions) -> Result<BTreeMap<OsString, OsString>> {
     let mut environment = inherited_environment(run);
-    let Some(changes) = options.value("env")? else { return Ok(environment) };
+    let Some(changes) = options.value("env")? else {
+        return Ok(environment);
+    };
     let mut set = |name: &str, value: Option<String>| {
         ensure!(
             !name.is_empty() && !name.contains('='),
@@ -142,11 +153,18 @@ enum StdioTarget {
 
 impl StdioTarget {
     fn read(options: &CallOptions, key: &str, default: Self) -> Result<Self> {
-        let Some(value) = options.value(key)? else { return Ok(default) };
+        let Some(value) = options.value(key)? else {
+            return Ok(default);
+        };
         if let Some(file) = value.read_lock::<Map>() {
             let file = CallOptions::new(file.clone(), &["file", "append"])?;
-            let Some(path) = file.string("file")? else { bail!("option '{key}' names no file") };
-            return Ok(Self::File { path, append: file.bool("append", false)? });
+            let Some(path) = file.string("file")? else {
+                bail!("option '{key}' names no file")
+            };
+            return Ok(Self::File {
+                path,
+                append: file.bool("append", false)?,
+            });
         }
         let subject = format!("option '{key}'");
         let expected = "\"inherit\", \"pipe\", \"null\" or a map with a file";
@@ -170,7 +188,9 @@ impl StdioTarget {
         };
         let failed = io_error("opening", &path);
         // without the flag, opening a named pipe would wait for its other end; the child expects a blocking file
-        let file = path.open(options.custom_flags(nix::libc::O_NONBLOCK)).map_err(&failed)?;
+        let file = path
+            .open(options.custom_flags(nix::libc::O_NONBLOCK))
+            .map_err(&failed)?;
         rustix::io::ioctl_fionbio(&file, false).map_err(|errno| failed(errno.into()))?;
         Ok(Some(file.into()))
     }
@@ -294,14 +314,24 @@ pub(crate) mod natives {
         run.deadline.check()?;
         let capture = options.bool("capture", false)?;
         let timeout = options.duration("timeout")?;
-        let input =
-            options.value("input")?.map(|input| bytes(input, "option 'input'")).transpose()?;
+        let input = options
+            .value("input")?
+            .map(|input| bytes(input, "option 'input'"))
+            .transpose()?;
         ensure!(
             input.is_none() || options.value("stdin")?.is_none(),
             "'input' cannot be used with 'stdin'"
         );
-        let stdin = if input.is_some() { StdioTarget::Pipe } else { StdioTarget::Null };
-        let output = if capture { StdioTarget::Pipe } else { StdioTarget::Inherit };
+        let stdin = if input.is_some() {
+            StdioTarget::Pipe
+        } else {
+            StdioTarget::Null
+        };
+        let output = if capture {
+            StdioTarget::Pipe
+        } else {
+            StdioTarget::Inherit
+        };
         let stdio = [
             StdioTarget::read(&options, "stdin", stdin)?,
             StdioTarget::read(&options, "stdout", output.clone())?,

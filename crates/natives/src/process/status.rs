@@ -23,7 +23,11 @@ pub(super) fn poll_interval(started: Instant) -> Duration {
 /// A status as scripts see it, with one more member if `detail` is given.
 pub(super) fn status_map(pid: INT, status: &str, detail: Option<(&str, Dynamic)>) -> Map {
     let members = [("pid", pid.into()), ("status", status.to_owned().into())];
-    members.into_iter().chain(detail).map(|(key, value)| (key.into(), value)).collect()
+    members
+        .into_iter()
+        .chain(detail)
+        .map(|(key, value)| (key.into(), value))
+        .collect()
 }
 
 pub(super) fn child_status_map(pid: i32, state: ChildState) -> Map {
@@ -66,22 +70,20 @@ pub(super) struct Communication {
 
 impl Communication {
     pub(super) fn new(pipes: StdioPipes, input: Option<Vec<u8>>, capture: bool) -> Self {
-        let captured = [&pipes.stdout, &pipes.stderr]
-            .map(|pipe| pipe.as_ref().filter(|_| capture).map(|_| Vec::new()));
-        Self { pipes, input, written: 0, captured }
+        let captured = [&pipes.stdout, &pipes.stderr].map(|pipe| pipe.as_ref().filter(|_| capture).map(|_| Vec::new()));
+        Self {
+            pipes,
+            input,
+            written: 0,
+            captured,
+        }
     }
 
     /// Returns the child's final status, or `TIMEOUT`.
-    pub(super) fn wait_for_end(
-        &mut self,
-        run: &Run,
-        pid: INT,
-        timeout: Option<Duration>,
-    ) -> Result<Map> {
+    pub(super) fn wait_for_end(&mut self, run: &Run, pid: INT, timeout: Option<Duration>) -> Result<Map> {
         let (started, children) = (Instant::now(), run.extension::<Children>());
         loop {
-            let ended = children
-                .with_child(pid, |child| child.state.has_ended().then(|| child.report_status()));
+            let ended = children.with_child(pid, |child| child.state.has_ended().then(|| child.report_status()));
             // after the check, so that all output before the end is read
             self.transfer()?;
             match ended {
@@ -122,7 +124,9 @@ impl Communication {
 
     /// Waits until a pipe is ready; returns false when there is none to wait for.
     fn poll_pipes(&self, timeout: Duration) -> bool {
-        let StdioPipes { stdin, stdout, stderr, .. } = &self.pipes;
+        let StdioPipes {
+            stdin, stdout, stderr, ..
+        } = &self.pipes;
         let stdin = stdin.as_ref().filter(|_| self.input.is_some());
         let stdin = stdin.map(|pipe| PollFd::new(pipe.as_fd(), PollFlags::POLLOUT));
         let outputs = [stdout, stderr].into_iter().zip(&self.captured);
@@ -141,8 +145,7 @@ fn capture(pipe: &mut Option<PipeReader>, captured: &mut Option<Vec<u8>>) -> Res
     pipe.take_if(|pipe| read_available(pipe, captured, MAX_PIPE_CAPACITY));
     if captured.len() > MAX_OUTPUT_BYTES {
         let max = MAX_OUTPUT_BYTES >> 20;
-        let message =
-            format!("the process writes more than {max} MiB; redirect its output to a file");
+        let message = format!("the process writes more than {max} MiB; redirect its output to a file");
         return Err(NativeError::arango("process.too_much_output", 3, message));
     }
     Ok(())

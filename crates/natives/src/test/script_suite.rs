@@ -42,8 +42,16 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         report: &'a FnPtr,
     ) -> EngineResult<(bool, Map)> {
         let (failures, durations) = (Vec::new(), [0.0; 2]);
-        let mut this =
-            Self { ctx, run, suite, report, failures, durations, has_failed: false, fatal: None };
+        let mut this = Self {
+            ctx,
+            run,
+            suite,
+            report,
+            failures,
+            durations,
+            has_failed: false,
+            fatal: None,
+        };
         sequence::run_suite(&mut this, suite.tests.len());
         if let Some(error) = this.fatal {
             return Err(error);
@@ -58,12 +66,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
     }
 
     /// Returns what a function has thrown, and its duration in seconds.
-    fn call(
-        &mut self,
-        phase: &'static str,
-        function: &FnPtr,
-        arguments: Vec<Dynamic>,
-    ) -> (Option<Thrown>, FLOAT) {
+    fn call(&mut self, phase: &'static str, function: &FnPtr, arguments: Vec<Dynamic>) -> (Option<Thrown>, FLOAT) {
         if self.fatal.is_some() {
             return (None, 0.0);
         }
@@ -73,8 +76,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         let seconds = environment.since(begin).as_secs_f64();
         let Err(error) = result else { return (None, seconds) };
 
-        let has_ended =
-            self.run.deadline.is_stopped() || self.run.extension::<ExitRequest>().is_set();
+        let has_ended = self.run.deadline.is_stopped() || self.run.extension::<ExitRequest>().is_set();
         if has_ended || !error.unwrap_inner().is_catchable() {
             self.fatal = Some(error);
             return (None, seconds);
@@ -87,9 +89,17 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
     }
 
     fn call_hook(&mut self, hook: &'static str, test: Option<&str>) -> (Option<Thrown>, FLOAT) {
-        let function = self.suite.hooks.get(hook).and_then(|hook| hook.clone().try_cast::<FnPtr>());
+        let function = self
+            .suite
+            .hooks
+            .get(hook)
+            .and_then(|hook| hook.clone().try_cast::<FnPtr>());
         let Some(function) = function else { return (None, 0.0) };
-        self.call(hook, &function, test.map(|test| test.to_owned().into()).into_iter().collect())
+        self.call(
+            hook,
+            &function,
+            test.map(|test| test.to_owned().into()).into_iter().collect(),
+        )
     }
 
     /// `durations` are those of `set_up`, the test and `tear_down`.
@@ -157,7 +167,11 @@ impl Suite for ScriptSuite<'_, '_> {
         });
 
         self.report(name, failures, durations);
-        if self.fatal.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if self.fatal.is_some() {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
+        }
     }
 
     fn tear_down_all(&mut self) {
@@ -171,7 +185,9 @@ impl Suite for ScriptSuite<'_, '_> {
 fn skip_reason(thrown: &Thrown) -> Option<Dynamic> {
     let mut error = normalize(thrown.error.clone());
     let is_skip = error.get("kind").is_some_and(|kind| kind.to_string() == SKIPPED_KIND);
-    error.remove("message").filter(|_| is_skip && thrown.phase != "tear_down")
+    error
+        .remove("message")
+        .filter(|_| is_skip && thrown.phase != "tear_down")
 }
 
 fn to_array(failures: &[Thrown]) -> Array {

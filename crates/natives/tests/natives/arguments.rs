@@ -47,7 +47,9 @@ fn calls() -> Vec<(String, usize)> {
     let mut calls = Vec::new();
     let reference = reference();
     let is_method = |namespace: &str, name: &str| {
-        reference.iter().any(|doc| doc.namespace == namespace && doc.name == name && doc.is_method)
+        reference
+            .iter()
+            .any(|doc| doc.namespace == namespace && doc.name == name && doc.is_method)
     };
     for (namespace, manifest) in NAMESPACES {
         for native in manifest.functions() {

@@ -13,7 +13,12 @@ fn r1_lengths_are_bounded() {
             "random::{name}(1).len == 1 && random::{name}(65536).len == 65536"
         ));
     }
-    assert!(engine.eval_string("random::digits(1000)").bytes().all(|byte| byte.is_ascii_digit()));
+    assert!(
+        engine
+            .eval_string("random::digits(1000)")
+            .bytes()
+            .all(|byte| byte.is_ascii_digit())
+    );
     assert!(
         engine
             .eval_string("random::alphanumeric(1000)")
@@ -25,7 +30,9 @@ fn r1_lengths_are_bounded() {
 #[test]
 fn r2_range_returns_exactly_its_numbers() {
     let engine = TestEngine::new();
-    engine.assert_true("let s = #{}; for i in 0..500 { s[`${random::range(1, 3)}`] = true; } s.keys() == [\"1\", \"2\", \"3\"]");
+    engine.assert_true(
+        "let s = #{}; for i in 0..500 { s[`${random::range(1, 3)}`] = true; } s.keys() == [\"1\", \"2\", \"3\"]",
+    );
     engine.assert_true("let p = 0; let n = 0; for i in 0..200 { let x = random::int32(); if x > 0 { p += 1; } else { n += 1; } } p > 0 && n > 0");
     engine.assert_true("random::range(-9223372036854775807 - 1, 9223372036854775807) != ()");
     assert_eq!(engine.error_num("random::range(3, 1)"), 10);
@@ -42,9 +49,7 @@ fn r3_uuids_have_version_4_and_differ() {
 #[test]
 fn r4_a_nonce_is_valid_once() {
     let engine = TestEngine::new();
-    engine.assert_true(
-        "let n = random::nonce(); n.len == 16 && random::check_nonce(n) && !random::check_nonce(n)",
-    );
+    engine.assert_true("let n = random::nonce(); n.len == 16 && random::check_nonce(n) && !random::check_nonce(n)");
     assert_eq!(engine.error_num("random::check_nonce(\"short\")"), 10);
 }
 
@@ -95,9 +100,11 @@ fn c3_strings_and_blobs_have_the_same_hashes() {
 fn c4_encodings_round_trip_all_bytes_and_reject_invalid_text() {
     let engine = TestEngine::new();
     engine.assert_true("let b = blob(256); for i in 0..256 { b[i] = i; } crypto::base64_decode(crypto::base64_encode(b)) == b && crypto::hex_decode(crypto::hex_encode(b)) == b");
-    for script in
-        ["crypto::base64_decode(\"?\")", "crypto::hex_decode(\"abc\")", "crypto::base64_encode(5)"]
-    {
+    for script in [
+        "crypto::base64_decode(\"?\")",
+        "crypto::hex_decode(\"abc\")",
+        "crypto::base64_encode(5)",
+    ] {
         assert_eq!(engine.error_num(script), 10, "{script}");
     }
 }
@@ -122,8 +129,7 @@ fn c6_own_and_foreign_tokens_are_accepted_and_modified_ones_rejected() {
         ));
         let key = jsonwebtoken::EncodingKey::from_secret(b"k");
         let claims = serde_json::json!({"a": 1});
-        let foreign =
-            jsonwebtoken::encode(&jsonwebtoken::Header::new(algorithm), &claims, &key).unwrap();
+        let foreign = jsonwebtoken::encode(&jsonwebtoken::Header::new(algorithm), &claims, &key).unwrap();
         engine.assert_true(&format!("jwt::decode(\"k\", \"{foreign}\").a == 1"));
         for bad in [
             format!("\"other\", \"{foreign}\""),
@@ -148,21 +154,17 @@ fn c7_alg_none_is_rejected_by_default() {
         engine.error("jwt::decode(\"\", jwt::encode(\"\", #{}, \"none\"))")["kind"].to_string(),
         "jwt.wrong_algorithm"
     );
-    engine
-        .assert_true("jwt::decode(\"\", jwt::encode(\"\", #{ a: 1 }, \"NONE\"), \"none\").a == 1");
+    engine.assert_true("jwt::decode(\"\", jwt::encode(\"\", #{ a: 1 }, \"NONE\"), \"none\").a == 1");
 }
 
 #[test]
 fn c8_only_the_expected_algorithm_is_accepted() {
     let engine = TestEngine::new();
     assert_eq!(
-        engine.error("jwt::decode(\"k\", jwt::encode(\"k\", #{}, \"HS512\"), \"HS256\")")["kind"]
-            .to_string(),
+        engine.error("jwt::decode(\"k\", jwt::encode(\"k\", #{}, \"HS512\"), \"HS256\")")["kind"].to_string(),
         "jwt.wrong_algorithm"
     );
-    engine.assert_true(
-        "jwt::decode_unverified(jwt::encode(\"k\", #{ a: 1 }, \"HS512\")).claims.a == 1",
-    );
+    engine.assert_true("jwt::decode_unverified(jwt::encode(\"k\", #{ a: 1 }, \"HS512\")).claims.a == 1");
 }
 
 #[test]
@@ -238,7 +240,9 @@ fn c1_a_long_key_derivation_ends_with_the_run() {
     let deadline = agencysh_client::deadline::Deadline::after(Some(limit));
     let engine = TestEngine::with(|builder| builder.deadline(deadline));
     let begin = std::time::Instant::now();
-    let error = engine.try_eval("crypto::pbkdf2(\"s\", \"p\", 100000000, 65536)").unwrap_err();
+    let error = engine
+        .try_eval("crypto::pbkdf2(\"s\", \"p\", 100000000, 65536)")
+        .unwrap_err();
     assert!(matches!(*error, rhai::EvalAltResult::ErrorTerminated(..)), "{error}");
     assert!(begin.elapsed() < std::time::Duration::from_secs(10));
     for bad in ["0, 1", "1, 0", "-1, 1", "100000001, 1", "1, 65537"] {
@@ -260,7 +264,10 @@ fn r1_bytes_and_salts_have_the_right_length_and_alphabet() {
     let salt = engine.eval_string("random::salt(65536)");
     let seen: std::collections::BTreeSet<char> = salt.chars().collect();
     let punctuation = "!@#$%^&*(){}[]:;<>,.?/|";
-    assert!(seen.iter().all(|c| c.is_ascii_alphanumeric() || punctuation.contains(*c)));
+    assert!(
+        seen.iter()
+            .all(|c| c.is_ascii_alphanumeric() || punctuation.contains(*c))
+    );
     assert_eq!(seen.len(), 62 + punctuation.len());
 }
 
@@ -273,13 +280,14 @@ fn r2_int32_is_never_zero_and_has_32_bits() {
 
 #[test]
 fn r3_ten_thousand_uuids_differ() {
-    let seen = TestEngine::new()
-        .eval("let seen = #{}; for i in 0..10000 { seen[random::uuid_v4()] = (); } seen.keys()");
+    let seen =
+        TestEngine::new().eval("let seen = #{}; for i in 0..10000 { seen[random::uuid_v4()] = (); } seen.keys()");
     let seen: Vec<String> = seen.into_typed_array().unwrap();
     assert_eq!(seen.len(), 10_000);
-    assert!(seen.iter().all(|one| {
-        one.len() == 36 && one.as_bytes()[14] == b'4' && b"89ab".contains(&one.as_bytes()[19])
-    }));
+    assert!(
+        seen.iter()
+            .all(|one| { one.len() == 36 && one.as_bytes()[14] == b'4' && b"89ab".contains(&one.as_bytes()[19]) })
+    );
 }
 
 #[test]
@@ -300,7 +308,9 @@ fn r5_a_seed_does_not_affect_secrets_and_arguments_are_not_modified() {
             "random::seed(7); let a = random::{secret}; random::seed(7); a != random::{secret}"
         ));
     }
-    engine.assert_true("let l = [1, 2, 3, 4, 5]; random::shuffle(l); random::sample(l, 2); random::choose(l); l == [1, 2, 3, 4, 5]");
+    engine.assert_true(
+        "let l = [1, 2, 3, 4, 5]; random::shuffle(l); random::sample(l, 2); random::choose(l); l == [1, 2, 3, 4, 5]",
+    );
     engine.assert_true("let l = random::shuffle([3, 1, 2]); l.sort(); l == [1, 2, 3] && random::sample([], 5) == [] && random::sample([1], 0) == []");
     for bad in ["random::choose([])", "random::sample([1], -1)"] {
         assert_eq!(engine.error_num(bad), 10, "{bad}");
@@ -311,10 +321,8 @@ fn r5_a_seed_does_not_affect_secrets_and_arguments_are_not_modified() {
 fn c5_a_token_has_the_given_claims() {
     let engine = TestEngine::new();
     // the token of another library with the same order of claims
-    let expected =
-        "eyJ0eXAiOiJKV1QiLCJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJhcmFuZ29kYiIsInNlcnZlcl9pZCI6Im5vbmUifQ";
-    let token = engine
-        .eval_string("jwt::encode(\"s\", #{ server_id: \"none\", iss: \"arangodb\" }, \"hs256\")");
+    let expected = "eyJ0eXAiOiJKV1QiLCJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJhcmFuZ29kYiIsInNlcnZlcl9pZCI6Im5vbmUifQ";
+    let token = engine.eval_string("jwt::encode(\"s\", #{ server_id: \"none\", iss: \"arangodb\" }, \"hs256\")");
     assert_eq!(&token[..expected.len()], expected);
     engine.assert_true("jwt::encode(\"\", #{}, \"none\").ends_with(\".\")");
     assert_eq!(
@@ -337,8 +345,17 @@ fn c6_modified_and_malformed_tokens_are_rejected() {
             panic!("{changed}: {claims}");
         }
     }
-    let odd =
-        ["", ".", "..", "a.b.c", "....", "W10.W10.", "bnVsbA.bnVsbA.", "ImEi.ImEi.x", "e30.e30."];
+    let odd = [
+        "",
+        ".",
+        "..",
+        "a.b.c",
+        "....",
+        "W10.W10.",
+        "bnVsbA.bnVsbA.",
+        "ImEi.ImEi.x",
+        "e30.e30.",
+    ];
     for token in odd {
         let error = engine.error(&format!("jwt::decode(\"\", \"{token}\")"));
         assert!(error["kind"].to_string().starts_with("jwt."), "{token}: {error:?}");
@@ -363,9 +380,8 @@ fn c1_rsa_signatures_are_verified_with_their_key_only() {
     let bytes = base64::engine::general_purpose::STANDARD.decode(signature).unwrap();
     let signature = base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(bytes);
     let key = jsonwebtoken::DecodingKey::from_rsa_pem(public).unwrap();
-    let verified = |message: &[u8]| {
-        jsonwebtoken::crypto::verify(&signature, message, &key, jsonwebtoken::Algorithm::RS256)
-    };
+    let verified =
+        |message: &[u8]| jsonwebtoken::crypto::verify(&signature, message, &key, jsonwebtoken::Algorithm::RS256);
     assert!(verified(b"message").unwrap());
     assert!(!verified(b"massage").unwrap_or(false));
     for bad in ["", "text", include_str!("../../../client/src/auth/tests/ec.pem")] {

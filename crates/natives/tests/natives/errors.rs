@@ -29,9 +29,7 @@ fn e2_normalize_accepts_anything() {
 #[test]
 fn e3_an_engine_error_keeps_message_and_line() {
     let engine = TestEngine::new();
-    engine.assert_true(
-        "try { [1][7] } catch (e) { return errors::normalize(e).context.engine.line == 1; }",
-    );
+    engine.assert_true("try { [1][7] } catch (e) { return errors::normalize(e).context.engine.line == 1; }");
 }
 
 #[test]
@@ -45,8 +43,12 @@ fn e4_rethrowing_does_not_change_an_error() {
 #[test]
 fn e6_a_string_instead_of_a_number_raises_10() {
     let engine = TestEngine::new();
-    for script in [r#"time::sleep("1")"#, r#"sleep("1")"#, r#"random::digits("5")"#, "fs::read(5)"]
-    {
+    for script in [
+        r#"time::sleep("1")"#,
+        r#"sleep("1")"#,
+        r#"random::digits("5")"#,
+        "fs::read(5)",
+    ] {
         assert_eq!(engine.error_num(script), 10, "{script}");
     }
     assert!(
@@ -62,15 +64,17 @@ fn e7_an_unknown_option_suggests_a_similar_one() {
     let error = engine.error("fs::list(dir, #{ mising_ok: true })");
     assert_eq!(error["error_num"].as_int(), Ok(10));
     let message = error["message"].to_string();
-    assert!(message.contains("mising_ok") && message.contains("'missing_ok'"), "{message}");
+    assert!(
+        message.contains("mising_ok") && message.contains("'missing_ok'"),
+        "{message}"
+    );
 }
 
 #[test]
 fn e8_error_names_and_numbers_can_be_looked_up() {
     let engine = TestEngine::new();
     engine.assert_true(r#"errors::number_of("HTTP_PRECONDITION_FAILED") == 412"#);
-    engine
-        .assert_true(r#"errors::message_of(36) == "disabled" && errors::message_of(98765) == ()"#);
+    engine.assert_true(r#"errors::message_of(36) == "disabled" && errors::message_of(98765) == ()"#);
     engine.assert_true("errors::BAD_PARAMETER == 10 && errors::DISABLED == 36");
     for (name, number) in [
         ("HTTP_NOT_FOUND", 404),
@@ -151,26 +155,28 @@ fn e6_wrong_types_have_the_same_kind_and_integral_floats_are_integers() {
         assert_eq!(error["kind"].to_string(), "argument.type", "{script}: {error:?}");
     }
     engine.assert_true("random::digits(5.0).len == 5 && random::range(2.0, 2) == 2");
-    engine.assert_true("json::stringify([1], 2.0) == json::stringify([1], 2) && errors::message_of(36.0) == \"disabled\"");
     engine.assert_true(
-        "let n = 3.0; let text = random::digits(n); type_of(n) == \"f64\" && text.len == 3",
+        "json::stringify([1], 2.0) == json::stringify([1], 2) && errors::message_of(36.0) == \"disabled\"",
     );
+    engine.assert_true("let n = 3.0; let text = random::digits(n); type_of(n) == \"f64\" && text.len == 3");
     engine.assert_true("fs::write(dir + \"/m\", \"\"); fs::set_mode(dir + \"/m\", 384.0); true");
 }
 
 #[test]
 fn e2_e3_normalize_always_returns_all_keys_and_keeps_engine_errors() {
     let engine = TestEngine::new();
-    engine.assert_true("let e = errors::normalize(\"oops\"); e.name == \"Error\" && e.message == \"oops\" && e.error_num == ()");
-    engine.assert_true("let e = errors::normalize(5); e.context.value == 5 && e.name == \"Error\"");
     engine.assert_true(
-        "let e = errors::normalize(()); e.context.value == () && \"value\" in e.context",
+        "let e = errors::normalize(\"oops\"); e.name == \"Error\" && e.message == \"oops\" && e.error_num == ()",
     );
+    engine.assert_true("let e = errors::normalize(5); e.context.value == 5 && e.name == \"Error\"");
+    engine.assert_true("let e = errors::normalize(()); e.context.value == () && \"value\" in e.context");
     engine.assert_true(
         "let e = (); try {\n nowhere_to_be_found(); \n} catch (x) { e = errors::normalize(x); }
          e.context.engine.line == 2 && \"nowhere_to_be_found\" in e.context.engine.message && e.name == \"Error\"",
     );
-    engine.assert_true("let a = errors::make(10, \"no\", #{ x: 1 }); let b = errors::normalize(a); a == b && b.context.x == 1");
+    engine.assert_true(
+        "let a = errors::make(10, \"no\", #{ x: 1 }); let b = errors::normalize(a); a == b && b.context.x == 1",
+    );
     engine.assert_true("errors::is_error(errors::make(10, \"x\")) && !errors::is_error(errors::make(10, \"x\"), 11) && !errors::is_error(5)");
     engine.assert_true("errors::text(\"t\") == \"Error: t\" && errors::number_of(\"ERROR_DISABLED\") == 36 && errors::number_of(\"NO\") == ()");
 }

@@ -10,7 +10,11 @@ fn f1_reading_a_missing_file_raises_14_and_a_directory_2() {
     assert_eq!(engine.error_num("fs::read(dir + \"/none\")"), 14);
     let error = engine.error("fs::read(dir)");
     assert_eq!(error["error_num"].as_int(), Ok(2));
-    assert!(error["message"].to_string().contains(&*engine.directory.path().to_string_lossy()));
+    assert!(
+        error["message"]
+            .to_string()
+            .contains(&*engine.directory.path().to_string_lossy())
+    );
 }
 
 #[test]
@@ -37,7 +41,9 @@ fn f4_a_dangling_link_does_not_exist_and_a_directory_is_not_a_file() {
 #[test]
 fn f5_list_is_sorted_and_raises_14_when_missing() {
     let engine = TestEngine::new();
-    engine.assert_true("for n in [\"b\", \"a\", \"C\"] { fs::write(dir + \"/\" + n, \"\"); } fs::list(dir) == [\"C\", \"a\", \"b\"]");
+    engine.assert_true(
+        "for n in [\"b\", \"a\", \"C\"] { fs::write(dir + \"/\" + n, \"\"); } fs::list(dir) == [\"C\", \"a\", \"b\"]",
+    );
     assert_eq!(engine.error_num("fs::list(dir + \"/none\")"), 14);
     engine.assert_true("fs::list(dir + \"/none\", #{ missing_ok: true }) == []");
 }
@@ -53,7 +59,10 @@ fn f6_list_tree_returns_relative_paths_and_does_not_follow_links() {
 #[test]
 fn f7_create_dir_twice_raises_27_and_without_parent_14() {
     let engine = TestEngine::new();
-    assert_eq!(engine.error_num("fs::create_dir(dir + \"/d\"); fs::create_dir(dir + \"/d\")"), 27);
+    assert_eq!(
+        engine.error_num("fs::create_dir(dir + \"/d\"); fs::create_dir(dir + \"/d\")"),
+        27
+    );
     assert_eq!(engine.error_num("fs::create_dir(dir + \"/x/y\")"), 14);
     engine.exec("fs::create_dir_all(dir + \"/e/f\"); fs::create_dir_all(dir + \"/e/f\")");
 }
@@ -81,15 +90,15 @@ fn f12_temp_file_names_are_unique_and_directories_are_created() {
 fn f13_join_normalises() {
     let engine = TestEngine::new();
     engine.assert_true("fs::join(\"a\", \"\", \"./b\", \"../c\") == \"a/c\" && fs::join(\"/\", \"x/\") == \"/x/\" && fs::join([\"\"]) == \".\"");
-    engine.assert_true(
-        "fs::normalize(\"/../a\") == \"/a\" && fs::normalize(\"../../a/..\") == \"../..\"",
-    );
+    engine.assert_true("fs::normalize(\"/../a\") == \"/a\" && fs::normalize(\"../../a/..\") == \"../..\"");
     assert_eq!(engine.error("fs::join(\"a\", 1)")["name"].to_string(), "TypeError");
 }
 
 #[test]
 fn f14_absolute_prepends_the_working_directory() {
-    TestEngine::new().assert_true("fs::absolute(\"\") == fs::current_dir() && fs::absolute(\"a:b\") == fs::current_dir() + \"/a:b\"");
+    TestEngine::new().assert_true(
+        "fs::absolute(\"\") == fs::current_dir() && fs::absolute(\"a:b\") == fs::current_dir() + \"/a:b\"",
+    );
 }
 
 #[test]
@@ -125,8 +134,7 @@ fn f22_modes_are_octal() {
 
 #[test]
 fn f23_adler32_of_abc() {
-    TestEngine::new()
-        .assert_true("fs::write(dir + \"/a\", \"abc\"); fs::adler32(dir + \"/a\") == 38600999");
+    TestEngine::new().assert_true("fs::write(dir + \"/a\", \"abc\"); fs::adler32(dir + \"/a\") == 38600999");
 }
 
 #[test]
@@ -151,9 +159,7 @@ fn f1_invalid_utf8_is_replaced_and_invalid_paths_are_errors() {
         }
         assert_eq!(engine.error_num(&format!("fs::{native}(\"\")")), 14, "{native}");
     }
-    engine.assert_true(
-        "!fs::exists(\"\") && !fs::exists(\"a\\x00b\") && !fs::is_file(\"\") && !fs::is_dir(\"\")",
-    );
+    engine.assert_true("!fs::exists(\"\") && !fs::exists(\"a\\x00b\") && !fs::is_file(\"\") && !fs::is_dir(\"\")");
     let error = engine.error("fs::read(dir + \"/a\\x00b\")");
     assert!(!error["context"].as_map_ref().unwrap().contains_key("errno"));
 }
@@ -166,7 +172,10 @@ fn f2_write_rejects_an_empty_path_and_a_directory() {
     }
     for options in ["", ", #{ atomic: true }"] {
         assert_eq!(engine.error_num(&format!("fs::write(dir, \"x\"{options})")), 2);
-        assert_eq!(engine.error_num(&format!("fs::write(dir + \"/none/x\", \"x\"{options})")), 14);
+        assert_eq!(
+            engine.error_num(&format!("fs::write(dir + \"/none/x\", \"x\"{options})")),
+            14
+        );
     }
     engine.assert_true("fs::append(dir + \"/new\", \"a\"); fs::append(dir + \"/new\", blob(1, 66)); fs::read(dir + \"/new\") == \"aB\"");
     assert_eq!(engine.error_num("fs::write(dir + \"/x\", [1])"), 10);
@@ -175,9 +184,13 @@ fn f2_write_rejects_an_empty_path_and_a_directory() {
 #[test]
 fn f3_an_atomic_write_keeps_mode_and_link() {
     let engine = TestEngine::new();
-    engine.exec("fs::write(dir + \"/a\", \"1\"); fs::set_mode(dir + \"/a\", \"0666\"); fs::symlink(\"a\", dir + \"/l\");
-        fs::write(dir + \"/l\", \"2\", #{ atomic: true, \"sync\": true })");
-    engine.assert_true("fs::is_symlink(dir + \"/l\") && fs::read(dir + \"/a\") == \"2\" && fs::list(dir) == [\"a\", \"l\"]");
+    engine.exec(
+        "fs::write(dir + \"/a\", \"1\"); fs::set_mode(dir + \"/a\", \"0666\"); fs::symlink(\"a\", dir + \"/l\");
+        fs::write(dir + \"/l\", \"2\", #{ atomic: true, \"sync\": true })",
+    );
+    engine.assert_true(
+        "fs::is_symlink(dir + \"/l\") && fs::read(dir + \"/a\") == \"2\" && fs::list(dir) == [\"a\", \"l\"]",
+    );
     assert_eq!(mode(&engine, "a"), 0o666);
     // a new file has the default mode
     engine.exec("fs::write(dir + \"/b\", \"\", #{ atomic: true }); fs::write(dir + \"/c\", \"\")");
@@ -223,9 +236,7 @@ fn f11_a_non_empty_temp_dir_stays_and_a_removed_one_is_recreated() {
 #[test]
 fn f12_a_thousand_names_differ() {
     let engine = TestEngine::new();
-    engine.assert_true(
-        "let seen = #{}; for i in 0..1000 { seen[fs::temp_file()] = (); } seen.len() == 1000",
-    );
+    engine.assert_true("let seen = #{}; for i in 0..1000 { seen[fs::temp_file()] = (); } seen.len() == 1000");
     let name = engine.eval_string("fs::base_name(fs::temp_file())");
     assert!(name.starts_with(&format!("tmp-{}-", std::process::id())), "{name}");
     assert_eq!(engine.error_num("fs::temp_file(\"a\\x00\")"), 10);
@@ -234,13 +245,11 @@ fn f12_a_thousand_names_differ() {
 #[test]
 fn f13_join_accepts_one_to_eight_parts() {
     let engine = TestEngine::new();
+    engine.assert_true("fs::join(\"\") == \".\" && fs::join(\"a/../b\") == \"b\" && fs::join([]) == \".\"");
+    engine.assert_true("fs::join(\"1\", \"2\", \"3\", \"4\", \"5\", \"6\", \"7\", \"8/\") == \"1/2/3/4/5/6/7/8/\"");
     engine.assert_true(
-        "fs::join(\"\") == \".\" && fs::join(\"a/../b\") == \"b\" && fs::join([]) == \".\"",
+        "fs::join(\"\", \"/a\") == \"/a\" && fs::join(\"..\", \"a\") == \"../a\" && fs::join(\"/\", \"..\") == \"/\"",
     );
-    engine.assert_true(
-        "fs::join(\"1\", \"2\", \"3\", \"4\", \"5\", \"6\", \"7\", \"8/\") == \"1/2/3/4/5/6/7/8/\"",
-    );
-    engine.assert_true("fs::join(\"\", \"/a\") == \"/a\" && fs::join(\"..\", \"a\") == \"../a\" && fs::join(\"/\", \"..\") == \"/\"");
     for bad in ["5", "()", "\"a\", 5", "[\"a\", ()]", "\"a\", \"b\", []"] {
         let error = engine.error(&format!("fs::join({bad})"));
         assert_eq!(error["name"].to_string(), "TypeError", "{bad}");
@@ -252,10 +261,15 @@ fn f13_join_accepts_one_to_eight_parts() {
 fn paths_are_split_and_joined_below_a_base() {
     let engine = TestEngine::new();
     engine.assert_true("fs::dir_name(\"/a//b\") == \"/a\" && fs::dir_name(\"//a\") == \"/\" && fs::dir_name(\"a/b/\") == \"a\" && fs::dir_name(\"\") == \".\"");
-    engine.assert_true("fs::base_name(\"a/b/\") == \"b\" && fs::base_name(\"/\") == \"\" && fs::base_name(\"\") == \"\"");
+    engine
+        .assert_true("fs::base_name(\"a/b/\") == \"b\" && fs::base_name(\"/\") == \"\" && fs::base_name(\"\") == \"\"");
     engine.assert_true("fs::safe_join(\"\", \"x\") == \"x\" && fs::safe_join(\"\", \"/x\") == \"x\" && fs::safe_join(\"/b\", \"/x/../y\") == \"/b/y\"");
     for bad in ["..", "../x", "a/../../b", "/..", "x\\x00"] {
-        assert_eq!(engine.error_num(&format!("fs::safe_join(\"/b\", \"{bad}\")")), 10, "{bad}");
+        assert_eq!(
+            engine.error_num(&format!("fs::safe_join(\"/b\", \"{bad}\")")),
+            10,
+            "{bad}"
+        );
     }
 }
 
@@ -315,7 +329,11 @@ fn d4_reading_an_empty_pipe_ends_at_the_deadline() {
         "fs::append(dir + \"/pipe\", \"x\")",
     ] {
         let begin = std::time::Instant::now();
-        assert_eq!(engine.error_num(&format!("time::set_deadline(0.1); {call}")), 36, "{call}");
+        assert_eq!(
+            engine.error_num(&format!("time::set_deadline(0.1); {call}")),
+            36,
+            "{call}"
+        );
         assert!(begin.elapsed() < std::time::Duration::from_secs(10), "{call}");
         engine.exec("time::clear_deadline()");
     }
@@ -332,8 +350,7 @@ fn d4_reading_an_empty_pipe_ends_at_the_deadline() {
 
 #[test]
 fn without_the_file_permission_all_functions_fail() {
-    let engine =
-        TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Files)));
+    let engine = TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Files)));
     for call in [
         "exists(P)",
         "is_file(P)",
@@ -375,5 +392,8 @@ fn without_the_file_permission_all_functions_fail() {
     }
     let download = "http::download(\"http://127.0.0.1:1\", dir + \"/x\")";
     assert_eq!(engine.error_num(download), 11);
-    assert_eq!(engine.error_num("http::get(\"http://127.0.0.1:1\", #{ ca_file: dir })"), 11);
+    assert_eq!(
+        engine.error_num("http::get(\"http://127.0.0.1:1\", #{ ca_file: dir })"),
+        11
+    );
 }

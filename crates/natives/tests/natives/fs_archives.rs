@@ -8,7 +8,8 @@ use zip::write::SimpleFileOptions;
 
 use crate::engine::TestEngine;
 
-const TREE: &str = "fs::create_dir_all(dir + \"/s/a/b\"); fs::create_dir(dir + \"/s/empty\"); fs::write(dir + \"/s/x\", \"1\");
+const TREE: &str =
+    "fs::create_dir_all(dir + \"/s/a/b\"); fs::create_dir(dir + \"/s/empty\"); fs::write(dir + \"/s/x\", \"1\");
     fs::write(dir + \"/s/a/b/ü\", \"2\\x00\");";
 
 /// Writes an archive that `fs::zip` would not create.
@@ -34,7 +35,9 @@ fn f17_nested_names_round_trip() {
          fs::list_tree(dir + \"/new/out\") == fs::list_tree(dir + \"/s\") && fs::read(dir + \"/new/out/a/b/ü\") == \"2\\x00\"",
     );
     engine.assert_true("fs::zip(dir + \"/y\", dir + \"/s\", [\"/x\", \"a/./b/ü\"]); fs::unzip(dir + \"/y\", dir + \"/o\"); fs::list_tree(dir + \"/o\") == [\"a\", \"a/b\", \"a/b/ü\", \"x\"]");
-    engine.assert_true("fs::zip(dir + \"/n\", dir, []); fs::unzip(dir + \"/n\", dir + \"/p\"); fs::list(dir + \"/p\") == []");
+    engine.assert_true(
+        "fs::zip(dir + \"/n\", dir, []); fs::unzip(dir + \"/n\", dir + \"/p\"); fs::list(dir + \"/p\") == []",
+    );
 }
 
 #[test]
@@ -63,7 +66,14 @@ fn f17_a_missing_member_creates_no_archive() {
 fn f17_names_must_be_strings_within_the_directory() {
     let engine = TestEngine::new();
     engine.exec("fs::write(dir + \"/x\", \"1\"); fs::create_dir(dir + \"/d\")");
-    for names in ["[\"../x\"]", "[\"\"]", "[\"/\"]", "[1]", "[\"x\", \"./x\"]", "[\"a\\x00b\"]"] {
+    for names in [
+        "[\"../x\"]",
+        "[\"\"]",
+        "[\"/\"]",
+        "[1]",
+        "[\"x\", \"./x\"]",
+        "[\"a\\x00b\"]",
+    ] {
         assert_eq!(
             engine.error_num(&format!("fs::zip(dir + \"/z\", dir + \"/d/..\", {names})")),
             10,
@@ -80,9 +90,7 @@ fn f17_names_must_be_strings_within_the_directory() {
 #[test]
 fn f18_an_empty_target_is_not_the_root() {
     let engine = TestEngine::new();
-    engine.exec(
-        "fs::write(dir + \"/f18-member\", \"1\"); fs::zip(dir + \"/z\", dir, [\"f18-member\"])",
-    );
+    engine.exec("fs::write(dir + \"/f18-member\", \"1\"); fs::zip(dir + \"/z\", dir, [\"f18-member\"])");
     assert_eq!(engine.error_num("fs::unzip(dir + \"/z\", \"\")"), 10);
     assert!(!Path::new("/f18-member").exists());
 }
@@ -90,16 +98,16 @@ fn f18_an_empty_target_is_not_the_root() {
 #[test]
 fn f17_the_correct_password_is_required() {
     let engine = TestEngine::new();
-    engine.exec(
-        "fs::write(dir + \"/x\", \"top secret\"); fs::zip(dir + \"/z\", dir, [\"x\"], \"right\")",
-    );
+    engine.exec("fs::write(dir + \"/x\", \"top secret\"); fs::zip(dir + \"/z\", dir, [\"x\"], \"right\")");
     for options in ["#{}", "#{ password: \"wrong\" }"] {
         let error = engine.error(&format!("fs::unzip(dir + \"/z\", dir + \"/o\", {options})"));
         assert_eq!(error["kind"].to_string(), "fs.wrong_password", "{options}");
         assert_eq!(error["error_num"].as_int(), Ok(4));
         engine.assert_true("fs::list(dir + \"/o\", #{ missing_ok: true }) == []");
     }
-    engine.assert_true("fs::unzip(dir + \"/z\", dir + \"/o\", #{ password: \"right\" }); fs::read(dir + \"/o/x\") == \"top secret\"");
+    engine.assert_true(
+        "fs::unzip(dir + \"/z\", dir + \"/o\", #{ password: \"right\" }); fs::read(dir + \"/o/x\") == \"top secret\"",
+    );
     // an unneeded password is ignored
     engine.assert_true("fs::zip(dir + \"/y\", dir, [\"x\"]); fs::unzip(dir + \"/y\", dir + \"/p\", #{ password: \"p\" }); fs::exists(dir + \"/p/x\")");
 }
@@ -136,7 +144,9 @@ fn f18_members_that_leave_the_target_are_rejected_before_anything_is_unpacked() 
     }
     craft(&archive, |writer| {
         add(writer, "good", b"1");
-        writer.add_symlink("link", "/etc", SimpleFileOptions::default()).unwrap();
+        writer
+            .add_symlink("link", "/etc", SimpleFileOptions::default())
+            .unwrap();
         add(writer, "link/x", b"2");
     });
     assert_eq!(engine.error_num("fs::unzip(dir + \"/z\", dir + \"/t/o\")"), 10);
@@ -147,14 +157,16 @@ fn f18_members_that_leave_the_target_are_rejected_before_anything_is_unpacked() 
 fn f18_links_in_the_target_are_not_followed() {
     let engine = TestEngine::new();
     craft(&engine.directory.path().join("z"), |writer| add(writer, "a/x", b"new"));
-    engine.exec("fs::create_dir_all(dir + \"/o/b\"); fs::create_dir(dir + \"/away\"); fs::symlink(\"../away\", dir + \"/o/a\")");
-    assert_eq!(engine.error_num("fs::unzip(dir + \"/z\", dir + \"/o\", #{ overwrite: true })"), 10);
-    engine
-        .exec("fs::write(dir + \"/secret\", \"old\"); fs::symlink(\"../secret\", dir + \"/o/x\")");
+    engine.exec(
+        "fs::create_dir_all(dir + \"/o/b\"); fs::create_dir(dir + \"/away\"); fs::symlink(\"../away\", dir + \"/o/a\")",
+    );
     assert_eq!(
-        engine.error_num(
-            "fs::unzip(dir + \"/z\", dir + \"/o\", #{ overwrite: true, flatten: true })"
-        ),
+        engine.error_num("fs::unzip(dir + \"/z\", dir + \"/o\", #{ overwrite: true })"),
+        10
+    );
+    engine.exec("fs::write(dir + \"/secret\", \"old\"); fs::symlink(\"../secret\", dir + \"/o/x\")");
+    assert_eq!(
+        engine.error_num("fs::unzip(dir + \"/z\", dir + \"/o\", #{ overwrite: true, flatten: true })"),
         10
     );
     engine.assert_true("fs::list(dir + \"/away\") == [] && fs::read(dir + \"/secret\") == \"old\"");
@@ -168,12 +180,15 @@ fn f18_flatten_drops_directories() {
     engine.exec(TREE);
     engine.assert_true("fs::zip(dir + \"/z\", dir + \"/s\", fs::list_tree(dir + \"/s\")); fs::unzip(dir + \"/z\", dir + \"/o\", #{ flatten: true }); fs::list_tree(dir + \"/o\") == [\"x\", \"ü\"]");
     // two files with the same name
-    engine.exec(
-        "fs::write(dir + \"/s/a/x\", \"3\"); fs::zip(dir + \"/y\", dir + \"/s\", [\"x\", \"a/x\"])",
+    engine.exec("fs::write(dir + \"/s/a/x\", \"3\"); fs::zip(dir + \"/y\", dir + \"/s\", [\"x\", \"a/x\"])");
+    assert_eq!(
+        engine.error_num("fs::unzip(dir + \"/y\", dir + \"/p\", #{ flatten: true })"),
+        16
     );
-    assert_eq!(engine.error_num("fs::unzip(dir + \"/y\", dir + \"/p\", #{ flatten: true })"), 16);
     engine.assert_true("!fs::exists(dir + \"/p\")");
-    engine.assert_true("fs::unzip(dir + \"/y\", dir + \"/p\", #{ flatten: true, overwrite: true }); fs::read(dir + \"/p/x\") == \"3\"");
+    engine.assert_true(
+        "fs::unzip(dir + \"/y\", dir + \"/p\", #{ flatten: true, overwrite: true }); fs::read(dir + \"/p/x\") == \"3\"",
+    );
 }
 
 #[test]
@@ -193,9 +208,7 @@ fn f18_an_existing_file_raises_16_without_overwrite() {
     );
     // a directory is never replaced by a file
     engine.exec("fs::create_dir_all(dir + \"/q/x\")");
-    assert!([15, 16].contains(
-        &engine.error_num("fs::unzip(dir + \"/z\", dir + \"/q\", #{ overwrite: true })")
-    ));
+    assert!([15, 16].contains(&engine.error_num("fs::unzip(dir + \"/z\", dir + \"/q\", #{ overwrite: true })")));
     engine.assert_true("fs::is_dir(dir + \"/q/x\")");
 }
 
@@ -237,13 +250,16 @@ fn f18_overlapping_and_oversized_archives_are_rejected() {
     });
     assert_eq!(engine.error_num("fs::unzip(dir + \"/z\", dir + \"/o\")"), 4);
     let mut bytes = craft(&archive, |writer| {
-        writer.start_file("x", SimpleFileOptions::default().large_file(true)).unwrap();
+        writer
+            .start_file("x", SimpleFileOptions::default().large_file(true))
+            .unwrap();
         for n in 0..3000 {
             add(writer, &n.to_string(), b"");
         }
     });
-    let offsets: Vec<usize> =
-        (0..bytes.len() - 4).filter(|at| &bytes[*at..*at + 4] == b"PK\x01\x02").collect();
+    let offsets: Vec<usize> = (0..bytes.len() - 4)
+        .filter(|at| &bytes[*at..*at + 4] == b"PK\x01\x02")
+        .collect();
     for at in offsets {
         bytes[at + 24..at + 28].copy_from_slice(&0xffff_fff0_u32.to_le_bytes());
     }

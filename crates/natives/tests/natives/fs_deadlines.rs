@@ -37,9 +37,11 @@ fn engine_with(deadline: &Deadline) -> TestEngine {
 
 /// Checks that a call ends with the error of a deadline or interrupt.
 fn assert_stopped(engine: &TestEngine, call: &str) {
-    let call = ["PIPE", "BIG", "LARGE", "GZIP"].iter().fold(call.to_owned(), |call, word| {
-        call.replace(word, &format!("dir + \"/{}\"", word.to_lowercase()))
-    });
+    let call = ["PIPE", "BIG", "LARGE", "GZIP"]
+        .iter()
+        .fold(call.to_owned(), |call, word| {
+            call.replace(word, &format!("dir + \"/{}\"", word.to_lowercase()))
+        });
     let error = engine.try_eval(&call).expect_err(&call);
     let by_run = matches!(*error, rhai::EvalAltResult::ErrorTerminated(..));
     assert!(by_run || error.to_string().contains("36"), "{call}: {error}");

@@ -25,7 +25,10 @@ fn csv_separator_and_quote_are_configurable() {
         rows("a;'b;c';\"d\"", "#{ separator: \";\", quote: \"'\" }"),
         r#"[["a","b;c","\"d\""]]"#
     );
-    assert_eq!(rows("a\t\"b\n", "#{ separator: \"\\t\", quote: \"\" }"), r#"[["a","\"b"]]"#);
+    assert_eq!(
+        rows("a\t\"b\n", "#{ separator: \"\\t\", quote: \"\" }"),
+        r#"[["a","\"b"]]"#
+    );
     let engine = TestEngine::new();
     engine.exec("fs::write(dir + \"/c\", \"a\")");
     for options in [
@@ -35,11 +38,13 @@ fn csv_separator_and_quote_are_configurable() {
         "quote: \"''\"",
         "separator: \"\\n\"",
     ] {
-        let error =
-            engine.error(&format!("fs::each_csv_row(dir + \"/c\", |r| (), #{{ {options} }})"));
+        let error = engine.error(&format!("fs::each_csv_row(dir + \"/c\", |r| (), #{{ {options} }})"));
         assert_eq!(error["name"].to_string(), "TypeError", "{options}");
     }
-    assert_eq!(engine.error_num("fs::each_csv_row(dir + \"/c\", |r| (), #{ separator: 5 })"), 10);
+    assert_eq!(
+        engine.error_num("fs::each_csv_row(dir + \"/c\", |r| (), #{ separator: 5 })"),
+        10
+    );
     assert_eq!(
         engine.error_num("fs::each_csv_row(dir + \"/c\", |r| (), #{ seperator: \";\" })"),
         10
@@ -83,7 +88,11 @@ fn errors_in_the_callback_are_unchanged_and_end_the_iteration() {
         assert_eq!(engine.error_num(&format!("fs::{native}(dir + \"/none\", |v| ())")), 14);
         assert_eq!(engine.error_num(&format!("fs::{native}(dir, |v| ())")), 2);
         engine.assert_true(&format!("let number = 0; try {{ fs::{native}(dir + \"/f\", |v| fs::read(\"/\")); }} catch (e) {{ number = e.error_num; }} number == 2"));
-        assert!(engine.try_eval(&format!("fs::{native}(dir + \"/f\", |a, b, c| ())")).is_err());
+        assert!(
+            engine
+                .try_eval(&format!("fs::{native}(dir + \"/f\", |a, b, c| ())"))
+                .is_err()
+        );
     }
 }
 

@@ -7,7 +7,10 @@ use crate::fs::mode;
 fn f8_remove_file_and_remove_dir_reject_other_types() {
     let engine = TestEngine::new();
     assert_eq!(engine.error_num("fs::remove_file(dir + \"/none\")"), 14);
-    assert_eq!(engine.error_num("fs::write(dir + \"/f\", \"\"); fs::remove_dir(dir + \"/f\")"), 10);
+    assert_eq!(
+        engine.error_num("fs::write(dir + \"/f\", \"\"); fs::remove_dir(dir + \"/f\")"),
+        10
+    );
     assert_eq!(engine.error_num("fs::remove_dir(dir)"), 2);
 }
 
@@ -51,17 +54,27 @@ fn f15_copy_file_keeps_mode_and_time_and_rejects_an_existing_target() {
 #[test]
 fn f16_rename_does_not_replace_a_directory() {
     let engine = TestEngine::new();
-    assert_eq!(engine.error_num("fs::create_dir(dir + \"/a\"); fs::create_dir(dir + \"/b\"); fs::rename(dir + \"/a\", dir + \"/b\")"), 10);
+    assert_eq!(
+        engine.error_num(
+            "fs::create_dir(dir + \"/a\"); fs::create_dir(dir + \"/b\"); fs::rename(dir + \"/a\", dir + \"/b\")"
+        ),
+        10
+    );
     assert_eq!(engine.error_num("fs::rename(dir + \"/none\", dir + \"/x\")"), 14);
 }
 
 #[test]
 fn f8_errors_of_removals_have_the_type_of_the_path() {
     let engine = TestEngine::new();
-    assert_eq!(engine.error_num("fs::create_dir(dir + \"/d\"); fs::remove_file(dir + \"/d\")"), 2);
+    assert_eq!(
+        engine.error_num("fs::create_dir(dir + \"/d\"); fs::remove_file(dir + \"/d\")"),
+        2
+    );
     assert_eq!(engine.error_num("fs::remove_dir(dir + \"/none\")"), 14);
     assert_eq!(engine.error_num("fs::remove_dir_all(dir + \"/none\", true)"), 14);
-    engine.assert_true("fs::symlink(\"nowhere\", dir + \"/l\"); fs::remove_file(dir + \"/l\"); !fs::is_symlink(dir + \"/l\")");
+    engine.assert_true(
+        "fs::symlink(\"nowhere\", dir + \"/l\"); fs::remove_file(dir + \"/l\"); !fs::is_symlink(dir + \"/l\")",
+    );
 }
 
 #[test]
@@ -78,7 +91,9 @@ fn f9_remove_dir_all_removes_nothing_if_the_temporary_directory_is_the_root() {
 #[test]
 fn f10_a_link_with_a_trailing_slash_is_still_a_link() {
     let engine = TestEngine::new();
-    engine.exec("fs::create_dir(dir + \"/keep\"); fs::write(dir + \"/keep/x\", \"\"); fs::symlink(\"keep\", dir + \"/l\")");
+    engine.exec(
+        "fs::create_dir(dir + \"/keep\"); fs::write(dir + \"/keep/x\", \"\"); fs::symlink(\"keep\", dir + \"/l\")",
+    );
     for path in ["/l", "/l/", "/l//"] {
         for native in ["remove_dir_all(P, true)", "remove_dir(P)"] {
             let call = native.replace('P', &format!("dir + \"{path}\""));
@@ -96,17 +111,16 @@ fn f15_a_copy_keeps_mode_and_time_even_when_read_only() {
     let file = std::fs::File::open(engine.directory.path().join("a")).unwrap();
     let then = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_000_000_000);
     file.set_modified(then).unwrap();
-    engine.assert_true(
-        "fs::copy_file(dir + \"/a\", dir + \"/b\"); fs::mtime(dir + \"/b\") == 1000000000.0",
-    );
+    engine.assert_true("fs::copy_file(dir + \"/a\", dir + \"/b\"); fs::mtime(dir + \"/b\") == 1000000000.0");
     assert_eq!(mode(&engine, "b"), 0o440);
-    for call in ["copy_file(dir + \"/none\", dir + \"/x\")", "copy_file(dir, dir + \"/x\")"] {
+    for call in [
+        "copy_file(dir + \"/none\", dir + \"/x\")",
+        "copy_file(dir, dir + \"/x\")",
+    ] {
         assert_eq!(engine.error_num(&format!("fs::{call}")), 10, "{call}");
     }
     assert_eq!(
-        engine.error_num(
-            "fs::symlink(\"nowhere\", dir + \"/l\"); fs::copy_file(dir + \"/a\", dir + \"/l\")"
-        ),
+        engine.error_num("fs::symlink(\"nowhere\", dir + \"/l\"); fs::copy_file(dir + \"/a\", dir + \"/l\")"),
         10
     );
     engine.assert_true("!fs::exists(dir + \"/nowhere\")");
@@ -121,9 +135,7 @@ fn copy_dir_copies_links_as_links_and_rejects_its_own_subfolder() {
     );
     assert_eq!(engine.error_num("fs::copy_dir(dir + \"/a\", dir + \"/a/b/new\")"), 10);
     assert_eq!(engine.error_num("fs::copy_dir(dir + \"/a\", dir + \"/c\")"), 10);
-    engine.assert_true(
-        "fs::copy_dir(dir + \"/a/b/x\", dir + \"/f\"); fs::read(dir + \"/f\") == \"1\"",
-    );
+    engine.assert_true("fs::copy_dir(dir + \"/a/b/x\", dir + \"/f\"); fs::read(dir + \"/f\") == \"1\"");
 }
 
 #[cfg(target_os = "linux")]
@@ -131,7 +143,9 @@ fn copy_dir_copies_links_as_links_and_rejects_its_own_subfolder() {
 fn f16_rename_works_across_file_systems() {
     use std::os::unix::fs::MetadataExt as _;
     let engine = TestEngine::new();
-    let Ok(other) = tempfile::tempdir_in("/dev/shm") else { return };
+    let Ok(other) = tempfile::tempdir_in("/dev/shm") else {
+        return;
+    };
     let device = |path: &std::path::Path| std::fs::metadata(path).unwrap().dev();
     if device(other.path()) == device(engine.directory.path()) {
         return;
@@ -149,7 +163,9 @@ fn f16_rename_works_across_file_systems() {
 fn f16_a_failed_move_across_file_systems_changes_nothing() {
     use std::os::unix::fs::MetadataExt as _;
     let engine = TestEngine::new();
-    let Ok(other) = tempfile::tempdir_in("/dev/shm") else { return };
+    let Ok(other) = tempfile::tempdir_in("/dev/shm") else {
+        return;
+    };
     let device = |path: &std::path::Path| std::fs::metadata(path).unwrap().dev();
     if device(other.path()) == device(engine.directory.path()) {
         return;
@@ -158,9 +174,15 @@ fn f16_a_failed_move_across_file_systems_changes_nothing() {
     engine.exec("fs::create_dir(dir + \"/d\"); fs::write(dir + \"/d/a\", \"1\")");
     let pipe = engine.directory.path().join("d/pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
-    assert_eq!(engine.error_num(&format!("fs::rename(dir + \"/d\", \"{shown}/d\")")), 10);
+    assert_eq!(
+        engine.error_num(&format!("fs::rename(dir + \"/d\", \"{shown}/d\")")),
+        10
+    );
     engine.exec(&format!("fs::write(\"{shown}/f\", \"old\")"));
-    assert_eq!(engine.error_num(&format!("fs::rename(dir + \"/d/pipe\", \"{shown}/f\")")), 10);
+    assert_eq!(
+        engine.error_num(&format!("fs::rename(dir + \"/d/pipe\", \"{shown}/f\")")),
+        10
+    );
     engine.assert_true(&format!("fs::list(\"{shown}\") == [\"f\"] && fs::read(\"{shown}/f\") == \"old\" && fs::list(dir + \"/d\") == [\"a\", \"pipe\"]"));
 }
 

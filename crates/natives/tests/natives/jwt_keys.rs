@@ -33,7 +33,10 @@ const CLAIMS: &str = r#"#{ iss: "arangodb", server_id: "none" }"#;
 
 fn error_kind(script: &str) -> String {
     let error = TestEngine::new().error(script);
-    assert!(!error["message"].to_string().contains("-----"), "the key is in the message");
+    assert!(
+        !error["message"].to_string().contains("-----"),
+        "the key is in the message"
+    );
     error["kind"].to_string()
 }
 
@@ -42,7 +45,9 @@ fn tokens_of_pyjwt_are_accepted_unless_modified() {
     let engine = TestEngine::new();
     for (keys, token) in [([RSA, RSA_PUBLIC], PYJWT_RS256), ([EC, EC_PUBLIC], PYJWT_ES256)] {
         let parts: Vec<&str> = token.split('.').collect();
-        let [header, claims, signature] = parts[..] else { panic!("{token}") };
+        let [header, claims, signature] = parts[..] else {
+            panic!("{token}")
+        };
 
         for key in keys {
             engine.assert_true(&format!("jwt::decode({key:?}, {token:?}) == {CLAIMS}"));
@@ -77,8 +82,7 @@ fn a_private_key_signs_with_its_algorithm() {
 fn a_public_key_is_never_a_secret_of_hmac() {
     let forge = |secret: &[u8]| {
         let claims = serde_json::json!({"admin": true});
-        jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(secret))
-            .unwrap()
+        jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(secret)).unwrap()
     };
 
     for public in [RSA_PUBLIC, EC_PUBLIC] {
@@ -111,9 +115,18 @@ fn unsuitable_keys_are_errors() {
         (format!("jwt::encode({RSA_1024:?}, #{{}})"), "jwt.bad_key"),
         (format!("jwt::encode({:?}, #{{}})", &EC[..80]), "jwt.bad_key"),
         (format!("jwt::encode({EC:?}, #{{}}, \"RS256\")"), "jwt.wrong_algorithm"),
-        ("jwt::encode(\"secret\", #{}, \"ES256\")".to_owned(), "jwt.wrong_algorithm"),
-        (format!("jwt::decode(\"secret\", {PYJWT_RS256:?})"), "jwt.wrong_algorithm"),
-        (format!("jwt::decode({RSA_PUBLIC:?}, {PYJWT_ES256:?})"), "jwt.wrong_algorithm"),
+        (
+            "jwt::encode(\"secret\", #{}, \"ES256\")".to_owned(),
+            "jwt.wrong_algorithm",
+        ),
+        (
+            format!("jwt::decode(\"secret\", {PYJWT_RS256:?})"),
+            "jwt.wrong_algorithm",
+        ),
+        (
+            format!("jwt::decode({RSA_PUBLIC:?}, {PYJWT_ES256:?})"),
+            "jwt.wrong_algorithm",
+        ),
     ] {
         assert_eq!(error_kind(&call), kind, "{call}");
     }

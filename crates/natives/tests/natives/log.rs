@@ -28,37 +28,30 @@ fn l1_a_line_has_time_pid_level_topic_and_message_in_this_order() {
 
 #[test]
 fn l2_the_default_topic_is_general() {
-    let lines = logged(
-        r#"log::set_level("agency=debug"); log::info("a"); log::at("debug", "agency", "b")"#,
-    );
-    let seen: Vec<(&str, &str)> =
-        lines.iter().map(|l| (l.topic.as_str(), l.message.as_str())).collect();
+    let lines = logged(r#"log::set_level("agency=debug"); log::info("a"); log::at("debug", "agency", "b")"#);
+    let seen: Vec<(&str, &str)> = lines.iter().map(|l| (l.topic.as_str(), l.message.as_str())).collect();
     assert_eq!(seen, [("general", "a"), ("agency", "b")]);
 }
 
 #[test]
 fn l3_lines_below_the_level_are_not_written() {
-    assert!(
-        logged(r#"log::at("debug", "x"); log::info("requests", "y"); log::trace("z")"#).is_empty()
-    );
+    assert!(logged(r#"log::at("debug", "x"); log::info("requests", "y"); log::trace("z")"#).is_empty());
 }
 
 #[test]
 fn l4_a_level_alone_changes_general_and_all_changes_all_topics() {
     let engine = TestEngine::new();
+    engine.assert_true(r#"log::set_level("warning"); log::level() == "WARNING" && log::level("agency") == "INFO""#);
     engine.assert_true(
-        r#"log::set_level("warning"); log::level() == "WARNING" && log::level("agency") == "INFO""#,
+        r#"log::set_level("all=warning"); log::level("agency") == "WARNING" && log::level("views") == "WARNING""#,
     );
-    engine.assert_true(r#"log::set_level("all=warning"); log::level("agency") == "WARNING" && log::level("views") == "WARNING""#);
 }
 
 #[test]
 fn l5_initial_levels() {
     let engine = TestEngine::new();
     assert_eq!(
-        engine.eval_string(
-            r#"log::level("requests") + log::level("agencystore") + log::level("agency")"#
-        ),
+        engine.eval_string(r#"log::level("requests") + log::level("agencystore") + log::level("agency")"#),
         "FATALWARNINGINFO"
     );
 }

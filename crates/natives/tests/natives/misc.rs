@@ -13,7 +13,9 @@ fn n1_a_port_is_free_once_its_listener_closes() {
     let engine = TestEngine::new();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
-    engine.assert_true(&format!("!net::port_free({port}) && !net::port_free(\"tcp://127.0.0.1:{port}\") && net::can_connect({port})"));
+    engine.assert_true(&format!(
+        "!net::port_free({port}) && !net::port_free(\"tcp://127.0.0.1:{port}\") && net::can_connect({port})"
+    ));
     drop(listener);
     // another test may have the port for a while, or be starting a program with a copy of the socket
     let is_free = format!("net::port_free({port}) && !net::can_connect({port}, 1)");
@@ -33,10 +35,11 @@ fn n1_a_unix_socket_is_checked_without_creating_it() {
     let engine = TestEngine::new();
     engine.assert_true("net::port_free(`unix://${dir}/s`) && net::port_free(`unix://${dir}/s`) && fs::list(dir) == []");
     let listener = UnixListener::bind(engine.directory.path().join("s")).unwrap();
-    engine.assert_true("!net::port_free(`unix://${dir}/s`) && !net::port_free(`unix://${dir}/no/s`) && fs::list(dir) == [\"s\"]");
+    engine.assert_true(
+        "!net::port_free(`unix://${dir}/s`) && !net::port_free(`unix://${dir}/no/s`) && fs::list(dir) == [\"s\"]",
+    );
     drop(listener);
-    let closed =
-        TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Files)));
+    let closed = TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Files)));
     assert_eq!(closed.error_num("net::port_free(`unix://${dir}/s`)"), 11);
 }
 
@@ -44,7 +47,9 @@ fn n1_a_unix_socket_is_checked_without_creating_it() {
 fn n2_a_free_port_is_not_in_the_excluded_ones() {
     let engine = TestEngine::new();
     // below the ephemeral ports, which other tests get
-    engine.assert_true("let p = net::find_free_port(30000, 32000, [30001]); p >= 30000 && p <= 32000 && net::port_free(p)");
+    engine.assert_true(
+        "let p = net::find_free_port(30000, 32000, [30001]); p >= 30000 && p <= 32000 && net::port_free(p)",
+    );
     assert_eq!(engine.error_num("net::find_free_port(30000, 30000, [30000])"), 4);
     assert_eq!(engine.error_num("net::find_free_port(5, 1)"), 10);
 }
@@ -52,9 +57,13 @@ fn n2_a_free_port_is_not_in_the_excluded_ones() {
 #[test]
 fn n3_ip_versions() {
     let engine = TestEngine::new();
-    for (text, version) in
-        [("1.2.3.4", 4), ("01.2.3.4", 0), ("::1", 6), ("::ffff:1.2.3.4", 6), ("x", 0)]
-    {
+    for (text, version) in [
+        ("1.2.3.4", 4),
+        ("01.2.3.4", 0),
+        ("::1", 6),
+        ("::ffff:1.2.3.4", 6),
+        ("x", 0),
+    ] {
         engine.assert_true(&format!("net::ip_version(\"{text}\") == {version}"));
     }
 }
@@ -64,16 +73,16 @@ fn z1_a_variable_is_set_for_its_run_only() {
     let engine = TestEngine::new();
     engine.assert_true("env::set(\"AGENCYSH_TEST_Z1\", 5); env::get(\"AGENCYSH_TEST_Z1\") == \"5\" && \"AGENCYSH_TEST_Z1\" in env::all()");
     TestEngine::new().assert_true("env::get(\"AGENCYSH_TEST_Z1\") == ()");
-    engine.assert_true("env::set(\"AGENCYSH_TEST_Z1\", ()); env::get(\"AGENCYSH_TEST_Z1\", 7) == 7 && !env::has(\"AGENCYSH_TEST_Z1\")");
+    engine.assert_true(
+        "env::set(\"AGENCYSH_TEST_Z1\", ()); env::get(\"AGENCYSH_TEST_Z1\", 7) == 7 && !env::has(\"AGENCYSH_TEST_Z1\")",
+    );
     for bad in ["\"\"", "\"a=b\"", "\"a\\x00\""] {
         assert_eq!(engine.error_num(&format!("env::set({bad}, \"x\")")), 10);
     }
     assert_eq!(engine.error_num("env::set(\"A\", [])"), 10);
     assert_eq!(
-        TestEngine::with(|builder| {
-            builder.permissions(Permissions::all().deny(Permission::Environment))
-        })
-        .error_num("env::get(\"PATH\")"),
+        TestEngine::with(|builder| { builder.permissions(Permissions::all().deny(Permission::Environment)) })
+            .error_num("env::get(\"PATH\")"),
         11
     );
 }
@@ -82,7 +91,10 @@ fn z1_a_variable_is_set_for_its_run_only() {
 fn z2_arguments_keep_their_dashes() {
     let words = vec!["-x".to_owned(), "--y".to_owned(), "3".to_owned()];
     TestEngine::with(|builder| NativeContextBuilder {
-        invocation: Invocation { arguments: words, ..Invocation::default() },
+        invocation: Invocation {
+            arguments: words,
+            ..Invocation::default()
+        },
         ..builder
     })
     .assert_true("env::args() == [\"-x\", \"--y\", \"3\"]");
@@ -161,18 +173,23 @@ fn v3_invalid_velocypack_raises_10_with_the_offset() {
     );
     let error = engine.error("vpack::decode(blob(1, 0x31) + blob(1, 0x1d))");
     assert_eq!(error["kind"].to_string(), "vpack.trailing");
-    let error =
-        engine.error("vpack::decode(blob(1, 0x13) + blob(1, 4) + blob(1, 0xc0) + blob(1, 1))");
+    let error = engine.error("vpack::decode(blob(1, 0x13) + blob(1, 4) + blob(1, 0xc0) + blob(1, 1))");
     assert_eq!(error["kind"].to_string(), "vpack.no_json_form");
     let message = error["message"].to_string();
     assert!(message.contains("binary data (type 0xc0) at offset 2"), "{message}");
-    assert_eq!(engine.error("vpack::decode(\"x\")")["kind"].to_string(), "argument.type");
+    assert_eq!(
+        engine.error("vpack::decode(\"x\")")["kind"].to_string(),
+        "argument.type"
+    );
 }
 
 #[test]
 fn v2_nan_becomes_null_and_functions_raise_10() {
     let engine = TestEngine::new();
-    assert_eq!(engine.eval_string("json::stringify([0.0 / 0.0, (), 2.0])"), "[null,null,2.0]");
+    assert_eq!(
+        engine.eval_string("json::stringify([0.0 / 0.0, (), 2.0])"),
+        "[null,null,2.0]"
+    );
     assert_eq!(engine.error_num("json::stringify(|x| x)"), 10);
 }
 
@@ -192,7 +209,10 @@ fn v4_any_top_level_value_is_parsed_and_invalid_json_raises_37_with_its_location
 fn v5_reserved_words_are_valid_keys() {
     let engine = TestEngine::new();
     let text = r#"{"default":3,"in":2,"new":1}"#;
-    assert_eq!(engine.eval_string(&format!("json::stringify(json::parse(`{text}`))")), text);
+    assert_eq!(
+        engine.eval_string(&format!("json::stringify(json::parse(`{text}`))")),
+        text
+    );
     engine.assert_true(&format!("json::parse(`{text}`)[\"new\"] == 1"));
 }
 
@@ -200,7 +220,9 @@ fn v5_reserved_words_are_valid_keys() {
 fn values_are_read_and_replaced_by_path() {
     let engine = TestEngine::new();
     engine.assert_true("json::get([#{ a: 5 }], [0, \"a\"]) == 5 && json::get(5, \"/x\") == ()");
-    engine.assert_true("json::equal(json::set([1], [1], 2), [1, 2]) && json::equal(json::set((), \"/a/b\", 1), #{ a: #{ b: 1 } })");
+    engine.assert_true(
+        "json::equal(json::set([1], [1], 2), [1, 2]) && json::equal(json::set((), \"/a/b\", 1), #{ a: #{ b: 1 } })",
+    );
     assert_eq!(engine.error_num("json::set([1], [5], 2)"), 10);
     assert_eq!(engine.error_num("json::get(#{}, 5)"), 10);
 }
@@ -215,7 +237,10 @@ fn t1_t2_compact_and_pretty_have_the_same_tokens() {
     assert_eq!(engine.eval_string("term::compact([]) + term::compact(#{})"), "[ ]{ }");
     let pretty = engine.eval_string("term::pretty(#{a: 1, b: [1, \"x\"], c: []})");
     let joined: String = pretty.lines().map(str::trim_start).collect();
-    assert_eq!(joined, engine.eval_string("term::compact(#{a: 1, b: [1, \"x\"], c: []})"));
+    assert_eq!(
+        joined,
+        engine.eval_string("term::compact(#{a: 1, b: [1, \"x\"], c: []})")
+    );
 }
 
 #[test]
@@ -229,7 +254,9 @@ fn t3_print_joins_with_spaces_and_prints_strings_unquoted() {
 fn t4_escape_sequences_need_colors_enabled() {
     let engine = TestEngine::new();
     engine.assert_true("term::color(\"bold_red\") == \"\"");
-    engine.assert_true("term::set_color(true); term::color(\"bold_red\") == \"\\x1b[1;31m\" && term::color(\"reset\") == \"\\x1b[0m\"");
+    engine.assert_true(
+        "term::set_color(true); term::color(\"bold_red\") == \"\\x1b[1;31m\" && term::color(\"reset\") == \"\\x1b[0m\"",
+    );
     assert_eq!(engine.error_num("term::color(\"pink\")"), 10);
 }
 
@@ -237,8 +264,7 @@ fn t4_escape_sequences_need_colors_enabled() {
 fn t5_capture_restores_the_output_after_an_error() {
     let engine = TestEngine::new();
     engine.assert_true("term::capture(|| { print(1); term::write(\"x\"); }) == \"1\\nx\"");
-    engine
-        .exec("try { term::capture(|| { print(\"lost\"); throw 1; }) } catch { } print(\"seen\")");
+    engine.exec("try { term::capture(|| { print(\"lost\"); throw 1; }) } catch { } print(\"seen\")");
     assert_eq!(*engine.output.lock().unwrap(), "seen\n");
 }
 
@@ -247,13 +273,23 @@ fn v4_json_accepts_extreme_values_and_rejects_invalid_ones() {
     let engine = TestEngine::new();
     engine.assert_true("json::parse(`{\"a\":1,\"a\":2}`).a == 2");
     engine.assert_true("json::parse(\"-0\") == 0 && json::parse(\" [ ] \") == []");
-    for bad in
-        ["", "1e400", "01", "[1,]", "{\"a\":1", "\\\"\\\\ud800\\\"", "NaN", "1 2", "1\\ufeff"]
-    {
-        let error =
-            engine.error(&format!("json::parse(\"{}\")", bad.replace("{\"a\"", "{\\\"a\\\"")));
+    for bad in [
+        "",
+        "1e400",
+        "01",
+        "[1,]",
+        "{\"a\":1",
+        "\\\"\\\\ud800\\\"",
+        "NaN",
+        "1 2",
+        "1\\ufeff",
+    ] {
+        let error = engine.error(&format!("json::parse(\"{}\")", bad.replace("{\"a\"", "{\\\"a\\\"")));
         assert_eq!(error["error_num"].as_int(), Ok(37), "{bad}");
-        assert!(error["message"].to_string().contains("line 1 column"), "{bad}: {error:?}");
+        assert!(
+            error["message"].to_string().contains("line 1 column"),
+            "{bad}: {error:?}"
+        );
     }
     let nested = |levels: usize| format!("{}{}", "[".repeat(levels), "]".repeat(levels));
     engine.assert_true(&format!("json::stringify(json::parse(`{0}`)) == `{0}`", nested(200)));
@@ -295,9 +331,14 @@ fn n1_addresses_are_distinguished() {
     engine.assert_true(&format!(
         "net::can_connect(\"localhost:{port}\") && !net::port_free(\"localhost:{port}\")"
     ));
-    engine.assert_true("!net::can_connect(\"no-such-host.invalid:80\") && !net::can_connect(1, 0) && !net::can_connect(1, -5)");
+    engine.assert_true(
+        "!net::can_connect(\"no-such-host.invalid:80\") && !net::can_connect(1, 0) && !net::can_connect(1, -5)",
+    );
     assert_eq!(engine.error_num("net::port_free(\"no-such-host.invalid:80\")"), 10);
-    assert_eq!(engine.error_num("time::set_deadline(0.001); sleep(1); net::can_connect(1)"), 36);
+    assert_eq!(
+        engine.error_num("time::set_deadline(0.001); sleep(1); net::can_connect(1)"),
+        36
+    );
 }
 
 #[test]

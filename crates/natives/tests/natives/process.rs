@@ -13,8 +13,7 @@ use crate::engine::TestEngine;
 use crate::wait::wait_until;
 
 /// A child that exits when its stdin is closed, at the latest with the run.
-const RUNNING_CHILD: &str =
-    "let child = process::start(\"cat\", [], #{ stdin: \"pipe\", stdout: \"null\" });";
+const RUNNING_CHILD: &str = "let child = process::start(\"cat\", [], #{ stdin: \"pipe\", stdout: \"null\" });";
 
 /// A child that ignores SIGTERM and prints `ready` when it does.
 const IGNORING_SIGTERM: &str = "let child = process::start(\"sh\", [\"-c\", \"trap '' TERM; echo ready; read x\"], \
@@ -80,7 +79,10 @@ fn p4_a_timeout_leaves_the_child_running() {
          first.status == \"TIMEOUT\" && second.status == \"RUNNING\" && third.status == \"TERMINATED\""
     ));
     let lasted = begin.elapsed();
-    assert!(lasted >= Duration::from_millis(200) && lasted < Duration::from_secs(30), "{lasted:?}");
+    assert!(
+        lasted >= Duration::from_millis(200) && lasted < Duration::from_secs(30),
+        "{lasted:?}"
+    );
 }
 
 #[test]
@@ -90,8 +92,7 @@ fn p5_run_returns_exit_code_and_exact_output() {
         "let r = process::run(\"sh\", [\"-c\", \"printf 'a\\\\n b'; printf ü >&2; exit 4\"], #{ capture: true }); \
          r == #{ pid: r.pid, status: \"TERMINATED\", exit: 4, stdout: \"a\\n b\", stderr: \"ü\" }",
     );
-    engine
-        .assert_true("let r = process::run(\"true\", []); r.exit == 0 && \"stdout\" in r == false");
+    engine.assert_true("let r = process::run(\"true\", []); r.exit == 0 && \"stdout\" in r == false");
 }
 
 #[test]
@@ -138,8 +139,7 @@ fn p5_run_does_not_wait_for_unread_input_or_grandchildren() {
 #[test]
 fn p5_output_above_the_limit_is_an_error_with_the_pid() {
     let engine = TestEngine::new();
-    let error = engine
-        .error("process::run(\"head\", [\"-c\", 70000000, \"/dev/zero\"], #{ capture: true })");
+    let error = engine.error("process::run(\"head\", [\"-c\", 70000000, \"/dev/zero\"], #{ capture: true })");
     assert_eq!(error["kind"].to_string(), "process.too_much_output");
     let context = error["context"].clone().cast::<rhai::Map>();
     engine.exec(&format!("process::kill({}, 9)", context["pid"]));
@@ -162,7 +162,11 @@ fn p6_a_failed_start_raises_an_error_and_leaves_no_child() {
     engine.exec("fs::write(dir + \"/plain\", \"x\"); fs::write(dir + \"/invalid\", \"\\x00\\x01\"); fs::set_mode(dir + \"/invalid\", \"0755\")");
     for unusable in ["/plain", "/invalid", ""] {
         let error = engine.error(&format!("process::start(dir + \"{unusable}\", [])"));
-        assert_eq!(error["kind"].to_string(), "process.not_started", "{unusable}: {error:?}");
+        assert_eq!(
+            error["kind"].to_string(),
+            "process.not_started",
+            "{unusable}: {error:?}"
+        );
         assert_eq!(error["name"].to_string(), "Error", "{unusable}");
     }
     let error = engine.error("process::run(\"true\", [], #{ cwd: dir + \"/no\" })");
@@ -295,7 +299,11 @@ fn own_sockets_and_pipes() -> Vec<String> {
         let link = std::fs::read_link(entry.path()).ok()?.to_string_lossy().into_owned();
         let facts = Path::new("/proc/self/fdinfo").join(entry.file_name());
         let facts = std::fs::read_to_string(facts).ok()?;
-        let flags = facts.lines().find_map(|line| line.strip_prefix("flags:"))?.trim().to_owned();
+        let flags = facts
+            .lines()
+            .find_map(|line| line.strip_prefix("flags:"))?
+            .trim()
+            .to_owned();
         let own = u32::from_str_radix(&flags, 8).ok()? & CLOSED_IN_CHILDREN != 0;
         (own && (link.starts_with("socket:") || link.starts_with("pipe:"))).then_some(link)
     };
@@ -312,7 +320,10 @@ fn p10_a_child_that_ignores_sigterm_is_killed_after_the_grace_period() {
     ));
     let lasted = begin.elapsed();
     // the default grace period is 13 s
-    assert!(lasted >= Duration::from_millis(300) && lasted < Duration::from_secs(12), "{lasted:?}");
+    assert!(
+        lasted >= Duration::from_millis(300) && lasted < Duration::from_secs(12),
+        "{lasted:?}"
+    );
 }
 
 #[test]
@@ -384,7 +395,11 @@ fn p12_process_groups_are_rejected_and_exited_processes_not_found() {
         ));
     }
     for bad in ["-1", "65", "9223372036854775807", "\"TERM\"", "40"] {
-        assert_eq!(engine.error_num(&format!("process::kill(2147483647, {bad})")), 10, "{bad}");
+        assert_eq!(
+            engine.error_num(&format!("process::kill(2147483647, {bad})")),
+            10,
+            "{bad}"
+        );
     }
 }
 
@@ -402,7 +417,11 @@ fn p12_a_foreign_process_is_signalled_but_not_awaited() {
     engine.assert_true(&format!(
         "process::resume({pid}) && process::kill({pid}).status == \"TERMINATED\""
     ));
-    assert_eq!(other.wait().unwrap().signal(), Some(15), "its exit status is still available");
+    assert_eq!(
+        other.wait().unwrap().signal(),
+        Some(15),
+        "its exit status is still available"
+    );
     engine.assert_true(&format!("process::kill({pid}).status == \"NOT-FOUND\""));
 }
 
@@ -414,9 +433,7 @@ fn p13_children_returns_running_children() {
          list.len == 1 && list[0].pid == child.pid && list[0].status == \"RUNNING\" \
          && list[0].executable == \"cat\" && list[0].arguments == [\"cat\"]"
     ));
-    engine.assert_true(
-        "for child in process::children() { process::kill(child.pid); } process::children() == []",
-    );
+    engine.assert_true("for child in process::children() { process::kill(child.pid); } process::children() == []");
     engine.assert_true("process::run(\"true\", []); process::children() == []");
 }
 
@@ -444,7 +461,11 @@ fn set_priority_changes_the_nice_value() {
          || fs::read(`/proc/${{child.pid}}/stat`).split(\" \")[18] == \"15\""
     ));
     for bad in ["20", "-21", "9223372036854775807", "1.5"] {
-        assert_eq!(engine.error_num(&format!("process::set_priority(1, {bad})")), 10, "{bad}");
+        assert_eq!(
+            engine.error_num(&format!("process::set_priority(1, {bad})")),
+            10,
+            "{bad}"
+        );
     }
     assert_eq!(engine.error_num("process::set_priority(2147483647, 1)"), 1203);
 }
@@ -536,16 +557,22 @@ fn streams_can_be_redirected_to_files() {
         "#{ timeout: \"1\" }",
         "#{ input: 5 }",
     ] {
-        assert_eq!(engine.error_num(&format!("process::run(\"true\", [], {bad})")), 10, "{bad}");
+        assert_eq!(
+            engine.error_num(&format!("process::run(\"true\", [], {bad})")),
+            10,
+            "{bad}"
+        );
     }
     assert_eq!(engine.error_num("process::start(\"true\", [], #{ timeout: 1 })"), 10);
     assert_eq!(
         engine.error_num("process::run(\"true\", [], #{ stdin: #{ file: dir + \"/no\" } })"),
         14
     );
-    assert_eq!(engine.error_num("process::run(\"true\", [], #{ stdout: #{ file: dir } })"), 2);
-    let closed =
-        TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Files)));
+    assert_eq!(
+        engine.error_num("process::run(\"true\", [], #{ stdout: #{ file: dir } })"),
+        2
+    );
+    let closed = TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Files)));
     assert_eq!(
         closed.error_num("process::run(\"true\", [], #{ stdout: #{ file: dir + \"/x\" } })"),
         11
@@ -563,9 +590,7 @@ fn new_group_creates_a_process_group() {
 
 #[test]
 fn p18_without_the_process_permission_all_but_four_functions_raise_11() {
-    let engine = TestEngine::with(|builder| {
-        builder.permissions(Permissions::all().deny(Permission::Processes))
-    });
+    let engine = TestEngine::with(|builder| builder.permissions(Permissions::all().deny(Permission::Processes)));
     for call in [
         "start(\"true\", [])",
         "start(\"true\", [], #{})",
@@ -594,7 +619,9 @@ fn p18_without_the_process_permission_all_but_four_functions_raise_11() {
         assert_eq!(error["error_num"].as_int(), Ok(11), "{call}");
         assert_eq!(error["kind"].to_string(), "permission.processes", "{call}");
     }
-    engine.assert_true("process::id() > 0 && process::to_argv(#{}) == [] && process::parse_argv([]) == #{} && process::SIGHUP == 1");
+    engine.assert_true(
+        "process::id() > 0 && process::to_argv(#{}) == [] && process::parse_argv([]) == #{} && process::SIGHUP == 1",
+    );
 }
 
 #[test]
@@ -614,8 +641,7 @@ fn children_outlive_the_run() {
     let pid = engine.eval("process::start(\"sleep\", [60]).pid").as_int().unwrap();
     drop(engine);
     assert!(!is_gone(pid));
-    nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid.try_into().unwrap()), Signal::SIGKILL)
-        .unwrap();
+    nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid.try_into().unwrap()), Signal::SIGKILL).unwrap();
 }
 
 #[test]
@@ -627,5 +653,7 @@ fn signals_have_names() {
     for bad in ["0", "65", "-1"] {
         assert_eq!(engine.error_num(&format!("process::signal_name({bad})")), 10);
     }
-    engine.assert_true("[process::SIGTERM, process::SIGKILL, process::SIGABRT, process::SIGINT, process::SIGHUP] == [15, 9, 6, 2, 1]");
+    engine.assert_true(
+        "[process::SIGTERM, process::SIGKILL, process::SIGABRT, process::SIGINT, process::SIGHUP] == [15, 9, 6, 2, 1]",
+    );
 }

@@ -17,9 +17,13 @@ fn p15_to_argv_returns_arguments() {
         "process::to_argv(#{ a: 1, commandSwitches: [\"x\", \"long\", \"y\"], flatCommands: [\"f\", 2] }) \
          == [\"--a\", \"1\", \"long\", \"xy\", \"f\", \"2\"]",
     );
-    for bad in
-        ["#{ a: #{} }", "#{ a: [[]] }", "#{ flatCommands: 5 }", "#{ commandSwitches: [()] }", "5"]
-    {
+    for bad in [
+        "#{ a: #{} }",
+        "#{ a: [[]] }",
+        "#{ flatCommands: 5 }",
+        "#{ commandSwitches: [()] }",
+        "5",
+    ] {
         assert_eq!(engine.error_num(&format!("process::to_argv({bad})")), 10, "{bad}");
     }
 }
@@ -36,7 +40,9 @@ fn p16_parse_argv_returns_a_map() {
         "process::parse_argv([\"--a\", \"x\", \"--a\", \"y\", \"--a\", \"z\", \"--t\", \"true\", \"--u\", \"false\", \"--v\", \"1.5\", \"-\"]) \
          == #{ a: [\"x\", \"y\", \"z\"], t: true, u: false, v: \"1.5\", flatCommands: [\"-\"] }",
     );
-    engine.assert_true("process::parse_argv([\"--a:b:c\", \"1\", \"--a:b:d\", \"2\"]) == #{ a: #{ b: #{ c: 1, d: 2 } } }");
+    engine.assert_true(
+        "process::parse_argv([\"--a:b:c\", \"1\", \"--a:b:d\", \"2\"]) == #{ a: #{ b: #{ c: 1, d: 2 } } }",
+    );
     engine.assert_true("process::parse_argv([]) == #{}");
     for bad in ["[\"--a\", \"1\", \"--a:b\", \"2\"]", "[[]]", "[()]", "5"] {
         assert_eq!(engine.error_num(&format!("process::parse_argv({bad})")), 10, "{bad}");

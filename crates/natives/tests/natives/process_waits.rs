@@ -11,7 +11,8 @@ use crate::engine::TestEngine;
 use crate::wait::wait_until;
 
 /// A child that neither reads nor writes, and runs for 60 s.
-const IDLE_CHILD: &str = "let child = process::start(\"sh\", [\"-c\", \"exec sleep 60\"], #{ stdin: \"pipe\", stdout: \"pipe\" });";
+const IDLE_CHILD: &str =
+    "let child = process::start(\"sh\", [\"-c\", \"exec sleep 60\"], #{ stdin: \"pipe\", stdout: \"pipe\" });";
 
 /// Longer than any of these waits takes, and shorter than the 30 s or more that they take without an end.
 const MAX_DURATION: Duration = Duration::from_secs(20);
@@ -42,21 +43,25 @@ fn d8_a_wait_without_timeout_raises_36_at_the_scripts_deadline() {
     let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
     for hanging in BLOCKING_CALLS {
         // the error has no pid if the deadline passes before the wait begins
-        let has_pid = [100, 400, 1600, 6400].into_iter().map(Duration::from_millis).any(|limit| {
-            let seconds = limit.as_secs_f64();
-            let begin = Instant::now();
-            let error = engine.error(&format!(
-                "let pid = {pid}; {LONG_TEXT} time::set_deadline({seconds}); {hanging}"
-            ));
-            let lasted = begin.elapsed();
-            assert_eq!(error["error_num"].as_int(), Ok(36), "{hanging}");
-            assert_eq!(error["kind"].to_string(), "deadline.script", "{hanging}");
-            assert!(lasted >= limit && lasted < MAX_DURATION, "{hanging}: {lasted:?}");
-            engine.exec("time::clear_deadline()");
-            let context =
-                error.get("context").and_then(|context| context.clone().try_cast::<rhai::Map>());
-            context.is_some_and(|context| context.contains_key("pid"))
-        });
+        let has_pid = [100, 400, 1600, 6400]
+            .into_iter()
+            .map(Duration::from_millis)
+            .any(|limit| {
+                let seconds = limit.as_secs_f64();
+                let begin = Instant::now();
+                let error = engine.error(&format!(
+                    "let pid = {pid}; {LONG_TEXT} time::set_deadline({seconds}); {hanging}"
+                ));
+                let lasted = begin.elapsed();
+                assert_eq!(error["error_num"].as_int(), Ok(36), "{hanging}");
+                assert_eq!(error["kind"].to_string(), "deadline.script", "{hanging}");
+                assert!(lasted >= limit && lasted < MAX_DURATION, "{hanging}: {lasted:?}");
+                engine.exec("time::clear_deadline()");
+                let context = error
+                    .get("context")
+                    .and_then(|context| context.clone().try_cast::<rhai::Map>());
+                context.is_some_and(|context| context.contains_key("pid"))
+            });
         assert!(has_pid, "{hanging}");
     }
     kill_all(&engine);
@@ -90,7 +95,10 @@ fn the_deadline_of_the_run_ends_every_wait() {
         let error = engine
             .try_eval(&format!("let pid = {pid}; {LONG_TEXT} try {{ {hanging} }} catch {{ }}"))
             .unwrap_err();
-        assert!(matches!(*error, EvalAltResult::ErrorTerminated(..)), "{hanging}: {error}");
+        assert!(
+            matches!(*error, EvalAltResult::ErrorTerminated(..)),
+            "{hanging}: {error}"
+        );
         assert!(begin.elapsed() < MAX_DURATION, "{hanging}: {:?}", begin.elapsed());
         deadline.set_run_timeout(None);
         kill_all(&engine);
@@ -113,9 +121,13 @@ fn an_interrupt_ends_every_wait() {
             }
         });
         both.wait();
-        let error =
-            engine.try_eval(&format!("let pid = {pid}; {LONG_TEXT} {hanging}")).unwrap_err();
-        assert!(matches!(*error, EvalAltResult::ErrorTerminated(..)), "{hanging}: {error}");
+        let error = engine
+            .try_eval(&format!("let pid = {pid}; {LONG_TEXT} {hanging}"))
+            .unwrap_err();
+        assert!(
+            matches!(*error, EvalAltResult::ErrorTerminated(..)),
+            "{hanging}: {error}"
+        );
         assert!(begin.elapsed() < MAX_DURATION, "{hanging}");
         interrupter.join().unwrap();
         deadline.clear_interrupt();
@@ -154,9 +166,7 @@ fn a_fifo_without_a_reader_is_an_error() {
     let begin = Instant::now();
     let error = engine.error("process::run(\"true\", [], #{ stdout: #{ file: dir + \"/fifo\" } })");
     assert_eq!(error["kind"].to_string(), "fs.failed");
-    engine.assert_true(
-        "process::run(\"true\", [], #{ stdin: #{ file: dir + \"/fifo\" } }).exit == 0",
-    );
+    engine.assert_true("process::run(\"true\", [], #{ stdin: #{ file: dir + \"/fifo\" } }).exit == 0");
     assert!(begin.elapsed() < MAX_DURATION);
 }
 

@@ -23,8 +23,10 @@ fn duration_of(deadline: &Deadline, work: impl FnOnce()) -> Duration {
 
 #[test]
 fn d1_now_is_the_system_clock() {
-    let before =
-        std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_secs_f64();
+    let before = std::time::SystemTime::now()
+        .duration_since(std::time::UNIX_EPOCH)
+        .unwrap()
+        .as_secs_f64();
     let now = TestEngine::new().eval("time::now()").as_float().unwrap();
     assert!((-1.0..60.0).contains(&(now - before)), "{now}, {before}");
 }
@@ -33,14 +35,20 @@ fn d1_now_is_the_system_clock() {
 fn d2_sleep_takes_integers_floats_and_negatives() {
     let (engine, deadline) = simulated();
     let script = "sleep(2); sleep(0.25); time::sleep(-5); time::sleep(-0.5); sleep(0);";
-    assert_eq!(duration_of(&deadline, || engine.exec(script)), Duration::from_millis(2250));
+    assert_eq!(
+        duration_of(&deadline, || engine.exec(script)),
+        Duration::from_millis(2250)
+    );
 }
 
 #[test]
 fn d2_d3_a_real_sleep_lasts_for_its_duration_or_until_the_deadline() {
     let engine = TestEngine::new();
     let start = Instant::now();
-    assert_eq!(engine.error_num("sleep(0.05); time::set_deadline(0.05); sleep(1e9); sleep(0)"), 36);
+    assert_eq!(
+        engine.error_num("sleep(0.05); time::set_deadline(0.05); sleep(1e9); sleep(0)"),
+        36
+    );
     assert!(start.elapsed() >= Duration::from_millis(100));
 }
 
@@ -66,11 +74,8 @@ fn d4_functions_raise_after_the_deadline_until_it_is_cleared() {
 #[test]
 fn d5_clear_returns_whether_the_deadline_had_passed() {
     let engine = TestEngine::new();
-    engine.assert_true(
-        "time::set_deadline(0.01); try { sleep(60); } catch { } time::clear_deadline()",
-    );
-    engine
-        .assert_true("time::set_deadline(100); !time::clear_deadline() && !time::clear_deadline()");
+    engine.assert_true("time::set_deadline(0.01); try { sleep(60); } catch { } time::clear_deadline()");
+    engine.assert_true("time::set_deadline(100); !time::clear_deadline() && !time::clear_deadline()");
 }
 
 #[test]
@@ -97,10 +102,11 @@ fn d11_an_interrupt_can_expire_the_script_deadline() {
     deadline.interrupt();
     let error = engine.error("sleep(1)");
     assert_eq!(error["error_num"].as_int(), Ok(36));
-    assert_eq!(error["message"].to_string(), agencysh_client::deadline::INTERRUPT_REASON);
-    engine.assert_true(
-        "time::clear_deadline() && time::deadline_reason() == \"execution deadline reached\"",
+    assert_eq!(
+        error["message"].to_string(),
+        agencysh_client::deadline::INTERRUPT_REASON
     );
+    engine.assert_true("time::clear_deadline() && time::deadline_reason() == \"execution deadline reached\"");
 }
 
 #[test]
@@ -143,12 +149,18 @@ fn an_interrupt_ends_a_sleep() {
 #[test]
 fn timestamps_round_trip_through_iso8601() {
     let engine = TestEngine::new();
-    assert_eq!(engine.eval_string("time::iso8601(1704164645.678)"), "2024-01-02T03:04:05.678Z");
+    assert_eq!(
+        engine.eval_string("time::iso8601(1704164645.678)"),
+        "2024-01-02T03:04:05.678Z"
+    );
     engine.assert_true("time::parse_iso8601(\"2024-01-02T04:04:05.678+01:00\") == 1704164645.678");
     for short in ["2024-01-02T04:04:00+0100", "2024-01-02T03:04Z", "2024-01-02 01:04-02"] {
         engine.assert_true(&format!("time::parse_iso8601(\"{short}\") == 1704164640.0"));
     }
-    assert_eq!(engine.error("time::parse_iso8601(\"soon\")")["name"].to_string(), "SyntaxError");
+    assert_eq!(
+        engine.error("time::parse_iso8601(\"soon\")")["name"].to_string(),
+        "SyntaxError"
+    );
     assert_eq!(engine.error_num("time::iso8601(1e300)"), 10);
 }
 
@@ -156,7 +168,10 @@ fn timestamps_round_trip_through_iso8601() {
 fn d1_now_has_a_precision_below_one_millisecond() {
     let engine = TestEngine::new();
     let system = || {
-        std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_secs_f64()
+        std::time::SystemTime::now()
+            .duration_since(std::time::UNIX_EPOCH)
+            .unwrap()
+            .as_secs_f64()
     };
     let fine = (0..20).any(|_| {
         let before = system();
@@ -242,7 +257,10 @@ fn timestamps_out_of_range_are_rejected() {
         assert_eq!(engine.error_num(&format!("time::iso8601({odd})")), 10, "{odd}");
         assert_eq!(engine.error_num(&format!("time::local({odd})")), 10, "{odd}");
     }
-    assert_eq!(engine.eval_string("time::iso8601(253402300799)"), "9999-12-31T23:59:59.000Z");
+    assert_eq!(
+        engine.eval_string("time::iso8601(253402300799)"),
+        "9999-12-31T23:59:59.000Z"
+    );
     assert_eq!(engine.eval_string("time::iso8601(-0.5)"), "1969-12-31T23:59:59.500Z");
     engine.exec("time::local(-62135596800); time::local(253402300799)");
     for bad in ["", "2024-01-32", "2024-13-01T00:00:00Z", "2024-01-02T03:04:05"] {

@@ -21,8 +21,7 @@ impl<'a> Emitter<'a> {
             // scripts without declarations begin so: `db = require('internal').db`
             Pattern::Name(name)
                 if self.variable_of(target).is_none()
-                    && Path::global(&name.text)
-                        .is_some_and(|global| self.scopes.path(value) == Some(global)) => {}
+                    && Path::global(&name.text).is_some_and(|global| self.scopes.path(value) == Some(global)) => {}
             _ => self.destructure_expr(target, value, Mode::Assign),
         }
     }
@@ -69,14 +68,16 @@ impl<'a> Emitter<'a> {
         };
         if let Some(args) = self.appended(target, value) {
             let args = self.operands(value, args).after([object, key]);
-            return self.push(StmtKind::Effect { expr: js("concat_member", args), is_unit: true });
+            return self.push(StmtKind::Effect {
+                expr: js("concat_member", args),
+                is_unit: true,
+            });
         }
 
         // Rhai would call the setters of all members on the way
         let has_accessor = target.link().is_some_and(|(object, _)| self.has_effects(object));
-        let is_direct = !has_accessor
-            && !self.target_depends_on(target, value)
-            && !self.assignment_races(target, value);
+        let is_direct =
+            !has_accessor && !self.target_depends_on(target, value) && !self.assignment_races(target, value);
 
         // members convert arrays and maps
         let value = self.operand(value);
@@ -89,11 +90,14 @@ impl<'a> Emitter<'a> {
 
     /// The arguments in `a.list = a.list.concat(…)`, if their evaluation changes nothing.
     fn appended(&self, target: &Expr, value: &'a Expr) -> Option<&'a [Expr]> {
-        let ExprKind::Call { callee, args, .. } = &value.kind else { return None };
-        let (list, "concat") = callee.member()? else { return None };
+        let ExprKind::Call { callee, args, .. } = &value.kind else {
+            return None;
+        };
+        let (list, "concat") = callee.member()? else {
+            return None;
+        };
 
-        let is_same =
-            target.is_simple() && self.source.of(list.span) == self.source.of(target.span);
+        let is_same = target.is_simple() && self.source.of(list.span) == self.source.of(target.span);
         let has_effects = self.has_effects(target) || args.iter().any(|arg| self.has_effects(arg));
         (is_same && !has_effects && !needs_list(args)).then_some(args)
     }
@@ -112,16 +116,16 @@ impl<'a> Emitter<'a> {
 
     /// The parts of a member that can be assigned to.
     pub(super) fn object_and_key(&mut self, target: &'a Expr) -> Option<(rhai::Expr, rhai::Expr)> {
-        if self.scopes.path(target).is_some_and(|path| !matches!(path, Path::Missing(_))) {
+        if self
+            .scopes
+            .path(target)
+            .is_some_and(|path| !matches!(path, Path::Missing(_)))
+        {
             return None;
         }
         match &target.kind {
-            ExprKind::Member { object, name, .. } => {
-                Some((self.value(object), rhai::Expr::string(name)))
-            }
-            ExprKind::Index { object, index, .. } => {
-                Some((self.value(object), self.operand(index)))
-            }
+            ExprKind::Member { object, name, .. } => Some((self.value(object), rhai::Expr::string(name))),
+            ExprKind::Index { object, index, .. } => Some((self.value(object), self.operand(index))),
             _ => None,
         }
     }
@@ -134,7 +138,9 @@ impl<'a> Emitter<'a> {
                     || self.order_matters(object, value)
                     || self.order_matters(index, value)
             }
-            _ => target.link().is_some_and(|(object, _)| self.order_matters(object, value)),
+            _ => target
+                .link()
+                .is_some_and(|(object, _)| self.order_matters(object, value)),
         }
     }
 
@@ -145,9 +151,7 @@ impl<'a> Emitter<'a> {
         }
 
         let (object, key) = match self.scopes.global_name(target) {
-            Some(name) if Path::global(name).is_none() => {
-                (js("globals", []), rhai::Expr::string(name))
-            }
+            Some(name) if Path::global(name).is_none() => (js("globals", []), rhai::Expr::string(name)),
             _ => self.object_and_key(target)?,
         };
         let is_repeatable = target.is_simple()
@@ -167,12 +171,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// `target += value;` and its kin. Returns the new value.
-    pub(super) fn compound(
-        &mut self,
-        operator: &'static str,
-        target: &'a Expr,
-        value: &'a Expr,
-    ) -> rhai::Expr {
+    pub(super) fn compound(&mut self, operator: &'static str, target: &'a Expr, value: &'a Expr) -> rhai::Expr {
         let Some(place) = self.place(target, Some(value)) else {
             self.reject_assignment(target.span);
             return rhai::Expr::Unit;
@@ -191,8 +190,10 @@ impl<'a> Emitter<'a> {
         };
 
         // Rhai's `+=` reads the target after the value
-        let is_changed =
-            self.scopes.binding_of(target).is_none_or(|id| self.is_changed_by(id, value.span));
+        let is_changed = self
+            .scopes
+            .binding_of(target)
+            .is_none_or(|id| self.is_changed_by(id, value.span));
         let is_text = operator == "+" && types.0.is(STRING);
         let is_whole = arithmetic(operator, types.0, types.1).is(INT);
         let own = [("+", "+="), ("-", "-="), ("*", "*=")]
@@ -201,7 +202,11 @@ impl<'a> Emitter<'a> {
         match own.filter(|_| !is_changed && (is_text || is_whole)) {
             Some((_, operator)) => {
                 let value = if is_text { self.text(value) } else { self.operand(value) };
-                self.push(StmtKind::Assign { target: place.clone(), operator, value });
+                self.push(StmtKind::Assign {
+                    target: place.clone(),
+                    operator,
+                    value,
+                });
             }
             None => {
                 let is_variable = matches!(place, rhai::Expr::Name(_));
@@ -261,7 +266,11 @@ impl<'a> Emitter<'a> {
         self.store(
             target,
             place,
-            if by > 0 { js("increment", [old]) } else { js("sub", [old, one]) },
+            if by > 0 {
+                js("increment", [old])
+            } else {
+                js("sub", [old, one])
+            },
         )
     }
 

@@ -19,8 +19,12 @@ pub(super) struct Iteration<'a> {
 impl<'a> Emitter<'a> {
     /// Adds the loop that a call becomes; false if it stays a call.
     pub(super) fn callback_loop(&mut self, call: &'a Expr) -> bool {
-        let Some(iteration) = self.loop_of(call) else { return false };
-        let Iteration { collection, callback, .. } = iteration;
+        let Some(iteration) = self.loop_of(call) else {
+            return false;
+        };
+        let Iteration {
+            collection, callback, ..
+        } = iteration;
 
         let entries = match callback.params.as_slice() {
             [entry] => self.entries_head(entry, collection, callback.span, Mode::Declare),
@@ -29,16 +33,22 @@ impl<'a> Emitter<'a> {
         let head = entries.unwrap_or_else(|| self.elements_head(&iteration));
 
         let outer = std::mem::replace(&mut self.at.function, self.scopes.id_of(callback));
-        self.push_for(head, FrameKind::Callback, Vec::new(), |this, tail| match &callback.body {
-            Body::Block(body, span) => this.braces(body, *span, tail),
-            Body::Expr(value) => this.effect(value),
+        self.push_for(head, FrameKind::Callback, Vec::new(), |this, tail| {
+            match &callback.body {
+                Body::Block(body, span) => this.braces(body, *span, tail),
+                Body::Expr(value) => this.effect(value),
+            }
         });
         self.at.function = outer;
         true
     }
 
     fn elements_head(&mut self, iteration: &Iteration<'a>) -> Head {
-        let Iteration { collection, callback, is_lodash } = *iteration;
+        let Iteration {
+            collection,
+            callback,
+            is_lodash,
+        } = *iteration;
         let list = self.value(collection);
         let list = match self.types.expr(collection).is(ARRAY) {
             true => list,
@@ -67,23 +77,32 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a function is a callback that becomes the body of a loop.
     pub(super) fn is_loop_body(&self, id: FunctionId) -> bool {
-        let Some(Parent::Expr(call)) =
-            self.scopes.functions[id].expr.map(|expr| self.scopes.parent(expr))
-        else {
+        let Some(Parent::Expr(call)) = self.scopes.functions[id].expr.map(|expr| self.scopes.parent(expr)) else {
             return false;
         };
-        self.loop_of(call).is_some_and(|iteration| self.scopes.id_of(iteration.callback) == id)
+        self.loop_of(call)
+            .is_some_and(|iteration| self.scopes.id_of(iteration.callback) == id)
     }
 
     /// The loop that a call becomes.
     pub(super) fn loop_of(&self, call: &'a Expr) -> Option<Iteration<'a>> {
-        let ExprKind::Call { callee, args, optional: false } = &call.kind else { return None };
+        let ExprKind::Call {
+            callee,
+            args,
+            optional: false,
+        } = &call.kind
+        else {
+            return None;
+        };
         let (collection, callback, is_lodash) = match (&callee.kind, args.as_slice()) {
-            (ExprKind::Member { object, name, optional: false }, [callback])
-                if name == "forEach"
-                    && !self.scopes.methods.contains(name)
-                    && self.scopes.path(callee).is_none() =>
-            {
+            (
+                ExprKind::Member {
+                    object,
+                    name,
+                    optional: false,
+                },
+                [callback],
+            ) if name == "forEach" && !self.scopes.methods.contains(name) && self.scopes.path(callee).is_none() => {
                 (&**object, callback.function()?, false)
             }
             (_, [collection, callback])
@@ -112,7 +131,11 @@ impl<'a> Emitter<'a> {
             && !collection.is_spread()
             && !collection.is_optional_chain()
             && (collection.root().is_none() || !self.is_mutated_in(collection, callback.span));
-        is_loop.then_some(Iteration { collection, callback, is_lodash })
+        is_loop.then_some(Iteration {
+            collection,
+            callback,
+            is_lodash,
+        })
     }
 
     /// Returns whether an expression becomes a statement: also the result of a callback that becomes a loop does.

@@ -23,15 +23,9 @@ pub(super) fn needs_list(args: &[Expr]) -> bool {
 }
 
 impl<'a> Emitter<'a> {
-    pub(super) fn call(
-        &mut self,
-        call: &'a Expr,
-        callee: &'a Expr,
-        args: &'a [Expr],
-    ) -> rhai::Expr {
-        let is_read_first = self.evaluated(callee).is_some()
-            || self.is_accessor(callee)
-            || self.is_replaced_by_arguments(call, callee);
+    pub(super) fn call(&mut self, call: &'a Expr, callee: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
+        let is_read_first =
+            self.evaluated(callee).is_some() || self.is_accessor(callee) || self.is_replaced_by_arguments(call, callee);
         if let Some(receiver) = self.receiver_of(callee).filter(|_| is_read_first) {
             return self.call_of_property(call, (receiver, callee), args);
         }
@@ -47,8 +41,10 @@ impl<'a> Emitter<'a> {
                 [self.value(object), self.operand(index), self.argument_list(call, args)],
             ),
             _ => {
-                let direct =
-                    self.scopes.binding_of(callee).and_then(|id| self.direct_call(call, id, args));
+                let direct = self
+                    .scopes
+                    .binding_of(callee)
+                    .and_then(|id| self.direct_call(call, id, args));
                 direct.unwrap_or_else(|| {
                     let function = self.value(callee);
                     self.invoke(function, call, args)
@@ -88,12 +84,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// A call that adapts the arguments to the parameters of any function.
-    pub(super) fn invoke(
-        &mut self,
-        function: rhai::Expr,
-        call: &'a Expr,
-        args: &'a [Expr],
-    ) -> rhai::Expr {
+    pub(super) fn invoke(&mut self, function: rhai::Expr, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         if needs_list(args) {
             return js("apply", [function, rhai::Expr::Unit, self.argument_list(call, args)]);
         }
@@ -101,13 +92,11 @@ impl<'a> Emitter<'a> {
     }
 
     /// A call by Rhai itself, if the function is known and has a parameter for each argument.
-    fn direct_call(
-        &mut self,
-        call: &'a Expr,
-        id: BindingId,
-        args: &'a [Expr],
-    ) -> Option<rhai::Expr> {
-        let function = self.scopes.function_of(id).filter(|_| !args.iter().any(Expr::is_spread))?;
+    fn direct_call(&mut self, call: &'a Expr, id: BindingId, args: &'a [Expr]) -> Option<rhai::Expr> {
+        let function = self
+            .scopes
+            .function_of(id)
+            .filter(|_| !args.iter().any(Expr::is_spread))?;
         if let Some(counts) = self.plan.functions.get(&id) {
             return counts
                 .contains(&args.len())
@@ -115,23 +104,26 @@ impl<'a> Emitter<'a> {
         }
 
         let is_locked = self.is_variable(id) && self.is_reentrant(id, function, call.span);
-        let is_direct =
-            self.scopes.is_called_plainly(id) && function.params.len() == args.len() && !is_locked;
+        let is_direct = self.scopes.is_called_plainly(id) && function.params.len() == args.len() && !is_locked;
         is_direct.then(|| self.variable(id).method("call", self.arguments(call, args)))
     }
 
     /// Arguments for a function of a script, which may keep and change them.
     pub(super) fn arguments(&mut self, call: &Expr, args: &'a [Expr]) -> Items {
-        self.items(parentheses(call), args.iter().map(|arg| (arg.span, arg)), |this, arg| {
-            (None, this.value(arg))
-        })
+        self.items(
+            parentheses(call),
+            args.iter().map(|arg| (arg.span, arg)),
+            |this, arg| (None, this.value(arg)),
+        )
     }
 
     /// Arguments that pass through `js`.
     pub(super) fn operands(&mut self, call: &Expr, args: &'a [Expr]) -> Items {
-        self.items(parentheses(call), args.iter().map(|arg| (arg.span, arg)), |this, arg| {
-            (None, this.operand(arg))
-        })
+        self.items(
+            parentheses(call),
+            args.iter().map(|arg| (arg.span, arg)),
+            |this, arg| (None, this.operand(arg)),
+        )
     }
 
     /// All arguments as one list.
@@ -142,12 +134,7 @@ impl<'a> Emitter<'a> {
         rhai::Expr::Array(self.operands(call, args))
     }
 
-    fn method_call(
-        &mut self,
-        call: &'a Expr,
-        (object, name): (&'a Expr, &str),
-        args: &'a [Expr],
-    ) -> rhai::Expr {
+    fn method_call(&mut self, call: &'a Expr, (object, name): (&'a Expr, &str), args: &'a [Expr]) -> rhai::Expr {
         if let Some(special) = self.special_method(call, (object, name), args) {
             return special;
         }
@@ -157,8 +144,7 @@ impl<'a> Emitter<'a> {
             return self.plain_method(receiver, call, name, args);
         }
         // Rhai evaluates all arguments of a chain before its first object
-        let may_throw_first =
-            self.at.is_in_try && object.link().is_some() && self.scopes.path(object).is_none();
+        let may_throw_first = self.at.is_in_try && object.link().is_some() && self.scopes.path(object).is_none();
         let is_out_of_order = args
             .iter()
             .any(|arg| self.order_matters(object, arg) || may_throw_first && self.has_effects(arg));
@@ -166,10 +152,7 @@ impl<'a> Emitter<'a> {
         let is_standard = ["Number", "String"]
             .iter()
             .any(|class| builtin(&format!("{class}.prototype.{name}")).is_some());
-        if needs_list(args)
-            || is_out_of_order
-            || !is_standard && self.types.expr(object).is(BOOL | NUMBER | STRING)
-        {
+        if needs_list(args) || is_out_of_order || !is_standard && self.types.expr(object).is(BOOL | NUMBER | STRING) {
             return js(
                 "apply_method",
                 [receiver, rhai::Expr::string(name), self.argument_list(call, args)],
@@ -179,9 +162,7 @@ impl<'a> Emitter<'a> {
         let args = self.operands(call, args);
         let is_string = self.types.expr(object).is(STRING) || !self.scopes.methods.contains(name);
         match (name, args.len()) {
-            ("split", 1 | 2) | ("trim", 0) | ("replace", 2) if is_string => {
-                js(name, args.after([receiver]))
-            }
+            ("split", 1 | 2) | ("trim", 0) | ("replace", 2) if is_string => js(name, args.after([receiver])),
             ("match", 1) if is_string => js("matches", args.after([receiver])),
             _ => self.method(
                 receiver,
@@ -193,33 +174,26 @@ impl<'a> Emitter<'a> {
     }
 
     /// `receiver.name(args)`, unless Rhai would call something else than the receiver's method.
-    pub(super) fn method(
-        &self,
-        receiver: rhai::Expr,
-        name: &str,
-        args: Items,
-        starts_line: bool,
-    ) -> rhai::Expr {
-        if !is_member_name(name)
-            || is_listed(INDIRECT_METHODS, name)
-            || self.plan.has_function(name, Some(args.len()))
+    pub(super) fn method(&self, receiver: rhai::Expr, name: &str, args: Items, starts_line: bool) -> rhai::Expr {
+        if !is_member_name(name) || is_listed(INDIRECT_METHODS, name) || self.plan.has_function(name, Some(args.len()))
         {
             return js(
                 "apply_method",
                 [receiver, rhai::Expr::string(name), rhai::Expr::Array(args)],
             );
         }
-        receiver.link(Link::Method { name: name.to_owned(), args, starts_line }, false)
+        receiver.link(
+            Link::Method {
+                name: name.to_owned(),
+                args,
+                starts_line,
+            },
+            false,
+        )
     }
 
     /// A method of an array of Rhai; `plain` has the list of them.
-    fn plain_method(
-        &mut self,
-        list: rhai::Expr,
-        call: &Expr,
-        name: &str,
-        args: &'a [Expr],
-    ) -> rhai::Expr {
+    fn plain_method(&mut self, list: rhai::Expr, call: &Expr, name: &str, args: &'a [Expr]) -> rhai::Expr {
         let args = self.arguments(call, args);
         match name {
             "join" if args.len() == 0 => list.method(name, [rhai::Expr::string(",")]),
@@ -244,7 +218,13 @@ impl<'a> Emitter<'a> {
             return Some(answer);
         }
         // `[].slice.call(arguments)`: methods are members of the prototype only
-        if let Some((Expr { kind: ExprKind::Array(_), .. }, method)) = object.member()
+        if let Some((
+            Expr {
+                kind: ExprKind::Array(_),
+                ..
+            },
+            method,
+        )) = object.member()
             && matches!(name, "apply" | "call")
         {
             let method = self.path_value(
@@ -265,11 +245,7 @@ impl<'a> Emitter<'a> {
             return Some(js("call_on", self.operands(call, rest).after(first)));
         }
         if is_missing_method(name) && !self.scopes.methods.contains(name) {
-            return Some(self.unsupported(
-                call.span,
-                &format!("the method {name}"),
-                "rewrite it with a loop",
-            ));
+            return Some(self.unsupported(call.span, &format!("the method {name}"), "rewrite it with a loop"));
         }
         self.check_handle_call(call, object, name, args.len())
     }
@@ -278,9 +254,10 @@ impl<'a> Emitter<'a> {
 /// The part of a call after its callee.
 fn parentheses(call: &Expr) -> Span {
     match &call.kind {
-        ExprKind::Call { callee, .. } | ExprKind::New { callee, .. } => {
-            Span { start: callee.span.end, end: call.span.end }
-        }
+        ExprKind::Call { callee, .. } | ExprKind::New { callee, .. } => Span {
+            start: callee.span.end,
+            end: call.span.end,
+        },
         _ => call.span,
     }
 }

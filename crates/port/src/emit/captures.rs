@@ -67,8 +67,9 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a use of a variable has to be `js::handle(name)`, which reads it at once and leaves it unlocked.
     pub(super) fn needs_copy(&self, expr: &'a Expr, id: BindingId) -> bool {
-        let is_changed =
-            self.later_operands(expr).is_some_and(|later| self.is_changed_by(id, later));
+        let is_changed = self
+            .later_operands(expr)
+            .is_some_and(|later| self.is_changed_by(id, later));
         is_changed || self.is_captured(id) && self.chain_races(expr, Some(id))
     }
 
@@ -96,8 +97,7 @@ impl<'a> Emitter<'a> {
         // a function expression that has a name of its own
         let is_own_name = self.scopes.bindings[id].function == self.scopes.id_of(function);
         is_own_name
-            || self.is_captured(id)
-                && (self.is_reached_from(id, function.span) || self.is_reached_from(id, call))
+            || self.is_captured(id) && (self.is_reached_from(id, function.span) || self.is_reached_from(id, call))
     }
 
     /// Returns whether the code in a part of the source may assign to a variable.
@@ -114,22 +114,28 @@ impl<'a> Emitter<'a> {
                     || self.scopes.calls_in(span).any(|call| self.may_run_script(call)))
                 && self.is_reached_from(id, span)
         };
-        self.writes(id).any(|write| {
-            span.contains(write.at) || write.function != binding.function && calls_closure()
-        })
+        self.writes(id)
+            .any(|write| span.contains(write.at) || write.function != binding.function && calls_closure())
     }
 
     /// The operands after this one, which Rhai may evaluate before it.
     fn later_operands(&self, expr: &Expr) -> Option<Span> {
-        let Parent::Expr(user) = self.scopes.parent(expr) else { return None };
+        let Parent::Expr(user) = self.scopes.parent(expr) else {
+            return None;
+        };
         let (first, end) = match &user.kind {
-            ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => {
-                (if std::ptr::eq(&**callee, expr) { expr } else { args.first()? }, user.span.end)
-            }
-            ExprKind::Member { object, .. } | ExprKind::Index { object, .. }
-                if self.scopes.is_written(user) =>
-            {
-                let Parent::Expr(assignment) = self.scopes.parent(user) else { return None };
+            ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args } => (
+                if std::ptr::eq(&**callee, expr) {
+                    expr
+                } else {
+                    args.first()?
+                },
+                user.span.end,
+            ),
+            ExprKind::Member { object, .. } | ExprKind::Index { object, .. } if self.scopes.is_written(user) => {
+                let Parent::Expr(assignment) = self.scopes.parent(user) else {
+                    return None;
+                };
                 (&**object, assignment.span.end)
             }
             ExprKind::Binary("&&" | "||" | "??", ..) => return None,
@@ -137,24 +143,31 @@ impl<'a> Emitter<'a> {
             ExprKind::Member { object, .. } => (&**object, self.scopes.call_of(user)?.0.span.end),
             _ => return None,
         };
-        std::ptr::eq(first, expr).then_some(Span { start: expr.span.end, end })
+        std::ptr::eq(first, expr).then_some(Span {
+            start: expr.span.end,
+            end,
+        })
     }
 
     /// Returns whether the members and methods after `link` may need the variable that their chain has locked.
     ///
     /// `None` stands for a variable that any closure may have captured.
     fn chain_races(&self, link: &'a Expr, variable: Option<BindingId>) -> bool {
-        let Parent::Expr(user) = self.scopes.parent(link) else { return false };
+        let Parent::Expr(user) = self.scopes.parent(link) else {
+            return false;
+        };
         let is_open = || variable.is_none_or(|id| self.access(id).is_open);
         match (&user.kind, self.scopes.call_of(user)) {
             (ExprKind::Member { name, .. }, Some((call, args))) => {
-                let is_function =
-                    is_listed(FUNCTION_METHODS, name) && !self.scopes.methods.contains(name);
+                let is_function = is_listed(FUNCTION_METHODS, name) && !self.scopes.methods.contains(name);
                 if is_function || self.loop_of(call).is_some() {
                     return false;
                 }
 
-                let arguments = Span { start: user.span.end, end: call.span.end };
+                let arguments = Span {
+                    start: user.span.end,
+                    end: call.span.end,
+                };
                 let races = if self.may_run_script(call) {
                     variable.is_none_or(|id| self.is_reached_from(id, arguments))
                 } else {
@@ -163,12 +176,10 @@ impl<'a> Emitter<'a> {
                 races || self.chain_races(call, variable)
             }
             (ExprKind::Member { name, .. }, None) => {
-                self.scopes.accessors.contains(name) && is_open()
-                    || self.chain_races(user, variable)
+                self.scopes.accessors.contains(name) && is_open() || self.chain_races(user, variable)
             }
             (ExprKind::Index { object, index, .. }, None) if std::ptr::eq(&**object, link) => {
-                let may_be_accessor =
-                    !self.scopes.accessors.is_empty() && !self.types.expr(index).is(INT);
+                let may_be_accessor = !self.scopes.accessors.is_empty() && !self.types.expr(index).is(INT);
                 may_be_accessor && is_open() || self.chain_races(user, variable)
             }
             _ => false,
@@ -197,20 +208,23 @@ impl<'a> Emitter<'a> {
         let mut pending = vec![variable];
         while let Some(binding) = pending.pop().map(|id| &self.scopes.bindings[id]) {
             let references = binding.references.iter();
-            let closures = references.flat_map(|reference| {
-                self.scopes.functions_between(reference.function, binding.function)
-            });
+            let closures =
+                references.flat_map(|reference| self.scopes.functions_between(reference.function, binding.function));
             for closure in closures.filter(|closure| !self.is_called_at_once(*closure)) {
                 let function = self.scopes.functions[closure].function;
-                let only_called =
-                    function.filter(|function| self.scopes.call_exprs(function).is_some());
+                let only_called = function.filter(|function| self.scopes.call_exprs(function).is_some());
                 match only_called.and_then(|function| self.scopes.name_of(function)) {
                     Some(name) if access.functions.contains(&name) => {}
                     Some(name) => {
                         access.functions.push(name);
                         pending.push(name);
                     }
-                    None => return Access { is_open: true, ..access },
+                    None => {
+                        return Access {
+                            is_open: true,
+                            ..access
+                        };
+                    }
                 }
             }
         }
@@ -219,18 +233,19 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a function is an argument of a built-in one that calls it and does not keep it.
     fn is_called_at_once(&self, function: FunctionId) -> bool {
-        self.scopes.call_with(function).is_some_and(|(callee, _)| match self.scopes.path(callee) {
-            Some(path) => path
-                .builtin()
-                .is_some_and(|path| path.starts_with("lodash.") || path == "Array.from"),
-            None => self.is_built_in_method(callee, CALLBACK_METHODS),
-        })
+        self.scopes
+            .call_with(function)
+            .is_some_and(|(callee, _)| match self.scopes.path(callee) {
+                Some(path) => path
+                    .builtin()
+                    .is_some_and(|path| path.starts_with("lodash.") || path == "Array.from"),
+                None => self.is_built_in_method(callee, CALLBACK_METHODS),
+            })
     }
 
     /// Returns whether a call may run a function of this file, or of another one.
     pub(super) fn may_run_script(&self, call: &Expr) -> bool {
-        let (ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args }) = &call.kind
-        else {
+        let (ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args }) = &call.kind else {
             return false;
         };
         match self.scopes.path(callee) {
@@ -248,16 +263,12 @@ impl<'a> Emitter<'a> {
     /// `None` stands for any variable. Rhai does not look into objects of `js`.
     fn may_hold_closure(&self, value: &Expr, variable: Option<BindingId>) -> bool {
         match &value.kind {
-            ExprKind::Array(items) => {
-                items.iter().flatten().any(|item| self.may_hold_closure(item, variable))
-            }
+            ExprKind::Array(items) => items.iter().flatten().any(|item| self.may_hold_closure(item, variable)),
             ExprKind::Object(properties) => properties.iter().any(|property| match property {
                 Property::Value { value, .. } => self.may_hold_closure(value, variable),
                 Property::Spread(_) => false,
             }),
-            ExprKind::Function(function) => {
-                variable.is_none_or(|id| self.scopes.info(function).free.contains(&id))
-            }
+            ExprKind::Function(function) => variable.is_none_or(|id| self.scopes.info(function).free.contains(&id)),
             ExprKind::Assign { value, .. } => self.may_hold_closure(value, variable),
             _ => self.types.expr(value).may_be(FUNCTION),
         }
@@ -265,8 +276,9 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a function becomes a `fn`.
     pub(super) fn is_named_function(&self, id: FunctionId) -> bool {
-        let name =
-            self.scopes.functions[id].function.and_then(|function| self.scopes.name_of(function));
+        let name = self.scopes.functions[id]
+            .function
+            .and_then(|function| self.scopes.name_of(function));
         name.is_some_and(|name| self.plan.functions.contains_key(&name))
     }
 }

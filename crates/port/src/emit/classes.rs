@@ -19,33 +19,36 @@ impl<'a> Emitter<'a> {
         let body = rhai::Expr::Map(self.items(class.span, members, Self::class_member));
         self.at.parent_class = outer;
 
-        js("class", [name].into_iter().chain(parent).chain([body]).collect::<Items>())
+        js(
+            "class",
+            [name].into_iter().chain(parent).chain([body]).collect::<Items>(),
+        )
     }
 
     fn class_member(&mut self, member: &'a Member) -> (Option<String>, rhai::Expr) {
         let Key::Name(name) = &member.key else {
-            let stop =
-                self.unsupported(member.span, "a member with a computed name", "give it a name");
+            let stop = self.unsupported(member.span, "a member with a computed name", "give it a name");
             return (Some(format!("line {}", self.source.line_of(member.span.start))), stop);
         };
 
-        let is_initializer = member.kind == MemberKind::Field
-            && member.value.as_ref().is_some_and(|value| !value.is_literal());
+        let is_initializer =
+            member.kind == MemberKind::Field && member.value.as_ref().is_some_and(|value| !value.is_literal());
         let prefix = match (member.is_static, is_initializer) {
             (true, _) => "static ",
             (false, true) => "field ",
             (false, false) => "",
         };
-        let value = member.value.as_ref().map_or(rhai::Expr::Unit, |value| self.operand(value));
+        let value = member
+            .value
+            .as_ref()
+            .map_or(rhai::Expr::Unit, |value| self.operand(value));
         (Some(format!("{prefix}{}", member_key(name, member.kind))), value)
     }
 
     /// A class; those of JavaScript are given by their names.
     pub(super) fn class_value(&mut self, class: &'a Expr) -> rhai::Expr {
         match self.scopes.builtin(class) {
-            Some(name)
-                if !name.contains('.') && !matches!(builtin(&name), Some(Builtin::Value)) =>
-            {
+            Some(name) if !name.contains('.') && !matches!(builtin(&name), Some(Builtin::Value)) => {
                 rhai::Expr::Str(name)
             }
             _ => self.operand(class),
@@ -53,24 +56,19 @@ impl<'a> Emitter<'a> {
     }
 
     /// `super(…)` and `super.name(…)`
-    pub(super) fn super_call(
-        &mut self,
-        call: &'a Expr,
-        name: &str,
-        args: &'a [Expr],
-    ) -> rhai::Expr {
+    pub(super) fn super_call(&mut self, call: &'a Expr, name: &str, args: &'a [Expr]) -> rhai::Expr {
         let is_hidden = |parent: &Expr| {
             let mut namesakes = parent
                 .root()
                 .and_then(Expr::name)
                 .into_iter()
                 .flat_map(|name| self.scopes.bindings_named(name));
-            namesakes.any(|other| {
-                other.block.start > parent.span.start && other.block.contains(call.span.start)
-            })
+            namesakes.any(|other| other.block.start > parent.span.start && other.block.contains(call.span.start))
         };
-        let Some(parent) =
-            self.at.parent_class.filter(|parent| parent.is_simple() && !is_hidden(parent))
+        let Some(parent) = self
+            .at
+            .parent_class
+            .filter(|parent| parent.is_simple() && !is_hidden(parent))
         else {
             return self.unsupported(
                 call.span,
@@ -80,20 +78,20 @@ impl<'a> Emitter<'a> {
         };
         let first = [self.class_value(parent), rhai::Expr::string(name), self.this()];
         if needs_list(args) {
-            return js("apply_super", Items::from([self.argument_list(call, args)]).after(first));
+            return js(
+                "apply_super",
+                Items::from([self.argument_list(call, args)]).after(first),
+            );
         }
         js("call_super", self.operands(call, args).after(first))
     }
 
     /// `new Class(…)`
-    pub(super) fn construct(
-        &mut self,
-        expr: &'a Expr,
-        callee: &'a Expr,
-        args: &'a [Expr],
-    ) -> rhai::Expr {
-        if let Some(class) =
-            self.scopes.builtin(callee).filter(|_| !args.iter().any(Expr::is_spread))
+    pub(super) fn construct(&mut self, expr: &'a Expr, callee: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
+        if let Some(class) = self
+            .scopes
+            .builtin(callee)
+            .filter(|_| !args.iter().any(Expr::is_spread))
         {
             return self.construct_builtin(expr, &class, args);
         }
@@ -105,12 +103,7 @@ impl<'a> Emitter<'a> {
         js("construct", self.operands(expr, args).after([class]))
     }
 
-    pub(super) fn construct_builtin(
-        &mut self,
-        expr: &'a Expr,
-        class: &str,
-        args: &'a [Expr],
-    ) -> rhai::Expr {
+    pub(super) fn construct_builtin(&mut self, expr: &'a Expr, class: &str, args: &'a [Expr]) -> rhai::Expr {
         let mut operands = self.operands(expr, args);
         let (function, max) = match (class, args.len()) {
             ("Error", _) => ("error", 1),
@@ -135,7 +128,10 @@ impl<'a> Emitter<'a> {
         };
         if args.len() > max {
             // JavaScript evaluates them, and ignores them
-            return js("construct", operands.after([js("builtin", [rhai::Expr::string(class)])]));
+            return js(
+                "construct",
+                operands.after([js("builtin", [rhai::Expr::string(class)])]),
+            );
         }
         js(function, operands)
     }

@@ -32,8 +32,7 @@ impl<'a> Emitter<'a> {
     /// Adds the comments that head the file: all before its code, except those that describe its first statement.
     pub(super) fn heading(&mut self) {
         // "use strict" is no code
-        let is_code =
-            |stmt: &&Stmt| !matches!(&stmt.kind, syntax::StmtKind::Expr(expr) if expr.is_literal());
+        let is_code = |stmt: &&Stmt| !matches!(&stmt.kind, syntax::StmtKind::Expr(expr) if expr.is_literal());
         let first = self
             .source
             .program
@@ -77,16 +76,19 @@ impl<'a> Emitter<'a> {
         let mut items = Items::default();
         let mut end = within.start;
         for (span, part) in parts {
-            let starts_line =
-                self.source.breaks(end, span.start).then(|| self.source.line_of(span.start));
-            let comments_before =
-                if starts_line.is_some() { self.comment_lines(span.start) } else { Vec::new() };
-            let follows_blank =
-                self.source.between(end, span.start).lines().skip(1).any(str::is_empty);
+            let starts_line = self
+                .source
+                .breaks(end, span.start)
+                .then(|| self.source.line_of(span.start));
+            let comments_before = if starts_line.is_some() {
+                self.comment_lines(span.start)
+            } else {
+                Vec::new()
+            };
+            let follows_blank = self.source.between(end, span.start).lines().skip(1).any(str::is_empty);
 
             let (key, value) = write(self, part);
-            let is_broken =
-                starts_line.is_some() || items.items.iter().any(|item| item.starts_line.is_some());
+            let is_broken = starts_line.is_some() || items.items.iter().any(|item| item.starts_line.is_some());
             let comment_after = if is_broken { self.comment_after(span.end) } else { None };
             items.items.push(Item {
                 key,
@@ -116,12 +118,13 @@ impl<'a> Emitter<'a> {
 fn lines_of(comment: &Comment) -> Vec<String> {
     let words = comment.text.trim_start_matches(['/', '*', '!']).trim_start();
     let is_block = comment.text.starts_with("/*");
-    let is_instruction =
-        ["jshint", "jslint", "eslint"].iter().any(|linter| words.starts_with(linter))
-            || is_block
-                && ["global ", "globals ", "exported "]
-                    .iter()
-                    .any(|directive| words.starts_with(directive));
+    let is_instruction = ["jshint", "jslint", "eslint"]
+        .iter()
+        .any(|linter| words.starts_with(linter))
+        || is_block
+            && ["global ", "globals ", "exported "]
+                .iter()
+                .any(|directive| words.starts_with(directive));
     if is_instruction {
         return Vec::new();
     }
@@ -134,7 +137,10 @@ fn lines_of(comment: &Comment) -> Vec<String> {
     let lines = text.strip_suffix("*/").unwrap_or(text).split(['\n', '\r']);
     let lines: Vec<String> = lines.map(without_star).collect();
     let start = lines.iter().position(|line| !line.is_empty()).unwrap_or(lines.len());
-    let end = lines.iter().rposition(|line| !line.is_empty()).map_or(start, |last| last + 1);
+    let end = lines
+        .iter()
+        .rposition(|line| !line.is_empty())
+        .map_or(start, |last| last + 1);
     lines[start..end].to_vec()
 }
 

@@ -3,9 +3,7 @@
 use super::Emitter;
 use crate::rhai::{self, js};
 use crate::syntax::{Expr, ExprKind};
-use crate::types::{
-    ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NUMBER, OBJECT, OTHER, STRING, Type, UNDEFINED,
-};
+use crate::types::{ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NUMBER, OBJECT, OTHER, STRING, Type, UNDEFINED};
 
 impl<'a> Emitter<'a> {
     /// An expression as a boolean: JavaScript's truthiness.
@@ -36,7 +34,9 @@ impl<'a> Emitter<'a> {
     fn equality(&mut self, left: &'a Expr, right: &'a Expr, is_strict: bool) -> rhai::Expr {
         let types = (self.types.expr(left), self.types.expr(right));
         let converts = !is_strict
-            && ![BOOL, NUMBER, STRING].into_iter().any(|kind| types.0.or(types.1).is(kind));
+            && ![BOOL, NUMBER, STRING]
+                .into_iter()
+                .any(|kind| types.0.or(types.1).is(kind));
         if !converts {
             let (first, second) = (self.value(left), self.value(right));
             return self.strict_equality((left, first), (right, second));
@@ -50,28 +50,25 @@ impl<'a> Emitter<'a> {
     }
 
     /// `left === right`
-    pub(super) fn strict_equality(
-        &self,
-        left: (&Expr, rhai::Expr),
-        right: (&Expr, rhai::Expr),
-    ) -> rhai::Expr {
+    pub(super) fn strict_equality(&self, left: (&Expr, rhai::Expr), right: (&Expr, rhai::Expr)) -> rhai::Expr {
         // Rhai's `==` has a tolerance for floats, is wrong for NaN and infinity, and throws for two functions
         let types = (self.types.expr(left.0), self.types.expr(right.0));
         let may_both_be = |kinds: u16| types.0.may_be(kinds) && types.1.may_be(kinds);
-        let differs = may_both_be(FUNCTION)
-            || may_both_be(NUMBER) && (types.0.may_be(FLOAT) || types.1.may_be(FLOAT));
-        if differs { js("identical", [left.1, right.1]) } else { self.infix(left, "==", right) }
+        let differs = may_both_be(FUNCTION) || may_both_be(NUMBER) && (types.0.may_be(FLOAT) || types.1.may_be(FLOAT));
+        if differs {
+            js("identical", [left.1, right.1])
+        } else {
+            self.infix(left, "==", right)
+        }
     }
 
-    fn comparison(
-        &mut self,
-        operator: &'static str,
-        left: &'a Expr,
-        right: &'a Expr,
-    ) -> rhai::Expr {
+    fn comparison(&mut self, operator: &'static str, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
         // Rhai compares floats with a tolerance, and values of different types are neither less nor greater
         let types = (self.types.expr(left), self.types.expr(right));
-        if [INT, STRING].into_iter().any(|kind| types.0.is(kind) && types.1.is(kind)) {
+        if [INT, STRING]
+            .into_iter()
+            .any(|kind| types.0.is(kind) && types.1.is(kind))
+        {
             let (first, second) = (self.operand(left), self.operand(right));
             return self.infix((left, first), operator, (right, second));
         }
@@ -88,7 +85,11 @@ impl<'a> Emitter<'a> {
 
 /// Whether a value of a type is `null` or `undefined`.
 pub(super) fn is_nullish(value: rhai::Expr, of: Type) -> rhai::Expr {
-    if of.may_be(NULL) { js("is_nil", [value]) } else { value.binary("==", rhai::Expr::Unit) }
+    if of.may_be(NULL) {
+        js("is_nil", [value])
+    } else {
+        value.binary("==", rhai::Expr::Unit)
+    }
 }
 
 /// The truthiness of a value of a type.

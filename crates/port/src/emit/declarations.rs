@@ -27,20 +27,22 @@ impl Hoisting {
 
 impl<'a> Emitter<'a> {
     pub(super) fn hoisting(&self, body: &'a [Stmt]) -> Hoisting {
-        let functions: Vec<Option<BindingId>> =
-            body.iter().map(|stmt| self.function_declared_by(stmt)).collect();
+        let functions: Vec<Option<BindingId>> = body.iter().map(|stmt| self.function_declared_by(stmt)).collect();
         let needed = self.first_calls(body, &functions);
 
         let is_fn: Vec<bool> = (body.iter().zip(&functions))
-            .map(|(stmt, id)| {
-                stmt.is_empty() || id.is_some_and(|id| self.plan.functions.contains_key(&id))
-            })
+            .map(|(stmt, id)| stmt.is_empty() || id.is_some_and(|id| self.plan.functions.contains_key(&id)))
             .collect();
         let moves = |at: usize| matches!(body[at].kind, StmtKind::Function(_)) && !is_fn[at];
-        let positions =
-            (0..body.len()).map(|at| if moves(at) { needed[at].min(at) } else { at }).collect();
+        let positions = (0..body.len())
+            .map(|at| if moves(at) { needed[at].min(at) } else { at })
+            .collect();
 
-        let mut hoisting = Hoisting { positions, variables: Vec::new(), is_fn };
+        let mut hoisting = Hoisting {
+            positions,
+            variables: Vec::new(),
+            is_fn,
+        };
         let range = body
             .first()
             .zip(body.last())
@@ -56,9 +58,7 @@ impl<'a> Emitter<'a> {
     /// The name that a statement declares for a function which is hoisted: by JavaScript, or as a `fn`.
     fn function_declared_by(&self, stmt: &Stmt) -> Option<BindingId> {
         match &stmt.kind {
-            StmtKind::Function(function) => {
-                self.scopes.binding_at(function.name.as_ref()?.span.start)
-            }
+            StmtKind::Function(function) => self.scopes.binding_at(function.name.as_ref()?.span.start),
             StmtKind::Declare(_, declarators) => match declarators.as_slice() {
                 [only] => self
                     .variable_of(&only.pattern)
@@ -82,8 +82,10 @@ impl<'a> Emitter<'a> {
             for (at, id) in functions.iter().enumerate() {
                 let references = id.iter().flat_map(|id| &self.scopes.bindings[*id].references);
                 let users = references.filter_map(|reference| statement_at(body, reference.at));
-                if let Some(earliest) =
-                    users.map(|user| first[user]).min().filter(|earliest| *earliest < first[at])
+                if let Some(earliest) = users
+                    .map(|user| first[user])
+                    .min()
+                    .filter(|earliest| *earliest < first[at])
                 {
                     (first[at], has_changed) = (earliest, true);
                 }
@@ -96,10 +98,7 @@ impl<'a> Emitter<'a> {
     fn early_position(&self, body: &[Stmt], positions: &[usize], id: BindingId) -> Option<usize> {
         let binding = &self.scopes.bindings[id];
         let own = statement_at(body, binding.at)?;
-        if !self.is_fresh(id)
-            || self.plan.functions.contains_key(&id)
-            || self.scopes.alias(id).is_some()
-        {
+        if !self.is_fresh(id) || self.plan.functions.contains_key(&id) || self.scopes.alias(id).is_some() {
             return None;
         }
 
@@ -111,10 +110,12 @@ impl<'a> Emitter<'a> {
             .filter_map(|reference| Some((statement_at(body, reference.at)?, reference)));
         if !declares(&body[own], binding.at) {
             // a `var` belongs to the whole function, and keeps its value from one round of a loop to the next
-            let is_local =
-                binding.sources.iter().all(|source| !matches!(source, Source::Uninitialized))
-                    && binding.sources.len() <= self.writes(id).count() + 1
-                    && !self.is_captured(id);
+            let is_local = binding
+                .sources
+                .iter()
+                .all(|source| !matches!(source, Source::Uninitialized))
+                && binding.sources.len() <= self.writes(id).count() + 1
+                && !self.is_captured(id);
             let first = uses.map(|(at, _)| positions[at]).min().unwrap_or(own).min(own);
             return (binding.kind == BindingKind::Var && !is_local).then_some(first);
         }
@@ -140,22 +141,34 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a pattern is more than a name that nothing uses.
     pub(super) fn is_used(&self, pattern: &Pattern) -> bool {
-        self.variable_of(pattern).is_none_or(|id| !self.scopes.bindings[id].references.is_empty())
+        self.variable_of(pattern)
+            .is_none_or(|id| !self.scopes.bindings[id].references.is_empty())
     }
 
     pub(super) fn variable_name(&self, id: BindingId) -> String {
-        self.at.renamed.get(&id).map_or(self.plan.name(id), String::as_str).to_owned()
+        self.at
+            .renamed
+            .get(&id)
+            .map_or(self.plan.name(id), String::as_str)
+            .to_owned()
     }
 
     pub(super) fn declared_name(&self, name: &Name) -> String {
-        self.scopes.binding_at(name.span.start).map(|id| self.variable_name(id)).unwrap_or_default()
+        self.scopes
+            .binding_at(name.span.start)
+            .map(|id| self.variable_name(id))
+            .unwrap_or_default()
     }
 
     /// A variable or function, as the current code reaches it.
     pub(super) fn variable(&self, id: BindingId) -> rhai::Expr {
         let name = self.variable_name(id);
-        let in_function =
-            || self.at.frames.iter().any(|frame| matches!(frame.kind, FrameKind::Function { .. }));
+        let in_function = || {
+            self.at
+                .frames
+                .iter()
+                .any(|frame| matches!(frame.kind, FrameKind::Function { .. }))
+        };
 
         if self.plan.functions.contains_key(&id) {
             // before its definition, Rhai does not know a function as a value
@@ -172,8 +185,7 @@ impl<'a> Emitter<'a> {
         }
 
         // a closure can capture a constant only after its declaration
-        let can_capture =
-            self.out.declared.contains(&id) && !self.at.is_movable && !self.scopes.is_exported(id);
+        let can_capture = self.out.declared.contains(&id) && !self.at.is_movable && !self.scopes.is_exported(id);
         let is_global = self.plan.constants.contains(&id) && in_function() && !can_capture;
         rhai::Expr::Name(if is_global { format!("global::{name}") } else { name })
     }
@@ -183,9 +195,7 @@ impl<'a> Emitter<'a> {
         let Some(init) = &declarator.init else {
             // `var x;` leaves the value that `x` has
             if kind != DeclKind::Var
-                || id.is_some_and(|id| {
-                    !self.out.declared.contains(&id) && !self.plan.state.contains(&id)
-                })
+                || id.is_some_and(|id| !self.out.declared.contains(&id) && !self.plan.state.contains(&id))
             {
                 self.destructure(&declarator.pattern, rhai::Expr::Unit, Mode::Declare);
             }
@@ -199,18 +209,20 @@ impl<'a> Emitter<'a> {
     }
 
     pub(super) fn function_declaration(&mut self, function: &'a Function) {
-        let Some(id) =
-            function.name.as_ref().and_then(|name| self.scopes.binding_at(name.span.start))
+        let Some(id) = function
+            .name
+            .as_ref()
+            .and_then(|name| self.scopes.binding_at(name.span.start))
         else {
             return;
         };
         let binding = &self.scopes.bindings[id];
-        if binding.references.iter().any(|reference| !binding.block.contains(reference.at)) {
-            return self.push_unsupported(
-                function.span,
-                "this function",
-                "declare it outside of the block",
-            );
+        if binding
+            .references
+            .iter()
+            .any(|reference| !binding.block.contains(reference.at))
+        {
+            return self.push_unsupported(function.span, "this function", "declare it outside of the block");
         }
 
         let was_movable = self.at.is_movable;
@@ -226,7 +238,10 @@ impl<'a> Emitter<'a> {
 
         let mut value = self.function_value(function);
         if self.scopes.is_class_like(id) {
-            value = js("constructor", [rhai::Expr::string(&self.scopes.bindings[id].name), value]);
+            value = js(
+                "constructor",
+                [rhai::Expr::string(&self.scopes.bindings[id].name), value],
+            );
         }
         self.declare_variable(id, value);
     }
@@ -261,9 +276,16 @@ impl<'a> Emitter<'a> {
             (true, false) => "const",
             (false, false) => "let",
         };
-        self.push(rhai::StmtKind::Declare { keywords, name: name.clone(), value });
+        self.push(rhai::StmtKind::Declare {
+            keywords,
+            name: name.clone(),
+            value,
+        });
         for export in exports.into_iter().filter(|export| *export != name) {
-            self.push(rhai::StmtKind::Export { local: name.clone(), name: export });
+            self.push(rhai::StmtKind::Export {
+                local: name.clone(),
+                name: export,
+            });
         }
     }
 
@@ -272,9 +294,7 @@ impl<'a> Emitter<'a> {
         let binding = &self.scopes.bindings[id];
         let is_once = self.scopes.is_top_level(id) && binding.kind == BindingKind::Let;
         match binding.sources[0] {
-            Source::Value(value) => {
-                is_once && value.is_literal() && self.writes(id).all(|write| write.at > binding.at)
-            }
+            Source::Value(value) => is_once && value.is_literal() && self.writes(id).all(|write| write.at > binding.at),
             source => is_once && matches!(source, Source::Uninitialized),
         }
     }
@@ -287,14 +307,22 @@ impl<'a> Emitter<'a> {
                 Source::Value(value) if self.starts_in_state(id) => self.operand(value),
                 _ => rhai::Expr::Unit,
             };
-            members.items.push(Item { key: Some(self.variable_name(id)), ..value.into() });
+            members.items.push(Item {
+                key: Some(self.variable_name(id)),
+                ..value.into()
+            });
         }
 
         if members.len() > 0 {
-            let (name, value) =
-                (self.plan.state_name.clone(), js("object", [rhai::Expr::Map(members)]));
-            self.push(rhai::StmtKind::Comment(" The variables that functions share.".to_owned()));
-            self.push(rhai::StmtKind::Declare { keywords: "const", name, value });
+            let (name, value) = (self.plan.state_name.clone(), js("object", [rhai::Expr::Map(members)]));
+            self.push(rhai::StmtKind::Comment(
+                " The variables that functions share.".to_owned(),
+            ));
+            self.push(rhai::StmtKind::Declare {
+                keywords: "const",
+                name,
+                value,
+            });
         }
     }
 }
@@ -316,7 +344,9 @@ fn declares(stmt: &Stmt, offset: usize) -> bool {
 }
 
 fn declarator_at(stmt: &Stmt, offset: usize) -> Option<&Declarator> {
-    let StmtKind::Declare(_, declarators) = &stmt.kind else { return None };
+    let StmtKind::Declare(_, declarators) = &stmt.kind else {
+        return None;
+    };
     declarators
         .iter()
         .find(|declarator| declarator.pattern.names().iter().any(|name| name.span.start == offset))

@@ -6,8 +6,7 @@ use crate::syntax::{Body, Expr, ExprKind, Key, Part, Property, Span};
 use crate::types::PRIMITIVE;
 
 /// Methods that change their array, `Set` or `Map`.
-const MUTATING_METHODS: &str =
-    "add clear copyWithin delete fill pop push reverse set shift sort splice unshift";
+const MUTATING_METHODS: &str = "add clear copyWithin delete fill pop push reverse set shift sort splice unshift";
 
 /// Built-in methods that change nothing, unless their callback does.
 const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries every filter find findIndex flat get \
@@ -31,28 +30,35 @@ impl<'a> Emitter<'a> {
             ExprKind::This => false,
             _ if self.is_accessor(expr) => true,
             ExprKind::Member { object, .. } => any(&[object]),
-            ExprKind::Index { object: left, index: right, .. }
+            ExprKind::Index {
+                object: left,
+                index: right,
+                ..
+            }
             | ExprKind::Binary(_, left, right) => any(&[left, right]),
             ExprKind::Unary(operator, value) => *operator == "delete" || any(&[value]),
             ExprKind::Spread(value) => any(&[value]),
             ExprKind::Conditional(test, then, otherwise) => any(&[test, then, otherwise]),
-            ExprKind::Template(parts) => {
-                parts.iter().any(|part| matches!(part, Part::Value(value) if any(&[value])))
-            }
+            ExprKind::Template(parts) => parts
+                .iter()
+                .any(|part| matches!(part, Part::Value(value) if any(&[value]))),
             ExprKind::Array(items) => items.iter().flatten().any(|item| any(&[item])),
             ExprKind::Object(properties) => properties.iter().any(|property| match property {
-                Property::Value { key: Key::Computed(key), value, .. } => any(&[key, value]),
+                Property::Value {
+                    key: Key::Computed(key),
+                    value,
+                    ..
+                } => any(&[key, value]),
                 Property::Value { value, .. } | Property::Spread(value) => any(&[value]),
             }),
             ExprKind::Call { callee, args, .. } => {
                 let is_reading = match self.scopes.builtin(callee) {
-                    Some(path) => {
-                        READING_FUNCTIONS.split_whitespace().any(|start| path.starts_with(start))
-                    }
+                    Some(path) => READING_FUNCTIONS
+                        .split_whitespace()
+                        .any(|start| path.starts_with(start)),
                     None => self.is_built_in_method(callee, READING_METHODS) && !any(&[callee]),
                 };
-                !is_reading
-                    || args.iter().any(|arg| any(&[arg]) || self.calls_back_with_effects(arg))
+                !is_reading || args.iter().any(|arg| any(&[arg]) || self.calls_back_with_effects(arg))
             }
             _ => true,
         }
@@ -60,15 +66,19 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a member has the name of a getter or setter of the file.
     pub(super) fn is_accessor(&self, member: &Expr) -> bool {
-        member.member().is_some_and(|(_, name)| self.scopes.accessors.contains(name))
+        member
+            .member()
+            .is_some_and(|(_, name)| self.scopes.accessors.contains(name))
     }
 
     fn calls_back_with_effects(&self, argument: &Expr) -> bool {
-        self.scopes.function_in(argument).is_some_and(|function| match &function.body {
-            // a function that is named here could be this very code
-            Body::Expr(result) if argument.function().is_some() => self.has_effects(result),
-            _ => true,
-        })
+        self.scopes
+            .function_in(argument)
+            .is_some_and(|function| match &function.body {
+                // a function that is named here could be this very code
+                Body::Expr(result) if argument.function().is_some() => self.has_effects(result),
+                _ => true,
+            })
     }
 
     pub(super) fn is_built_in_method(&self, callee: &Expr, names: &str) -> bool {
@@ -84,15 +94,17 @@ impl<'a> Emitter<'a> {
             ExprKind::This | ExprKind::Function(_) | ExprKind::Regex { .. } => true,
             ExprKind::Unary("-", value) => value.is_literal(),
             ExprKind::Array(items) => items.iter().flatten().all(|item| self.is_fixed(item)),
-            ExprKind::Object(properties) => properties.iter().all(|property| {
-                matches!(property, Property::Value { key: Key::Name(_), value, .. } if self.is_fixed(value))
-            }),
+            ExprKind::Object(properties) => properties.iter().all(
+                |property| matches!(property, Property::Value { key: Key::Name(_), value, .. } if self.is_fixed(value)),
+            ),
             _ => expr.is_literal() || self.is_constant_name(expr) || self.scopes.path(expr).is_some(),
         }
     }
 
     pub(super) fn is_constant_name(&self, expr: &Expr) -> bool {
-        self.scopes.binding_of(expr).is_some_and(|id| self.scopes.bindings[id].is_constant())
+        self.scopes
+            .binding_of(expr)
+            .is_some_and(|id| self.scopes.bindings[id].is_constant())
     }
 
     /// Returns whether it shows if `second` is evaluated before `first`.
@@ -101,9 +113,7 @@ impl<'a> Emitter<'a> {
             Some(id) => self.is_changed_by(id, code.span),
             None if self.is_fixed(read) => false,
             // Members are assumed to stay, unless the code names their object: else each `a.b.f(g())` would need a detour.
-            None if read.is_simple() => {
-                self.is_mutated_in(read, code.span) || self.index_is_changed(read, code.span)
-            }
+            None if read.is_simple() => self.is_mutated_in(read, code.span) || self.index_is_changed(read, code.span),
             None => self.has_effects(code),
         };
         is_affected(first, second) || is_affected(second, first)
@@ -117,30 +127,22 @@ impl<'a> Emitter<'a> {
     /// The places that assign to a variable, except its declaration.
     pub(super) fn writes(&self, id: BindingId) -> impl Iterator<Item = &Reference<'a>> {
         let references = self.scopes.bindings[id].references.iter();
-        references
-            .filter(|reference| reference.expr.is_none_or(|expr| self.scopes.is_written(expr)))
+        references.filter(|reference| reference.expr.is_none_or(|expr| self.scopes.is_written(expr)))
     }
 
     /// Returns whether an expression keeps its value while a part of the source runs.
     pub(super) fn is_stable(&self, expr: &Expr, span: Span) -> bool {
         match &expr.kind {
-            ExprKind::Binary("+" | "-" | "*", left, right) => {
-                self.is_stable(left, span) && self.is_stable(right, span)
-            }
+            ExprKind::Binary("+" | "-" | "*", left, right) => self.is_stable(left, span) && self.is_stable(right, span),
             _ if expr.is_literal() => true,
-            _ => {
-                expr.is_simple()
-                    && !self.is_mutated_in(expr, span)
-                    && !self.index_is_changed(expr, span)
-            }
+            _ => expr.is_simple() && !self.is_mutated_in(expr, span) && !self.index_is_changed(expr, span),
         }
     }
 
     /// Returns whether a part of the source may change the variable that `place` begins with, or what is in it.
     pub(super) fn is_mutated_in(&self, place: &Expr, span: Span) -> bool {
         let Some(id) = place.root().and_then(|root| self.scopes.binding_of(root)) else {
-            return self.scopes.calls_in(span).any(|call| self.has_effects(call))
-                && self.scopes.path(place).is_none();
+            return self.scopes.calls_in(span).any(|call| self.has_effects(call)) && self.scopes.path(place).is_none();
         };
         if self.is_changed_by(id, span) {
             return true;
@@ -169,15 +171,11 @@ impl<'a> Emitter<'a> {
         while let Parent::Expr(user) = self.scopes.parent(expr) {
             match &user.kind {
                 ExprKind::Member { name, .. } if is_listed(MUTATING_METHODS, name) => return true,
-                ExprKind::Member { object, .. } | ExprKind::Index { object, .. }
-                    if std::ptr::eq(&**object, expr) =>
-                {
+                ExprKind::Member { object, .. } | ExprKind::Index { object, .. } if std::ptr::eq(&**object, expr) => {
                     expr = user;
                 }
                 ExprKind::Call { callee, .. } if !std::ptr::eq(&**callee, expr) => {
-                    return std::ptr::eq(expr, name)
-                        && self.scopes.builtin(callee).is_none()
-                        && self.has_effects(user);
+                    return std::ptr::eq(expr, name) && self.scopes.builtin(callee).is_none() && self.has_effects(user);
                 }
                 _ => break,
             }

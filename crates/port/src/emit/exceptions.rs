@@ -9,7 +9,13 @@ use crate::syntax::{Handler, Pattern, Span, Stmt, StmtKind};
 
 impl<'a> Emitter<'a> {
     pub(super) fn try_statement(&mut self, stmt: &'a Stmt) {
-        let StmtKind::Try { body, handler, finalizer, body_span, finalizer_span } = &stmt.kind
+        let StmtKind::Try {
+            body,
+            handler,
+            finalizer,
+            body_span,
+            finalizer_span,
+        } = &stmt.kind
         else {
             return;
         };
@@ -20,10 +26,9 @@ impl<'a> Emitter<'a> {
         let (mut action, frame) = self.in_frame(FrameKind::Protected, Vec::new(), |this, _| {
             this.try_catch(body, *body_span, handler.as_ref());
         });
-        let (mut cleanup, cleanup_frame) =
-            self.in_frame(FrameKind::Protected, Vec::new(), |this, _| {
-                this.braces(finalizer, *finalizer_span, Tail::Nothing);
-            });
+        let (mut cleanup, cleanup_frame) = self.in_frame(FrameKind::Protected, Vec::new(), |this, _| {
+            this.braces(finalizer, *finalizer_span, Tail::Nothing);
+        });
 
         // the result of a closure is the note of a jump
         let mut jumps = frame.passing;
@@ -54,7 +59,12 @@ impl<'a> Emitter<'a> {
     }
 
     fn try_catch(&mut self, body: &'a [Stmt], span: Span, handler: Option<&'a Handler>) {
-        let Some(Handler { param, body: statements, span: handler_span }) = handler else {
+        let Some(Handler {
+            param,
+            body: statements,
+            span: handler_span,
+        }) = handler
+        else {
             return self.braces(body, span, Tail::Nothing);
         };
         let was_in_try = std::mem::replace(&mut self.at.is_in_try, true);

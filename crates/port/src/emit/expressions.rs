@@ -47,16 +47,10 @@ impl<'a> Emitter<'a> {
         match &expr.kind {
             ExprKind::Name(name) => self.name(expr, name),
             ExprKind::This => match self.this() {
-                this if this != rhai::Expr::name("this") && self.needs_copy_of_this(expr) => {
-                    js("handle", [this])
-                }
+                this if this != rhai::Expr::name("this") && self.needs_copy_of_this(expr) => js("handle", [this]),
                 this => this,
             },
-            ExprKind::Super => self.unsupported(
-                expr.span,
-                "this use of super",
-                "call a method of the parent class",
-            ),
+            ExprKind::Super => self.unsupported(expr.span, "this use of super", "call a method of the parent class"),
             ExprKind::Undefined => rhai::Expr::Unit,
             ExprKind::Null => rhai::Expr::null(),
             ExprKind::Bool(value) => rhai::Expr::Bool(*value),
@@ -75,9 +69,10 @@ impl<'a> Emitter<'a> {
             ExprKind::Regex { pattern, flags } if flags.is_empty() => {
                 js("regex", [rhai::Expr::RawStr(pattern.clone())])
             }
-            ExprKind::Regex { pattern, flags } => {
-                js("regex", [rhai::Expr::RawStr(pattern.clone()), rhai::Expr::string(flags)])
-            }
+            ExprKind::Regex { pattern, flags } => js(
+                "regex",
+                [rhai::Expr::RawStr(pattern.clone()), rhai::Expr::string(flags)],
+            ),
             ExprKind::Array(_) | ExprKind::Object(_) => self.literal(expr, is_sorted(expr)),
             ExprKind::Function(function) => self.function_value(function),
             ExprKind::Class(class) => self.class(class),
@@ -88,31 +83,38 @@ impl<'a> Emitter<'a> {
             }
             ExprKind::Update { by, prefix, target } => self.count_value(target, *by, *prefix),
             ExprKind::Assign { target, value } => self.assignment_value(target, value),
-            ExprKind::Compound { operator, target, value } => {
-                self.block_value(|this| this.compound(operator, target, value))
-            }
-            ExprKind::Member { .. } | ExprKind::Index { .. } | ExprKind::Call { .. } => {
-                self.chain(expr)
-            }
+            ExprKind::Compound {
+                operator,
+                target,
+                value,
+            } => self.block_value(|this| this.compound(operator, target, value)),
+            ExprKind::Member { .. } | ExprKind::Index { .. } | ExprKind::Call { .. } => self.chain(expr),
             ExprKind::New { callee, args } => self.construct(expr, callee, args),
             ExprKind::Spread(value) => self.operand(value),
             ExprKind::Sequence(items) => self.block_value(|this| {
-                let Some((last, first)) = items.split_last() else { return rhai::Expr::Unit };
+                let Some((last, first)) = items.split_last() else {
+                    return rhai::Expr::Unit;
+                };
                 first.iter().for_each(|item| this.effect(item));
                 this.value(last)
             }),
-            ExprKind::Unsupported(what) => {
-                self.unsupported(expr.span, what, "rewrite it with plain functions")
-            }
+            ExprKind::Unsupported(what) => self.unsupported(expr.span, what, "rewrite it with plain functions"),
         }
     }
 
     /// A part of the source, for a report.
     pub(super) fn excerpt(&self, span: Span) -> String {
         let text = self.source.of(span);
-        let start: String =
-            text.chars().take_while(|letter| !letter.is_control()).take(MAX_EXCERPT).collect();
-        if start.len() < text.len() { format!("{start}…") } else { start }
+        let start: String = text
+            .chars()
+            .take_while(|letter| !letter.is_control())
+            .take(MAX_EXCERPT)
+            .collect();
+        if start.len() < text.len() {
+            format!("{start}…")
+        } else {
+            start
+        }
     }
 
     /// `this`; inside of closures the variable that holds it.
@@ -120,7 +122,10 @@ impl<'a> Emitter<'a> {
         let mut is_inner = false;
         for frame in self.at.frames.iter_mut().rev() {
             match &mut frame.kind {
-                FrameKind::Function { is_arrow: false, uses_self } => {
+                FrameKind::Function {
+                    is_arrow: false,
+                    uses_self,
+                } => {
                     *uses_self |= is_inner;
                     return rhai::Expr::name(if is_inner { &self.plan.this_name } else { "this" });
                 }
@@ -132,7 +137,9 @@ impl<'a> Emitter<'a> {
     }
 
     fn name(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
-        let Some(id) = self.scopes.binding_of(expr) else { return self.undeclared(expr, name) };
+        let Some(id) = self.scopes.binding_of(expr) else {
+            return self.undeclared(expr, name);
+        };
         let variable = self.variable(id);
         if !self.is_variable(id) || !self.needs_copy(expr, id) {
             return variable;
@@ -147,14 +154,16 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a name is a variable of Rhai here, which closures capture and Rhai locks.
     pub(super) fn is_variable(&self, id: BindingId) -> bool {
-        !self.plan.functions.contains_key(&id)
-            && self.variable(id) == rhai::Expr::Name(self.variable_name(id))
+        !self.plan.functions.contains_key(&id) && self.variable(id) == rhai::Expr::Name(self.variable_name(id))
     }
 
     fn undeclared(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
         let is_asked_for = matches!(
             self.scopes.parent(expr),
-            Parent::Expr(Expr { kind: ExprKind::Unary("typeof", _), .. })
+            Parent::Expr(Expr {
+                kind: ExprKind::Unary("typeof", _),
+                ..
+            })
         );
         match name {
             "module" => js("current_module", []),
@@ -163,9 +172,7 @@ impl<'a> Emitter<'a> {
             "arguments" if !self.at.frames.is_empty() => rhai::Expr::name(name),
             // with these, ArangoDB's runner asks a file for something else than its tests
             "getOptions" | "runSetup" => rhai::Expr::Bool(false),
-            _ if is_asked_for || self.assigned_globals.contains(name) => {
-                js("globals", []).member(name)
-            }
+            _ if is_asked_for || self.assigned_globals.contains(name) => js("globals", []).member(name),
             _ => self.unsupported(
                 expr.span,
                 &format!("the name {name}"),
@@ -176,8 +183,7 @@ impl<'a> Emitter<'a> {
 
     /// A member, an index or a call, which `?.` further left may skip.
     fn chain(&mut self, expr: &'a Expr) -> rhai::Expr {
-        let mut links: Vec<&'a Expr> =
-            std::iter::successors(Some(expr), |link| Some(link.link()?.0)).collect();
+        let mut links: Vec<&'a Expr> = std::iter::successors(Some(expr), |link| Some(link.link()?.0)).collect();
         links.reverse();
         let is_test = |link: &&Expr| {
             link.link().is_some_and(|(object, optional)| {
@@ -186,7 +192,9 @@ impl<'a> Emitter<'a> {
                     && matches!(self.scopes.path(object), None | Some(Path::Member(..)))
             })
         };
-        let Some(first_test) = links.iter().position(is_test) else { return self.link(expr) };
+        let Some(first_test) = links.iter().position(is_test) else {
+            return self.link(expr);
+        };
         let (object, skipped) = (links[first_test - 1], &links[first_test..]);
 
         // the keys of `a?.b?.[c]` can be evaluated even if they are not needed
@@ -203,7 +211,14 @@ impl<'a> Emitter<'a> {
         if skipped.len() == 1 && self.types.expr(object).is(ARRAY | OBJECT | UNDEFINED) {
             return holder.link(Link::to(self.key(expr)), true);
         }
-        js("optional", skipped.iter().map(|link| self.key(link)).collect::<Items>().after([holder]))
+        js(
+            "optional",
+            skipped
+                .iter()
+                .map(|link| self.key(link))
+                .collect::<Items>()
+                .after([holder]),
+        )
     }
 
     /// A chain that is `()` if its `object` is missing.
@@ -232,8 +247,7 @@ impl<'a> Emitter<'a> {
 
     /// `a` of the callee `a.f`.
     pub(super) fn receiver_of(&self, callee: &'a Expr) -> Option<&'a Expr> {
-        let (ExprKind::Member { object, .. } | ExprKind::Index { object, .. }) = &callee.kind
-        else {
+        let (ExprKind::Member { object, .. } | ExprKind::Index { object, .. }) = &callee.kind else {
             return None;
         };
         self.scopes.call_of(callee).map(|_| &**object)
@@ -243,7 +257,11 @@ impl<'a> Emitter<'a> {
     pub(super) fn evaluate(&mut self, expr: &'a Expr) -> rhai::Expr {
         let is_known = self.evaluated(expr).is_some() || self.is_constant_name(expr);
         let value = self.value(expr);
-        let value = if is_known { value } else { self.temporary("value", value) };
+        let value = if is_known {
+            value
+        } else {
+            self.temporary("value", value)
+        };
         self.at.evaluated.push((expr, value.clone()));
         value
     }
@@ -274,46 +292,53 @@ impl<'a> Emitter<'a> {
                 }
                 (object, false, *optional)
             }
-            ExprKind::Index { object, index, optional } => {
-                let is_converted =
-                    self.types.expr(index).is(ARRAY | BOOL | FUNCTION | NULLISH | OBJECT);
+            ExprKind::Index {
+                object,
+                index,
+                optional,
+            } => {
+                let is_converted = self.types.expr(index).is(ARRAY | BOOL | FUNCTION | NULLISH | OBJECT);
                 (object, is_converted || self.order_matters(object, index), *optional)
             }
             _ => return rhai::Expr::Unit,
         };
 
         // Rhai's strings and numbers have no members that are missing; `?.` says that the author expects anything
-        let is_length = matches!(expr.member(), Some((_, "length")))
-            && self.types.expr(object).is(STRING | ARRAY | NULLISH);
-        let is_rhai_property =
-            expr.member().is_some_and(|(_, name)| is_listed(RHAI_PROPERTIES, name));
-        let may_differ = optional
-            || self.may_be_primitive(object)
-            || is_rhai_property && !self.types.expr(object).is(OBJECT);
+        let is_length =
+            matches!(expr.member(), Some((_, "length"))) && self.types.expr(object).is(STRING | ARRAY | NULLISH);
+        let is_rhai_property = expr.member().is_some_and(|(_, name)| is_listed(RHAI_PROPERTIES, name));
+        let may_differ =
+            optional || self.may_be_primitive(object) || is_rhai_property && !self.types.expr(object).is(OBJECT);
         let needs_js = has_odd_key || may_differ && !is_length;
         let (holder, key) = (self.value(object), self.key(expr));
-        if needs_js { js("property", [holder, key]) } else { holder.index(key) }
+        if needs_js {
+            js("property", [holder, key])
+        } else {
+            holder.index(key)
+        }
     }
 
-    fn special_member(
-        &mut self,
-        expr: &'a Expr,
-        object: &'a Expr,
-        name: &str,
-    ) -> Option<rhai::Expr> {
+    fn special_member(&mut self, expr: &'a Expr, object: &'a Expr, name: &str) -> Option<rhai::Expr> {
         if name == "length" && self.is_plain_list(object) {
             return Some(self.value(object).member("len"));
         }
         if let ("length", Some(function)) = (name, self.scopes.function_in(object)) {
-            let required =
-                function.params.iter().take_while(|param| !matches!(param, Pattern::Default(..)));
+            let required = function
+                .params
+                .iter()
+                .take_while(|param| !matches!(param, Pattern::Default(..)));
             return Some(rhai::Expr::position(required.count()));
         }
 
         // iterators are lists: `map.keys().next().value`
         if let ("value", ExprKind::Call { callee, .. }) = (name, &object.kind)
-            && let Some((iterator @ Expr { kind: ExprKind::Call { callee, .. }, .. }, "next")) =
-                callee.member()
+            && let Some((
+                iterator @ Expr {
+                    kind: ExprKind::Call { callee, .. },
+                    ..
+                },
+                "next",
+            )) = callee.member()
             && self.is_built_in_method(callee, "entries keys values")
         {
             return Some(self.value(iterator).index(rhai::Expr::integer(0)));
@@ -341,9 +366,8 @@ impl<'a> Emitter<'a> {
     }
 
     fn is_class(&self, expr: &Expr) -> bool {
-        let is_class = |id: BindingId| {
-            self.scopes.bindings[id].kind == BindingKind::Class || self.scopes.is_class_like(id)
-        };
+        let is_class =
+            |id: BindingId| self.scopes.bindings[id].kind == BindingKind::Class || self.scopes.is_class_like(id);
         self.scopes.binding_of(expr).is_some_and(is_class)
     }
 

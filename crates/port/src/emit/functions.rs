@@ -17,7 +17,10 @@ impl<'a> Emitter<'a> {
         }
 
         // a function expression that calls itself by a name of its own
-        let own = function.name.as_ref().and_then(|name| self.scopes.binding_at(name.span.start));
+        let own = function
+            .name
+            .as_ref()
+            .and_then(|name| self.scopes.binding_at(name.span.start));
         let own = own.filter(|id| {
             let binding = &self.scopes.bindings[*id];
             binding.function == self.scopes.id_of(function) && !binding.references.is_empty()
@@ -37,13 +40,31 @@ impl<'a> Emitter<'a> {
 
         let is_short = !self.source.breaks(function.span.start, function.span.end);
         let body = match (&function.body, body.as_slice()) {
-            (Body::Expr(_), [rhai::Stmt { kind: StmtKind::Value(value), .. }]) => value.clone(),
-            _ => rhai::Expr::Block { body, is_inline: is_short },
+            (
+                Body::Expr(_),
+                [
+                    rhai::Stmt {
+                        kind: StmtKind::Value(value),
+                        ..
+                    },
+                ],
+            ) => value.clone(),
+            _ => rhai::Expr::Block {
+                body,
+                is_inline: is_short,
+            },
         };
-        let closure = rhai::Expr::Closure { params, body: Box::new(body) };
+        let closure = rhai::Expr::Closure {
+            params,
+            body: Box::new(body),
+        };
 
         let is_variadic = function.rest.is_some() || self.scopes.info(function).uses_arguments;
-        if is_variadic { js("variadic", [rhai::Expr::position(fixed), closure]) } else { closure }
+        if is_variadic {
+            js("variadic", [rhai::Expr::position(fixed), closure])
+        } else {
+            closure
+        }
     }
 
     /// `fn name(…) { … }`, and an overload for each smaller number of arguments that it gets.
@@ -66,8 +87,10 @@ impl<'a> Emitter<'a> {
 
         for count in self.plan.functions[&id].iter().copied().rev().skip(1) {
             let given = params[..count].iter().map(rhai::Expr::name);
-            let args: rhai::Items =
-                given.chain(std::iter::repeat(rhai::Expr::Unit)).take(params.len()).collect();
+            let args: rhai::Items = given
+                .chain(std::iter::repeat(rhai::Expr::Unit))
+                .take(params.len())
+                .collect();
             let body = self.block(|this| this.push(StmtKind::Value(rhai::Expr::call(&name, args))));
             self.push(StmtKind::Function {
                 is_private,
@@ -85,7 +108,10 @@ impl<'a> Emitter<'a> {
         let temporaries = self.at.temporaries.len();
 
         let mut params = Vec::new();
-        let kind = FrameKind::Function { is_arrow: function.arrow, uses_self: false };
+        let kind = FrameKind::Function {
+            is_arrow: function.arrow,
+            uses_self: false,
+        };
         let (mut body, frame) = self.in_frame(kind, Vec::new(), |this, _| {
             params = this.params(function);
             match &function.body {
@@ -99,8 +125,7 @@ impl<'a> Emitter<'a> {
         });
 
         if matches!(frame.kind, FrameKind::Function { uses_self: true, .. }) {
-            let declaration =
-                self.block(|this| this.push_let(&this.plan.this_name, rhai::Expr::name("this")));
+            let declaration = self.block(|this| this.push_let(&this.plan.this_name, rhai::Expr::name("this")));
             body.splice(0..0, declaration);
         }
         if self.is_result_used(function) {
@@ -148,10 +173,8 @@ impl<'a> Emitter<'a> {
             return vec!["arguments".to_owned()];
         }
 
-        let patterns: Vec<&'a Pattern> =
-            function.params.iter().chain(function.rest.as_deref()).collect();
-        let names: Vec<String> =
-            patterns.iter().map(|param| self.param_name(function, param)).collect();
+        let patterns: Vec<&'a Pattern> = function.params.iter().chain(function.rest.as_deref()).collect();
+        let names: Vec<String> = patterns.iter().map(|param| self.param_name(function, param)).collect();
         for (param, name) in patterns.into_iter().zip(&names) {
             match self.variable_of(param) {
                 Some(id) => drop(self.out.declared.insert(id)),
@@ -172,7 +195,9 @@ impl<'a> Emitter<'a> {
                     .call_with(self.scopes.id_of(function))
                     .and_then(|(callee, _)| callee.member());
                 self.unused_name(
-                    &list.and_then(|(list, _)| singular(list)).unwrap_or("options".to_owned()),
+                    &list
+                        .and_then(|(list, _)| singular(list))
+                        .unwrap_or("options".to_owned()),
                 )
             }
         }
@@ -187,9 +212,14 @@ impl<'a> Emitter<'a> {
         let is_statement = |call: &Expr| {
             matches!(
                 self.scopes.parent(call),
-                Parent::Stmt(syntax::Stmt { kind: syntax::StmtKind::Expr(_), .. })
+                Parent::Stmt(syntax::Stmt {
+                    kind: syntax::StmtKind::Expr(_),
+                    ..
+                })
             )
         };
-        self.scopes.call_exprs(function).is_none_or(|calls| !calls.into_iter().all(is_statement))
+        self.scopes
+            .call_exprs(function)
+            .is_none_or(|calls| !calls.into_iter().all(is_statement))
     }
 }

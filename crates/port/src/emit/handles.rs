@@ -40,12 +40,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// Reports a property that a handle lacks, and that would silently be undefined.
-    pub(super) fn missing_handle_member(
-        &mut self,
-        member: &Expr,
-        object: &Expr,
-        name: &str,
-    ) -> Option<rhai::Expr> {
+    pub(super) fn missing_handle_member(&mut self, member: &Expr, object: &Expr, name: &str) -> Option<rhai::Expr> {
         let module = self.handle_without_own(object, name)?;
         let is_missing = module.member(name).is_none() && module.interface.other_members.is_none();
         is_missing.then(|| self.missing_member(member.span, &module, name))
@@ -53,7 +48,9 @@ impl<'a> Emitter<'a> {
 
     /// The kind of a handle, unless the file may have given it this member.
     fn handle_without_own(&self, object: &Expr, name: &str) -> Option<Module> {
-        let Kind::Handle(module) = self.kind_of(object, MAX_VARIABLES)? else { return None };
+        let Kind::Handle(module) = self.kind_of(object, MAX_VARIABLES)? else {
+            return None;
+        };
         let is_assigned = self
             .scopes
             .written_members
@@ -86,19 +83,19 @@ impl<'a> Emitter<'a> {
                 },
                 _ => None,
             },
-            ExprKind::Member { object, name, .. } => {
-                match self.member_of(object, name, variables)? {
-                    Member::Getter(getter) => result_of(&getter),
-                    _ => None,
-                }
-            }
+            ExprKind::Member { object, name, .. } => match self.member_of(object, name, variables)? {
+                Member::Getter(getter) => result_of(&getter),
+                _ => None,
+            },
             _ => self.kind_of_variable(expr, variables.checked_sub(1)?),
         }
     }
 
     /// The declaration of a member of a handle.
     fn member_of(&self, object: &Expr, name: &str, variables: usize) -> Option<Member> {
-        let Kind::Handle(module) = self.kind_of(object, variables)? else { return None };
+        let Kind::Handle(module) = self.kind_of(object, variables)? else {
+            return None;
+        };
         module.member(name).cloned()
     }
 
@@ -111,14 +108,18 @@ impl<'a> Emitter<'a> {
             Source::Value(value) => Some(self.kind_of(value, variables)),
             Source::Element(list) => Some(self.element_of(list, variables)),
             Source::Argument(callback, 0) => Some(
-                self.types.receiver_of(*callback).and_then(|list| self.element_of(list, variables)),
+                self.types
+                    .receiver_of(*callback)
+                    .and_then(|list| self.element_of(list, variables)),
             ),
             _ => Some(None),
         });
 
         let first = kinds.next()??;
-        let is_whole =
-            self.scopes.binding_of(name).is_some_and(|id| !self.scopes.part_keys.contains_key(&id));
+        let is_whole = self
+            .scopes
+            .binding_of(name)
+            .is_some_and(|id| !self.scopes.part_keys.contains_key(&id));
         (is_whole && kinds.all(|kind| kind.as_ref() == Some(&first))).then_some(first)
     }
 
@@ -131,7 +132,11 @@ impl<'a> Emitter<'a> {
 }
 
 fn result_of(function: &Function) -> Option<Kind> {
-    match function.result.strip_prefix('[').and_then(|result| result.strip_suffix(']')) {
+    match function
+        .result
+        .strip_prefix('[')
+        .and_then(|result| result.strip_suffix(']'))
+    {
         Some(element) => Module::library(element).map(Kind::ListOf),
         None => Module::library(&function.result).map(Kind::Handle),
     }

@@ -65,7 +65,12 @@ impl<'a> Emitter<'a> {
         write: impl FnOnce(&mut Self, usize),
     ) -> (Block, Frame<'a>) {
         let position = self.at.frames.len();
-        self.at.frames.push(Frame { kind, labels, passing: Vec::new(), note: None });
+        self.at.frames.push(Frame {
+            kind,
+            labels,
+            passing: Vec::new(),
+            note: None,
+        });
         let block = self.block(|this| write(this, position));
         (block, self.at.frames.remove(position))
     }
@@ -112,8 +117,9 @@ impl<'a> Emitter<'a> {
     }
 
     pub(super) fn break_statement(&mut self, span: Span, label: Option<&str>, tail: Tail) {
-        let target = self
-            .target(label, |kind| matches!(kind, FrameKind::Loop(_) | FrameKind::Switch { .. }));
+        let target = self.target(label, |kind| {
+            matches!(kind, FrameKind::Loop(_) | FrameKind::Switch { .. })
+        });
         self.jump_statement(span, target.map(Jump::Break), tail);
     }
 
@@ -126,31 +132,21 @@ impl<'a> Emitter<'a> {
         match jump {
             Some(jump) if tail == Tail::Before(jump) => {}
             Some(jump) => self.jump(jump),
-            None => self.push_unsupported(
-                span,
-                "this jump",
-                "it has no loop or label to go to; remove it",
-            ),
+            None => self.push_unsupported(span, "this jump", "it has no loop or label to go to; remove it"),
         }
     }
 
-    fn target(
-        &self,
-        label: Option<&str>,
-        is_target: impl Fn(&FrameKind<'a>) -> bool,
-    ) -> Option<usize> {
+    fn target(&self, label: Option<&str>, is_target: impl Fn(&FrameKind<'a>) -> bool) -> Option<usize> {
         let frames = self.at.frames.iter().enumerate().rev();
         let mut own = frames.take_while(|(_, frame)| !frame.is_function());
-        let found = own.find(|(_, frame)| {
-            label.map_or(is_target(&frame.kind), |label| frame.labels.contains(&label))
-        });
+        let found = own.find(|(_, frame)| label.map_or(is_target(&frame.kind), |label| frame.labels.contains(&label)));
         found.map(|(position, _)| position)
     }
 
     pub(super) fn return_statement(&mut self, value: Option<&'a Expr>, tail: Tail) {
         let function = self.at.frames.iter().rposition(Frame::is_function);
-        if let Some(position) = function
-            .filter(|position| matches!(self.at.frames[*position].kind, FrameKind::Callback))
+        if let Some(position) =
+            function.filter(|position| matches!(self.at.frames[*position].kind, FrameKind::Callback))
         {
             value.into_iter().for_each(|value| self.effect(value));
             if tail != Tail::Before(Jump::Continue(position)) {
@@ -163,17 +159,13 @@ impl<'a> Emitter<'a> {
         match (tail, value) {
             (Tail::File, None) => {}
             (Tail::File, Some(value)) => self.push_effect(value),
-            (Tail::Function, value) => {
-                self.push(StmtKind::Value(value.unwrap_or(rhai::Expr::Unit)))
-            }
+            (Tail::Function, value) => self.push(StmtKind::Value(value.unwrap_or(rhai::Expr::Unit))),
             (_, value) => self.leave_function(value),
         }
     }
 
     fn leave_function(&mut self, value: Option<rhai::Expr>) {
-        let is_closure = |frame: &Frame<'_>| {
-            matches!(frame.kind, FrameKind::Function { .. } | FrameKind::Protected)
-        };
+        let is_closure = |frame: &Frame<'_>| matches!(frame.kind, FrameKind::Function { .. } | FrameKind::Protected);
         match self.at.frames.iter().rposition(is_closure) {
             Some(position) if !self.at.frames[position].is_function() => {
                 self.at.frames[position].pass(Jump::Return);
@@ -189,10 +181,13 @@ impl<'a> Emitter<'a> {
         let (Jump::Break(target) | Jump::Continue(target)) = jump else {
             return self.leave_function(None);
         };
-        let is_in_the_way =
-            |frame: &Frame<'_>| !matches!(frame.kind, FrameKind::Switch { is_loop: false });
-        let innermost =
-            self.at.frames.iter().rposition(is_in_the_way).filter(|position| *position > target);
+        let is_in_the_way = |frame: &Frame<'_>| !matches!(frame.kind, FrameKind::Switch { is_loop: false });
+        let innermost = self
+            .at
+            .frames
+            .iter()
+            .rposition(is_in_the_way)
+            .filter(|position| *position > target);
         if let Some(position) = innermost {
             return self.pass_through(position, jump);
         }
@@ -220,8 +215,10 @@ impl<'a> Emitter<'a> {
 
         let variable = self.at.frames[position].note.clone().unwrap_or_else(|| {
             // each level has a name of its own, since inner loops assign to those of outer ones
-            let level =
-                self.at.frames[..position].iter().filter(|frame| frame.passes_jumps()).count();
+            let level = self.at.frames[..position]
+                .iter()
+                .filter(|frame| frame.passes_jumps())
+                .count();
             self.unused_name(&format!("{}jump", "inner_".repeat(level.saturating_sub(1))))
         });
         self.at.frames[position].note = Some(variable.clone());
@@ -252,7 +249,10 @@ impl Frame<'_> {
     }
 
     fn passes_jumps(&self) -> bool {
-        !matches!(self.kind, FrameKind::Function { .. } | FrameKind::Switch { is_loop: false })
+        !matches!(
+            self.kind,
+            FrameKind::Function { .. } | FrameKind::Switch { is_loop: false }
+        )
     }
 
     fn pass(&mut self, jump: Jump) {

@@ -16,16 +16,16 @@ impl<'a> Emitter<'a> {
             }
             ExprKind::Array(items) => ("list", rhai::Expr::Array(self.elements(expr.span, items))),
             ExprKind::Object(properties)
-                if properties.iter().any(|property| matches!(property, Property::Spread(_))) =>
+                if properties
+                    .iter()
+                    .any(|property| matches!(property, Property::Spread(_))) =>
             {
                 return self.merged(properties);
             }
             ExprKind::Object(properties) if !is_map(properties) => {
                 return self.entries(expr.span, properties);
             }
-            ExprKind::Object(properties) => {
-                ("object", rhai::Expr::Map(self.members(expr.span, properties)))
-            }
+            ExprKind::Object(properties) => ("object", rhai::Expr::Map(self.members(expr.span, properties))),
             _ => return self.operand(expr),
         };
 
@@ -42,9 +42,13 @@ impl<'a> Emitter<'a> {
     }
 
     fn elements(&mut self, span: Span, items: &'a [Option<Expr>]) -> Items {
-        let hole = Span { start: span.start, end: span.start };
-        let parts =
-            items.iter().map(|item| (item.as_ref().map_or(hole, |item| item.span), item.as_ref()));
+        let hole = Span {
+            start: span.start,
+            end: span.start,
+        };
+        let parts = items
+            .iter()
+            .map(|item| (item.as_ref().map_or(hole, |item| item.span), item.as_ref()));
         self.items(span, parts, |this, item| {
             (None, item.map_or(rhai::Expr::Unit, |item| this.nested(item)))
         })
@@ -80,10 +84,10 @@ impl<'a> Emitter<'a> {
         let mut parts = vec![rhai::Expr::Map(Items::default())];
         for group in properties.chunk_by(|a, b| is_value(a) && is_value(b)) {
             let spans: Vec<Span> = values(group).map(|(span, _)| span).collect();
-            let span = spans
-                .first()
-                .zip(spans.last())
-                .map(|(first, last)| Span { start: first.start, end: last.end });
+            let span = spans.first().zip(spans.last()).map(|(first, last)| Span {
+                start: first.start,
+                end: last.end,
+            });
             parts.push(match (group, span) {
                 ([Property::Spread(value)], _) => self.operand(value),
                 (_, Some(span)) if is_map(group) => {
@@ -110,8 +114,9 @@ impl<'a> Emitter<'a> {
 
             // a later element may change a list that has been spread
             let end = group[group.len() - 1].span.end;
-            let is_changed =
-                items.iter().any(|later| later.span.start > end && self.has_effects(later));
+            let is_changed = items
+                .iter()
+                .any(|later| later.span.start > end && self.has_effects(later));
             if parts.len() == MAX_ARGUMENTS || group[0].is_spread() && is_changed {
                 parts = vec![js("chain", parts.into_iter().collect::<Items>())];
             }
@@ -130,9 +135,7 @@ fn values(properties: &[Property]) -> impl Iterator<Item = (Span, (&Key, MemberK
 /// Returns whether a map of Rhai can have these members: their names are known, and differ.
 fn is_map(properties: &[Property]) -> bool {
     let mut seen = HashSet::new();
-    values(properties).all(
-        |(_, (key, kind, _))| matches!(key, Key::Name(name) if seen.insert(member_key(name, kind))),
-    )
+    values(properties).all(|(_, (key, kind, _))| matches!(key, Key::Name(name) if seen.insert(member_key(name, kind))))
 }
 
 /// Returns whether a literal keeps the order of all its members as one of Rhai, which sorts them.

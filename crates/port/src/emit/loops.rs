@@ -21,29 +21,35 @@ pub(super) struct Head {
 impl<'a> Emitter<'a> {
     pub(super) fn loop_statement(&mut self, stmt: &'a Stmt, labels: Vec<&'a str>) {
         match &stmt.kind {
-            StmtKind::While { test, body } => {
-                self.while_loop(labels, Some(test), Round::default(), body)
-            }
+            StmtKind::While { test, body } => self.while_loop(labels, Some(test), Round::default(), body),
             StmtKind::DoWhile { body, test } => {
                 self.rename_hiding_variables(body, test.span);
-                let round = Round { condition: Some(test), ..Round::default() };
-                let (body, frame) =
-                    self.in_frame(FrameKind::Loop(round), labels, |this, position| {
-                        this.body(body, Tail::Before(Jump::Continue(position)));
-                    });
+                let round = Round {
+                    condition: Some(test),
+                    ..Round::default()
+                };
+                let (body, frame) = self.in_frame(FrameKind::Loop(round), labels, |this, position| {
+                    this.body(body, Tail::Before(Jump::Continue(position)));
+                });
                 let test = self.condition(test);
                 self.push_loop(rhai::StmtKind::DoWhile { body, test }, frame);
             }
-            StmtKind::For { init, test, update, body } => match self.range(stmt) {
+            StmtKind::For {
+                init,
+                test,
+                update,
+                body,
+            } => match self.range(stmt) {
                 Some(head) => self.for_loop(head, labels, body),
-                None => self.three_part_loop(
-                    stmt,
-                    labels,
-                    (init.as_deref(), test.as_ref(), update.as_ref()),
-                    body,
-                ),
+                None => self.three_part_loop(stmt, labels, (init.as_deref(), test.as_ref(), update.as_ref()), body),
             },
-            StmtKind::ForEach { of, kind, left, right, body } => {
+            StmtKind::ForEach {
+                of,
+                kind,
+                left,
+                right,
+                body,
+            } => {
                 let mode = if kind.is_some() { Mode::Declare } else { Mode::Assign };
                 let mut head = of
                     .then(|| self.entries_head(left, right, body.span, mode))
@@ -57,11 +63,9 @@ impl<'a> Emitter<'a> {
                         self.head(list, (left, right), mode)
                     });
                 if !of && right.is_simple() && self.may_lose_members(right, body.span) {
-                    let test =
-                        js("in_object", [rhai::Expr::name(&head.element), self.operand(right)]);
-                    let skip = self.block(|this| {
-                        this.push_if(test.negated(), |this| this.push(rhai::StmtKind::Continue))
-                    });
+                    let test = js("in_object", [rhai::Expr::name(&head.element), self.operand(right)]);
+                    let skip =
+                        self.block(|this| this.push_if(test.negated(), |this| this.push(rhai::StmtKind::Continue)));
                     head.start.splice(0..0, skip);
                 }
                 self.for_loop(head, labels, body);
@@ -75,7 +79,10 @@ impl<'a> Emitter<'a> {
         let is_removal = |member: &&Expr| {
             matches!(
                 self.scopes.parent(member),
-                Parent::Expr(Expr { kind: ExprKind::Unary("delete", _), .. })
+                Parent::Expr(Expr {
+                    kind: ExprKind::Unary("delete", _),
+                    ..
+                })
             ) || matches!(member.member(), Some((_, "length")))
         };
         let removes = self.scopes.written_members.iter().any(is_removal)
@@ -84,12 +91,11 @@ impl<'a> Emitter<'a> {
                 .all_calls()
                 .filter_map(Expr::link)
                 .any(|(callee, _)| self.is_built_in_method(callee, "pop shift splice"));
-        let is_same_object =
-            self.scopes.binding_of(object).is_some_and(|id| !self.is_changed_by(id, body));
-        removes
-            && is_same_object
-            && !self.may_be_primitive(object)
-            && self.is_mutated_in(object, body)
+        let is_same_object = self
+            .scopes
+            .binding_of(object)
+            .is_some_and(|id| !self.is_changed_by(id, body));
+        removes && is_same_object && !self.may_be_primitive(object) && self.is_mutated_in(object, body)
     }
 
     fn for_loop(&mut self, head: Head, labels: Vec<&'a str>, body: &'a Stmt) {
@@ -105,40 +111,49 @@ impl<'a> Emitter<'a> {
         labels: Vec<&'a str>,
         write: impl FnOnce(&mut Self, Tail),
     ) {
-        let Head { element, index, list, mut start } = head;
+        let Head {
+            element,
+            index,
+            list,
+            mut start,
+        } = head;
         let (body, frame) = self.in_frame(kind, labels, |this, position| {
             this.out.block.append(&mut start);
             write(this, Tail::Before(Jump::Continue(position)));
         });
-        self.push_loop(rhai::StmtKind::For { element, index, list, body }, frame);
+        self.push_loop(
+            rhai::StmtKind::For {
+                element,
+                index,
+                list,
+                body,
+            },
+            frame,
+        );
     }
 
     /// The head of a loop that gives each element of a list to a pattern.
-    pub(super) fn head(
-        &mut self,
-        list: rhai::Expr,
-        (pattern, source): (&'a Pattern, &Expr),
-        mode: Mode,
-    ) -> Head {
-        let (element, start) =
-            self.loop_variable(pattern, &singular(source).unwrap_or("entry".to_owned()), mode);
-        Head { element, index: None, list, start }
+    pub(super) fn head(&mut self, list: rhai::Expr, (pattern, source): (&'a Pattern, &Expr), mode: Mode) -> Head {
+        let (element, start) = self.loop_variable(pattern, &singular(source).unwrap_or("entry".to_owned()), mode);
+        Head {
+            element,
+            index: None,
+            list,
+            start,
+        }
     }
 
     /// The variable of a loop for a pattern, and the statements that take its value from there.
-    pub(super) fn loop_variable(
-        &mut self,
-        pattern: &'a Pattern,
-        wanted: &str,
-        mode: Mode,
-    ) -> (String, rhai::Block) {
-        let own =
-            self.variable_of(pattern).filter(|id| mode == Mode::Declare && self.is_fresh(*id));
-        let name = own.map(|id| self.variable_name(id)).unwrap_or_else(|| self.unused_name(wanted));
+    pub(super) fn loop_variable(&mut self, pattern: &'a Pattern, wanted: &str, mode: Mode) -> (String, rhai::Block) {
+        let own = self
+            .variable_of(pattern)
+            .filter(|id| mode == Mode::Declare && self.is_fresh(*id));
+        let name = own
+            .map(|id| self.variable_name(id))
+            .unwrap_or_else(|| self.unused_name(wanted));
 
         // all rounds of Rhai's loop have the same variable
-        let is_copied =
-            own.is_none_or(|id| self.outlives_round(id) || !self.scopes.bindings[id].is_constant());
+        let is_copied = own.is_none_or(|id| self.outlives_round(id) || !self.scopes.bindings[id].is_constant());
         let start = self.block(|this| {
             if is_copied {
                 this.destructure(pattern, rhai::Expr::name(&name), mode);
@@ -155,9 +170,7 @@ impl<'a> Emitter<'a> {
         body: Span,
         mode: Mode,
     ) -> Option<Head> {
-        let (Pattern::Array { items, rest: None }, ExprKind::Call { callee, args, .. }) =
-            (pattern, &list.kind)
-        else {
+        let (Pattern::Array { items, rest: None }, ExprKind::Call { callee, args, .. }) = (pattern, &list.kind) else {
             return None;
         };
         let ([Some(key), Some(value)], [object]) = (items.as_slice(), args.as_slice()) else {
@@ -177,7 +190,12 @@ impl<'a> Emitter<'a> {
         let object = self.value(object);
         let member = object.clone().index(rhai::Expr::name(&element));
         start.extend(self.block(|this| this.destructure(value, member, mode)));
-        Some(Head { element, index: None, list: js("keys", [object]), start })
+        Some(Head {
+            element,
+            index: None,
+            list: js("keys", [object]),
+            start,
+        })
     }
 
     fn iterable(&mut self, list: &'a Expr) -> rhai::Expr {
@@ -201,17 +219,29 @@ impl<'a> Emitter<'a> {
         let declared = init.map_or(0..0, |init| init.span.start..init.span.end);
         let own: Vec<BindingId> = self.scopes.declared_in(self.at.function, declared).collect();
         let copies = own.iter().copied().filter(|id| self.outlives_round(*id)).collect();
-        update.into_iter().for_each(|update| self.rename_hiding_variables(body, update.span));
+        update
+            .into_iter()
+            .for_each(|update| self.rename_hiding_variables(body, update.span));
 
         let mut code = self.block(|this| {
             init.into_iter()
                 .for_each(|init| this.statements(std::slice::from_ref(init), Tail::Nothing));
-            this.while_loop(labels, test, Round { update, condition: None, copies }, body);
+            this.while_loop(
+                labels,
+                test,
+                Round {
+                    update,
+                    condition: None,
+                    copies,
+                },
+                body,
+            );
         });
 
         // the variables of the loop must not hide others after it
-        let mut others =
-            own.iter().flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[*id].name));
+        let mut others = own
+            .iter()
+            .flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[*id].name));
         let is_used_later = others.any(|binding| {
             binding.block != stmt.span
                 && (binding.block.contains(stmt.span.start)
@@ -225,29 +255,23 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    fn while_loop(
-        &mut self,
-        labels: Vec<&'a str>,
-        test: Option<&'a Expr>,
-        round: Round<'a>,
-        body: &'a Stmt,
-    ) {
-        let test =
-            test.map(|test| self.condition(test)).filter(|test| *test != rhai::Expr::Bool(true));
-        let (body, frame) =
-            self.in_frame(FrameKind::Loop(round.clone()), labels, |this, position| {
-                // each round has variables of its own, which closures keep
-                let outer_names = this.at.renamed.clone();
-                for id in &round.copies {
-                    let copy = this.unused_name(&format!("this_{}", this.plan.name(*id)));
-                    this.push_let(&copy, rhai::Expr::name(this.plan.name(*id)));
-                    this.at.renamed.insert(*id, copy);
-                }
+    fn while_loop(&mut self, labels: Vec<&'a str>, test: Option<&'a Expr>, round: Round<'a>, body: &'a Stmt) {
+        let test = test
+            .map(|test| self.condition(test))
+            .filter(|test| *test != rhai::Expr::Bool(true));
+        let (body, frame) = self.in_frame(FrameKind::Loop(round.clone()), labels, |this, position| {
+            // each round has variables of its own, which closures keep
+            let outer_names = this.at.renamed.clone();
+            for id in &round.copies {
+                let copy = this.unused_name(&format!("this_{}", this.plan.name(*id)));
+                this.push_let(&copy, rhai::Expr::name(this.plan.name(*id)));
+                this.at.renamed.insert(*id, copy);
+            }
 
-                this.body(body, Tail::Before(Jump::Continue(position)));
-                this.end_round(&round);
-                this.at.renamed = outer_names;
-            });
+            this.body(body, Tail::Before(Jump::Continue(position)));
+            this.end_round(&round);
+            this.at.renamed = outer_names;
+        });
         self.push_loop(rhai::StmtKind::Loop { test, body }, frame);
     }
 
@@ -269,13 +293,16 @@ impl<'a> Emitter<'a> {
 
     /// Renames variables of a loop's body that would hide those of the `code` that the translation moves there.
     fn rename_hiding_variables(&mut self, body: &Stmt, code: Span) {
-        for id in self.scopes.declared_in(self.at.function, body.span.start..body.span.end) {
+        for id in self
+            .scopes
+            .declared_in(self.at.function, body.span.start..body.span.end)
+        {
             let binding = &self.scopes.bindings[id];
-            let mut others =
-                self.scopes.bindings_named(&binding.name).filter(|other| other.at != binding.at);
-            if others
-                .any(|other| other.references.iter().any(|reference| code.contains(reference.at)))
-            {
+            let mut others = self
+                .scopes
+                .bindings_named(&binding.name)
+                .filter(|other| other.at != binding.at);
+            if others.any(|other| other.references.iter().any(|reference| code.contains(reference.at))) {
                 let name = self.unused_name(&format!("inner_{}", binding.name));
                 self.at.renamed.insert(id, name);
             }
@@ -284,18 +311,28 @@ impl<'a> Emitter<'a> {
 
     /// `for (let i = from; i < to; i++)` becomes a range, if nothing else changes `i` and `to`.
     fn range(&mut self, stmt: &'a Stmt) -> Option<Head> {
-        let StmtKind::For { init: Some(init), test: Some(test), update: Some(update), body } =
-            &stmt.kind
+        let StmtKind::For {
+            init: Some(init),
+            test: Some(test),
+            update: Some(update),
+            body,
+        } = &stmt.kind
         else {
             return None;
         };
-        let StmtKind::Declare(_, declarators) = &init.kind else { return None };
-        let [declarator] = declarators.as_slice() else { return None };
+        let StmtKind::Declare(_, declarators) = &init.kind else {
+            return None;
+        };
+        let [declarator] = declarators.as_slice() else {
+            return None;
+        };
         let (id, from) = (self.variable_of(&declarator.pattern)?, declarator.init.as_ref()?);
         let ExprKind::Binary(operator @ ("<" | "<="), counter, to) = &test.kind else {
             return None;
         };
-        let ExprKind::Update { by: 1, target, .. } = &update.kind else { return None };
+        let ExprKind::Update { by: 1, target, .. } = &update.kind else {
+            return None;
+        };
 
         let binding = &self.scopes.bindings[id];
         let is_whole = self.types.expr(to).is(INT);

@@ -62,8 +62,16 @@ pub(crate) struct Analysis<'a> {
 
 /// Translates a file.
 pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
-    let Analysis { mut findings, source, scopes, types, plan, exports, suite, assigned_globals } =
-        analysis;
+    let Analysis {
+        mut findings,
+        source,
+        scopes,
+        types,
+        plan,
+        exports,
+        suite,
+        assigned_globals,
+    } = analysis;
     let captured = vec![Cell::new(None); scopes.bindings.len()];
     let (out, at) = (Output::default(), Place::default());
     let mut emitter = Emitter {
@@ -92,7 +100,11 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
     findings.extend(emitter.out.findings);
     findings.sort();
     findings.dedup();
-    Translation { text, findings, source_lines }
+    Translation {
+        text,
+        findings,
+        source_lines,
+    }
 }
 
 struct Emitter<'a> {
@@ -150,15 +162,27 @@ struct Place<'a> {
 impl Emitter<'_> {
     /// Adds a statement to the current block.
     fn push(&mut self, kind: rhai::StmtKind) {
-        self.out.block.push(rhai::Stmt { kind, line: self.at.line.max(1), comment: None });
+        self.out.block.push(rhai::Stmt {
+            kind,
+            line: self.at.line.max(1),
+            comment: None,
+        });
     }
 
     fn push_let(&mut self, name: &str, value: rhai::Expr) {
-        self.push(rhai::StmtKind::Declare { keywords: "let", name: name.to_owned(), value });
+        self.push(rhai::StmtKind::Declare {
+            keywords: "let",
+            name: name.to_owned(),
+            value,
+        });
     }
 
     fn push_assign(&mut self, target: rhai::Expr, value: rhai::Expr) {
-        self.push(rhai::StmtKind::Assign { target, operator: "=", value });
+        self.push(rhai::StmtKind::Assign {
+            target,
+            operator: "=",
+            value,
+        });
     }
 
     fn push_effect(&mut self, expr: rhai::Expr) {
@@ -167,7 +191,11 @@ impl Emitter<'_> {
 
     fn push_if(&mut self, test: rhai::Expr, write: impl FnOnce(&mut Self)) {
         let then = self.block(write);
-        self.push(rhai::StmtKind::If { test, then, otherwise: Vec::new() });
+        self.push(rhai::StmtKind::If {
+            test,
+            then,
+            otherwise: Vec::new(),
+        });
     }
 
     /// Returns the statements that `write` adds.
@@ -208,15 +236,17 @@ impl Emitter<'_> {
         let (scopes, plan) = (self.scopes, self.plan);
         let functions = scopes.functions_between(self.at.function, FILE);
         let outermost = functions.last().and_then(|id| scopes.functions[id].function);
-        let is_near =
-            |offset: usize| outermost.is_none_or(|function| function.span.contains(offset));
+        let is_near = |offset: usize| outermost.is_none_or(|function| function.span.contains(offset));
 
         let is_taken = |name: &String| {
-            let mut variables =
-                scopes.bindings.iter().enumerate().filter(|(id, _)| plan.name(*id) == name);
-            variables.any(|(_, binding)| {
-                is_near(binding.at) || binding.references.iter().any(|usage| is_near(usage.at))
-            }) || plan.has_function(name, None)
+            let mut variables = scopes
+                .bindings
+                .iter()
+                .enumerate()
+                .filter(|(id, _)| plan.name(*id) == name);
+            variables
+                .any(|(_, binding)| is_near(binding.at) || binding.references.iter().any(|usage| is_near(usage.at)))
+                || plan.has_function(name, None)
                 || [&plan.state_name, &plan.this_name].contains(&name)
                 || self.at.temporaries.contains(name)
         };
@@ -244,11 +274,17 @@ impl Emitter<'_> {
     /// Reports a construct without a translation; returns the call that ends the run there.
     fn unsupported(&mut self, span: Span, construct: &str, advice: &str) -> rhai::Expr {
         self.report(span, construct, advice);
-        js("unsupported", [rhai::Expr::string(format!("{construct} has no translation"))])
+        js(
+            "unsupported",
+            [rhai::Expr::string(format!("{construct} has no translation"))],
+        )
     }
 
     fn push_unsupported(&mut self, span: Span, construct: &str, advice: &str) {
         let stop = self.unsupported(span, construct, advice);
-        self.push(rhai::StmtKind::Effect { expr: stop, is_unit: true });
+        self.push(rhai::StmtKind::Effect {
+            expr: stop,
+            is_unit: true,
+        });
     }
 }

@@ -35,9 +35,7 @@ impl<'a> Emitter<'a> {
 
         let mut alias = rhai_name(declared.or(global).unwrap_or(module.name()));
         let aliases = &mut self.out.aliases;
-        while ["js", "errors"].contains(&alias.as_str())
-            || aliases.values().any(|other| *other == alias)
-        {
+        while ["js", "errors"].contains(&alias.as_str()) || aliases.values().any(|other| *other == alias) {
             alias.push('_');
         }
         aliases.insert(module.path.clone(), alias.clone());
@@ -46,10 +44,13 @@ impl<'a> Emitter<'a> {
 
     /// Adds the import for `require(…)` or one of its members. Returns whether nothing else is left to do there.
     pub(super) fn import(&mut self, expr: &Expr) -> bool {
-        let call =
-            std::iter::successors(Some(expr), |expr| Some(expr.member()?.0)).last().unwrap_or(expr);
-        let Some(Path::Module(module)) =
-            self.scopes.path(call).filter(|_| matches!(call.kind, ExprKind::Call { .. }))
+        let call = std::iter::successors(Some(expr), |expr| Some(expr.member()?.0))
+            .last()
+            .unwrap_or(expr);
+        let Some(Path::Module(module)) = self
+            .scopes
+            .path(call)
+            .filter(|_| matches!(call.kind, ExprKind::Call { .. }))
         else {
             return false;
         };
@@ -57,7 +58,10 @@ impl<'a> Emitter<'a> {
         // a module of the user runs where it is required
         if !module.interface.is_library && !self.out.aliases.contains_key(&module.path) {
             let alias = self.alias_of(&module);
-            self.push(StmtKind::Import { path: module.path, alias });
+            self.push(StmtKind::Import {
+                path: module.path,
+                alias,
+            });
         }
         std::ptr::eq(call, expr)
     }
@@ -66,26 +70,34 @@ impl<'a> Emitter<'a> {
     pub(super) fn insert_imports(&mut self, script: &mut Block, heading: usize) {
         let aliases = std::mem::take(&mut self.out.aliases);
         let mut imports = self.block(|this| {
-            for (path, alias) in aliases.into_iter().filter(|(path, _)| {
-                Module::library(path).is_some_and(|module| module.path == *path)
-            }) {
+            for (path, alias) in aliases
+                .into_iter()
+                .filter(|(path, _)| Module::library(path).is_some_and(|module| module.path == *path))
+            {
                 this.push(StmtKind::Import { path, alias });
             }
         });
         let state = self.block(Self::declare_state);
 
         // user modules may be among the first statements: the state follows them
-        let is_head =
-            |stmt: &rhai::Stmt| matches!(stmt.kind, StmtKind::Import { .. } | StmtKind::Blank);
-        let end_of_imports =
-            heading + script[heading..].iter().take_while(|stmt| is_head(stmt)).count();
+        let is_head = |stmt: &rhai::Stmt| matches!(stmt.kind, StmtKind::Import { .. } | StmtKind::Blank);
+        let end_of_imports = heading + script[heading..].iter().take_while(|stmt| is_head(stmt)).count();
         if !state.is_empty() {
             let blank = self.block(|this| this.push(StmtKind::Blank));
             script.splice(end_of_imports..end_of_imports, [blank.clone(), state, blank].concat());
         }
         let at = heading
-            + script[heading..].iter().take_while(|stmt| stmt.kind == StmtKind::Blank).count();
-        if matches!(script.get(at), Some(rhai::Stmt { kind: StmtKind::Comment(_), .. })) {
+            + script[heading..]
+                .iter()
+                .take_while(|stmt| stmt.kind == StmtKind::Blank)
+                .count();
+        if matches!(
+            script.get(at),
+            Some(rhai::Stmt {
+                kind: StmtKind::Comment(_),
+                ..
+            })
+        ) {
             imports.extend(self.block(|this| this.push(StmtKind::Blank)));
         }
         script.splice(at..at, imports);
@@ -106,40 +118,32 @@ impl<'a> Emitter<'a> {
                 self.unsupported(span, &format!("{} as a value", self.excerpt(span)), "call it")
             }
             Path::Module(module) => object_of(module),
-            Path::Member(module, name) => {
-                match (module.member(name), &module.interface.other_members) {
-                    (Some(Member::Value(variable)), _) => {
-                        rhai::Expr::name(format!("{}::{variable}", self.alias_of(module)))
-                    }
-                    (Some(Member::Getter(getter)), _) => {
-                        self.module_call(module, getter, Items::default())
-                    }
-                    (None, Some(function)) => {
-                        self.module_call(module, function, [rhai::Expr::string(name)].into())
-                    }
-                    (None, None) if module.interface.is_library => {
-                        self.missing_member(span, module, name)
-                    }
-                    (None, None) => rhai::Expr::Unit,
-                    (Some(_), _) => object_of(module).member(name),
+            Path::Member(module, name) => match (module.member(name), &module.interface.other_members) {
+                (Some(Member::Value(variable)), _) => {
+                    rhai::Expr::name(format!("{}::{variable}", self.alias_of(module)))
                 }
-            }
+                (Some(Member::Getter(getter)), _) => self.module_call(module, getter, Items::default()),
+                (None, Some(function)) => self.module_call(module, function, [rhai::Expr::string(name)].into()),
+                (None, None) if module.interface.is_library => self.missing_member(span, module, name),
+                (None, None) => rhai::Expr::Unit,
+                (Some(_), _) => object_of(module).member(name),
+            },
             Path::Missing(Missing::Module(name)) => {
-                let advice =
-                    "there is no such file; name its folder in --module-path or in agencysh.toml";
+                let advice = "there is no such file; name its folder in --module-path or in agencysh.toml";
                 self.unsupported(span, &format!("the module {name}"), advice)
             }
-            Path::Missing(Missing::Builtin(name)) => self.unsupported(
-                span,
-                name,
-                "rewrite it with the functions that `agencysh doc js` lists",
-            ),
+            Path::Missing(Missing::Builtin(name)) => {
+                self.unsupported(span, name, "rewrite it with the functions that `agencysh doc js` lists")
+            }
         }
     }
 
     pub(super) fn missing_member(&mut self, span: Span, module: &Module, name: &str) -> rhai::Expr {
-        let has_functions =
-            module.interface.members.values().any(|member| matches!(member, Member::Function(_)));
+        let has_functions = module
+            .interface
+            .members
+            .values()
+            .any(|member| matches!(member, Member::Function(_)));
         let advice = if has_functions {
             format!("`agencysh doc {}` lists what there is", module.path)
         } else {
@@ -150,23 +154,16 @@ impl<'a> Emitter<'a> {
 
     /// The result of `typeof` where a path has no value.
     pub(super) fn type_of_path(&self, expr: &Expr) -> Option<rhai::Expr> {
-        matches!(self.scopes.path(expr)?, Path::Require | Path::Load)
-            .then(|| rhai::Expr::string("function"))
+        matches!(self.scopes.path(expr)?, Path::Require | Path::Load).then(|| rhai::Expr::string("function"))
     }
 
     /// `global.hasOwnProperty("db")` for the globals that the translation knows.
     pub(super) fn has_global(&self, object: &Expr, key: &Expr) -> Option<rhai::Expr> {
         let ExprKind::Str(name) = &key.kind else { return None };
-        (self.scopes.path(object)? == Path::Global && Path::global(name).is_some())
-            .then_some(rhai::Expr::Bool(true))
+        (self.scopes.path(object)? == Path::Global && Path::global(name).is_some()).then_some(rhai::Expr::Bool(true))
     }
 
-    pub(super) fn path_call(
-        &mut self,
-        path: &Path,
-        call: &'a Expr,
-        args: &'a [Expr],
-    ) -> rhai::Expr {
+    pub(super) fn path_call(&mut self, path: &Path, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         let (module, name, function) = match path {
             Path::Builtin(name) => return self.builtin_call(name, call, args),
             Path::Require => return self.require(call, args),
@@ -223,7 +220,11 @@ impl<'a> Emitter<'a> {
         if needs_list(args) {
             return js(
                 "apply_method",
-                [object_of(module), rhai::Expr::string(name), self.argument_list(call, args)],
+                [
+                    object_of(module),
+                    rhai::Expr::string(name),
+                    self.argument_list(call, args),
+                ],
             );
         }
         let args = self.operands(call, args);
@@ -269,9 +270,7 @@ impl<'a> Emitter<'a> {
         let spreads = args.iter().any(Expr::is_spread);
         match builtin(path) {
             _ if spreads => self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args),
-            _ if path == "print" && self.prints_plainly(args) => {
-                rhai::Expr::call(path, self.operands(call, args))
-            }
+            _ if path == "print" && self.prints_plainly(args) => rhai::Expr::call(path, self.operands(call, args)),
             Some(Builtin::Class) => self.construct_builtin(call, path, args),
             // JavaScript ignores what an assertion does not need; for all others, we may lack a parameter
             Some(Builtin::Function { arguments, .. })
@@ -301,9 +300,7 @@ impl<'a> Emitter<'a> {
     /// Calls a function of JavaScript; directly if that of `js` takes this number of arguments.
     pub(super) fn call_builtin(&self, path: &str, args: Items) -> rhai::Expr {
         match builtin(path) {
-            Some(Builtin::Function { name, arguments }) if arguments.contains(&args.len()) => {
-                js(name, args)
-            }
+            Some(Builtin::Function { name, arguments }) if arguments.contains(&args.len()) => js(name, args),
             _ => js(
                 "apply",
                 [

@@ -16,20 +16,16 @@ impl<'a> Emitter<'a> {
             "-" => js("negate", [self.operand(value)]),
             "+" => js("number", [self.operand(value)]),
             "~" => js("bit_not", [self.operand(value)]),
-            "typeof" => {
-                self.type_of_path(value).unwrap_or_else(|| js("typeof", [self.operand(value)]))
-            }
+            "typeof" => self
+                .type_of_path(value)
+                .unwrap_or_else(|| js("typeof", [self.operand(value)])),
             "void" => self.block_value(|this| {
                 this.effect(value);
                 rhai::Expr::Unit
             }),
             _ => match self.object_and_key(value) {
                 Some((object, key)) => js("delete", [object, key]),
-                None => self.unsupported(
-                    expr.span,
-                    &self.excerpt(expr.span),
-                    "only members can be deleted",
-                ),
+                None => self.unsupported(expr.span, &self.excerpt(expr.span), "only members can be deleted"),
             },
         }
     }
@@ -46,8 +42,11 @@ impl<'a> Emitter<'a> {
             ("&&" | "||", _) => self.logical(expr, operator, left, right),
             ("??", _) => {
                 let value = self.value(left);
-                let value =
-                    if self.types.expr(left).may_be(NULL) { js("defined", [value]) } else { value };
+                let value = if self.types.expr(left).may_be(NULL) {
+                    js("defined", [value])
+                } else {
+                    value
+                };
                 value.binary("??", self.value(right))
             }
             ("+", _) if of.is(STRING) => self.concatenation(expr),
@@ -76,23 +75,12 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    pub(super) fn operator_call(
-        &mut self,
-        function: &str,
-        left: &'a Expr,
-        right: &'a Expr,
-    ) -> rhai::Expr {
+    pub(super) fn operator_call(&mut self, function: &str, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
         js(function, [self.operand(left), self.operand(right)])
     }
 
     /// `a || b` and `a && b` as values.
-    fn logical(
-        &mut self,
-        expr: &'a Expr,
-        operator: &str,
-        left: &'a Expr,
-        right: &'a Expr,
-    ) -> rhai::Expr {
+    fn logical(&mut self, expr: &'a Expr, operator: &str, left: &'a Expr, right: &'a Expr) -> rhai::Expr {
         let of = self.types.expr(left);
         if of.is(BOOL) && self.types.expr(right).is(BOOL) {
             return self.condition(expr);
@@ -101,10 +89,7 @@ impl<'a> Emitter<'a> {
             return self.value(left).binary("??", self.value(right));
         }
         // a call evaluates both sides
-        if right.is_inert()
-            && self.scopes.global_name(right).is_none()
-            && !self.order_matters(left, right)
-        {
+        if right.is_inert() && self.scopes.global_name(right).is_none() && !self.order_matters(left, right) {
             return self.operator_call(if operator == "||" { "or" } else { "and" }, left, right);
         }
 
@@ -114,7 +99,11 @@ impl<'a> Emitter<'a> {
                 (value, rhai::Expr::Bool(operator == "||"))
             } else {
                 let is_repeatable = left.is_simple() && !this.has_effects(left);
-                let value = if is_repeatable { value } else { this.temporary("value", value) };
+                let value = if is_repeatable {
+                    value
+                } else {
+                    this.temporary("value", value)
+                };
                 (truth(value.clone(), of), value)
             };
 

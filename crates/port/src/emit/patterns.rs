@@ -43,8 +43,7 @@ impl<'a> Emitter<'a> {
                     ExprKind::Index { object, .. } => singular(object),
                     _ => None,
                 };
-                let is_constant =
-                    self.is_constant_name(value) || matches!(value.kind, ExprKind::This);
+                let is_constant = self.is_constant_name(value) || matches!(value.kind, ExprKind::This);
                 self.holder(pattern, wanted.as_deref().unwrap_or("parts"), from, is_constant)
             }
             _ => return self.destructure(pattern, from, mode),
@@ -58,7 +57,10 @@ impl<'a> Emitter<'a> {
     fn destructure_path(&mut self, pattern: &'a Pattern, path: &Path, value: &'a Expr) -> bool {
         match pattern {
             Pattern::Name(name) => {
-                if self.variable_of(pattern).is_none_or(|id| self.scopes.alias(id).is_none()) {
+                if self
+                    .variable_of(pattern)
+                    .is_none_or(|id| self.scopes.alias(id).is_none())
+                {
                     let value = self.path_value(path, value.span);
                     self.declare(name, value);
                 }
@@ -101,8 +103,7 @@ impl<'a> Emitter<'a> {
                 self.destructure(inner, from.binary("??", default), mode);
             }
             Pattern::Object { entries, rest } => {
-                let is_own =
-                    matches!(&from, rhai::Expr::Name(name) if self.at.temporaries.contains(name));
+                let is_own = matches!(&from, rhai::Expr::Name(name) if self.at.temporaries.contains(name));
                 let object = self.holder(pattern, "parts", from, is_own);
                 self.destructure_object(entries, rest.as_deref(), &object, mode);
             }
@@ -114,21 +115,17 @@ impl<'a> Emitter<'a> {
     }
 
     /// An expression from which all parts of a pattern can be read: the value itself, or a variable with it.
-    fn holder(
-        &mut self,
-        pattern: &Pattern,
-        wanted: &str,
-        value: rhai::Expr,
-        is_constant: bool,
-    ) -> rhai::Expr {
+    fn holder(&mut self, pattern: &Pattern, wanted: &str, value: rhai::Expr, is_constant: bool) -> rhai::Expr {
         let reads = match pattern {
             Pattern::Object { entries, rest } => entries.len() + usize::from(rest.is_some()),
-            Pattern::Array { items, rest } => {
-                items.iter().flatten().count() + usize::from(rest.is_some())
-            }
+            Pattern::Array { items, rest } => items.iter().flatten().count() + usize::from(rest.is_some()),
             _ => 1,
         };
-        if is_constant || reads == 1 { value } else { self.temporary(wanted, value) }
+        if is_constant || reads == 1 {
+            value
+        } else {
+            self.temporary(wanted, value)
+        }
     }
 
     fn destructure_object(
@@ -170,12 +167,7 @@ impl<'a> Emitter<'a> {
             }
         }
         if let Some(rest) = rest {
-            let others = self.method(
-                list.clone(),
-                "slice",
-                [rhai::Expr::position(items.len())].into(),
-                false,
-            );
+            let others = self.method(list.clone(), "slice", [rhai::Expr::position(items.len())].into(), false);
             self.destructure(rest, others, mode);
         }
     }

@@ -5,9 +5,7 @@
 
 use super::Emitter;
 use crate::scopes::{BindingId, Parent};
-use crate::syntax::{
-    Declarator, Expr, ExprKind, Key, MemberKind, Pattern, Property, Span, StmtKind,
-};
+use crate::syntax::{Declarator, Expr, ExprKind, Key, MemberKind, Pattern, Property, Span, StmtKind};
 use crate::types::{STRING, Type};
 
 /// A use that Rhai's arrays or maps support.
@@ -25,16 +23,22 @@ enum PlainUse<'a> {
 impl<'a> Emitter<'a> {
     /// Returns whether an array or object literal can be one of Rhai.
     pub(super) fn is_plain(&self, literal: &'a Expr) -> bool {
-        let Some(values) = flat_values(literal) else { return false };
+        let Some(values) = flat_values(literal) else {
+            return false;
+        };
         let references = match self.only_variable(literal) {
-            Some(id) => {
-                self.scopes.bindings[id].references.iter().map(|reference| reference.expr).collect()
-            }
+            Some(id) => self.scopes.bindings[id]
+                .references
+                .iter()
+                .map(|reference| reference.expr)
+                .collect(),
             None => vec![Some(literal)],
         };
         let is_list = matches!(literal.kind, ExprKind::Array(_));
         let uses = references.into_iter().map(|expr| self.plain_use(expr?, is_list));
-        let Some(uses) = uses.collect::<Option<Vec<_>>>() else { return false };
+        let Some(uses) = uses.collect::<Option<Vec<_>>>() else {
+            return false;
+        };
 
         let pushed = uses.iter().filter_map(|usage| match usage {
             PlainUse::Push(value) => Some(*value),
@@ -52,15 +56,20 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether an expression is an array of Rhai, or a variable with one.
     pub(super) fn is_plain_list(&self, expr: &'a Expr) -> bool {
-        let literal =
-            self.scopes.binding_of(expr).and_then(|id| self.scopes.value_of(id)).unwrap_or(expr);
+        let literal = self
+            .scopes
+            .binding_of(expr)
+            .and_then(|id| self.scopes.value_of(id))
+            .unwrap_or(expr);
         matches!(literal.kind, ExprKind::Array(_)) && self.is_plain(literal)
     }
 
     /// The variable that a literal initializes, if it keeps its value and only the code of one function sees it.
     fn only_variable(&self, literal: &Expr) -> Option<BindingId> {
-        let Parent::Declarator(Declarator { pattern: Pattern::Name(name), .. }) =
-            self.scopes.parent(literal)
+        let Parent::Declarator(Declarator {
+            pattern: Pattern::Name(name),
+            ..
+        }) = self.scopes.parent(literal)
         else {
             return None;
         };
@@ -71,9 +80,7 @@ impl<'a> Emitter<'a> {
 
     fn plain_use(&self, expr: &'a Expr, is_list: bool) -> Option<PlainUse<'a>> {
         let user = match self.scopes.parent(expr) {
-            Parent::Stmt(stmt)
-                if is_list && matches!(stmt.kind, StmtKind::ForEach { of: true, .. }) =>
-            {
+            Parent::Stmt(stmt) if is_list && matches!(stmt.kind, StmtKind::ForEach { of: true, .. }) => {
                 return Some(PlainUse::Loop(stmt.span));
             }
             Parent::Expr(user) => user,
@@ -83,34 +90,25 @@ impl<'a> Emitter<'a> {
         match (&user.kind, self.scopes.call_of(user)) {
             (ExprKind::Spread(_), _) if is_list => Some(PlainUse::Read),
             (ExprKind::Member { optional: true, .. }, _) => None,
-            (ExprKind::Member { name, .. }, Some((call, args))) if is_list => {
-                self.plain_method_use(call, name, args)
+            (ExprKind::Member { name, .. }, Some((call, args))) if is_list => self.plain_method_use(call, name, args),
+            (ExprKind::Member { name, .. }, None) => {
+                (is_list == (name == "length") && !self.scopes.is_written(user)).then_some(PlainUse::Read)
             }
-            (ExprKind::Member { name, .. }, None) => (is_list == (name == "length")
-                && !self.scopes.is_written(user))
-            .then_some(PlainUse::Read),
-            (ExprKind::Call { .. }, _) if is_list && self.loop_of(user).is_some() => {
-                Some(PlainUse::Loop(user.span))
-            }
+            (ExprKind::Call { .. }, _) if is_list && self.loop_of(user).is_some() => Some(PlainUse::Loop(user.span)),
             (ExprKind::Call { callee, .. }, _) if is_list => {
                 let path = self.scopes.builtin(callee)?;
-                let is_reader =
-                    ["print", "JSON.stringify", "assertions.assertEqual"].contains(&path.as_str());
+                let is_reader = ["print", "JSON.stringify", "assertions.assertEqual"].contains(&path.as_str());
                 is_reader.then_some(PlainUse::Read)
             }
             _ => None,
         }
     }
 
-    fn plain_method_use(
-        &self,
-        call: &'a Expr,
-        name: &str,
-        args: &'a [Expr],
-    ) -> Option<PlainUse<'a>> {
-        if args.iter().any(|arg| {
-            arg.is_spread() || self.has_effects(arg) && name != "forEach" && name != "push"
-        }) {
+    fn plain_method_use(&self, call: &'a Expr, name: &str, args: &'a [Expr]) -> Option<PlainUse<'a>> {
+        if args
+            .iter()
+            .any(|arg| arg.is_spread() || self.has_effects(arg) && name != "forEach" && name != "push")
+        {
             return None;
         }
 
@@ -120,9 +118,7 @@ impl<'a> Emitter<'a> {
             ("push", [value]) if self.is_statement(call) => Some(PlainUse::Push(value)),
             ("join", []) => Some(PlainUse::Join),
             ("join", [separator]) if self.types.expr(separator).is(STRING) => Some(PlainUse::Join),
-            ("includes" | "indexOf", [value]) if self.types.expr(value).is(STRING) => {
-                Some(PlainUse::Search)
-            }
+            ("includes" | "indexOf", [value]) if self.types.expr(value).is(STRING) => Some(PlainUse::Search),
             _ => None,
         }
     }
@@ -135,16 +131,22 @@ fn flat_values(literal: &Expr) -> Option<Vec<&Expr>> {
         ExprKind::Object(properties) => properties
             .iter()
             .map(|property| match property {
-                Property::Value { key: Key::Name(_), kind: MemberKind::Field, value, .. } => {
-                    Some(value)
-                }
+                Property::Value {
+                    key: Key::Name(_),
+                    kind: MemberKind::Field,
+                    value,
+                    ..
+                } => Some(value),
                 _ => None,
             })
             .collect(),
         _ => None,
     };
     let is_nested = |value: &&Expr| {
-        matches!(value.kind, ExprKind::Array(_) | ExprKind::Object(_) | ExprKind::Spread(_))
+        matches!(
+            value.kind,
+            ExprKind::Array(_) | ExprKind::Object(_) | ExprKind::Spread(_)
+        )
     };
     values.filter(|values| !values.iter().any(is_nested))
 }

@@ -74,9 +74,7 @@ impl<'a> Emitter<'a> {
         // comments inside of expressions, and the marks of the report, go before the statement
         let mut comments = self.comment_lines(stmt.span.end);
         let marks = self.out.findings[self.out.marked_findings..].iter();
-        comments.extend(
-            marks.map(|finding| format!(" PORT: {}: {}", finding.construct, finding.advice)),
-        );
+        comments.extend(marks.map(|finding| format!(" PORT: {}: {}", finding.construct, finding.advice)));
         self.out.marked_findings = self.out.findings.len();
         comments.dedup();
         for text in comments.iter().flat_map(|text| text.split(['\n', '\r'])) {
@@ -93,7 +91,9 @@ impl<'a> Emitter<'a> {
         match &stmt.kind {
             StmtKind::Expr(expr) => self.effect(expr),
             StmtKind::Declare(kind, declarators) => {
-                declarators.iter().for_each(|declarator| self.declarator(*kind, declarator));
+                declarators
+                    .iter()
+                    .for_each(|declarator| self.declarator(*kind, declarator));
             }
             StmtKind::Function(function) => self.function_declaration(function),
             StmtKind::Class(class) => {
@@ -114,14 +114,10 @@ impl<'a> Emitter<'a> {
                 };
                 let test = self.condition(test);
                 let then = self.block(|this| this.body(then, tail));
-                let otherwise =
-                    self.block(|this| otherwise.iter().for_each(|stmt| this.body(stmt, tail)));
+                let otherwise = self.block(|this| otherwise.iter().for_each(|stmt| this.body(stmt, tail)));
                 self.push(rhai::StmtKind::If { test, then, otherwise });
             }
-            StmtKind::For { .. }
-            | StmtKind::ForEach { .. }
-            | StmtKind::While { .. }
-            | StmtKind::DoWhile { .. } => {
+            StmtKind::For { .. } | StmtKind::ForEach { .. } | StmtKind::While { .. } | StmtKind::DoWhile { .. } => {
                 self.loop_statement(stmt, Vec::new());
             }
             StmtKind::Labeled(..) => self.labeled(stmt, Vec::new()),
@@ -135,11 +131,7 @@ impl<'a> Emitter<'a> {
             }
             StmtKind::Empty => {}
             StmtKind::Unsupported(what) => {
-                self.push_unsupported(
-                    stmt.span,
-                    what,
-                    "rewrite it with require, exports or plain statements",
-                );
+                self.push_unsupported(stmt.span, what, "rewrite it with require, exports or plain statements");
             }
         }
     }
@@ -148,9 +140,11 @@ impl<'a> Emitter<'a> {
     pub(super) fn effect(&mut self, expr: &'a Expr) {
         match &expr.kind {
             ExprKind::Assign { target, value } => self.assign(target, value),
-            ExprKind::Compound { operator, target, value } => {
-                drop(self.compound(operator, target, value))
-            }
+            ExprKind::Compound {
+                operator,
+                target,
+                value,
+            } => drop(self.compound(operator, target, value)),
             ExprKind::Update { by, target, .. } => self.count(target, *by),
             ExprKind::Binary(operator @ ("&&" | "||"), left, right) => {
                 let test = self.condition(left);

@@ -27,8 +27,7 @@ impl<'a> Emitter<'a> {
         let has_lines = self.source.breaks(expr.span.start, expr.span.end);
         let is_short = is_template || expr.span.end - expr.span.start <= MAX_TEMPLATE && !has_lines;
         // an escaped line break stays one
-        let fits =
-            |text: &str| is_verbatim(text) && (is_template && has_lines || !text.contains('\n'));
+        let fits = |text: &str| is_verbatim(text) && (is_template && has_lines || !text.contains('\n'));
         let has_values = texts().count() < pieces.len();
         if is_short
             && texts().all(fits)
@@ -39,7 +38,9 @@ impl<'a> Emitter<'a> {
 
         let mut pieces = pieces.into_iter();
         let first = match pieces.next() {
-            Some(Piece { value, is_string: true, .. }) => value,
+            Some(Piece {
+                value, is_string: true, ..
+            }) => value,
             Some(Piece { value, .. }) => rhai::Expr::Template(vec![value]),
             None => rhai::Expr::string(""),
         };
@@ -93,7 +94,11 @@ impl<'a> Emitter<'a> {
     /// A value that is appended to a string.
     pub(super) fn text(&mut self, expr: &'a Expr) -> rhai::Expr {
         let value = self.operand(expr);
-        if self.types.expr(expr).is_plain_text() { value } else { js("text", [value]) }
+        if self.types.expr(expr).is_plain_text() {
+            value
+        } else {
+            js("text", [value])
+        }
     }
 }
 

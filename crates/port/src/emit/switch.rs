@@ -21,17 +21,16 @@ struct Branch<'a> {
 impl<'a> Emitter<'a> {
     pub(super) fn switch(&mut self, stmt: &'a Stmt, value: &'a Expr, cases: &'a [Case]) {
         let is_loop = cases.iter().any(|case| breaks_early(&case.body));
-        let (mut body, frame) =
-            self.in_frame(FrameKind::Switch { is_loop }, Vec::new(), |this, position| {
-                let subject = this.value(value);
-                let has_variables = this.declare_shared_by_cases(stmt, cases);
-                let branches = this.branches(cases, Jump::Break(position));
-                if has_literal_cases(&branches) && !has_variables {
-                    this.literal_switch(value, subject, branches);
-                } else {
-                    this.chain_of_conditions(value, subject, branches);
-                }
-            });
+        let (mut body, frame) = self.in_frame(FrameKind::Switch { is_loop }, Vec::new(), |this, position| {
+            let subject = this.value(value);
+            let has_variables = this.declare_shared_by_cases(stmt, cases);
+            let branches = this.branches(cases, Jump::Break(position));
+            if has_literal_cases(&branches) && !has_variables {
+                this.literal_switch(value, subject, branches);
+            } else {
+                this.chain_of_conditions(value, subject, branches);
+            }
+        });
 
         if is_loop {
             body.extend(self.block(|this| this.push(rhai::StmtKind::Break)));
@@ -47,15 +46,16 @@ impl<'a> Emitter<'a> {
     fn declare_shared_by_cases(&mut self, stmt: &Stmt, cases: &[Case]) -> bool {
         let count = self.out.block.len();
         for case in cases {
-            for id in self.scopes.declared_in(self.at.function, case.span.start..case.span.end) {
+            for id in self
+                .scopes
+                .declared_in(self.at.function, case.span.start..case.span.end)
+            {
                 let binding = &self.scopes.bindings[id];
-                let is_shared =
-                    binding.references.iter().any(|reference| !case.span.contains(reference.at));
-                if binding.block == stmt.span
-                    && is_shared
-                    && !self.plan.is_global(id)
-                    && self.out.declared.insert(id)
-                {
+                let is_shared = binding
+                    .references
+                    .iter()
+                    .any(|reference| !case.span.contains(reference.at));
+                if binding.block == stmt.span && is_shared && !self.plan.is_global(id) && self.out.declared.insert(id) {
                     self.push_let(self.plan.name(id), rhai::Expr::Unit);
                 }
             }
@@ -74,7 +74,11 @@ impl<'a> Emitter<'a> {
             }
 
             next.falls_through = !case.body.last().is_some_and(ends_case);
-            let tail = if next.falls_through { Tail::Nothing } else { Tail::Before(exit) };
+            let tail = if next.falls_through {
+                Tail::Nothing
+            } else {
+                Tail::Before(exit)
+            };
             next.body = self.block(|this| match case.body.as_slice() {
                 // a block keeps its variables from the next case
                 [block] if !next.falls_through || at + 1 == cases.len() => this.body(block, tail),
@@ -106,14 +110,13 @@ impl<'a> Emitter<'a> {
         self.push(rhai::StmtKind::Switch { value, cases });
     }
 
-    fn chain_of_conditions(
-        &mut self,
-        value: &Expr,
-        subject: rhai::Expr,
-        branches: Vec<Branch<'a>>,
-    ) {
+    fn chain_of_conditions(&mut self, value: &Expr, subject: rhai::Expr, branches: Vec<Branch<'a>>) {
         let is_fixed = value.is_literal() || self.is_constant_name(value);
-        let subject = if is_fixed { subject } else { self.temporary("value", subject) };
+        let subject = if is_fixed {
+            subject
+        } else {
+            self.temporary("value", subject)
+        };
 
         let mut otherwise = Vec::new();
         let mut conditions = Vec::new();
@@ -129,7 +132,9 @@ impl<'a> Emitter<'a> {
                 }
             });
             conditions.extend(
-                tests.reduce(|all, test| all.binary("||", test)).map(|test| (test, branch.body)),
+                tests
+                    .reduce(|all, test| all.binary("||", test))
+                    .map(|test| (test, branch.body)),
             );
         }
 
@@ -143,30 +148,35 @@ impl<'a> Emitter<'a> {
 /// Returns whether all cases are different strings or integers.
 fn has_literal_cases(branches: &[Branch<'_>]) -> bool {
     let mut seen = HashSet::new();
-    branches.iter().flat_map(|branch| &branch.tests).all(|test| match &test.kind {
-        ExprKind::Str(text) => seen.insert((true, text)),
-        ExprKind::Number(text) => text.parse::<u32>().is_ok() && seen.insert((false, text)),
-        _ => false,
-    })
+    branches
+        .iter()
+        .flat_map(|branch| &branch.tests)
+        .all(|test| match &test.kind {
+            ExprKind::Str(text) => seen.insert((true, text)),
+            ExprKind::Number(text) => text.parse::<u32>().is_ok() && seen.insert((false, text)),
+            _ => false,
+        })
 }
 
 /// Returns whether a statement never gets to its end.
 fn ends_case(stmt: &Stmt) -> bool {
     match &stmt.kind {
-        StmtKind::Break(_) | StmtKind::Continue(_) | StmtKind::Return(_) | StmtKind::Throw(_) => {
-            true
-        }
+        StmtKind::Break(_) | StmtKind::Continue(_) | StmtKind::Return(_) | StmtKind::Throw(_) => true,
         StmtKind::Block(body) => body.last().is_some_and(ends_case),
-        StmtKind::If { then, otherwise: Some(otherwise), .. } => {
-            ends_case(then) && ends_case(otherwise)
-        }
+        StmtKind::If {
+            then,
+            otherwise: Some(otherwise),
+            ..
+        } => ends_case(then) && ends_case(otherwise),
         _ => false,
     }
 }
 
 /// Returns whether a case has a `break` other than its last statement.
 fn breaks_early(body: &[Stmt]) -> bool {
-    let Some((last, others)) = body.split_last() else { return false };
+    let Some((last, others)) = body.split_last() else {
+        return false;
+    };
     others.iter().any(has_break)
         || match &last.kind {
             StmtKind::Break(_) => false,

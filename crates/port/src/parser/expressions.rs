@@ -7,9 +7,13 @@ use crate::syntax::{Expr, ExprKind, Key, MemberKind, Part, Property, Span};
 
 impl Reader<'_> {
     pub(super) fn optional(&self, node: Option<Node<'_>>) -> Expr {
-        node.map_or(Expr { kind: ExprKind::Undefined, span: Span::default() }, |node| {
-            self.expr(node)
-        })
+        node.map_or(
+            Expr {
+                kind: ExprKind::Undefined,
+                span: Span::default(),
+            },
+            |node| self.expr(node),
+        )
     }
 
     pub(super) fn expr(&self, node: Node<'_>) -> Expr {
@@ -23,11 +27,17 @@ impl Reader<'_> {
                 )
             });
             if is_continued && inner.is_optional_chain() {
-                return Expr { kind: ExprKind::Sequence(vec![inner]), span: span(node) };
+                return Expr {
+                    kind: ExprKind::Sequence(vec![inner]),
+                    span: span(node),
+                };
             }
             return inner;
         }
-        Expr { kind: self.expr_kind(node), span: span(node) }
+        Expr {
+            kind: self.expr_kind(node),
+            span: span(node),
+        }
     }
 
     pub(super) fn expr_kind(&self, node: Node<'_>) -> ExprKind {
@@ -59,22 +69,21 @@ impl Reader<'_> {
                     .unwrap_or_default(),
             },
             "array" => ExprKind::Array(
-                with_holes(node).into_iter().map(|item| item.map(|item| self.expr(item))).collect(),
+                with_holes(node)
+                    .into_iter()
+                    .map(|item| item.map(|item| self.expr(item)))
+                    .collect(),
             ),
-            "object" => ExprKind::Object(
-                named(node).into_iter().map(|child| self.property(child)).collect(),
-            ),
+            "object" => ExprKind::Object(named(node).into_iter().map(|child| self.property(child)).collect()),
             "function_expression" | "arrow_function" | "generator_function" => {
                 ExprKind::Function(Box::new(self.function(node)))
             }
             "class" => ExprKind::Class(Box::new(self.class(node))),
             "unary_expression" => ExprKind::Unary(operator(node), boxed("argument")),
             "binary_expression" => ExprKind::Binary(operator(node), boxed("left"), boxed("right")),
-            "ternary_expression" => ExprKind::Conditional(
-                boxed("condition"),
-                boxed("consequence"),
-                boxed("alternative"),
-            ),
+            "ternary_expression" => {
+                ExprKind::Conditional(boxed("condition"), boxed("consequence"), boxed("alternative"))
+            }
             "update_expression" => ExprKind::Update {
                 by: if operator(node) == "++" { 1 } else { -1 },
                 prefix: node.child(0).is_some_and(|first| !first.is_named()),
@@ -83,7 +92,10 @@ impl Reader<'_> {
             "assignment_expression" => {
                 let left = node.child_by_field_name("left");
                 let target = left.map_or_else(|| self.no_pattern(node), |left| self.pattern(left));
-                ExprKind::Assign { target: Box::new(target), value: boxed("right") }
+                ExprKind::Assign {
+                    target: Box::new(target),
+                    value: boxed("right"),
+                }
             }
             "augmented_assignment_expression" => ExprKind::Compound {
                 operator: operator(node).strip_suffix('=').unwrap_or_default(),
@@ -98,23 +110,27 @@ impl Reader<'_> {
                     .unwrap_or_default(),
                 optional,
             },
-            "subscript_expression" => {
-                ExprKind::Index { object: boxed("object"), index: boxed("index"), optional }
-            }
+            "subscript_expression" => ExprKind::Index {
+                object: boxed("object"),
+                index: boxed("index"),
+                optional,
+            },
             "call_expression" => {
                 let args = node.child_by_field_name("arguments");
                 if let Some(template) = args.filter(|args| args.kind() == "template_string") {
                     return self.tagged_template(boxed("function"), template);
                 }
-                ExprKind::Call { callee: boxed("function"), args: self.args(args), optional }
+                ExprKind::Call {
+                    callee: boxed("function"),
+                    args: self.args(args),
+                    optional,
+                }
             }
             "new_expression" => ExprKind::New {
                 callee: boxed("constructor"),
                 args: self.args(node.child_by_field_name("arguments")),
             },
-            "spread_element" => {
-                ExprKind::Spread(Box::new(self.optional(named(node).into_iter().next())))
-            }
+            "spread_element" => ExprKind::Spread(Box::new(self.optional(named(node).into_iter().next()))),
             "sequence_expression" => {
                 ExprKind::Sequence(named(node).into_iter().map(|child| self.expr(child)).collect())
             }
@@ -125,7 +141,11 @@ impl Reader<'_> {
     }
 
     pub(super) fn args(&self, node: Option<Node<'_>>) -> Vec<Expr> {
-        node.map(named).unwrap_or_default().into_iter().map(|arg| self.expr(arg)).collect()
+        node.map(named)
+            .unwrap_or_default()
+            .into_iter()
+            .map(|arg| self.expr(arg))
+            .collect()
     }
 
     pub(super) fn property(&self, node: Node<'_>) -> Property {
@@ -137,7 +157,10 @@ impl Reader<'_> {
                 let key = node
                     .child_by_field_name("name")
                     .map_or(Key::Name(String::new()), |key| self.key(key));
-                let value = Expr { kind: ExprKind::Function(Box::new(self.function(node))), span };
+                let value = Expr {
+                    kind: ExprKind::Function(Box::new(self.function(node))),
+                    span,
+                };
                 Property::Value { key, kind, value, span }
             }
             "pair" => {
@@ -145,11 +168,21 @@ impl Reader<'_> {
                     .child_by_field_name("key")
                     .map_or(Key::Name(String::new()), |key| self.key(key));
                 let value = self.optional(node.child_by_field_name("value"));
-                Property::Value { key, kind: MemberKind::Field, value, span }
+                Property::Value {
+                    key,
+                    kind: MemberKind::Field,
+                    value,
+                    span,
+                }
             }
             _ => {
                 let key = Key::Name(self.text(node));
-                Property::Value { key, kind: MemberKind::Field, value: self.expr(node), span }
+                Property::Value {
+                    key,
+                    kind: MemberKind::Field,
+                    value: self.expr(node),
+                    span,
+                }
             }
         }
     }
@@ -169,7 +202,10 @@ impl Reader<'_> {
         if matches!(tag.member(), Some((object, "raw")) if object.name() == Some("String")) {
             return ExprKind::Template(self.template(template, true));
         }
-        let expr = |kind| Expr { kind, span: span(template) };
+        let expr = |kind| Expr {
+            kind,
+            span: span(template),
+        };
         let (mut strings, mut values) = (vec![String::new()], Vec::new());
         for part in self.template(template, false) {
             match (part, strings.last_mut()) {
@@ -181,9 +217,16 @@ impl Reader<'_> {
                 _ => {}
             }
         }
-        let strings = strings.into_iter().map(|text| Some(expr(ExprKind::Str(text)))).collect();
+        let strings = strings
+            .into_iter()
+            .map(|text| Some(expr(ExprKind::Str(text))))
+            .collect();
         values.insert(0, expr(ExprKind::Array(strings)));
-        ExprKind::Call { callee: tag, args: values, optional: false }
+        ExprKind::Call {
+            callee: tag,
+            args: values,
+            optional: false,
+        }
     }
 
     /// `raw`: escape sequences stay as they are written.
@@ -211,7 +254,8 @@ impl Reader<'_> {
 
 /// The operator of an expression; its kind is a static word of the grammar.
 fn operator(node: Node<'_>) -> &'static str {
-    node.child_by_field_name("operator").map_or("", |operator| operator.kind())
+    node.child_by_field_name("operator")
+        .map_or("", |operator| operator.kind())
 }
 
 /// The elements of a list, `None` for holes.
@@ -237,10 +281,12 @@ pub(super) fn with_holes<'t>(node: Node<'t>) -> Vec<Option<Node<'t>>> {
 /// The characters of an escape sequence.
 fn unescape(sequence: &str) -> String {
     let rest = sequence.strip_prefix('\\').unwrap_or(sequence);
-    let code =
-        |digits: &str, radix| u32::from_str_radix(digits, radix).ok().and_then(char::from_u32);
-    let hex =
-        |digits: &str| code(digits.trim_matches(['{', '}']), 16).unwrap_or('\u{fffd}').to_string();
+    let code = |digits: &str, radix| u32::from_str_radix(digits, radix).ok().and_then(char::from_u32);
+    let hex = |digits: &str| {
+        code(digits.trim_matches(['{', '}']), 16)
+            .unwrap_or('\u{fffd}')
+            .to_string()
+    };
     match rest.chars().next() {
         Some('n') => "\n".to_owned(),
         Some('t') => "\t".to_owned(),

@@ -150,7 +150,11 @@ pub(crate) enum Expr {
 pub(crate) enum Link {
     Member(String),
     Index(Box<Expr>),
-    Method { name: String, args: Items, starts_line: bool },
+    Method {
+        name: String,
+        args: Items,
+        starts_line: bool,
+    },
 }
 
 /// Arguments, elements or members, with the layout of the original.
@@ -187,7 +191,10 @@ impl From<Expr> for Item {
 
 impl FromIterator<Expr> for Items {
     fn from_iter<I: IntoIterator<Item = Expr>>(values: I) -> Self {
-        Self { items: values.into_iter().map(Item::from).collect(), last_comments: Vec::new() }
+        Self {
+            items: values.into_iter().map(Item::from).collect(),
+            last_comments: Vec::new(),
+        }
     }
 }
 
@@ -236,23 +243,42 @@ impl Expr {
     }
 
     pub(crate) fn call(function: impl Into<String>, args: impl Into<Items>) -> Self {
-        Self::Call { function: function.into(), args: args.into() }
+        Self::Call {
+            function: function.into(),
+            args: args.into(),
+        }
     }
 
     pub(crate) fn closure(params: Vec<String>, body: Block) -> Self {
-        Self::Closure { params, body: Box::new(Self::Block { body, is_inline: false }) }
+        Self::Closure {
+            params,
+            body: Box::new(Self::Block { body, is_inline: false }),
+        }
     }
 
     pub(crate) fn choice(test: Self, then: Self, otherwise: Self) -> Self {
-        Self::If { test: Box::new(test), then: Box::new(then), otherwise: Box::new(otherwise) }
+        Self::If {
+            test: Box::new(test),
+            then: Box::new(then),
+            otherwise: Box::new(otherwise),
+        }
     }
 
     pub(crate) fn binary(self, operator: &'static str, right: Self) -> Self {
-        Self::Binary { operator, left: Box::new(self), right: Box::new(right), starts_line: false }
+        Self::Binary {
+            operator,
+            left: Box::new(self),
+            right: Box::new(right),
+            starts_line: false,
+        }
     }
 
     pub(crate) fn link(self, link: Link, optional: bool) -> Self {
-        Self::Link { object: Box::new(self), link, optional }
+        Self::Link {
+            object: Box::new(self),
+            link,
+            optional,
+        }
     }
 
     pub(crate) fn member(self, name: &str) -> Self {
@@ -265,7 +291,11 @@ impl Expr {
 
     pub(crate) fn method(self, name: &str, args: impl Into<Items>) -> Self {
         self.link(
-            Link::Method { name: name.to_owned(), args: args.into(), starts_line: false },
+            Link::Method {
+                name: name.to_owned(),
+                args: args.into(),
+                starts_line: false,
+            },
             false,
         )
     }
@@ -275,8 +305,18 @@ impl Expr {
         match self {
             Self::Bool(value) => Self::Bool(!value),
             Self::Unary("!", inner) => *inner,
-            Self::Binary { operator: "==", left, right, .. } => left.binary("!=", *right),
-            Self::Binary { operator: "!=", left, right, .. } => left.binary("==", *right),
+            Self::Binary {
+                operator: "==",
+                left,
+                right,
+                ..
+            } => left.binary("!=", *right),
+            Self::Binary {
+                operator: "!=",
+                left,
+                right,
+                ..
+            } => left.binary("==", *right),
             other => Self::Unary("!", Box::new(other)),
         }
     }
@@ -285,9 +325,11 @@ impl Expr {
     pub(crate) fn is_place(&self) -> bool {
         match self {
             Self::Name(_) => true,
-            Self::Link { object, link: Link::Member(_) | Link::Index(_), optional: false } => {
-                object.is_place()
-            }
+            Self::Link {
+                object,
+                link: Link::Member(_) | Link::Index(_),
+                optional: false,
+            } => object.is_place(),
             _ => false,
         }
     }
@@ -311,14 +353,23 @@ impl Stmt {
 
 /// Returns whether a function that ends with this block may return something else than `()` without `return`.
 pub(crate) fn leaks_value(block: &[Stmt]) -> bool {
-    block.iter().rfind(|stmt| stmt.is_code()).is_some_and(|last| match &last.kind {
-        StmtKind::Effect { is_unit, .. } => !is_unit,
-        StmtKind::Block(body) => leaks_value(body),
-        StmtKind::If { then: first, otherwise: second, .. }
-        | StmtKind::Try { body: first, handler: second, .. } => {
-            leaks_value(first) || leaks_value(second)
-        }
-        StmtKind::Switch { cases, .. } => cases.iter().any(|(_, body)| leaks_value(body)),
-        _ => false,
-    })
+    block
+        .iter()
+        .rfind(|stmt| stmt.is_code())
+        .is_some_and(|last| match &last.kind {
+            StmtKind::Effect { is_unit, .. } => !is_unit,
+            StmtKind::Block(body) => leaks_value(body),
+            StmtKind::If {
+                then: first,
+                otherwise: second,
+                ..
+            }
+            | StmtKind::Try {
+                body: first,
+                handler: second,
+                ..
+            } => leaks_value(first) || leaks_value(second),
+            StmtKind::Switch { cases, .. } => cases.iter().any(|(_, body)| leaks_value(body)),
+            _ => false,
+        })
 }

@@ -18,7 +18,10 @@ const ATOM: u8 = 255;
 
 /// Returns the text of a script, and for each of its lines that of the JavaScript.
 pub(crate) fn print(script: &[Stmt], has_shebang: bool) -> (String, Vec<Line>) {
-    let mut printer = Printer { line: 1, ..Printer::default() };
+    let mut printer = Printer {
+        line: 1,
+        ..Printer::default()
+    };
     if has_shebang {
         printer.text.push_str("#!/usr/bin/env agencysh\n");
         printer.lines.push(1);
@@ -60,7 +63,11 @@ impl Printer {
         }
         self.text.push_str(text);
         self.column += text.chars().count();
-        if self.is_probe && self.column > MAX_WIDTH { Err(Stop::TooLong) } else { Ok(()) }
+        if self.is_probe && self.column > MAX_WIDTH {
+            Err(Stop::TooLong)
+        } else {
+            Ok(())
+        }
     }
 
     fn begin_line(&mut self, depth: usize) {
@@ -86,7 +93,12 @@ impl Printer {
             return true;
         }
         let column = self.column.max(self.depth * INDENT.len());
-        let mut probe = Self { column, is_probe: true, lines: vec![0], ..Self::default() };
+        let mut probe = Self {
+            column,
+            is_probe: true,
+            lines: vec![0],
+            ..Self::default()
+        };
         match print(&mut probe) {
             Ok(()) => probe.column + self.reserved <= MAX_WIDTH,
             Err(stop) => matches!(stop, Stop::EndOfLine),
@@ -94,12 +106,7 @@ impl Printer {
     }
 
     /// Prints one level deeper, and with so many columns `reserved` at the end of the last line.
-    fn nested(
-        &mut self,
-        levels: usize,
-        reserved: usize,
-        print: impl FnOnce(&mut Self) -> Printed,
-    ) -> Printed {
+    fn nested(&mut self, levels: usize, reserved: usize, print: impl FnOnce(&mut Self) -> Printed) -> Printed {
         let outer = (self.depth, self.reserved);
         (self.depth, self.reserved) = (self.depth + levels, reserved);
         let printed = print(self);
@@ -142,14 +149,16 @@ impl Printer {
         match kind {
             StmtKind::Blank => Ok(()),
             StmtKind::Comment(text) => self.write(&comment(text)),
-            StmtKind::Import { path, alias } => {
-                self.write(&format!("import {} as {alias};", quoted(path)))
-            }
+            StmtKind::Import { path, alias } => self.write(&format!("import {} as {alias};", quoted(path))),
             StmtKind::Export { local, name } => self.write(&format!("export {local} as {name};")),
-            StmtKind::Declare { keywords, name, value } => {
-                self.terminated(&format!("{keywords} {name} = "), value)
-            }
-            StmtKind::Function { is_private, title, name, params, body } => {
+            StmtKind::Declare { keywords, name, value } => self.terminated(&format!("{keywords} {name} = "), value),
+            StmtKind::Function {
+                is_private,
+                title,
+                name,
+                params,
+                body,
+            } => {
                 if let Some(title) = title {
                     self.write(&format!("/// `{title}`"))?;
                     self.end_line()?;
@@ -159,7 +168,11 @@ impl Printer {
                 self.items("(", &params.iter().map(Expr::name).collect(), ")")?;
                 self.block(" ", body)
             }
-            StmtKind::Assign { target, operator, value } => {
+            StmtKind::Assign {
+                target,
+                operator,
+                value,
+            } => {
                 self.expr(target, OPEN)?;
                 self.terminated(&format!(" {operator} "), value)
             }
@@ -182,9 +195,15 @@ impl Printer {
                 self.head(" while ", test)?;
                 self.write(";")
             }
-            StmtKind::For { element, index, list, body } => {
-                let variables =
-                    index.as_ref().map_or(element.clone(), |index| format!("({element}, {index})"));
+            StmtKind::For {
+                element,
+                index,
+                list,
+                body,
+            } => {
+                let variables = index
+                    .as_ref()
+                    .map_or(element.clone(), |index| format!("({element}, {index})"));
                 self.head(&format!("for {variables} in "), list)?;
                 self.block(" ", body)
             }
@@ -227,7 +246,13 @@ impl Printer {
         self.block(" ", then)?;
         match otherwise {
             [] => Ok(()),
-            [Stmt { kind: kind @ StmtKind::If { .. }, line, comment: None }] => {
+            [
+                Stmt {
+                    kind: kind @ StmtKind::If { .. },
+                    line,
+                    comment: None,
+                },
+            ] => {
                 self.line = *line;
                 self.lines.pop();
                 self.lines.push(*line);
@@ -288,16 +313,24 @@ impl Printer {
                 }
                 self.expr(value, PREFIX + 1)
             }
-            Expr::Binary { operator, left, right, starts_line } => {
+            Expr::Binary {
+                operator,
+                left,
+                right,
+                starts_line,
+            } => {
                 self.expr(left, precedence(expr))?;
                 self.right_operand(operator, right, precedence(expr) + 1, *starts_line)
             }
             Expr::If { .. } => self.choice(expr, self.fits(|probe| probe.choice(expr, true))),
             Expr::Block { body, is_inline } => {
-                let is_inline = *is_inline
-                    && body.iter().all(is_one_liner)
-                    && self.fits(|probe| probe.inline_block(body));
-                if is_inline { self.inline_block(body) } else { self.block("", body) }
+                let is_inline =
+                    *is_inline && body.iter().all(is_one_liner) && self.fits(|probe| probe.inline_block(body));
+                if is_inline {
+                    self.inline_block(body)
+                } else {
+                    self.block("", body)
+                }
             }
         }
     }
@@ -308,13 +341,7 @@ impl Printer {
         self.write(")")
     }
 
-    fn right_operand(
-        &mut self,
-        operator: &str,
-        right: &Expr,
-        minimum: u8,
-        starts_line: bool,
-    ) -> Printed {
+    fn right_operand(&mut self, operator: &str, right: &Expr, minimum: u8, starts_line: bool) -> Printed {
         if operator.starts_with("..") {
             self.write(operator)?;
             return self.expr(right, minimum);
@@ -357,7 +384,11 @@ impl Printer {
                 self.expr(key, OPEN)?;
                 self.write("]")
             }
-            Link::Method { name, args, starts_line } => {
+            Link::Method {
+                name,
+                args,
+                starts_line,
+            } => {
                 let print = |this: &mut Self| {
                     this.write(&format!("{mark}.{name}"))?;
                     this.items("(", args, ")")
@@ -373,7 +404,9 @@ impl Printer {
     }
 
     fn choice(&mut self, expr: &Expr, is_inline: bool) -> Printed {
-        let Expr::If { test, then, otherwise } = expr else { return self.branch(expr, is_inline) };
+        let Expr::If { test, then, otherwise } = expr else {
+            return self.branch(expr, is_inline);
+        };
         self.head("if ", test)?;
         self.write(" ")?;
         self.branch(then, is_inline)?;
@@ -465,11 +498,19 @@ impl Printer {
                         probe.joined(items, close)
                     })
                 }));
-        if is_joined { self.joined(items, close) } else { self.broken(items, has_layout, close) }
+        if is_joined {
+            self.joined(items, close)
+        } else {
+            self.broken(items, has_layout, close)
+        }
     }
 
     fn joined(&mut self, items: &Items, close: &str) -> Printed {
-        let padding = if close == "}" && !items.items.is_empty() { " " } else { "" };
+        let padding = if close == "}" && !items.items.is_empty() {
+            " "
+        } else {
+            ""
+        };
         for (at, item) in items.items.iter().enumerate() {
             self.write(if at == 0 { padding } else { ", " })?;
             self.nested(0, self.reserved + close.len() + padding.len(), |this| this.item(item))?;
@@ -480,7 +521,10 @@ impl Printer {
 
     /// Items on lines of their own: as in the original if that `has_layout`.
     fn broken(&mut self, items: &Items, has_layout: bool, close: &str) -> Printed {
-        let is_data = items.items.iter().all(|item| item.key.is_none() && is_short(&item.value));
+        let is_data = items
+            .items
+            .iter()
+            .all(|item| item.key.is_none() && is_short(&item.value));
         let shares_lines = has_layout || is_data;
 
         let line = self.line;
@@ -491,11 +535,7 @@ impl Printer {
                     this.write(" ")?;
                     this.item(item)
                 };
-                if is_line_full
-                    || !shares_lines
-                    || item.starts_line.is_some()
-                    || !this.fits(follows)
-                {
+                if is_line_full || !shares_lines || item.starts_line.is_some() || !this.fits(follows) {
                     this.line = item.starts_line.unwrap_or(this.line);
                     this.end_line()?;
                     if item.follows_blank && at > 0 {
@@ -563,18 +603,15 @@ fn precedence(expr: &Expr) -> u8 {
 /// Functions stand apart, and so do imports.
 fn needs_blank(previous: &Stmt, next: &Stmt) -> bool {
     match (&previous.kind, &next.kind) {
-        (StmtKind::Comment(_), _)
-        | (StmtKind::Import { .. }, StmtKind::Import { .. } | StmtKind::Comment(_)) => false,
-        (StmtKind::Function { .. } | StmtKind::Import { .. }, _)
-        | (_, StmtKind::Function { .. }) => true,
+        (StmtKind::Comment(_), _) | (StmtKind::Import { .. }, StmtKind::Import { .. } | StmtKind::Comment(_)) => false,
+        (StmtKind::Function { .. } | StmtKind::Import { .. }, _) | (_, StmtKind::Function { .. }) => true,
         _ => false,
     }
 }
 
 fn is_one_liner(stmt: &Stmt) -> bool {
     use StmtKind::{Assign, Declare, Effect, Value};
-    stmt.comment.is_none()
-        && matches!(stmt.kind, Assign { .. } | Declare { .. } | Effect { .. } | Value(_))
+    stmt.comment.is_none() && matches!(stmt.kind, Assign { .. } | Declare { .. } | Effect { .. } | Value(_))
 }
 
 fn has_layout(item: &Item) -> bool {
@@ -582,7 +619,10 @@ fn has_layout(item: &Item) -> bool {
 }
 
 fn is_short(value: &Expr) -> bool {
-    matches!(value, Expr::Unit | Expr::Bool(_) | Expr::Number(_) | Expr::Str(_) | Expr::Name(_))
+    matches!(
+        value,
+        Expr::Unit | Expr::Bool(_) | Expr::Number(_) | Expr::Str(_) | Expr::Name(_)
+    )
 }
 
 /// The innermost array or map with which some items end, if a break there leaves all others on one line.
@@ -592,9 +632,7 @@ fn last_bracket(items: &Items) -> Option<&Items> {
         return None;
     }
     match &last.value {
-        Expr::Array(inner) | Expr::Map(inner) if !inner.items.is_empty() => {
-            Some(last_bracket(inner).unwrap_or(inner))
-        }
+        Expr::Array(inner) | Expr::Map(inner) if !inner.items.is_empty() => Some(last_bracket(inner).unwrap_or(inner)),
         Expr::Call { args, .. } => last_bracket(args),
         _ => None,
     }

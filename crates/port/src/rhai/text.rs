@@ -26,8 +26,7 @@ pub(super) fn raw(text: &str) -> String {
 
 /// Returns whether a text means itself between back-quotes, also before `${`.
 pub(crate) fn is_verbatim(text: &str) -> bool {
-    let is_special =
-        |letter: char| matches!(letter, '`' | '\\') || letter.is_control() && letter != '\n';
+    let is_special = |letter: char| matches!(letter, '`' | '\\') || letter.is_control() && letter != '\n';
     !text.contains(is_special) && !text.contains("${") && !text.ends_with('$')
 }
 

@@ -81,7 +81,9 @@ impl Binding<'_> {
     }
 
     pub(crate) fn is_captured(&self) -> bool {
-        self.references.iter().any(|reference| reference.function != self.function)
+        self.references
+            .iter()
+            .any(|reference| reference.function != self.function)
     }
 }
 
@@ -152,27 +154,30 @@ pub(crate) struct Scopes<'a> {
 
 impl<'a> Scopes<'a> {
     pub(crate) fn of(program: &'a Program) -> Self {
-        Self { statements: &program.body, ..builder::build(program) }
+        Self {
+            statements: &program.body,
+            ..builder::build(program)
+        }
     }
 
     pub(crate) fn with_exports(self, exports: &Exports) -> Self {
         let Exports::Declared(names) = exports else { return self };
-        Self { exported: names.iter().map(|(_, local)| local.clone()).collect(), ..self }
+        Self {
+            exported: names.iter().map(|(_, local)| local.clone()).collect(),
+            ..self
+        }
     }
 
     /// Returns whether a name is declared outside of functions and blocks.
     pub(crate) fn is_top_level(&self, id: BindingId) -> bool {
         let binding = &self.bindings[id];
-        binding.function == FILE
-            && binding.block.end > self.statements.last().map_or(0, |last| last.span.end)
+        binding.function == FILE && binding.block.end > self.statements.last().map_or(0, |last| last.span.end)
     }
 
     /// Returns whether a part of the source is a statement of the file itself, or a part of one of its declarations.
     pub(crate) fn is_top_level_code(&self, span: Span) -> bool {
         self.statements.iter().any(|stmt| match &stmt.kind {
-            StmtKind::Declare(_, declarators) => {
-                declarators.iter().any(|declarator| declarator.span == span)
-            }
+            StmtKind::Declare(_, declarators) => declarators.iter().any(|declarator| declarator.span == span),
             StmtKind::Expr(_) => stmt.span == span,
             _ => false,
         })
@@ -189,15 +194,21 @@ impl<'a> Scopes<'a> {
 
     /// The undeclared names that the file assigns to.
     pub(crate) fn assigned_globals(&self) -> impl Iterator<Item = String> {
-        let assigned =
-            self.globals.iter().filter(|(_, uses)| uses.iter().any(|usage| usage.expr.is_none()));
+        let assigned = self
+            .globals
+            .iter()
+            .filter(|(_, uses)| uses.iter().any(|usage| usage.expr.is_none()));
         assigned.map(|(name, _)| name.clone())
     }
 
     /// `expr.name`, if that is how an expression is used.
     pub(crate) fn member_of(&self, expr: &Expr) -> Option<&'a Expr> {
-        let Parent::Expr(user) = self.parent(expr) else { return None };
-        user.member().is_some_and(|(object, _)| std::ptr::eq(object, expr)).then_some(user)
+        let Parent::Expr(user) = self.parent(expr) else {
+            return None;
+        };
+        user.member()
+            .is_some_and(|(object, _)| std::ptr::eq(object, expr))
+            .then_some(user)
     }
 
     /// All calls, in source order.
@@ -232,9 +243,7 @@ impl<'a> Scopes<'a> {
     pub(crate) fn is_class_like(&self, id: BindingId) -> bool {
         let binding = &self.bindings[id];
         let is_use = |expr: &Expr| match (self.parent(expr), self.member_of(expr)) {
-            (_, Some(member)) => {
-                matches!(member.member(), Some((_, "prototype"))) || self.is_written(member)
-            }
+            (_, Some(member)) => matches!(member.member(), Some((_, "prototype"))) || self.is_written(member),
             (Parent::Expr(user), None) => match &user.kind {
                 ExprKind::New { callee: class, .. } | ExprKind::Binary("instanceof", _, class) => {
                     std::ptr::eq(&**class, expr)
@@ -250,7 +259,11 @@ impl<'a> Scopes<'a> {
                 .function_of(id)
                 .is_some_and(|function| !function.arrow && self.info(function).uses_this);
         is_constructor
-            || binding.references.iter().filter_map(|reference| reference.expr).any(is_use)
+            || binding
+                .references
+                .iter()
+                .filter_map(|reference| reference.expr)
+                .any(is_use)
     }
 
     pub(crate) fn binding_at(&self, offset: usize) -> Option<BindingId> {
@@ -265,12 +278,19 @@ impl<'a> Scopes<'a> {
     ) -> impl Iterator<Item = BindingId> {
         let ids = self.by_owner.get(&function).map(Vec::as_slice).unwrap_or_default();
         let first = ids.partition_point(|id| self.bindings[*id].at < range.start);
-        ids[first..].iter().copied().take_while(move |id| self.bindings[*id].at < range.end)
+        ids[first..]
+            .iter()
+            .copied()
+            .take_while(move |id| self.bindings[*id].at < range.end)
     }
 
     /// Returns all declarations of a name.
     pub(crate) fn bindings_named(&self, name: &str) -> impl Iterator<Item = &Binding<'a>> {
-        self.by_name.get(name).into_iter().flatten().map(|id| &self.bindings[*id])
+        self.by_name
+            .get(name)
+            .into_iter()
+            .flatten()
+            .map(|id| &self.bindings[*id])
     }
 
     /// Resolves a name to its binding.
@@ -320,11 +340,12 @@ impl<'a> Scopes<'a> {
     /// The call of an expression, and its arguments.
     pub(crate) fn call_of(&self, expr: &Expr) -> Option<(&'a Expr, &'a [Expr])> {
         match self.parent(expr) {
-            Parent::Expr(call @ Expr { kind: ExprKind::Call { callee, args, .. }, .. })
-                if std::ptr::eq(&**callee, expr) =>
-            {
-                Some((call, args))
-            }
+            Parent::Expr(
+                call @ Expr {
+                    kind: ExprKind::Call { callee, args, .. },
+                    ..
+                },
+            ) if std::ptr::eq(&**callee, expr) => Some((call, args)),
             _ => None,
         }
     }
@@ -333,11 +354,10 @@ impl<'a> Scopes<'a> {
     pub(crate) fn call_with(&self, callback: FunctionId) -> Option<(&'a Expr, &'a [Expr])> {
         let expr = self.functions[callback].expr?;
         match self.parent(expr) {
-            Parent::Expr(Expr { kind: ExprKind::Call { callee, args, .. }, .. })
-                if !std::ptr::eq(&**callee, expr) =>
-            {
-                Some((callee, args))
-            }
+            Parent::Expr(Expr {
+                kind: ExprKind::Call { callee, args, .. },
+                ..
+            }) if !std::ptr::eq(&**callee, expr) => Some((callee, args)),
             _ => None,
         }
     }
@@ -345,16 +365,17 @@ impl<'a> Scopes<'a> {
     /// The calls in a part of the source.
     pub(crate) fn calls_in(&self, span: Span) -> impl Iterator<Item = &'a Expr> {
         let first = self.call_sites.partition_point(|call| call.span.start < span.start);
-        self.call_sites[first..].iter().copied().take_while(move |call| call.span.start < span.end)
+        self.call_sites[first..]
+            .iter()
+            .copied()
+            .take_while(move |call| call.span.start < span.end)
     }
 
     /// Returns whether the code assigns to a variable or member, or deletes it.
     pub(crate) fn is_written(&self, expr: &Expr) -> bool {
         match self.parent(expr) {
             Parent::Expr(user) => match &user.kind {
-                ExprKind::Assign { value, .. } | ExprKind::Compound { value, .. } => {
-                    !std::ptr::eq(&**value, expr)
-                }
+                ExprKind::Assign { value, .. } | ExprKind::Compound { value, .. } => !std::ptr::eq(&**value, expr),
                 ExprKind::Update { .. } | ExprKind::Unary("delete", _) => true,
                 _ => false,
             },
@@ -367,9 +388,10 @@ impl<'a> Scopes<'a> {
         let info = self.info(function);
         match (info.expr, &function.name) {
             (Some(expr), _) => match self.parent(expr) {
-                Parent::Declarator(Declarator { pattern: Pattern::Name(name), .. }) => {
-                    self.binding_at(name.span.start)
-                }
+                Parent::Declarator(Declarator {
+                    pattern: Pattern::Name(name),
+                    ..
+                }) => self.binding_at(name.span.start),
                 _ => None,
             },
             (None, Some(name)) => self.binding_at(name.span.start),
@@ -393,8 +415,10 @@ impl<'a> Scopes<'a> {
             return None;
         }
         let is_exported = self.is_exported(self.name_of(function)?);
-        let calls =
-            binding.references.iter().map(|reference| Some(self.call_of(reference.expr?)?.0));
+        let calls = binding
+            .references
+            .iter()
+            .map(|reference| Some(self.call_of(reference.expr?)?.0));
         calls.collect::<Option<_>>().filter(|_| !is_exported)
     }
 }

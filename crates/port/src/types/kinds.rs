@@ -27,12 +27,18 @@ pub(crate) struct Type {
 
 impl Type {
     pub(crate) const fn of(bits: u16) -> Self {
-        Self { bits, elements: if bits & ARRAY == 0 { 0 } else { ANY } }
+        Self {
+            bits,
+            elements: if bits & ARRAY == 0 { 0 } else { ANY },
+        }
     }
 
     /// An array with elements of a type.
     pub(crate) fn list(element: Self) -> Self {
-        Self { bits: ARRAY, elements: element.bits }
+        Self {
+            bits: ARRAY,
+            elements: element.bits,
+        }
     }
 
     pub(crate) fn any() -> Self {
@@ -59,11 +65,17 @@ impl Type {
     }
 
     pub(super) fn without(self, bits: u16) -> Self {
-        Self { bits: self.bits & !bits, ..self }
+        Self {
+            bits: self.bits & !bits,
+            ..self
+        }
     }
 
     pub(crate) fn or(self, other: Self) -> Self {
-        Self { bits: self.bits | other.bits, elements: self.elements | other.elements }
+        Self {
+            bits: self.bits | other.bits,
+            elements: self.elements | other.elements,
+        }
     }
 
     /// The type of the values that a loop gets.

@@ -8,8 +8,7 @@ use crate::scopes::{BindingId, FunctionId, Parent, Scopes, Source};
 use crate::syntax::{Body, Expr, ExprKind, Function, Pattern, Stmt, StmtKind, for_each_child};
 
 pub(crate) use kinds::{
-    ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NULLISH, NUMBER, OBJECT, OTHER, PRIMITIVE, STRING,
-    Type, UNDEFINED,
+    ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NULLISH, NUMBER, OBJECT, OTHER, PRIMITIVE, STRING, Type, UNDEFINED,
 };
 use results::builtin_type;
 
@@ -39,8 +38,7 @@ const ELEMENT_METHODS: &[&str] = &[
 ];
 
 /// Other members of arrays that neither change the array nor return it.
-const READING_MEMBERS: &[&str] =
-    &["concat", "includes", "indexOf", "join", "length", "reduce", "slice"];
+const READING_MEMBERS: &[&str] = &["concat", "includes", "indexOf", "join", "length", "reduce", "slice"];
 
 impl<'a> Types<'a> {
     pub(crate) fn of(scopes: &'a Scopes<'a>) -> Self {
@@ -54,8 +52,9 @@ impl<'a> Types<'a> {
         for _ in 0..MAX_ITERATIONS {
             let before = (types.bindings.clone(), types.results.clone());
             for (id, info) in scopes.functions.iter().enumerate() {
-                types.results[id] =
-                    info.function.map_or(Type::any(), |function| types.result_type(function));
+                types.results[id] = info
+                    .function
+                    .map_or(Type::any(), |function| types.result_type(function));
             }
             for id in 0..scopes.bindings.len() {
                 types.bindings[id] = types.binding_type(id);
@@ -75,9 +74,7 @@ impl<'a> Types<'a> {
         let is_part = self.scopes.part_keys.contains_key(&id);
         let source_type = |source: &Source<'a>| match *source {
             Source::Element(list) if is_part => self.part_of_element(id, Some(list)),
-            Source::Argument(callback, 0) if is_part => {
-                self.part_of_element(id, self.receiver_of(callback))
-            }
+            Source::Argument(callback, 0) if is_part => self.part_of_element(id, self.receiver_of(callback)),
             Source::Argument(..) if is_part => Type::any(),
             Source::Value(value) => self.expr(value),
             Source::Element(list) => self.expr(list).element(),
@@ -95,7 +92,11 @@ impl<'a> Types<'a> {
         };
 
         let found: Type = self.scopes.bindings[id].sources.iter().map(source_type).collect();
-        if self.is_only_read(id) { found } else { found.with_any_elements() }
+        if self.is_only_read(id) {
+            found
+        } else {
+            found.with_any_elements()
+        }
     }
 
     /// The type of a variable for a part of an element. Only `key` in `[key, value]` of `Object.entries` is known.
@@ -104,13 +105,20 @@ impl<'a> Types<'a> {
             return Type::any();
         };
         let is_entry = self.scopes.builtin(callee).as_deref() == Some("Object.entries");
-        if is_entry && self.scopes.part_keys[&id] == ["0"] { Type::of(STRING) } else { Type::any() }
+        if is_entry && self.scopes.part_keys[&id] == ["0"] {
+            Type::of(STRING)
+        } else {
+            Type::any()
+        }
     }
 
     /// `list` of `list.map(callback)`.
     pub(crate) fn receiver_of(&self, callback: FunctionId) -> Option<&'a Expr> {
         let (callee, _) = self.scopes.call_with(callback)?;
-        callee.member().filter(|(_, name)| ELEMENT_METHODS.contains(name)).map(|(list, _)| list)
+        callee
+            .member()
+            .filter(|(_, name)| ELEMENT_METHODS.contains(name))
+            .map(|(list, _)| list)
     }
 
     /// Returns whether an array in a variable keeps its elements: no code changes it, and nothing else refers to it.
@@ -122,9 +130,7 @@ impl<'a> Types<'a> {
                     let mut names = ELEMENT_METHODS.iter().chain(READING_MEMBERS);
                     names.any(|reading| reading == name) && !self.scopes.is_written(user)
                 }
-                ExprKind::Index { index, .. } => {
-                    self.expr(index).is(INT) && !self.scopes.is_written(user)
-                }
+                ExprKind::Index { index, .. } => self.expr(index).is(INT) && !self.scopes.is_written(user),
                 _ => false,
             },
             _ => false,
@@ -137,7 +143,9 @@ impl<'a> Types<'a> {
 
     /// Returns the type of an argument if all calls of the function are known.
     fn argument(&self, function: FunctionId, at: usize) -> Type {
-        let Some(declared) = self.scopes.functions[function].function else { return Type::any() };
+        let Some(declared) = self.scopes.functions[function].function else {
+            return Type::any();
+        };
         let passed = match (self.scopes.call_with(function), self.scopes.calls(declared)) {
             (Some((callee, args)), _) => self.callback_argument(callee, args, at),
             (None, Some(calls)) => calls.into_iter().map(|args| self.passed(args, at)).collect(),
@@ -162,9 +170,7 @@ impl<'a> Types<'a> {
         let lodash = path.as_deref().and_then(|path| path.strip_prefix("lodash."));
         let (list, method, args) = match (lodash, callee.member(), args) {
             (Some(name), _, [list, args @ ..]) => (self.expr(list), name, args),
-            (_, Some((list, name)), _)
-                if self.scopes.path(callee).is_none() && !self.scopes.methods.contains(name) =>
-            {
+            (_, Some((list, name)), _) if self.scopes.path(callee).is_none() && !self.scopes.methods.contains(name) => {
                 (self.expr(list), name, args)
             }
             _ => return Type::any(),
@@ -176,9 +182,7 @@ impl<'a> Types<'a> {
             ("reduce" | "reduceRight", 1) | ("sort", 0 | 1) => list.element(),
             ("replace", 0) => Type::of(STRING),
             (_, 0) if gets_elements => list.element(),
-            (_, 1) if gets_elements && lodash.is_some() && !list.is(ARRAY) => {
-                Type::of(STRING | INT)
-            }
+            (_, 1) if gets_elements && lodash.is_some() && !list.is(ARRAY) => Type::of(STRING | INT),
             // a `Map` has keys of any type
             (_, 1) if gets_elements && (method != "forEach" || list.is(ARRAY)) => Type::of(INT),
             _ => Type::any(),
@@ -195,9 +199,16 @@ impl<'a> Types<'a> {
         }
 
         let reaches_end = matches!(&function.body, Body::Block(body, _) if !ends_with_return(body));
-        let values =
-            self.scopes.info(function).returns.iter().copied().chain(reaches_end.then_some(None));
-        values.map(|value| value.map_or(Type::of(UNDEFINED), |value| self.expr(value))).collect()
+        let values = self
+            .scopes
+            .info(function)
+            .returns
+            .iter()
+            .copied()
+            .chain(reaches_end.then_some(None));
+        values
+            .map(|value| value.map_or(Type::of(UNDEFINED), |value| self.expr(value)))
+            .collect()
     }
 
     pub(crate) fn expr(&self, expr: &Expr) -> Type {
@@ -210,22 +221,21 @@ impl<'a> Types<'a> {
         }
 
         match &expr.kind {
-            ExprKind::Name(_) => {
-                self.scopes.binding_of(expr).map_or(Type::any(), |id| self.binding(id))
-            }
+            ExprKind::Name(_) => self.scopes.binding_of(expr).map_or(Type::any(), |id| self.binding(id)),
             ExprKind::Undefined => Type::of(UNDEFINED),
             ExprKind::Null => Type::of(NULL),
             ExprKind::Bool(_) => Type::of(BOOL),
-            ExprKind::Number(literal) if numbers::value(literal).is_some_and(numbers::is_whole) => {
-                Type::of(INT)
-            }
+            ExprKind::Number(literal) if numbers::value(literal).is_some_and(numbers::is_whole) => Type::of(INT),
             ExprKind::Number(_) => Type::of(FLOAT),
             ExprKind::Str(_) | ExprKind::Template(_) => Type::of(STRING),
             ExprKind::Regex { .. } => Type::of(OTHER),
             ExprKind::Function(_) | ExprKind::Class(_) => Type::of(FUNCTION),
             ExprKind::Array(items) => {
                 let element = |item: &Option<Expr>| match item {
-                    Some(Expr { kind: ExprKind::Spread(list), .. }) => self.expr(list).element(),
+                    Some(Expr {
+                        kind: ExprKind::Spread(list),
+                        ..
+                    }) => self.expr(list).element(),
                     Some(item) => self.expr(item),
                     None => Type::of(UNDEFINED),
                 };
@@ -242,9 +252,11 @@ impl<'a> Types<'a> {
             ExprKind::Binary(operator, left, right) => self.binary(operator, left, right),
             ExprKind::Conditional(_, then, otherwise) => self.expr(then).or(self.expr(otherwise)),
             ExprKind::Assign { value, .. } => self.expr(value).with_any_elements(),
-            ExprKind::Compound { operator, target, value } => {
-                arithmetic(operator, self.expr(target), self.expr(value))
-            }
+            ExprKind::Compound {
+                operator,
+                target,
+                value,
+            } => arithmetic(operator, self.expr(target), self.expr(value)),
             ExprKind::Member { object, name, .. } if name == "length" => {
                 // what is known to be something else has no length; of all else, the author expects one
                 let of = self.expr(object);
@@ -270,9 +282,7 @@ impl<'a> Types<'a> {
     fn binary(&self, operator: &str, left: &Expr, right: &Expr) -> Type {
         let is_positive = |literal: &str| numbers::value(literal).is_some_and(|value| value > 0.0);
         match (operator, &right.kind) {
-            ("==" | "===" | "!=" | "!==" | "<" | ">" | "<=" | ">=" | "in" | "instanceof", _) => {
-                Type::of(BOOL)
-            }
+            ("==" | "===" | "!=" | "!==" | "<" | ">" | "<=" | ">=" | "in" | "instanceof", _) => Type::of(BOOL),
             // `n % 0` is NaN, and `n ** -1` a fraction
             ("%" | "**", ExprKind::Number(literal)) if is_positive(literal) => {
                 arithmetic("*", self.expr(left), self.expr(right))
@@ -301,7 +311,11 @@ pub(crate) fn arithmetic(operator: &str, left: Type, right: Type) -> Type {
 pub(crate) fn ends_with_return(body: &[Stmt]) -> bool {
     match body.last().map(|last| &last.kind) {
         Some(StmtKind::Return(_) | StmtKind::Throw(_)) => true,
-        Some(StmtKind::If { then, otherwise: Some(otherwise), .. }) => {
+        Some(StmtKind::If {
+            then,
+            otherwise: Some(otherwise),
+            ..
+        }) => {
             let ends = |stmt: &Stmt| match &stmt.kind {
                 StmtKind::Block(body) => ends_with_return(body),
                 _ => ends_with_return(std::slice::from_ref(stmt)),
@@ -309,12 +323,9 @@ pub(crate) fn ends_with_return(body: &[Stmt]) -> bool {
             ends(then) && ends(otherwise)
         }
         Some(StmtKind::Function(_)) => ends_with_return(&body[..body.len() - 1]),
-        Some(StmtKind::While { test, body }) => {
-            matches!(test.kind, ExprKind::Bool(true)) && !has_break(body)
-        }
+        Some(StmtKind::While { test, body }) => matches!(test.kind, ExprKind::Bool(true)) && !has_break(body),
         Some(StmtKind::Try { body, handler, .. }) => {
-            ends_with_return(body)
-                && handler.as_ref().is_none_or(|handler| ends_with_return(&handler.body))
+            ends_with_return(body) && handler.as_ref().is_none_or(|handler| ends_with_return(&handler.body))
         }
         _ => false,
     }

@@ -1,8 +1,6 @@
 //! Types of the results of calls, and of names of arangosh and JavaScript.
 
-use super::{
-    ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NUMBER, OBJECT, STRING, Type, Types, UNDEFINED,
-};
+use super::{ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NUMBER, OBJECT, STRING, Type, Types, UNDEFINED};
 use crate::interface::Member;
 use crate::paths::Path;
 use crate::syntax::{Expr, ExprKind};
@@ -12,8 +10,10 @@ impl Types<'_> {
         if let Some(path) = self.scopes.path(callee) {
             return self.path_result(&path, args);
         }
-        if let Some(function) =
-            self.scopes.binding_of(callee).and_then(|id| self.scopes.function_of(id))
+        if let Some(function) = self
+            .scopes
+            .binding_of(callee)
+            .and_then(|id| self.scopes.function_of(id))
         {
             return self.result(function);
         }
@@ -28,22 +28,19 @@ impl Types<'_> {
 
     fn method(&self, object: Type, name: &str, args: &[Expr]) -> Type {
         match name {
-            "toUpperCase" | "toLowerCase" | "trim" | "trimStart" | "trimEnd" | "substring"
-            | "substr" | "replace" | "replaceAll" | "join" | "charAt" | "padStart" | "padEnd"
-            | "repeat" | "toFixed" | "toISOString" | "toString" => Type::of(STRING),
-            "indexOf" | "lastIndexOf" | "search" | "findIndex" | "localeCompare" | "push" => {
-                Type::of(INT)
-            }
+            "toUpperCase" | "toLowerCase" | "trim" | "trimStart" | "trimEnd" | "substring" | "substr" | "replace"
+            | "replaceAll" | "join" | "charAt" | "padStart" | "padEnd" | "repeat" | "toFixed" | "toISOString"
+            | "toString" => Type::of(STRING),
+            "indexOf" | "lastIndexOf" | "search" | "findIndex" | "localeCompare" | "push" => Type::of(INT),
             "charCodeAt" | "getTime" => Type::of(NUMBER),
-            "includes" | "startsWith" | "endsWith" | "some" | "every" | "hasOwnProperty"
-            | "test" | "has" => Type::of(BOOL),
+            "includes" | "startsWith" | "endsWith" | "some" | "every" | "hasOwnProperty" | "test" | "has" => {
+                Type::of(BOOL)
+            }
             "forEach" => Type::of(UNDEFINED),
             "split" => Type::list(Type::of(STRING)),
             "match" | "exec" => Type::of(ARRAY | NULL),
             "map" => Type::list(self.callback_result(args.first())),
-            "filter" | "slice" | "reverse" | "sort" | "splice" if object.bits & !ARRAY == 0 => {
-                object
-            }
+            "filter" | "slice" | "reverse" | "sort" | "splice" if object.bits & !ARRAY == 0 => object,
             "filter" | "reverse" | "sort" | "splice" => Type::of(ARRAY),
             "slice" | "concat" if object.is(ARRAY | STRING) => object.with_any_elements(),
             "slice" => Type::of(ARRAY | STRING),
@@ -65,7 +62,9 @@ impl Types<'_> {
         if let Some(path) = self.scopes.path(callback) {
             return self.path_result(&path, &[]);
         }
-        self.scopes.function_in(callback).map_or(Type::any(), |function| self.result(function))
+        self.scopes
+            .function_in(callback)
+            .map_or(Type::any(), |function| self.result(function))
     }
 
     fn path_result(&self, path: &Path, args: &[Expr]) -> Type {
@@ -83,32 +82,24 @@ impl Types<'_> {
 
         match path.builtin().unwrap_or_default() {
             "Object.keys" | "lodash.keys" => Type::list(Type::of(STRING)),
-            "lodash.sortBy" | "lodash.filter" | "lodash.reject" | "lodash.uniq"
-            | "lodash.difference" | "lodash.without" => Type::list(first().element()),
+            "lodash.sortBy" | "lodash.filter" | "lodash.reject" | "lodash.uniq" | "lodash.difference"
+            | "lodash.without" => Type::list(first().element()),
             "lodash.map" => Type::list(self.callback_result(args.get(1))),
-            "Array" | "Array.from" | "Object.entries" | "Object.values" | "lodash.flatten"
-            | "lodash.range" | "lodash.values" => Type::of(ARRAY),
+            "Array" | "Array.from" | "Object.entries" | "Object.values" | "lodash.flatten" | "lodash.range"
+            | "lodash.values" => Type::of(ARRAY),
             "Error" | "ArangoError" | "lodash.countBy" | "lodash.groupBy" => Type::of(OBJECT),
             "String" | "encodeURIComponent" | "String.fromCharCode" => Type::of(STRING),
-            "JSON.stringify" if first().may_be(UNDEFINED | FUNCTION) => {
-                Type::of(STRING | UNDEFINED)
-            }
+            "JSON.stringify" if first().may_be(UNDEFINED | FUNCTION) => Type::of(STRING | UNDEFINED),
             "JSON.stringify" => Type::of(STRING),
-            "Boolean" | "isNaN" | "Array.isArray" | "lodash.has" | "lodash.includes"
-            | "lodash.some" | "lodash.every" => Type::of(BOOL),
-            path if path.starts_with("lodash.is") || path.starts_with("Number.is") => {
-                Type::of(BOOL)
-            }
-            path if path == "print"
-                || path.starts_with("console.")
-                || path.starts_with("assertions.") =>
-            {
+            "Boolean" | "isNaN" | "Array.isArray" | "lodash.has" | "lodash.includes" | "lodash.some"
+            | "lodash.every" => Type::of(BOOL),
+            path if path.starts_with("lodash.is") || path.starts_with("Number.is") => Type::of(BOOL),
+            path if path == "print" || path.starts_with("console.") || path.starts_with("assertions.") => {
                 Type::of(UNDEFINED)
             }
             "lodash.size" | "lodash.indexOf" | "Date.now" => Type::of(INT),
             "Math.abs" | "Math.min" | "Math.max"
-                if !args.is_empty()
-                    && args.iter().map(|arg| self.expr(arg)).collect::<Type>().is(INT) =>
+                if !args.is_empty() && args.iter().map(|arg| self.expr(arg)).collect::<Type>().is(INT) =>
             {
                 Type::of(INT)
             }

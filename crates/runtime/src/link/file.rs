@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use rhai::{
-    AST, Caches, Dynamic, Engine, EvalAltResult, EvalContext, FnAccess, FnPtr, GlobalRuntimeState,
-    ImmutableString, Module, Position, Scope, ScriptFuncDef, Shared,
+    AST, Caches, Dynamic, Engine, EvalAltResult, EvalContext, FnAccess, FnPtr, GlobalRuntimeState, ImmutableString,
+    Module, Position, Scope, ScriptFuncDef, Shared,
 };
 
 use super::Imports;
@@ -167,7 +167,12 @@ impl File {
             // the library has no variables for closures
             let value = self.library.get_var(&first.name)?;
             let position = first.body.start_position();
-            Some(Export { name: first.name.clone(), value, is_function: true, position })
+            Some(Export {
+                name: first.name.clone(),
+                value,
+                is_function: true,
+                position,
+            })
         });
 
         let mut exports = lock(&self.variables).clone();
@@ -209,8 +214,10 @@ impl File {
     /// Records the imports and constants with which its functions run.
     pub(super) fn set_state(&self, global: &GlobalRuntimeState) {
         self.top_level_imports.store(global.num_imports(), Ordering::Relaxed);
-        *lock(&self.environment) =
-            Environment { state: Some(global.clone()), ..Environment::default() };
+        *lock(&self.environment) = Environment {
+            state: Some(global.clone()),
+            ..Environment::default()
+        };
     }
 
     /// Returns the imports that code of this file has made inside of the blocks and functions that it is in.
@@ -220,7 +227,9 @@ impl File {
             return Imports::new();
         }
         let imports = global.scan_imports_raw().skip(top_level);
-        imports.map(|(alias, module)| (alias.clone(), Shared::clone(module))).collect()
+        imports
+            .map(|(alias, module)| (alias.clone(), Shared::clone(module)))
+            .collect()
     }
 
     /// Runs a call that leaves the file. Closures that it calls back have `imports`, too.
@@ -279,7 +288,10 @@ impl File {
         let mut environment = lock(&self.environment);
         let mut frame = match environment.idle_frames.pop() {
             Some(frame) => frame,
-            None => Box::new(Frame { global: environment.state.clone()?, caches: Caches::new() }),
+            None => Box::new(Frame {
+                global: environment.state.clone()?,
+                caches: Caches::new(),
+            }),
         };
 
         if let Some(imports) = environment.block_imports.last() {

@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use rhai::{
-    Caches, Dynamic, EvalContext, FnPtr, ImmutableString, Module, NativeCallContext, Scope, Shared,
-};
+use rhai::{Caches, Dynamic, EvalContext, FnPtr, ImmutableString, Module, NativeCallContext, Scope, Shared};
 
 use super::file::is_gateway_name;
 use super::{File, file_number};
@@ -39,8 +37,9 @@ impl<'a> LinkedFunction<'a> {
         };
 
         let wanted = pointer.curry().len() + arguments;
-        let fitting =
-            overloads.iter().find(|number| file.function(**number).params.len() >= wanted);
+        let fitting = overloads
+            .iter()
+            .find(|number| file.function(**number).params.len() >= wanted);
         Some(Self {
             pointer,
             file: Arc::clone(file),
@@ -71,7 +70,13 @@ impl<'a> LinkedFunction<'a> {
         this: &mut Dynamic,
         arguments: impl Iterator<Item = Dynamic>,
     ) -> EngineResult<Dynamic> {
-        let Self { pointer, file, number, caller, gateways } = self;
+        let Self {
+            pointer,
+            file,
+            number,
+            caller,
+            gateways,
+        } = self;
         let function = file.function(number);
         let all = pointer.curry().iter().cloned().chain(arguments);
         let all = all.chain(std::iter::repeat(Dynamic::UNIT));
@@ -82,7 +87,14 @@ impl<'a> LinkedFunction<'a> {
             // one level below the built-in function; `run` adds two
             let frame = file.frame(gateways, call.call_level().saturating_sub(1));
             let frame = frame.ok_or("the file of this function has not been run")?;
-            file.run(call.engine(), frame, &mut Scope::new(), function, Some(this), &mut values)
+            file.run(
+                call.engine(),
+                frame,
+                &mut Scope::new(),
+                function,
+                Some(this),
+                &mut values,
+            )
         });
         result.map_err(|mut error| {
             error.set_position(call.call_position());
@@ -106,11 +118,17 @@ pub fn call_new_gateway(
     if !is_gateway_name(name) {
         return Ok(None);
     }
-    let Some(resolver) = NativeContext::resolver_in(context.tag()) else { return Ok(None) };
+    let Some(resolver) = NativeContext::resolver_in(context.tag()) else {
+        return Ok(None);
+    };
     let count = arguments.len().saturating_sub(usize::from(is_method));
-    let has_gateway = lock(&resolver.linker.files).owner(name).is_some_and(|(file, overloads)| {
-        overloads.iter().any(|number| file.function(*number).params.len() == count)
-    });
+    let has_gateway = lock(&resolver.linker.files)
+        .owner(name)
+        .is_some_and(|(file, overloads)| {
+            overloads
+                .iter()
+                .any(|number| file.function(*number).params.len() == count)
+        });
     if !has_gateway || file_number(context.global_runtime_state()).is_none() {
         return Ok(None);
     }

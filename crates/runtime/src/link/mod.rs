@@ -18,9 +18,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use rhai::{
-    AST, ASTFlags, CustomExpr, Dynamic, Engine, EvalAltResult, EvalContext, Expr, Expression,
-    FnPtr, GlobalRuntimeState, ImmutableString, Module, NativeCallContext, Position, Scope, Shared,
-    Stmt,
+    AST, ASTFlags, CustomExpr, Dynamic, Engine, EvalAltResult, EvalContext, Expr, Expression, FnPtr,
+    GlobalRuntimeState, ImmutableString, Module, NativeCallContext, Position, Scope, Shared, Stmt,
 };
 
 use crate::{EngineResult, NativeContext, lock};
@@ -70,7 +69,8 @@ struct Files {
 impl Files {
     fn add_gateways(&mut self, file: &File) {
         Arc::make_mut(&mut self.gateways).merge(&file.gateways);
-        self.owners.extend(file.overloads.keys().map(|name| (name.clone(), file.number)));
+        self.owners
+            .extend(file.overloads.keys().map(|name| (name.clone(), file.number)));
     }
 
     fn get(&self, number: usize) -> Option<&Arc<File>> {
@@ -115,8 +115,7 @@ impl Linker {
     /// Prepares an engine. Its hooks for variables and tokens must call [`Self::variable`] and [`Self::token`].
     pub fn register(self: &Arc<Self>, engine: &mut Engine) {
         let linker = Arc::clone(self);
-        let enter =
-            move |context: &mut EvalContext, numbers: &[Expression]| linker.enter(context, numbers);
+        let enter = move |context: &mut EvalContext, numbers: &[Expression]| linker.enter(context, numbers);
         engine
             .register_custom_syntax([ENTER, "$int$", "$int$"], false, enter)
             .expect("the syntax is valid");
@@ -154,7 +153,12 @@ impl Linker {
 
     /// The module that has been loaded last under `name`, or is being loaded.
     pub(crate) fn module(&self, name: &str) -> Option<Arc<File>> {
-        lock(&self.files).modules.iter().rev().find(|file| file.name == name).cloned()
+        lock(&self.files)
+            .modules
+            .iter()
+            .rev()
+            .find(|file| file.name == name)
+            .cloned()
     }
 
     /// Runs a module that [`Self::prepare`] has returned. Returns its exports, for [`Self::view`].
@@ -187,7 +191,8 @@ impl Linker {
         let nesting = self.nesting.load(Ordering::Relaxed);
         let files = lock(&self.files);
         let file = files.modules.iter().rev().find(|file| exports.id() == Some(&file.name));
-        file.and_then(|file| file.view(nesting)).unwrap_or_else(|| Shared::clone(exports))
+        file.and_then(|file| file.view(nesting))
+            .unwrap_or_else(|| Shared::clone(exports))
     }
 
     /// Gives a run the gateways of modules that were loaded since it got them.
@@ -217,7 +222,8 @@ impl Linker {
     }
 
     fn publish(&self, files: &Files) {
-        self.gateways_address.store(Arc::as_ptr(&files.gateways).addr(), Ordering::Relaxed);
+        self.gateways_address
+            .store(Arc::as_ptr(&files.gateways).addr(), Ordering::Relaxed);
     }
 
     /// The [`RECORD`] statement: from now on, the file has the exports and imports that it has here.
@@ -225,11 +231,20 @@ impl Linker {
         match &record.event {
             Event::Begin(inherited) => self.begin(context, &record.file, inherited),
             Event::Import => {}
-            Event::Export { variable, alias, position } => {
+            Event::Export {
+                variable,
+                alias,
+                position,
+            } => {
                 // a script that is reduced to its functions lacks most variables
                 if let Some(value) = context.scope().get(variable).map(Dynamic::flatten_clone) {
                     let (name, position) = (alias.clone(), *position);
-                    record.file.add_variable(Export { name, value, is_function: false, position });
+                    record.file.add_variable(Export {
+                        name,
+                        value,
+                        is_function: false,
+                        position,
+                    });
                 }
                 return;
             }
@@ -242,8 +257,7 @@ impl Linker {
 
     fn begin(&self, context: &mut EvalContext, file: &Arc<File>, inherited: &Imports) {
         let mut files = lock(&self.files);
-        if file.number == SCRIPT && !files.script.as_ref().is_some_and(|old| Arc::ptr_eq(old, file))
-        {
+        if file.number == SCRIPT && !files.script.as_ref().is_some_and(|old| Arc::ptr_eq(old, file)) {
             files.script = Some(Arc::clone(file));
             let mut gateways = Module::new();
             gateways.set_sub_module(SCRIPT_MODULE, Shared::clone(&file.library));
@@ -258,8 +272,9 @@ impl Linker {
         }
 
         let variables = context.scope().iter_raw().filter(|(_, is_constant, _)| *is_constant);
-        let mut constants: Vec<_> =
-            variables.map(|(name, _, value)| (name.into(), value.flatten_clone())).collect();
+        let mut constants: Vec<_> = variables
+            .map(|(name, _, value)| (name.into(), value.flatten_clone()))
+            .collect();
         // the scope lists the latest declaration first
         constants.reverse();
 
@@ -267,7 +282,9 @@ impl Linker {
         global.constants = Some(Arc::new(rhai::Locked::new(constants.into_iter().collect())));
         global.extend(inherited.iter().cloned());
         global.lib.clear();
-        global.lib.extend([&file.library, &files.gateways, &file.library].map(Shared::clone));
+        global
+            .lib
+            .extend([&file.library, &files.gateways, &file.library].map(Shared::clone));
     }
 
     /// The body of a gateway; `numbers` are those of the file and of its function.
@@ -317,7 +334,10 @@ fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
         let custom = CustomExpr {
             inputs: Default::default(),
             tokens: [RECORD.into()].into_iter().collect(),
-            state: Dynamic::from(Record { file: Arc::clone(file), event }),
+            state: Dynamic::from(Record {
+                file: Arc::clone(file),
+                event,
+            }),
             scope_may_be_changed: false,
             self_terminated: true,
         };
@@ -339,15 +359,17 @@ fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
 fn event_of(statement: &Stmt) -> Option<Event> {
     let (variable, alias) = match statement {
         Stmt::Import(..) => return Some(Event::Import),
-        Stmt::Var(variable, flags, _) if flags.intersects(ASTFlags::EXPORTED) => {
-            (&variable.0, &variable.0)
-        }
+        Stmt::Var(variable, flags, _) if flags.intersects(ASTFlags::EXPORTED) => (&variable.0, &variable.0),
         Stmt::Export(names, _) if names.1.name.is_empty() => (&names.0, &names.0),
         Stmt::Export(names, _) => (&names.0, &names.1),
         _ => return None,
     };
     let position = statement.position();
-    Some(Event::Export { variable: variable.name.clone(), alias: alias.name.clone(), position })
+    Some(Event::Export {
+        variable: variable.name.clone(),
+        alias: alias.name.clone(),
+        position,
+    })
 }
 
 /// Returns whether the linker has added a statement.
@@ -372,9 +394,9 @@ pub fn pointer_to(library: &Module, name: &str) -> EngineResult<FnPtr> {
 /// Adds the functions that linked files need.
 pub(crate) fn register_functions(module: &mut Module) {
     module.set_native_fn(POINTER_TO, |call: NativeCallContext, name: Dynamic| {
-        let name = name.into_immutable_string().map_err(|found| {
-            EvalAltResult::ErrorMismatchDataType("string".into(), found.into(), Position::NONE)
-        })?;
+        let name = name
+            .into_immutable_string()
+            .map_err(|found| EvalAltResult::ErrorMismatchDataType("string".into(), found.into(), Position::NONE))?;
 
         // as in Rhai, a module can point to a function of the script by its name
         let mut libraries = call.iter_namespaces().take(1).chain(script_functions(&call));

@@ -3,8 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use rhai::{
-    AST, ASTNode, Expr, FnCallExpr, FnPtr, ImmutableString, Namespace, ParseError, Position,
-    Shared, Stmt, Token,
+    AST, ASTNode, Expr, FnCallExpr, FnPtr, ImmutableString, Namespace, ParseError, Position, Shared, Stmt, Token,
 };
 
 use super::{Linker, POINTER_TO};
@@ -33,12 +32,8 @@ impl Usage {
         let mut usage = Self::default();
         ast.walk(&mut |nodes| {
             match nodes.last() {
-                Some(ASTNode::Stmt(Stmt::Import(import, _))) => {
-                    usage.aliases.push(import.1.name.clone())
-                }
-                Some(
-                    ASTNode::Expr(Expr::FnCall(call, _)) | ASTNode::Stmt(Stmt::FnCall(call, _)),
-                ) => {
+                Some(ASTNode::Stmt(Stmt::Import(import, _))) => usage.aliases.push(import.1.name.clone()),
+                Some(ASTNode::Expr(Expr::FnCall(call, _)) | ASTNode::Stmt(Stmt::FnCall(call, _))) => {
                     usage.add_call(call);
                 }
                 Some(ASTNode::Expr(Expr::Variable(variable, ..))) => usage.add_path(&variable.2),
@@ -120,9 +115,7 @@ impl Linker {
     #[inline]
     pub fn token(&self, token: Token) -> Token {
         match token {
-            Token::Reserved(word)
-                if *word == "Fn" && self.renames_pointers.load(Ordering::Relaxed) =>
-            {
+            Token::Reserved(word) if *word == "Fn" && self.renames_pointers.load(Ordering::Relaxed) => {
                 Token::Identifier(Box::new(POINTER_TO.into()))
             }
             other => other,
@@ -133,13 +126,14 @@ impl Linker {
     fn ambiguous_closures(&self, ast: &AST, name: &str) -> Vec<Position> {
         let files = lock(&self.files);
         let closures = ast.iter_fn_def();
-        let closures =
-            closures.filter(|function| FnPtr::from(Shared::clone(function)).is_anonymous());
+        let closures = closures.filter(|function| FnPtr::from(Shared::clone(function)).is_anonymous());
 
         let ambiguous = closures.filter(|closure| {
             let mut others = files.all().filter(|file| file.name != name);
             others.any(|file| {
-                file.library.get_script_fn(&closure.name, closure.params.len()).is_some()
+                file.library
+                    .get_script_fn(&closure.name, closure.params.len())
+                    .is_some()
             })
         });
         ambiguous.map(|closure| closure.body.start_position()).collect()
@@ -147,7 +141,9 @@ impl Linker {
 }
 
 fn insert_blank(text: &mut String, place: Position) {
-    let (Some(line), Some(column)) = (place.line(), place.position()) else { return };
+    let (Some(line), Some(column)) = (place.line(), place.position()) else {
+        return;
+    };
     let line_start: usize = text.split_inclusive('\n').take(line - 1).map(str::len).sum();
     if let Some((offset, _)) = text[line_start..].char_indices().nth(column - 1) {
         text.insert(line_start + offset, ' ');

@@ -74,7 +74,10 @@ mod tests {
         std::fs::create_dir_all(folder.path().join("root-independent")).unwrap();
         std::fs::write(folder.path().join("secret"), "x").unwrap();
         let permissions = Permissions::all().files_below(&folder.path().join("root")).unwrap();
-        Tree { folder, run: NativeContext::builder().permissions(permissions).build() }
+        Tree {
+            folder,
+            run: NativeContext::builder().permissions(permissions).build(),
+        }
     }
 
     impl Tree {
@@ -98,9 +101,13 @@ mod tests {
     #[test]
     fn parent_segments_and_longer_names_are_outside() {
         let tree = tree();
-        for name in
-            ["secret", "root/../secret", "root/none/../../secret", "root-independent/x", "root/.."]
-        {
+        for name in [
+            "secret",
+            "root/../secret",
+            "root/none/../../secret",
+            "root-independent/x",
+            "root/..",
+        ] {
             assert!(!tree.takes(name, FinalSymlink::Follow), "{name}");
         }
     }
@@ -112,9 +119,13 @@ mod tests {
         symlink("../../secret", tree.path("root/sub/relative")).unwrap();
         symlink(tree.path("not-there"), tree.path("root/dangling")).unwrap();
         symlink(tree.folder.path(), tree.path("root/up")).unwrap();
-        for name in
-            ["root/link", "root/sub/relative", "root/dangling", "root/up/secret", "root/up/new"]
-        {
+        for name in [
+            "root/link",
+            "root/sub/relative",
+            "root/dangling",
+            "root/up/secret",
+            "root/up/new",
+        ] {
             assert!(!tree.takes(name, FinalSymlink::Follow), "{name}");
         }
         assert!(tree.takes("root/link", FinalSymlink::Keep), "the link itself is inside");
@@ -126,7 +137,9 @@ mod tests {
     fn symlinks_inside_are_followed() {
         let tree = tree();
         symlink("sub", tree.path("root/alias")).unwrap();
-        let found = tree.run.permitted_path(&tree.path("root/alias/file"), FinalSymlink::Follow);
+        let found = tree
+            .run
+            .permitted_path(&tree.path("root/alias/file"), FinalSymlink::Follow);
         assert_eq!(
             *found.unwrap(),
             tree.path("root/sub/file")
@@ -140,8 +153,10 @@ mod tests {
         let tree = tree();
         symlink("b", tree.path("root/a")).unwrap();
         symlink("a", tree.path("root/b")).unwrap();
-        let error =
-            tree.run.permitted_path(&tree.path("root/a"), FinalSymlink::Follow).unwrap_err();
+        let error = tree
+            .run
+            .permitted_path(&tree.path("root/a"), FinalSymlink::Follow)
+            .unwrap_err();
         assert_eq!(error.kind(), "fs.failed");
     }
 }

@@ -60,9 +60,12 @@ impl Permission {
     /// Command-line option; subject, kind and hint of the error.
     fn texts(self) -> [&'static str; 4] {
         match self {
-            Self::Files => {
-                ["--fs-root", "file access", "permission.files", "name its folder with --fs-root"]
-            }
+            Self::Files => [
+                "--fs-root",
+                "file access",
+                "permission.files",
+                "name its folder with --fs-root",
+            ],
             Self::Network => [
                 "--no-net",
                 "network access",
@@ -99,11 +102,8 @@ impl Permission {
     /// Returns the error for a missing permission; `object` is the file, host or variable.
     pub fn denied(self, object: Option<&str>) -> NativeError {
         let [_, subject, kind, hint] = self.texts();
-        let subject =
-            object.map_or_else(|| subject.to_owned(), |object| format!("{subject} ('{object}')"));
-        let message = format!(
-            "{subject} is not allowed in this run; {hint}, or permit it where the host is built"
-        );
+        let subject = object.map_or_else(|| subject.to_owned(), |object| format!("{subject} ('{object}')"));
+        let message = format!("{subject} is not allowed in this run; {hint}, or permit it where the host is built");
         NativeError::arango(kind, 11, message)
     }
 }
@@ -157,7 +157,12 @@ impl Permissions {
     /// Only requests to the target, including writes: the default of embedded hosts.
     pub fn none() -> Self {
         let granted = BTreeSet::from([Permission::AgencyWrites]);
-        Self { granted, files: None, network: None, environment: None }
+        Self {
+            granted,
+            files: None,
+            network: None,
+            environment: None,
+        }
     }
 
     /// Grants a permission completely.
@@ -186,7 +191,10 @@ impl Permissions {
     /// # Errors
     /// The folder does not exist or is not accessible.
     pub fn files_below(mut self, folder: &Path) -> Result<Self, PermissionError> {
-        let failed = |source| PermissionError::Folder { folder: folder.to_owned(), source };
+        let failed = |source| PermissionError::Folder {
+            folder: folder.to_owned(),
+            source,
+        };
         let real = folder.canonicalize().map_err(failed)?;
         if !real.is_dir() {
             return Err(failed(io::ErrorKind::NotADirectory.into()));
@@ -223,7 +231,11 @@ impl Permissions {
 
     /// Returns the allowed servers besides the target; `None` means all.
     pub fn hosts(&self) -> Option<Arc<AllowedHosts>> {
-        if self.includes(Permission::Network) { self.network.clone() } else { Some(Arc::default()) }
+        if self.includes(Permission::Network) {
+            self.network.clone()
+        } else {
+            Some(Arc::default())
+        }
     }
 
     fn includes(&self, permission: Permission) -> bool {
@@ -234,7 +246,11 @@ impl Permissions {
 impl NativeContext {
     /// Fails with number 11 unless the run has some permission of this kind.
     pub fn require(&self, permission: Permission) -> Result<()> {
-        if self.permissions.includes(permission) { Ok(()) } else { Err(permission.denied(None)) }
+        if self.permissions.includes(permission) {
+            Ok(())
+        } else {
+            Err(permission.denied(None))
+        }
     }
 
     /// Fails with number 9 in a simulated run, whose time would stand still while the system works on `what`.
@@ -242,8 +258,7 @@ impl NativeContext {
         if self.deadline.environment().simulation().is_none() {
             return Ok(());
         }
-        let message =
-            format!("a simulated run cannot use {what}: choose the backend embedded or processes");
+        let message = format!("a simulated run cannot use {what}: choose the backend embedded or processes");
         Err(NativeError::arango("simulation.unsupported", 9, message))
     }
 
@@ -263,9 +278,8 @@ impl NativeContext {
     /// # Errors
     /// Number 11 for a link to a file that the run may not read.
     pub fn permitted_host_path(&self, path: &Path) -> Result<PermittedPath> {
-        let is_replaceable = |path: &Path| {
-            path.file_name().is_some() && self.path_in_roots(path, FinalSymlink::Keep).is_ok()
-        };
+        let is_replaceable =
+            |path: &Path| path.file_name().is_some() && self.path_in_roots(path, FinalSymlink::Keep).is_ok();
         if path.ancestors().any(is_replaceable) {
             return self.permitted_path(path, FinalSymlink::Follow);
         }
@@ -275,7 +289,10 @@ impl NativeContext {
     /// Returns a context that is only good for checking permissions, for values that do so after the current call.
     pub fn with_same_permissions(&self) -> Arc<Self> {
         let temporary = self.extension::<TempDirectory>();
-        Self::builder().permissions(self.permissions.clone()).extension(temporary).build()
+        Self::builder()
+            .permissions(self.permissions.clone())
+            .extension(temporary)
+            .build()
     }
 
     fn path_in_roots(&self, path: &Path, last: FinalSymlink) -> Result<PathBuf> {
@@ -285,26 +302,28 @@ impl NativeContext {
         let Some(roots) = roots else { return Ok(path.to_owned()) };
         let real = resolve_symlinks(path, last).map_err(|error| {
             let message = format!("{error}: while following {}", path.display());
-            NativeError::arango("fs.failed", 2, message)
-                .with_context("path", path.to_string_lossy().into_owned())
+            NativeError::arango("fs.failed", 2, message).with_context("path", path.to_string_lossy().into_owned())
         })?;
         let temporary = self.extension::<TempDirectory>().path();
         if roots.iter().chain(&temporary).any(|root| real.starts_with(root)) {
             return Ok(real);
         }
         let path = path.to_string_lossy();
-        Err(Permission::Files.denied(Some(&path)).with_context("path", path.into_owned()))
+        Err(Permission::Files
+            .denied(Some(&path))
+            .with_context("path", path.into_owned()))
     }
 
     /// Fails with number 11 for `/proc/PID/environ` if access to the environment is restricted.
     fn check_environ_access(&self, path: &Path, last: FinalSymlink) -> Result<()> {
-        let is_restricted = self.require(Permission::Environment).is_err()
-            || self.permissions.environment.is_some();
+        let is_restricted = self.require(Permission::Environment).is_err() || self.permissions.environment.is_some();
         if !is_restricted || !resolve_symlinks(path, last).is_ok_and(|real| is_environ(&real)) {
             return Ok(());
         }
         let path = path.to_string_lossy();
-        Err(Permission::Environment.denied(Some(&path)).with_context("path", path.into_owned()))
+        Err(Permission::Environment
+            .denied(Some(&path))
+            .with_context("path", path.into_owned()))
     }
 
     /// Returns the allowed servers; `None` means all.
@@ -336,15 +355,10 @@ impl NativeContext {
     /// Like [`Self::check_send`] for a known ArangoDB server, where other paths, such as Foxx services, can write as well.
     pub fn check_send_to_arangodb(&self, method: &str, target: &str) -> Result<()> {
         let controls = || SERVER_CONTROL.iter().any(|path| may_match_path(target, path));
-        if !self.permissions.includes(Permission::Processes)
-            && !is_safe_method(method)
-            && controls()
-        {
+        if !self.permissions.includes(Permission::Processes) && !is_safe_method(method) && controls() {
             return Err(Permission::Processes.denied(Some(target)));
         }
-        match !self.permissions.includes(Permission::AgencyWrites)
-            && !is_read_only_request(method, target)
-        {
+        match !self.permissions.includes(Permission::AgencyWrites) && !is_read_only_request(method, target) {
             true => Err(Permission::AgencyWrites.denied(Some(target))),
             false => Ok(()),
         }
@@ -353,8 +367,7 @@ impl NativeContext {
     /// Returns whether redirects may be followed: they could turn an allowed POST into a write or a shutdown.
     pub fn may_follow_redirects(&self, method: &str) -> bool {
         is_safe_method(method)
-            || (self.permissions.includes(Permission::Processes)
-                && self.permissions.includes(Permission::AgencyWrites))
+            || (self.permissions.includes(Permission::Processes) && self.permissions.includes(Permission::AgencyWrites))
     }
 
     /// Fails with number 11 if the run may not access this environment variable.
@@ -401,8 +414,12 @@ fn is_safe_method(method: &str) -> bool {
 const ARANGODB_APIS: [&str; 3] = ["_api", "_admin", "_open"];
 
 /// Endpoints that stop or crash a server or run programs on it; a batch can contain requests to them.
-const SERVER_CONTROL: [&[&str]; 4] =
-    [&["_admin", "shutdown"], &["_admin", "execute"], &["_admin", "debug"], &["_api", "batch"]];
+const SERVER_CONTROL: [&[&str]; 4] = [
+    &["_admin", "shutdown"],
+    &["_admin", "execute"],
+    &["_admin", "debug"],
+    &["_api", "batch"],
+];
 
 /// Returns whether a server could interpret the path of `url` as one that contains the segments `segments`.
 ///
@@ -412,8 +429,10 @@ fn may_match_path(url: &str, segments: &[&str]) -> bool {
     // HTTP clients drop white space and control characters
     let path: String = path.chars().filter(|letter| *letter > ' ').collect();
     let path = percent_encoding::percent_decode_str(&path).decode_utf8_lossy();
-    let raw: Vec<&str> =
-        path.split(['/', '\\']).filter(|segment| !matches!(*segment, "" | ".")).collect();
+    let raw: Vec<&str> = path
+        .split(['/', '\\'])
+        .filter(|segment| !matches!(*segment, "" | "."))
+        .collect();
     let mut resolved = Vec::new();
     for segment in &raw {
         match *segment {
@@ -421,7 +440,9 @@ fn may_match_path(url: &str, segments: &[&str]) -> bool {
             segment => resolved.push(segment),
         }
     }
-    [raw, resolved].iter().any(|path| path.windows(segments.len()).any(|part| part == segments))
+    [raw, resolved]
+        .iter()
+        .any(|path| path.windows(segments.len()).any(|part| part == segments))
 }
 
 /// Returns whether a resolved path is `/proc/PID/environ`, wherever procfs is mounted.
@@ -454,7 +475,9 @@ mod tests {
     #[test]
     fn encoded_paths_of_arangodb_endpoints_are_recognized() {
         let run = |permission| {
-            NativeContext::builder().permissions(Permissions::all().deny(permission)).build()
+            NativeContext::builder()
+                .permissions(Permissions::all().deny(permission))
+                .build()
         };
         let (reads, starts_nothing) = (run(Permission::AgencyWrites), run(Permission::Processes));
         for path in [

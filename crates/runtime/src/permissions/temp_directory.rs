@@ -27,7 +27,10 @@ impl TempDirectory {
     /// Its real path is determined now, as a script could replace the directory by a link.
     pub fn persistent(directory: PathBuf) -> Self {
         let directory = resolve_symlinks(&directory, FinalSymlink::Follow).unwrap_or(directory);
-        Self { configured: Some(directory), created: Mutex::default() }
+        Self {
+            configured: Some(directory),
+            created: Mutex::default(),
+        }
     }
 
     /// Creates the directory, also again after a script has removed it.
@@ -40,7 +43,11 @@ impl TempDirectory {
         static REMOVE_ABANDONED: Once = Once::new();
         REMOVE_ABANDONED.call_once(|| remove_abandoned(&std::env::temp_dir()));
         let prefix = format!("{PREFIX}{}_", own_identity().unwrap_or_default());
-        let path = tempfile::Builder::new().prefix(&prefix).tempdir()?.keep().canonicalize()?;
+        let path = tempfile::Builder::new()
+            .prefix(&prefix)
+            .tempdir()?
+            .keep()
+            .canonicalize()?;
         Ok(created.insert(path).clone())
     }
 
@@ -64,7 +71,9 @@ impl Drop for TempDirectory {
 fn remove_abandoned(parent: &Path) {
     for entry in std::fs::read_dir(parent).into_iter().flatten().flatten() {
         let name = entry.file_name();
-        let parts = name.to_str().and_then(|name| name.strip_prefix(PREFIX)?.split_once('_'));
+        let parts = name
+            .to_str()
+            .and_then(|name| name.strip_prefix(PREFIX)?.split_once('_'));
         if parts.is_some_and(|(owner, _)| has_ended(owner)) {
             // fails if it has files, or belongs to another user
             let _ = std::fs::remove_dir(entry.path());
@@ -79,7 +88,7 @@ pub fn temp_directory(run: &Run) -> Result<PathBuf> {
     if let Some(path) = directory.path() {
         run.permitted_path(&path, FinalSymlink::Follow)?;
     }
-    directory.get().map_err(|error| {
-        NativeError::internal("fs.no_temp", format!("no temporary directory: {error}"))
-    })
+    directory
+        .get()
+        .map_err(|error| NativeError::internal("fs.no_temp", format!("no temporary directory: {error}")))
 }

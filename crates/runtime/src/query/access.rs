@@ -75,7 +75,11 @@ impl JqValue {
             clippy::cast_precision_loss,
             reason = "saturates to indexes that are out of range"
         )]
-        if index < 0.0 { length.checked_sub((-index) as usize) } else { Some(index as usize) }
+        if index < 0.0 {
+            length.checked_sub((-index) as usize)
+        } else {
+            Some(index as usize)
+        }
     }
 }
 
@@ -99,7 +103,9 @@ impl jaq_core::ValT for JqValue {
         if let Ok(number) = text.parse() {
             return Ok(Self::Integer(number));
         }
-        text.parse().map(Self::Float).map_err(|_| Error::str(format!("{text} is not a number")))
+        text.parse()
+            .map(Self::Float)
+            .map_err(|_| Error::str(format!("{text} is not a number")))
     }
 
     fn from_map<I: IntoIterator<Item = (Self, Self)>>(members: I) -> Value {
@@ -156,11 +162,7 @@ impl jaq_core::ValT for JqValue {
         }
     }
 
-    fn map_values<'a, I: Iterator<Item = ValX<'a, Self>>>(
-        self,
-        opt: Opt,
-        f: impl Fn(Self) -> I,
-    ) -> ValX<'a, Self> {
+    fn map_values<'a, I: Iterator<Item = ValX<'a, Self>>>(self, opt: Opt, f: impl Fn(Self) -> I) -> ValX<'a, Self> {
         match self {
             Self::Array(..) => self.parts().flat_map(|(_, old)| f(old)).collect(),
             Self::Object(..) => {
@@ -187,9 +189,7 @@ impl jaq_core::ValT for JqValue {
         };
         let depth = container.depth().saturating_sub(1);
         // taken out of the container, so that it is changed in place
-        let take = |old: Option<&mut Json>| {
-            old.map_or(Self::Null, |old| Self::new(std::mem::take(old), depth))
-        };
+        let take = |old: Option<&mut Json>| old.map_or(Self::Null, |old| Self::new(std::mem::take(old), depth));
         match (container, index) {
             (Self::Object(mut members, _), Self::Text(key)) => {
                 let new = f(take(members.get_mut(key.as_str()))).next().transpose()?;

@@ -140,7 +140,9 @@ impl Div for JqValue {
 
     fn div(self, other: Self) -> Value {
         let divide_exactly = |a: i64, b: i64| {
-            a.checked_rem(b).filter(|rest| *rest == 0).and_then(|_| a.checked_div(b))
+            a.checked_rem(b)
+                .filter(|rest| *rest == 0)
+                .and_then(|_| a.checked_div(b))
         };
         match (self, other) {
             (Self::Text(text), Self::Text(separator)) => Ok(match (&*text, &*separator) {

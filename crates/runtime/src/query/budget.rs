@@ -32,7 +32,12 @@ thread_local! {
 /// Sets the limits of this thread, whose stack is nearly empty.
 pub(super) fn begin(limits: &Limits, deadline: &Deadline) {
     let (limits, deadline) = (limits.clone(), deadline.clone());
-    BUDGET.set(Budget { deadline, limits, stack_top: stack_pointer(), error: None });
+    BUDGET.set(Budget {
+        deadline,
+        limits,
+        stack_top: stack_pointer(),
+        error: None,
+    });
 }
 
 #[inline(never)]
@@ -52,7 +57,9 @@ pub(super) fn count_step() -> bool {
             budget.error.get_or_insert_with(|| stop.into());
         }
         if budget.stack_top.abs_diff(stack_pointer) > STACK_BYTES - STACK_RESERVE {
-            budget.error.get_or_insert_with(|| failed("the program calls itself too deep"));
+            budget
+                .error
+                .get_or_insert_with(|| failed("the program calls itself too deep"));
         }
         budget.error.is_none()
     })

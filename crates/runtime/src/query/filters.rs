@@ -50,7 +50,11 @@ where
 /// Returns a filter that passes its input on, or halts the program, which cannot catch that.
 fn check_filter<D: for<'a> DataT<V<'a> = JqValue>>() -> Fun<D> {
     fn checked<'a, T: 'a>(input: T) -> ValXs<'a, T, JqValue> {
-        box_once(if budget::count_step() { Ok(input) } else { Err(Exn::halt(1)) })
+        box_once(if budget::count_step() {
+            Ok(input)
+        } else {
+            Err(Exn::halt(1))
+        })
     }
     let filter = Native::new(|cv| checked(cv.1)).with_paths(|cv| checked(cv.1));
     let filter = filter.with_update(|cv, f| match budget::count_step() {
@@ -71,7 +75,9 @@ fn own_filters<D: for<'a> DataT<V<'a> = JqValue>>() -> Box<[Filter<RunPtr<D>>]> 
         ("fromjson", v(0), |cv| bome(from_json(cv.1))),
         ("length", v(0), |cv| bome(length(cv.1))),
         ("has", v(1), |cv| unary(cv, |value, key| has(value, &key))),
-        ("contains", v(1), |cv| unary(cv, |value, part| Ok(contains(&value, &part).into()))),
+        ("contains", v(1), |cv| {
+            unary(cv, |value, part| Ok(contains(&value, &part).into()))
+        }),
         ("indices", v(1), |cv| unary(cv, |value, part| indices(&value, &part))),
         ("bsearch", v(1), |cv| unary(cv, |value, target| search(value, &target))),
         ("matches", v(2), |cv| bome(match_regex(cv, RegexOutput::Matches))),
@@ -106,7 +112,9 @@ fn range(from: JqValue, to: JqValue, by: JqValue) -> impl Iterator<Item = Value>
 }
 
 fn from_json(value: JqValue) -> Value {
-    let JqValue::Text(text) = &value else { return Err(Error::typ(value, "string")) };
+    let JqValue::Text(text) = &value else {
+        return Err(Error::typ(value, "string"));
+    };
     let deadline = budget::current_deadline();
     parse_lenient(text.as_bytes(), &cancel_check(&deadline))
         .map(|value| JqValue::new(value, 0))
@@ -210,7 +218,9 @@ fn build_regex(regex: &str, flags: &str) -> Result<Regex, Error> {
             other => return Err(Error::str(format!("invalid regex flag: {other}"))),
         }
     }
-    builder.build().map_err(|error| Error::str(format!("invalid regex: {error}")))
+    builder
+        .build()
+        .map_err(|error| Error::str(format!("invalid regex: {error}")))
 }
 
 fn match_regex<D>(mut cv: Cv<'_, D>, output: RegexOutput) -> Value
@@ -226,7 +236,9 @@ where
     let mut parts = Vec::new();
     let (mut end, mut counted, mut characters) = (0, 0, 0);
     for captures in regex.captures_iter(&text) {
-        let Some(found) = captures.get(0).filter(|_| budget::count_step()) else { break };
+        let Some(found) = captures.get(0).filter(|_| budget::count_step()) else {
+            break;
+        };
         if found.is_empty() && flags.contains('n') {
             continue;
         }
@@ -251,12 +263,7 @@ where
 }
 
 /// Returns a match and its groups; `start` and `characters` are the position of the match in bytes and characters.
-fn groups(
-    regex: &Regex,
-    captures: &Captures<'_>,
-    text: &str,
-    (start, characters): (usize, usize),
-) -> JqValue {
+fn groups(regex: &Regex, captures: &Captures<'_>, text: &str, (start, characters): (usize, usize)) -> JqValue {
     let groups = captures.iter().zip(regex.capture_names()).filter_map(|(group, name)| {
         let group = group?;
         let offset = characters + text[start..group.start()].chars().count();

@@ -36,7 +36,9 @@ fn failed(reason: impl Into<String>) -> NativeError {
 pub fn query(run: &NativeContext, value: &Dynamic, program: &str) -> NativeResult<Array> {
     // only on its own thread the remaining stack is known
     std::thread::scope(|scope| {
-        let thread = std::thread::Builder::new().name("query".to_owned()).stack_size(STACK_BYTES);
+        let thread = std::thread::Builder::new()
+            .name("query".to_owned())
+            .stack_size(STACK_BYTES);
         let thread = thread.spawn_scoped(scope, || {
             budget::begin(&run.limits, &run.deadline);
             let results = program::run(value, program);

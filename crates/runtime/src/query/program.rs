@@ -30,10 +30,20 @@ const MAIN_DEFINITION: &str = "main_program";
 pub(super) fn run(value: &Dynamic, program: &str) -> NativeResult<Array> {
     check_size(program)?;
     let mut definitions = definitions();
-    definitions.push(Def { name: MAIN_DEFINITION, args: Vec::new(), body: parse(program)? });
+    definitions.push(Def {
+        name: MAIN_DEFINITION,
+        args: Vec::new(),
+        body: parse(program)?,
+    });
     let arena = Arena::default();
     let modules = Loader::new(definitions)
-        .load(&arena, File { code: MAIN_DEFINITION, path: () })
+        .load(
+            &arena,
+            File {
+                code: MAIN_DEFINITION,
+                path: (),
+            },
+        )
         .map_err(|_| syntax("invalid program".to_owned()))?;
     let filter = Compiler::default()
         .with_funs(filters::native_filters::<JustLut<JqValue>>())
@@ -82,7 +92,9 @@ fn to_result(value: &Json, is_tree: bool) -> NativeResult<Dynamic> {
 fn definitions<'s>() -> Vec<Def<&'s str>> {
     let mut definitions: Vec<Def<&str>> = jaq_core::defs().chain(jaq_std::defs()).collect();
     for definition in &mut definitions {
-        let Term::Def(inner, _) = &mut definition.body else { continue };
+        let Term::Def(inner, _) = &mut definition.body else {
+            continue;
+        };
         for Def { body, .. } in inner {
             let check = Term::Call(CHECK_FILTER, Vec::new());
             let body_after = Box::new(std::mem::take(body));
@@ -124,21 +136,20 @@ fn parse(program: &str) -> NativeResult<Term<&str>> {
         let first = errors.first().map(|(expected, found)| (expected.as_str(), *found));
         unexpected(program, first)
     })?;
-    Parser::new(&add_checks(tokens)).parse(|parser| parser.term()).map_err(|errors| {
-        let first = errors.first();
-        let first =
-            first.map(|(expected, found)| (expected.as_str(), Token::opt_as_str(*found, program)));
-        unexpected(program, first)
-    })
+    Parser::new(&add_checks(tokens))
+        .parse(|parser| parser.term())
+        .map_err(|errors| {
+            let first = errors.first();
+            let first = first.map(|(expected, found)| (expected.as_str(), Token::opt_as_str(*found, program)));
+            unexpected(program, first)
+        })
 }
 
 /// Inserts a budget check at the beginning of each definition, where it keeps tail calls. Everything else that can run long iterates over an
 /// array, an object or `range`, which check the budget themselves.
 fn add_checks(tokens: Vec<Token<&str>>) -> Vec<Token<&str>> {
     let in_string = |part| match part {
-        StrPart::Term(Token(text, Tok::Block(inner))) => {
-            StrPart::Term(Token(text, Tok::Block(add_checks(inner))))
-        }
+        StrPart::Term(Token(text, Tok::Block(inner))) => StrPart::Term(Token(text, Tok::Block(add_checks(inner)))),
         part => part,
     };
     let mut checked: Vec<Token<&str>> = Vec::new();
@@ -173,8 +184,15 @@ fn compile_errors(program: &str, errors: &jaq_core::compile::Errors<&str, ()>) -
 fn unexpected(program: &str, error: Option<(&str, &str)>) -> NativeError {
     let (expected, found) = error.unwrap_or_default();
     let beginning: String = found.chars().take(20).collect();
-    let found_text = if found.is_empty() { "the end" } else { &format!("'{beginning}'") };
-    syntax(format!("expected {expected}, found {found_text}{}", position(program, found)))
+    let found_text = if found.is_empty() {
+        "the end"
+    } else {
+        &format!("'{beginning}'")
+    };
+    syntax(format!(
+        "expected {expected}, found {found_text}{}",
+        position(program, found)
+    ))
 }
 
 /// Formats line and column of a part of the program.

@@ -45,7 +45,11 @@ fn paths_select_values_as_in_jq() {
     check(&[
         (r#"{"a":{"b":[1,2]}}"#, ".a.b[1]", json!([2])),
         (r#"{"a":1}"#, ".b, .a, .b.c", json!([null, 1, null])),
-        ("[1,2,3]", ".[-1], .[1:], .[:-1], .[7]", json!([3, [2, 3], [1, 2], null])),
+        (
+            "[1,2,3]",
+            ".[-1], .[1:], .[:-1], .[7]",
+            json!([3, [2, 3], [1, 2], null]),
+        ),
         ("[[1],[2]]", ".[][]", json!([1, 2])),
         (
             r#"{"b":1,"a":2}"#,
@@ -53,7 +57,11 @@ fn paths_select_values_as_in_jq() {
             json!([["a", "b"], [2, 1], 2, {"key": "a", "value": 2}]),
         ),
         (r#""aüb""#, ".[1:], length, utf8bytelength", json!(["üb", 3, 4])),
-        (r#"{"a":[{"b":1}]}"#, "[paths]", json!([[["a"], ["a", 0], ["a", 0, "b"]]])),
+        (
+            r#"{"a":[{"b":1}]}"#,
+            "[paths]",
+            json!([[["a"], ["a", 0], ["a", 0, "b"]]]),
+        ),
         (r#"[3,{"a":1}]"#, "[..]", json!([[[3, {"a": 1}], 3, {"a": 1}, 1]])),
         (
             r#"{"a":1}"#,
@@ -68,7 +76,11 @@ fn paths_select_values_as_in_jq() {
 #[test]
 fn values_are_computed_as_in_jq() {
     check(&[
-        ("null", "1+2, 7/2, 6/2, 7%3, -(3), 2*2.5", json!([3, 3.5, 3, 1, -3, 5.0])),
+        (
+            "null",
+            "1+2, 7/2, 6/2, 7%3, -(3), 2*2.5",
+            json!([3, 3.5, 3, 1, -3, 5.0]),
+        ),
         (
             "null",
             "9223372036854775807 + 1, -9223372036854775808 - 1",
@@ -109,7 +121,11 @@ fn values_are_computed_as_in_jq() {
             "(.[0]|tonumber), (try (.[1]|tonumber) catch \"no\")",
             json!([1.5, "no"]),
         ),
-        (r#"{"a":"[1,2]"}"#, "(.a|fromjson|add), tojson", json!([3, r#"{"a":"[1,2]"}"#])),
+        (
+            r#"{"a":"[1,2]"}"#,
+            "(.a|fromjson|add), tojson",
+            json!([3, r#"{"a":"[1,2]"}"#]),
+        ),
         (
             r#"["ab12","x"]"#,
             "map(test(\"[0-9]+\")), (.[0]|sub(\"[0-9]+\";\"#\")), (.[0]|[match(\"b\").offset])",
@@ -185,9 +201,18 @@ fn invalid_programs_are_syntax_errors_with_a_position() {
     assert!(reason(".a |\n  )").contains("line 2"), "{}", reason(".a |\n  )"));
     assert_eq!(reason("1 | nosuch(2)"), "unknown filter nosuch at line 1 column 5");
     assert_eq!(reason("$x"), "unknown variable $x at line 1 column 1");
-    for program in
-        ["", "(", "[1,", "if 1", "\"a", "import \"a\" as a; 1", "env", "$ENV", "input", "💣"]
-    {
+    for program in [
+        "",
+        "(",
+        "[1,",
+        "if 1",
+        "\"a",
+        "import \"a\" as a; 1",
+        "env",
+        "$ENV",
+        "input",
+        "💣",
+    ] {
         assert!(!reason(program).is_empty(), "{program}");
     }
     assert!(reason(&"[".repeat(100_000)).contains("at most 8192 bytes"));
@@ -233,7 +258,11 @@ fn expensive_regexes_terminate() {
     ] {
         let begin = Instant::now();
         drop(run("\"aaa\"", program));
-        assert!(begin.elapsed() < Duration::from_secs(60), "{program}: {:?}", begin.elapsed());
+        assert!(
+            begin.elapsed() < Duration::from_secs(60),
+            "{program}: {:?}",
+            begin.elapsed()
+        );
     }
 }
 
@@ -305,9 +334,18 @@ fn unbounded_recursion_and_nesting_are_errors() {
         ("def f: try (1 + f) catch 1; f", "calls itself too deep"),
         ("def f: f | f; f", "calls itself too deep"),
         ("def f: {a: f}; [limit(1; f)]", "calls itself too deep"),
-        ("reduce range(100000) as $x (0; [.])", "nests values deeper than 400 levels"),
-        ("reduce range(100000) as $x (0; {a: .})", "nests values deeper than 400 levels"),
-        ("[range(1000)] as $p | try setpath($p; 1) catch 2", "nests values deeper than 400 levels"),
+        (
+            "reduce range(100000) as $x (0; [.])",
+            "nests values deeper than 400 levels",
+        ),
+        (
+            "reduce range(100000) as $x (0; {a: .})",
+            "nests values deeper than 400 levels",
+        ),
+        (
+            "[range(1000)] as $p | try setpath($p; 1) catch 2",
+            "nests values deeper than 400 levels",
+        ),
     ] {
         let reason = error("null", program, "query.failed");
         assert!(reason.contains(message), "{program}: {reason}");
@@ -317,8 +355,14 @@ fn unbounded_recursion_and_nesting_are_errors() {
 #[test]
 fn capture_groups_may_match_in_any_order() {
     for (program, expected) in [
-        (r#"match("(?:(a)|(b))*") | [.captures[] | [.offset, .string]]"#, r#"[[1,"a"],[0,"b"]]"#),
-        (r#"[match("[aé]"; "g") | [.offset, .length, .string]]"#, r#"[[1,1,"a"],[2,1,"é"]]"#),
+        (
+            r#"match("(?:(a)|(b))*") | [.captures[] | [.offset, .string]]"#,
+            r#"[[1,"a"],[0,"b"]]"#,
+        ),
+        (
+            r#"[match("[aé]"; "g") | [.offset, .length, .string]]"#,
+            r#"[[1,1,"a"],[2,1,"é"]]"#,
+        ),
         (r#"capture("(?<x>b)(?<y>a)")"#, r#"{"x":"b","y":"a"}"#),
         (r#"sub("(?<x>a)"; .x + .x)"#, r#""baaéc""#),
         (r#"gsub("[ab]"; "-")"#, r#""--éc""#),
@@ -328,8 +372,7 @@ fn capture_groups_may_match_in_any_order() {
         (r#"[match("x*"; "gn").offset]"#, "[]"),
     ] {
         let results = run(r#""baéc""#, program).unwrap();
-        let results: Vec<String> =
-            results.as_array().unwrap().iter().map(Value::to_string).collect();
+        let results: Vec<String> = results.as_array().unwrap().iter().map(Value::to_string).collect();
         assert_eq!(results.join(","), expected, "{program}");
     }
     let failed = |input: &str, program: &str| error(input, program, "query.failed");

@@ -38,7 +38,9 @@ pub(super) fn input_json(value: &Dynamic) -> Json {
         return items.iter().map(input_json).collect::<Vec<_>>().into();
     }
     if let Some(members) = value.read_lock::<Map>() {
-        let members = members.iter().map(|(key, value)| (key.as_str().into(), input_json(value)));
+        let members = members
+            .iter()
+            .map(|(key, value)| (key.as_str().into(), input_json(value)));
         return Json::Object(members.collect());
     }
     // JSON has no NaN and no infinities, but jq has
@@ -116,12 +118,18 @@ impl JqValue {
 
     pub(super) fn element(&self, index: usize) -> Option<Self> {
         let Self::Array(items, depth) = self else { return None };
-        items.get(index).map(|item| Self::new(item.clone(), depth.saturating_sub(1)))
+        items
+            .get(index)
+            .map(|item| Self::new(item.clone(), depth.saturating_sub(1)))
     }
 
     pub(super) fn member(&self, key: &str) -> Option<Self> {
-        let Self::Object(members, depth) = self else { return None };
-        members.get(key).map(|value| Self::new(value.clone(), depth.saturating_sub(1)))
+        let Self::Object(members, depth) = self else {
+            return None;
+        };
+        members
+            .get(key)
+            .map(|value| Self::new(value.clone(), depth.saturating_sub(1)))
     }
 
     /// Returns indexes or keys with their values until the query has to stop; nothing for scalars.
@@ -129,14 +137,12 @@ impl JqValue {
         let (length, depth) = (self.len().unwrap_or_default(), self.depth().saturating_sub(1));
         let parts: BoxIter<'static, (Self, Self)> = match self {
             Self::Object(members, _) => {
-                let members = members.iter().map(|(key, value)| {
-                    (Self::Text((&**key).into()), Self::new(value.clone(), depth))
-                });
+                let members = members
+                    .iter()
+                    .map(|(key, value)| (Self::Text((&**key).into()), Self::new(value.clone(), depth)));
                 Box::new(members.collect::<Vec<_>>().into_iter())
             }
-            list => Box::new(
-                (0..length).filter_map(move |index| Some((index.into(), list.element(index)?))),
-            ),
+            list => Box::new((0..length).filter_map(move |index| Some((index.into(), list.element(index)?)))),
         };
         parts.take_while(|_| budget::count_step())
     }
@@ -240,10 +246,17 @@ impl Ord for JqValue {
     }
 }
 
-#[allow(clippy::non_canonical_partial_ord_impl, reason = "for jq, nan < nan; sorting needs equal")]
+#[allow(
+    clippy::non_canonical_partial_ord_impl,
+    reason = "for jq, nan < nan; sorting needs equal"
+)]
 impl PartialOrd for JqValue {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        if self.is_nan() && other.is_nan() { Some(Ordering::Less) } else { Some(self.cmp(other)) }
+        if self.is_nan() && other.is_nan() {
+            Some(Ordering::Less)
+        } else {
+            Some(self.cmp(other))
+        }
     }
 }
 

@@ -44,7 +44,9 @@ impl ReplInput {
     /// Returns whether the `_` at `position` is the last value; before `=>` it is the default case of a `switch`.
     fn is_last_value(&self, position: Position) -> bool {
         let text = lock(&self.0);
-        let (Some(text), Some(line)) = (&*text, position.line()) else { return false };
+        let (Some(text), Some(line)) = (&*text, position.line()) else {
+            return false;
+        };
         let from_line = text.split_inclusive('\n').skip(line - 1).flat_map(str::chars);
         let after = from_line.skip(position.position().unwrap_or_default());
         let next: String = after.skip_while(|letter| letter.is_whitespace()).take(2).collect();
@@ -53,11 +55,7 @@ impl ReplInput {
 }
 
 /// Builds an engine without functions, which has all settings that matter for parsing.
-pub(super) fn for_parsing(
-    context: &Arc<NativeContext>,
-    linker: &Arc<Linker>,
-    repl_input: ReplInput,
-) -> Engine {
+pub(super) fn for_parsing(context: &Arc<NativeContext>, linker: &Arc<Linker>, repl_input: ReplInput) -> Engine {
     let mut engine = Engine::new_raw();
     apply_limits(&mut engine, &context.limits);
     engine
@@ -86,8 +84,7 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
         context.deadline.limit_memory(context.limits.memory);
     }
     let exit = ExitRequest::clone(&context.extension());
-    let checks =
-        RuntimeChecks::new(context.deadline.clone(), exit, context.extension(), &context.limits);
+    let checks = RuntimeChecks::new(context.deadline.clone(), exit, context.extension(), &context.limits);
     register_run_hooks(&mut engine, context, Arc::new(checks), Arc::clone(&resolver.linker));
 
     let output = Arc::clone(context);
@@ -145,12 +142,7 @@ fn register_run_hooks(
 
 /// Stops the compilation at the deadline, replaces `_` in REPL input, and lets `linker` and [`Operands`] see all
 /// other tokens.
-fn register_token_hook(
-    engine: &mut Engine,
-    context: &Arc<NativeContext>,
-    repl_input: ReplInput,
-    linker: Arc<Linker>,
-) {
+fn register_token_hook(engine: &mut Engine, context: &Arc<NativeContext>, repl_input: ReplInput, linker: Arc<Linker>) {
     let deadline = context.deadline.clone();
     let operands = context.extension::<Operands>();
     let tokens = AtomicU32::new(0);

@@ -82,7 +82,11 @@ impl fmt::Display for ScriptError {
 impl ScriptError {
     /// Creates an error with a kind and a message.
     pub fn new(kind: impl Into<String>, message: impl Into<String>) -> Self {
-        Self { kind: kind.into(), message: message.into(), ..Self::default() }
+        Self {
+            kind: kind.into(),
+            message: message.into(),
+            ..Self::default()
+        }
     }
 
     /// Returns whether this is a warning of a check: the script can be run.
@@ -207,8 +211,10 @@ pub fn split_causes(
     let Some(serde_json::Value::Array(causes)) = context.remove("causes") else {
         return (message, None);
     };
-    let causes: Vec<String> =
-        causes.iter().filter_map(|cause| cause.as_str().map(str::to_owned)).collect();
+    let causes: Vec<String> = causes
+        .iter()
+        .filter_map(|cause| cause.as_str().map(str::to_owned))
+        .collect();
     let all = format!(": {}", causes.join(": "));
     let message = message.strip_suffix(&all).map(str::to_owned).unwrap_or(message);
     (message, Cause::chain(causes))
@@ -243,7 +249,10 @@ impl ScriptError {
     pub fn folded_trace(&self) -> Vec<FoldedFrame<'_>> {
         let mut calls: Vec<FoldedFrame<'_>> = Vec::new();
         let in_library = |frame: &Frame| {
-            frame.location.as_ref().is_some_and(|place| place.source.starts_with(SOURCE_PREFIX))
+            frame
+                .location
+                .as_ref()
+                .is_some_and(|place| place.source.starts_with(SOURCE_PREFIX))
         };
         for frame in &self.trace {
             match calls.last_mut() {

@@ -35,7 +35,13 @@ impl Interpreter {
         context.resolver.get_or_init(|| Arc::downgrade(&resolver));
         let engine = engine::build(&context, &resolver);
         // `errors::text` finds locations in the sources
-        Self { engine, sources: context.extension(), context, repl_input, resolver }
+        Self {
+            engine,
+            sources: context.extension(),
+            context,
+            repl_input,
+            resolver,
+        }
     }
 
     /// Compiles a script and stores its source and functions for error reports.
@@ -85,9 +91,7 @@ impl Interpreter {
 pub fn without_top_level_code(ast: &AST, scope: &Scope<'_>) -> AST {
     let kept = ast.statements().iter().filter_map(|one| match one {
         // computed paths may depend on variables
-        Stmt::Import(import, _)
-            if matches!(import.0, Expr::StringConstant(..)) && !import.1.name.is_empty() =>
-        {
+        Stmt::Import(import, _) if matches!(import.0, Expr::StringConstant(..)) && !import.1.name.is_empty() => {
             Some(one.clone())
         }
         Stmt::Var(variable, flags, position) if flags.intersects(ASTFlags::CONSTANT) => {

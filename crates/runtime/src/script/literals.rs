@@ -21,7 +21,11 @@ impl Shape {
         match expression {
             Expr::Map(members, _) => {
                 let members = members.0.iter();
-                Self::Map(members.map(|(key, value)| (key.name.clone(), Self::of(value))).collect())
+                Self::Map(
+                    members
+                        .map(|(key, value)| (key.name.clone(), Self::of(value)))
+                        .collect(),
+                )
             }
             Expr::Array(elements, _) => {
                 let elements: Vec<Self> = elements.iter().map(Self::of).collect();
@@ -44,10 +48,8 @@ impl Shape {
 pub(super) fn last_arguments(ast: &AST) -> HashMap<Position, Arc<Shape>> {
     let mut shapes = HashMap::new();
     ast.walk(&mut |nodes| {
-        if let Some(
-            ASTNode::Expr(Expr::FnCall(call, position))
-            | ASTNode::Stmt(Stmt::FnCall(call, position)),
-        ) = nodes.last()
+        if let Some(ASTNode::Expr(Expr::FnCall(call, position)) | ASTNode::Stmt(Stmt::FnCall(call, position))) =
+            nodes.last()
             && call.is_qualified()
             && let Some(shape) = call.args.last().map(Shape::of)
             && !shape.is_other()

@@ -30,7 +30,7 @@ pub use error::{Cause, FoldedFrame, Frame, Location, ScriptError, split_causes};
 pub use exit::{ExitRequest, abort, exit};
 pub use literals::Shape;
 pub use script_text::{
-    ScriptFileError, read as read_script, read_bytes as read_script_bytes,
-    read_from as read_script_from, strip_bom_and_shebang,
+    ScriptFileError, read as read_script, read_bytes as read_script_bytes, read_from as read_script_from,
+    strip_bom_and_shebang,
 };
 pub use timeout_trace::{TimeoutTrace, WaitingCall};

@@ -9,9 +9,7 @@ use std::any::TypeId;
 use std::collections::HashSet;
 use std::sync::Mutex;
 
-use rhai::{
-    AST, ASTNode, Engine, Expr, FnCallExpr, FuncRegistration, Module, Position, Stmt, Token,
-};
+use rhai::{AST, ASTNode, Engine, Expr, FnCallExpr, FuncRegistration, Module, Position, Stmt, Token};
 
 use crate::dispatch::add_function;
 use crate::prelude::*;
@@ -74,8 +72,7 @@ impl Operands {
     pub fn take(&self, call: &Call) -> Vec<Comparison> {
         let (notes, places) = (std::mem::take(&mut *lock(&self.notes)), lock(&self.places));
         let is_own = |note: &Note| {
-            note.source.as_deref() == call.call_source()
-                && places.contains(&(note.position, call.call_position()))
+            note.source.as_deref() == call.call_source() && places.contains(&(note.position, call.call_position()))
         };
         notes.into_iter().filter(is_own).map(|note| note.comparison).collect()
     }
@@ -85,15 +82,15 @@ impl Operands {
         let mut notes = lock(&self.notes);
         // a condition is evaluated from left to right: all others are left over from another one
         notes.retain(|note| note.source == source && note.position < position);
-        notes.push(Note { source, position, comparison });
+        notes.push(Note {
+            source,
+            position,
+            comparison,
+        });
     }
 
     /// Returns `ast`, or what `parse` makes of the same text with the custom operators.
-    pub(super) fn prepare<E>(
-        &self,
-        ast: AST,
-        parse: impl FnOnce() -> Result<AST, E>,
-    ) -> Result<AST, E> {
+    pub(super) fn prepare<E>(&self, ast: AST, parse: impl FnOnce() -> Result<AST, E>) -> Result<AST, E> {
         let places = operators_in_assertions(&ast);
         if places.is_empty() {
             return Ok(ast);
@@ -130,28 +127,34 @@ pub(super) fn declare(engine: &mut Engine) {
 /// Adds the functions of the custom operators.
 pub(crate) fn register(module: &mut Module) {
     for token in &OPERATORS {
-        let (registration, operator) =
-            (FuncRegistration::new(custom_name(token)), token.literal_syntax());
-        add_function(module, registration, [TypeId::of::<Dynamic>(); 2], move |call, operands| {
-            let (Some(call), [left, right]) = (call, operands) else { return Ok(Dynamic::UNIT) };
-            let (left, right) = (left.flatten_clone(), right.flatten_clone());
+        let (registration, operator) = (FuncRegistration::new(custom_name(token)), token.literal_syntax());
+        add_function(
+            module,
+            registration,
+            [TypeId::of::<Dynamic>(); 2],
+            move |call, operands| {
+                let (Some(call), [left, right]) = (call, operands) else {
+                    return Ok(Dynamic::UNIT);
+                };
+                let (left, right) = (left.flatten_clone(), right.flatten_clone());
 
-            let value = apply(&call, left.clone(), operator, right.clone())?;
-            if let (Ok(result), Ok(run)) = (value.as_bool(), Run::of(&call)) {
-                let comparison = Comparison { left, operator, right, result };
-                run.extension::<Operands>().note(&call, comparison);
-            }
-            Ok(value)
-        });
+                let value = apply(&call, left.clone(), operator, right.clone())?;
+                if let (Ok(result), Ok(run)) = (value.as_bool(), Run::of(&call)) {
+                    let comparison = Comparison {
+                        left,
+                        operator,
+                        right,
+                        result,
+                    };
+                    run.extension::<Operands>().note(&call, comparison);
+                }
+                Ok(value)
+            },
+        );
     }
 }
 
-fn apply(
-    call: &Call,
-    mut left: Dynamic,
-    operator: &str,
-    mut right: Dynamic,
-) -> EngineResult<Dynamic> {
+fn apply(call: &Call, mut left: Dynamic, operator: &str, mut right: Dynamic) -> EngineResult<Dynamic> {
     match operator {
         "in" => call.call_fn_raw(CONTAINS, true, false, &mut [&mut right, &mut left]),
         "!in" => call.call_native_fn_raw("!", false, &mut [&mut apply(call, left, "in", right)?]),
@@ -166,10 +169,8 @@ fn operators_in_assertions(ast: &AST) -> Vec<(Position, Position)> {
 
     let mut places = Vec::new();
     ast.walk(&mut |nodes| {
-        if let Some(
-            ASTNode::Expr(Expr::FnCall(call, position))
-            | ASTNode::Stmt(Stmt::FnCall(call, position)),
-        ) = nodes.last()
+        if let Some(ASTNode::Expr(Expr::FnCall(call, position)) | ASTNode::Stmt(Stmt::FnCall(call, position))) =
+            nodes.last()
             && is_assertion(call)
             && let Some(condition) = call.args.first()
         {
@@ -194,7 +195,10 @@ fn is_assertion(call: &FnCallExpr) -> bool {
 fn comparisons(condition: &Expr, has_own_contains: bool) -> Vec<Position> {
     let (call, position) = match condition {
         Expr::And(parts, _) | Expr::Or(parts, _) => {
-            return parts.iter().flat_map(|part| comparisons(part, has_own_contains)).collect();
+            return parts
+                .iter()
+                .flat_map(|part| comparisons(part, has_own_contains))
+                .collect();
         }
         Expr::FnCall(call, position) if !call.is_qualified() => (call, *position),
         _ => return Vec::new(),
@@ -217,9 +221,7 @@ fn comparisons(condition: &Expr, has_own_contains: bool) -> Vec<Position> {
 /// Returns whether an expression consists of constants, arrays, variables, properties and indexes.
 fn only_reads(expression: &Expr) -> bool {
     match expression {
-        Expr::Dot(parts, ..) | Expr::Index(parts, ..) => {
-            only_reads(&parts.lhs) && only_reads(&parts.rhs)
-        }
+        Expr::Dot(parts, ..) | Expr::Index(parts, ..) => only_reads(&parts.lhs) && only_reads(&parts.rhs),
         Expr::Array(elements, _) => elements.iter().all(only_reads),
         Expr::Variable(..) | Expr::Property(..) => true,
         other => other.is_constant(),

@@ -39,13 +39,18 @@ impl Parser {
             ParseErrorType::ModuleUndefined(name) => Some(name),
             _ => return Err(error),
         };
-        let Ok(ast) = parse_leniently(engine, text) else { return Err(error) };
+        let Ok(ast) = parse_leniently(engine, text) else {
+            return Err(error);
+        };
 
         // a function can use a module that is imported below it
         let usage = Usage::of(&ast);
-        let is_imported =
-            module.is_some_and(|name| usage.aliases.iter().any(|alias| alias == name));
-        if usage.has_dynamic_names || is_imported { Ok(ast) } else { Err(error) }
+        let is_imported = module.is_some_and(|name| usage.aliases.iter().any(|alias| alias == name));
+        if usage.has_dynamic_names || is_imported {
+            Ok(ast)
+        } else {
+            Err(error)
+        }
     }
 }
 

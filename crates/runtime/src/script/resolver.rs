@@ -9,8 +9,7 @@ use std::time::SystemTime;
 
 use crate::link::Linker;
 use rhai::{
-    AST, Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position,
-    Scope, Shared,
+    AST, Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared,
 };
 
 use super::engine::{self, ReplInput};
@@ -84,7 +83,12 @@ struct ModuleSource {
 
 impl ModuleSource {
     fn text(name: String, text: &str) -> Self {
-        Self { id: name.clone(), name, text: Some(text.into()), path: PathBuf::new() }
+        Self {
+            id: name.clone(),
+            name,
+            text: Some(text.into()),
+            path: PathBuf::new(),
+        }
     }
 
     fn file(path: PathBuf) -> Self {
@@ -104,11 +108,7 @@ impl ModuleSource {
 }
 
 impl Resolver {
-    pub(super) fn new(
-        search: ModuleSearch,
-        context: Arc<NativeContext>,
-        repl_input: ReplInput,
-    ) -> Self {
+    pub(super) fn new(search: ModuleSearch, context: Arc<NativeContext>, repl_input: ReplInput) -> Self {
         let linker = Arc::default();
         let parser = Parser::new(engine::for_parsing(&context, &linker, repl_input));
         search.namespaces.iter().for_each(|name| parser.declare_module(name));
@@ -150,7 +150,9 @@ impl Resolver {
         }
 
         let module = self.locate(Some(importer), path).ok()?;
-        lock(&self.loaded).get(&module.id).map(|loaded| self.linker.view(&loaded.module))
+        lock(&self.loaded)
+            .get(&module.id)
+            .map(|loaded| self.linker.view(&loaded.module))
     }
 
     /// Returns name and source text of the module that `importer` imports as `path`.
@@ -174,7 +176,9 @@ impl Resolver {
         imports: &dyn Fn(&str) -> Vec<String>,
         seen: &mut HashSet<String>,
     ) -> Result<(), NativeError> {
-        let Ok(module) = self.locate(Some(importer), path) else { return Ok(()) };
+        let Ok(module) = self.locate(Some(importer), path) else {
+            return Ok(());
+        };
         self.check_not_loading(&module)?;
         // modules of the standard library import only each other, without cycles
         if module.name.starts_with(stdlib::SOURCE_PREFIX) || !seen.insert(module.id.clone()) {
@@ -184,8 +188,9 @@ impl Resolver {
         let name = module.name.clone();
         lock(&self.loading).push(module);
         let inner = imports(&text);
-        let checked =
-            inner.iter().try_for_each(|path| self.check_import_cycles(&name, path, imports, seen));
+        let checked = inner
+            .iter()
+            .try_for_each(|path| self.check_import_cycles(&name, path, imports, seen));
         lock(&self.loading).pop();
         checked
     }
@@ -197,10 +202,15 @@ impl Resolver {
             && let Some(text) = stdlib::module_source(name)
         {
             let file = name.strip_suffix(".rhai").unwrap_or(name);
-            return Ok(ModuleSource::text(format!("{}{file}.rhai", stdlib::SOURCE_PREFIX), text));
+            return Ok(ModuleSource::text(
+                format!("{}{file}.rhai", stdlib::SOURCE_PREFIX),
+                text,
+            ));
         }
-        if let Some((name, text)) =
-            self.search.host_modules.get_key_value(path.strip_suffix(".rhai").unwrap_or(path))
+        if let Some((name, text)) = self
+            .search
+            .host_modules
+            .get_key_value(path.strip_suffix(".rhai").unwrap_or(path))
         {
             return Ok(ModuleSource::text(format!("<{name}>"), text));
         }
@@ -209,10 +219,10 @@ impl Resolver {
             .filter(|importer| !importer.starts_with('<'))
             .and_then(|importer| Path::new(importer).parent())
             .unwrap_or_else(|| Path::new(""));
-        let folders =
-            std::iter::once(beside).chain(self.search.folders.iter().map(PathBuf::as_path));
-        let candidates: Vec<PathBuf> =
-            folders.flat_map(|folder| files.iter().map(|file| folder.join(file))).collect();
+        let folders = std::iter::once(beside).chain(self.search.folders.iter().map(PathBuf::as_path));
+        let candidates: Vec<PathBuf> = folders
+            .flat_map(|folder| files.iter().map(|file| folder.join(file)))
+            .collect();
         for candidate in &candidates {
             if let (Some(hook), Some(importer)) = (&self.search.on_import, importer) {
                 hook(Path::new(importer), candidate);
@@ -224,12 +234,10 @@ impl Resolver {
         }
         if self.search.namespaces.contains(&name) {
             let message = format!("'{name}' needs no import: {name}::… can be called directly");
-            return Err(NativeError::without_number(
-                "import.not_needed",
-                ErrorName::Error,
-                message,
-            )
-            .with_context("module", path.to_owned()));
+            return Err(
+                NativeError::without_number("import.not_needed", ErrorName::Error, message)
+                    .with_context("module", path.to_owned()),
+            );
         }
         let mut tried: Vec<String> = candidates
             .iter()
@@ -242,8 +250,10 @@ impl Resolver {
             stdlib::public_module_names().join(", "),
             tried.join(" or "),
         );
-        Err(NativeError::without_number("import.not_found", ErrorName::Error, message)
-            .with_context("module", path.to_owned()))
+        Err(
+            NativeError::without_number("import.not_found", ErrorName::Error, message)
+                .with_context("module", path.to_owned()),
+        )
     }
 
     /// Returns the names that the file of a module may have. The language of the importer comes first, so that a tree
@@ -257,8 +267,11 @@ impl Resolver {
         }
 
         let script = format!("{}.rhai", path.strip_suffix(".js").unwrap_or(path));
-        let source =
-            if is_javascript(Path::new(path)) { path.to_owned() } else { format!("{path}.js") };
+        let source = if is_javascript(Path::new(path)) {
+            path.to_owned()
+        } else {
+            format!("{path}.js")
+        };
         if importer.is_some_and(|importer| is_javascript(Path::new(importer))) {
             vec![source, script]
         } else {
@@ -271,13 +284,8 @@ impl Resolver {
     ///
     /// # Errors
     /// The file cannot be read, or is not JavaScript.
-    pub fn translate(
-        &self,
-        file: &Path,
-        script: Option<&Path>,
-    ) -> Result<Option<String>, NativeError> {
-        let Some(translator) = self.search.translator.as_ref().filter(|_| is_javascript(file))
-        else {
+    pub fn translate(&self, file: &Path, script: Option<&Path>) -> Result<Option<String>, NativeError> {
+        let Some(translator) = self.search.translator.as_ref().filter(|_| is_javascript(file)) else {
             return Ok(None);
         };
 
@@ -288,7 +296,8 @@ impl Resolver {
             self.check_readable(other, script)
         };
         let translated = translator.translate(file, &check)?;
-        self.sources.add_translation(&file.to_string_lossy(), Arc::clone(&translated));
+        self.sources
+            .add_translation(&file.to_string_lossy(), Arc::clone(&translated));
         Ok(Some(translated.text.clone()))
     }
 
@@ -299,9 +308,12 @@ impl Resolver {
             _ => Path::new("."),
         });
         let real = file.canonicalize().unwrap_or_else(|_| file.to_owned());
-        let holds =
-            |folder: &Path| folder.canonicalize().is_ok_and(|folder| real.starts_with(folder));
-        if beside.into_iter().chain(self.search.folders.iter().map(PathBuf::as_path)).any(holds) {
+        let holds = |folder: &Path| folder.canonicalize().is_ok_and(|folder| real.starts_with(folder));
+        if beside
+            .into_iter()
+            .chain(self.search.folders.iter().map(PathBuf::as_path))
+            .any(holds)
+        {
             return Ok(());
         }
         self.context.permitted_path(file, FinalSymlink::Follow).map(drop)
@@ -312,9 +324,7 @@ impl Resolver {
         if let Some(text) = &module.text {
             return Ok(text.to_string());
         }
-        if let Some(text) =
-            self.translate(&module.path, self.context.invocation().script.as_deref())?
-        {
+        if let Some(text) = self.translate(&module.path, self.context.invocation().script.as_deref())? {
             return Ok(text);
         }
         script_text::read(&module.path).map_err(|error| {
@@ -335,13 +345,11 @@ impl Resolver {
         Err(NativeError::without_number("import.cycle", ErrorName::Error, message))
     }
 
-    fn load(
-        &self,
-        engine: &Engine,
-        module: &ModuleSource,
-    ) -> Result<Shared<Module>, Box<EvalAltResult>> {
+    fn load(&self, engine: &Engine, module: &ModuleSource) -> Result<Shared<Module>, Box<EvalAltResult>> {
         let name = &module.name;
-        let text = self.read(module).map_err(|error| error.into_engine_error(Position::NONE))?;
+        let text = self
+            .read(module)
+            .map_err(|error| error.into_engine_error(Position::NONE))?;
         self.sources.add_text(name, &text);
 
         // a module does not see the variables of the importing script
@@ -390,16 +398,19 @@ impl Resolver {
         let module = self
             .load(engine, &source)
             .map_err(|error| EvalAltResult::ErrorInModule(source.name.clone(), error, position))?;
-        lock(&self.loaded).insert(source.id, LoadedModule { module: Arc::clone(&module), version });
+        lock(&self.loaded).insert(
+            source.id,
+            LoadedModule {
+                module: Arc::clone(&module),
+                version,
+            },
+        );
         Ok(module)
     }
 }
 
 /// Parses a module of the standard library once for all hosts of the process.
-fn parsed_once(
-    name: &str,
-    parse: impl FnOnce() -> Result<AST, ParseError>,
-) -> Result<AST, ParseError> {
+fn parsed_once(name: &str, parse: impl FnOnce() -> Result<AST, ParseError>) -> Result<AST, ParseError> {
     static PARSED: Mutex<BTreeMap<String, AST>> = Mutex::new(BTreeMap::new());
 
     if let Some(ast) = lock(&PARSED).get(name) {
@@ -412,7 +423,9 @@ fn parsed_once(
 
 /// Returns whether a path can name a module of the standard library: relative, without leading `./`.
 fn is_library_name(path: &str) -> bool {
-    Path::new(path).components().all(|part| matches!(part, Component::Normal(_)))
+    Path::new(path)
+        .components()
+        .all(|part| matches!(part, Component::Normal(_)))
         && !path.starts_with("./")
 }
 

@@ -103,8 +103,7 @@ impl RuntimeChecks {
 
         let operations = self.operations.load(Ordering::Relaxed).wrapping_add(1);
         self.operations.store(operations, Ordering::Relaxed);
-        let is_watched = operations <= WATCHED_OPERATIONS
-            || operations.is_multiple_of(OPERATIONS_BETWEEN_READINGS);
+        let is_watched = operations <= WATCHED_OPERATIONS || operations.is_multiple_of(OPERATIONS_BETWEEN_READINGS);
         if self.deadline.is_stopped() || is_watched && self.has_ticked() {
             return self.check_run().err().and_then(|stop| self.terminate(stop));
         }
@@ -125,7 +124,9 @@ impl RuntimeChecks {
     /// of a script that waits now and then stay exact: time passes only if it has stood still since the last call.
     #[cold]
     fn pass_virtual_time(&self) -> Result<(), Stop> {
-        let Some(simulation) = self.deadline.environment().simulation() else { return Ok(()) };
+        let Some(simulation) = self.deadline.environment().simulation() else {
+            return Ok(());
+        };
         let has_stood_still = *lock(&self.virtual_time) == Some(simulation.now());
         if has_stood_still {
             simulation.sleep(Duration::from_millis(1), &self.deadline);
@@ -143,21 +144,23 @@ impl RuntimeChecks {
         if context.call_level() > self.call_depth {
             return Err(self.stack_overflow());
         }
-        if self.is_due.load(Ordering::Relaxed) { self.check_variables(context) } else { Ok(()) }
+        if self.is_due.load(Ordering::Relaxed) {
+            self.check_variables(context)
+        } else {
+            Ok(())
+        }
     }
 
     #[cold]
     fn stack_overflow(&self) -> Box<EvalAltResult> {
-        let message =
-            format!("functions call each other more than {} levels deep", self.call_depth);
+        let message = format!("functions call each other more than {} levels deep", self.call_depth);
         NativeError::without_number("script.stack_overflow", ErrorName::Error, message)
             .into_engine_error(Position::NONE)
     }
 
     /// Reads a clock that ticks every few milliseconds.
     fn has_ticked(&self) -> bool {
-        let now =
-            clock_gettime(ClockId::CLOCK_MONOTONIC_COARSE).map_or(0, |time| millis(time.into()));
+        let now = clock_gettime(ClockId::CLOCK_MONOTONIC_COARSE).map_or(0, |time| millis(time.into()));
         let has_ticked = now.abs_diff(self.tick.load(Ordering::Relaxed)) >= TICK_MS;
         if has_ticked {
             self.tick.store(now, Ordering::Relaxed);
@@ -170,7 +173,11 @@ impl RuntimeChecks {
     fn check_run(&self) -> Result<(), Stop> {
         self.deadline.check_run()?;
         self.check_memory();
-        if self.is_simulated() { Ok(()) } else { self.check_deadline() }
+        if self.is_simulated() {
+            Ok(())
+        } else {
+            self.check_deadline()
+        }
     }
 
     fn is_simulated(&self) -> bool {
@@ -181,7 +188,9 @@ impl RuntimeChecks {
     fn check_deadline(&self) -> Result<(), Stop> {
         let Some(used) = self.used_grace() else { return Ok(()) };
         if used > GRACE_PERIOD * 4 && self.is_due.load(Ordering::Relaxed) {
-            return Err(Stop::ScriptDeadline { reason: self.deadline.reason() });
+            return Err(Stop::ScriptDeadline {
+                reason: self.deadline.reason(),
+            });
         }
         if used >= GRACE_PERIOD {
             self.is_due.store(true, Ordering::Relaxed);
@@ -215,13 +224,18 @@ impl RuntimeChecks {
     fn check_variables(&self, context: &EvalContext) -> Result<(), Box<EvalAltResult>> {
         self.is_due.store(false, Ordering::Relaxed);
         if self.deadline.is_stopped()
-            && self.deadline.check_run().is_err_and(|stop| self.timeout_trace.traces(&stop))
+            && self
+                .deadline
+                .check_run()
+                .is_err_and(|stop| self.timeout_trace.traces(&stop))
         {
             return Err(TimeoutTrace::error(Position::NONE));
         }
         if self.used_grace().is_some_and(|used| used >= GRACE_PERIOD) {
             self.grace_start.store(u64::MAX, Ordering::Relaxed);
-            let stop = Stop::ScriptDeadline { reason: self.deadline.reason() };
+            let stop = Stop::ScriptDeadline {
+                reason: self.deadline.reason(),
+            };
             return Err(NativeError::from(stop).into_engine_error(Position::NONE));
         }
         if self.deadline.take_memory_excess() {
@@ -234,11 +248,12 @@ impl RuntimeChecks {
         // a string that doubles stops at the limit, not behind it
         let largest = self.memory_limit / STRING_MEMORY_DIVISOR;
         let is_too_long = |value: &Dynamic| {
-            value.read_lock::<ImmutableString>().is_some_and(|text| text.len() as u64 >= largest)
+            value
+                .read_lock::<ImmutableString>()
+                .is_some_and(|text| text.len() as u64 >= largest)
         };
         if self.memory_limit > 0
-            && let Some((name, ..)) =
-                context.scope().iter_raw().find(|(.., value)| is_too_long(value))
+            && let Some((name, ..)) = context.scope().iter_raw().find(|(.., value)| is_too_long(value))
         {
             return Err(out_of_memory(format!("'{name}' takes {} MiB or more", largest >> 20)));
         }
@@ -248,8 +263,7 @@ impl RuntimeChecks {
 
 fn out_of_memory(reason: String) -> Box<EvalAltResult> {
     let message = format!("out of memory: {reason}");
-    NativeError::without_number("limit.memory", ErrorName::Error, message)
-        .into_engine_error(Position::NONE)
+    NativeError::without_number("limit.memory", ErrorName::Error, message).into_engine_error(Position::NONE)
 }
 
 fn millis(duration: Duration) -> u64 {

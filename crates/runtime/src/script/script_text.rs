@@ -54,7 +54,10 @@ pub fn read(path: &Path) -> Result<String, ScriptFileError> {
 pub fn read_bytes(path: &Path) -> Result<Vec<u8>, ScriptFileError> {
     let file = File::open(path).map_err(|source| match source.kind() {
         io::ErrorKind::NotFound => ScriptFileError::Missing { path: path.to_owned() },
-        _ => ScriptFileError::Unreadable { path: path.to_owned(), source },
+        _ => ScriptFileError::Unreadable {
+            path: path.to_owned(),
+            source,
+        },
     })?;
     read_limited(file, path)
 }

@@ -32,8 +32,13 @@ struct Source {
 impl Sources {
     /// Stores a source text before it is compiled.
     pub(super) fn add_text(&self, name: &str, text: &str) {
-        lock(&self.texts)
-            .insert(name.to_owned(), Source { text: text.into(), ..Source::default() });
+        lock(&self.texts).insert(
+            name.to_owned(),
+            Source {
+                text: text.into(),
+                ..Source::default()
+            },
+        );
     }
 
     /// Stores from which JavaScript the source called `name` was translated.
@@ -49,9 +54,7 @@ impl Sources {
     /// Returns the location in the file that the user has: for a translated script, that in its JavaScript.
     pub fn original_location(&self, location: Location) -> Location {
         match lock(&self.translations).get(&location.source) {
-            Some(script) => {
-                script.source_location(&location.source, script.source_line(location.line))
-            }
+            Some(script) => script.source_location(&location.source, script.source_line(location.line)),
             None => location,
         }
     }
@@ -78,7 +81,9 @@ impl Sources {
         }
         let texts = lock(&self.texts);
         let defines = |one: &&String| {
-            texts.get(*one).is_some_and(|source| source.functions.contains_key(function))
+            texts
+                .get(*one)
+                .is_some_and(|source| source.functions.contains_key(function))
         };
         repl_inputs.iter().rev().find(defines).cloned()
     }
@@ -107,7 +112,12 @@ impl Sources {
         let line = position.line()?;
         let text = lock(&self.texts).get(name).map(|source| Arc::clone(&source.text));
         let text = text.and_then(|text| text.lines().nth(line - 1).map(str::to_owned));
-        Some(Location { source: name.to_owned(), line, column: position.position(), text })
+        Some(Location {
+            source: name.to_owned(),
+            line,
+            column: position.position(),
+            text,
+        })
     }
 
     /// Returns the source text called `name`.
@@ -120,14 +130,16 @@ impl Sources {
         let repl_inputs = lock(&self.repl_inputs);
         let count = repl_inputs.iter().position(|input| input == name).unwrap_or_default();
         let earlier = repl_inputs[..count].iter();
-        earlier.filter_map(|input| Some((input.clone(), self.text(input)?))).collect()
+        earlier
+            .filter_map(|input| Some((input.clone(), self.text(input)?)))
+            .collect()
     }
 
     /// Returns the text that has a closure, and the parameters of the closure's function.
     pub fn closure(&self, function: &str) -> Option<(Arc<str>, Vec<String>)> {
         let texts = lock(&self.texts);
-        texts.values().find_map(|source| {
-            Some((Arc::clone(&source.text), source.functions.get(function)?.clone()))
-        })
+        texts
+            .values()
+            .find_map(|source| Some((Arc::clone(&source.text), source.functions.get(function)?.clone())))
     }
 }

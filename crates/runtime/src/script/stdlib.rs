@@ -19,12 +19,14 @@ pub fn is_assert(path: &str) -> bool {
 /// Returns the source text of a module, such as `wait`.
 pub fn module_source(name: &str) -> Option<&'static str> {
     if is_assert(name) {
-        return Some(
-            "//! The assertions are built-in functions: `agencysh doc assert` lists them.\n",
-        );
+        return Some("//! The assertions are built-in functions: `agencysh doc assert` lists them.\n");
     }
 
-    let file = if name.ends_with(".rhai") { name.to_owned() } else { format!("{name}.rhai") };
+    let file = if name.ends_with(".rhai") {
+        name.to_owned()
+    } else {
+        format!("{name}.rhai")
+    };
     FOLDER.get_file(file)?.contents_utf8()
 }
 
@@ -53,7 +55,9 @@ const INTERNAL_MODULES: &[&str] = &[
 
 /// Returns whether a module only serves other modules or the commands.
 pub fn is_internal(module: &str) -> bool {
-    INTERNAL_MODULES.iter().any(|internal| std::path::Path::new(module).starts_with(internal))
+    INTERNAL_MODULES
+        .iter()
+        .any(|internal| std::path::Path::new(module).starts_with(internal))
 }
 
 /// Returns the names of the modules that are meant for scripts, sorted.
@@ -75,7 +79,9 @@ pub fn command_names() -> Vec<&'static str> {
 
 /// Returns the source text of the command `name`.
 pub fn command_source(name: &str) -> Option<&'static str> {
-    command_names().contains(&name).then(|| module_source(&format!("{COMMANDS}{name}")))?
+    command_names()
+        .contains(&name)
+        .then(|| module_source(&format!("{COMMANDS}{name}")))?
 }
 
 /// Returns the source name of the command `name` in error locations.
@@ -84,7 +90,9 @@ pub fn command_source_name(name: &str) -> String {
 }
 
 fn collect(folder: &Dir<'_>, names: &mut Vec<String>) {
-    let scripts = folder.files().filter_map(|file| file.path().to_str()?.strip_suffix(".rhai"));
+    let scripts = folder
+        .files()
+        .filter_map(|file| file.path().to_str()?.strip_suffix(".rhai"));
     names.extend(scripts.map(str::to_owned));
     folder.dirs().for_each(|folder| collect(folder, names));
 }
@@ -96,7 +104,10 @@ mod tests {
     #[test]
     fn all_internal_modules_exist() {
         for name in INTERNAL_MODULES {
-            assert!(module_source(name).is_some() || FOLDER.get_dir(name).is_some(), "{name}");
+            assert!(
+                module_source(name).is_some() || FOLDER.get_dir(name).is_some(),
+                "{name}"
+            );
         }
     }
 }

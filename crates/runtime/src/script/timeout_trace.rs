@@ -67,7 +67,10 @@ impl TimeoutTrace {
             .call_source()
             .and_then(|name| sources.location(name, call.call_position()))
             .map(|location| sources.original_location(location));
-        lock(&self.call).get_or_insert(WaitingCall { function: function.to_owned(), location });
+        lock(&self.call).get_or_insert(WaitingCall {
+            function: function.to_owned(),
+            location,
+        });
     }
 
     /// The deadline as an ordinary error.

@@ -15,11 +15,7 @@ pub trait Translator: Send + Sync {
     ///
     /// # Errors
     /// The file cannot be read, or is not JavaScript.
-    fn translate(
-        &self,
-        file: &Path,
-        check: ReadCheck<'_>,
-    ) -> Result<Arc<TranslatedScript>, NativeError>;
+    fn translate(&self, file: &Path, check: ReadCheck<'_>) -> Result<Arc<TranslatedScript>, NativeError>;
 }
 
 /// A script in memory, and the JavaScript that it was made from.
@@ -37,7 +33,10 @@ impl TranslatedScript {
     /// Returns the line of the JavaScript for a line of the script; both count from 1.
     pub fn source_line(&self, line: usize) -> usize {
         // an error at the end of the text may be behind its last line
-        let found = self.source_lines.get(line.saturating_sub(1)).or(self.source_lines.last());
+        let found = self
+            .source_lines
+            .get(line.saturating_sub(1))
+            .or(self.source_lines.last());
         found.map_or(1, |line| (*line).max(1))
     }
 
@@ -57,5 +56,6 @@ impl TranslatedScript {
 
 /// Returns whether a file is JavaScript by its name. ArangoDB's tests load parts that are called `*.inc`.
 pub fn is_javascript(file: &Path) -> bool {
-    file.extension().is_some_and(|extension| extension == "js" || extension == "inc")
+    file.extension()
+        .is_some_and(|extension| extension == "js" || extension == "inc")
 }

@@ -79,8 +79,18 @@ fn code_that_is_not_closed_is_an_error() {
     assert_eq!(format(""), Ok(String::new()));
 }
 
-const OPERANDS: &[&str] =
-    &["a", "b", "1", "1.5", "0x1f", "\"x\"", "'c'", "`y${a+b}z`", "true", "( )"];
+const OPERANDS: &[&str] = &[
+    "a",
+    "b",
+    "1",
+    "1.5",
+    "0x1f",
+    "\"x\"",
+    "'c'",
+    "`y${a+b}z`",
+    "true",
+    "( )",
+];
 /// Expressions and statements with blanks between all tokens; `X` and `Y` stand for expressions.
 const EXPRESSIONS: &[&str] = &[
     "( X )",
@@ -150,29 +160,25 @@ const GAPS: &[&str] = &["", "", " ", " ", "  ", "\t", "\n", "\n\n\n  ", " // c\n
 
 /// Scripts with any blanks and comments, many of them valid.
 fn program() -> impl Strategy<Value = String> {
-    let fill =
-        |(template, x, y): (&str, String, String)| template.replace('X', &x).replace('Y', &y);
+    let fill = |(template, x, y): (&str, String, String)| template.replace('X', &x).replace('Y', &y);
     let operand = select(OPERANDS).prop_map(str::to_owned);
     let expression = operand.prop_recursive(3, 16, 2, move |inner| {
         (select(EXPRESSIONS), inner.clone(), inner).prop_map(fill)
     });
     let statement = (select(STATEMENTS), expression.clone(), expression).prop_map(fill);
-    let function = (0..3_usize).prop_map(|index| {
-        ["", "fn f ( a , b ) { let c = a ; c + b }", "private fn f ( ) { }"][index].to_owned()
-    });
-    (function, vec(statement, 1..5), vec(select(GAPS), 1..16)).prop_map(
-        |(function, statements, gaps)| {
-            let all = format!("{function} {}", statements.join(" "));
-            let is_word = |letter: char| letter.is_alphanumeric() || letter == '_';
-            let mut text = String::new();
-            for (token, gap) in all.split_whitespace().zip(gaps.iter().cycle()) {
-                let merges = text.ends_with(is_word) && token.starts_with(is_word);
-                text += if merges && gap.is_empty() { " " } else { gap };
-                text += token;
-            }
-            text
-        },
-    )
+    let function = (0..3_usize)
+        .prop_map(|index| ["", "fn f ( a , b ) { let c = a ; c + b }", "private fn f ( ) { }"][index].to_owned());
+    (function, vec(statement, 1..5), vec(select(GAPS), 1..16)).prop_map(|(function, statements, gaps)| {
+        let all = format!("{function} {}", statements.join(" "));
+        let is_word = |letter: char| letter.is_alphanumeric() || letter == '_';
+        let mut text = String::new();
+        for (token, gap) in all.split_whitespace().zip(gaps.iter().cycle()) {
+            let merges = text.ends_with(is_word) && token.starts_with(is_word);
+            text += if merges && gap.is_empty() { " " } else { gap };
+            text += token;
+        }
+        text
+    })
 }
 
 /// Any sequence of tokens.

@@ -9,7 +9,10 @@ use super::{Declaration, DeclarationKind, NameUse, ScriptIndex, Target};
 
 /// Adds declarations and names to an index that has its tokens.
 pub(super) fn with_names(index: ScriptIndex) -> ScriptIndex {
-    let mut scanner = Scanner { index, ..Scanner::default() };
+    let mut scanner = Scanner {
+        index,
+        ..Scanner::default()
+    };
     scanner.collect_functions();
     scanner.scan();
     scanner.index.names.sort_by_key(|name| name.range.start);
@@ -67,7 +70,10 @@ impl Scanner {
     }
 
     fn is_name(&self, at: usize) -> bool {
-        self.index.code.get(at).is_some_and(|token| token.kind == TokenKind::Word)
+        self.index
+            .code
+            .get(at)
+            .is_some_and(|token| token.kind == TokenKind::Word)
             && !KEYWORDS.contains(&self.text(at))
     }
 
@@ -77,7 +83,11 @@ impl Scanner {
 
     /// Index of the name of the function at `fn`; in `fn int.twice()` a type precedes it.
     fn function_name(&self, keyword: usize) -> usize {
-        if self.text(keyword + 2) == "." { keyword + 3 } else { keyword + 1 }
+        if self.text(keyword + 2) == "." {
+            keyword + 3
+        } else {
+            keyword + 1
+        }
     }
 
     /// Functions can be called before their declaration.
@@ -95,8 +105,7 @@ impl Scanner {
             }
             let is_private = at > 0 && self.text(at - 1) == "private";
             let start = self.range(at - usize::from(is_private)).start;
-            let declaration =
-                self.declare(name, DeclarationKind::Function { parameters, is_private });
+            let declaration = self.declare(name, DeclarationKind::Function { parameters, is_private });
             let comment = self.comment_before(start);
             let declared = &mut self.index.declarations[declaration];
             declared.scope = 0..usize::MAX;
@@ -136,7 +145,10 @@ impl Scanner {
             _ => Target::Local(declaration),
         };
         let kind_is_global = kind != DeclarationKind::Parameter;
-        self.index.names.push(NameUse { range: range.clone(), target });
+        self.index.names.push(NameUse {
+            range: range.clone(),
+            target,
+        });
         self.index.declarations.push(Declaration {
             name,
             kind,
@@ -164,7 +176,12 @@ impl Scanner {
     fn open_scope(&mut self, end: ScopeEnd, depth: usize, offset: usize, pending: PendingBlock) {
         let outer_function = self.function;
         self.function = pending.function.or(self.function);
-        self.scopes.push(Scope { end, depth, declarations: Vec::new(), outer_function });
+        self.scopes.push(Scope {
+            end,
+            depth,
+            declarations: Vec::new(),
+            outer_function,
+        });
         for declaration in pending.declarations {
             self.index.declarations[declaration].function = self.function;
             self.show(declaration, offset);
@@ -238,9 +255,7 @@ impl Scanner {
             TokenKind::Word => return self.word(at),
             TokenKind::Open => self.open_bracket(at),
             TokenKind::Close => self.close(at),
-            TokenKind::String
-                if at >= 2 && self.text(at - 1) == "(" && self.text(at - 2) == "Fn" =>
-            {
+            TokenKind::String if at >= 2 && self.text(at - 1) == "(" && self.text(at - 2) == "Fn" => {
                 let name = self.text(at).trim_matches(['"', '`']).to_owned();
                 let range = token.start + 1..token.end - 1;
                 if self.function_names.contains_key(&name) && range.len() == name.len() {
@@ -272,8 +287,11 @@ impl Scanner {
         }
         let offset = self.range(at).end;
         let pending = self.pending_blocks.pop_if(|one| one.depth == depth);
-        let pending =
-            pending.unwrap_or(PendingBlock { depth, declarations: Vec::new(), function: None });
+        let pending = pending.unwrap_or(PendingBlock {
+            depth,
+            declarations: Vec::new(),
+            function: None,
+        });
         self.open_scope(ScopeEnd::Bracket, depth, offset, pending);
     }
 
@@ -282,7 +300,10 @@ impl Scanner {
         let Some(open) = self.open.pop() else { return };
         self.index.brackets.push((open, at));
         let depth = self.open.len();
-        if self.scopes.last().is_some_and(|one| one.end == ScopeEnd::Bracket && one.depth == depth)
+        if self
+            .scopes
+            .last()
+            .is_some_and(|one| one.end == ScopeEnd::Bracket && one.depth == depth)
         {
             self.close_scope(self.range(at).end);
         }
@@ -292,9 +313,7 @@ impl Scanner {
     fn begins_closure(&self, at: usize) -> bool {
         let Some(previous) = at.checked_sub(1) else { return true };
         match self.index.code[previous].kind {
-            TokenKind::Word => {
-                KEYWORDS.contains(&self.text(previous)) && self.text(previous) != "this"
-            }
+            TokenKind::Word => KEYWORDS.contains(&self.text(previous)) && self.text(previous) != "this",
             TokenKind::Number | TokenKind::Close => false,
             TokenKind::String => self.index.code[previous].opens_interpolation(&self.index.text),
             _ => true,
@@ -316,7 +335,11 @@ impl Scanner {
     fn block_parameters(&mut self, first: usize, function: Option<usize>) -> usize {
         let depth = self.open.len();
         let (declarations, next) = self.declare_parameters(first);
-        self.pending_blocks.push(PendingBlock { depth, declarations, function });
+        self.pending_blocks.push(PendingBlock {
+            depth,
+            declarations,
+            function,
+        });
         next + usize::from(self.text(next) == ")")
     }
 
@@ -328,7 +351,11 @@ impl Scanner {
             next += usize::from(self.text(next) == "|");
         }
         let depth = self.open.len();
-        let block = PendingBlock { depth, declarations, function: None };
+        let block = PendingBlock {
+            depth,
+            declarations,
+            function: None,
+        };
         if self.text(next) == "{" {
             self.pending_blocks.push(block);
         } else {
@@ -340,8 +367,7 @@ impl Scanner {
     fn word(&mut self, at: usize) -> usize {
         let depth = self.open.len();
         let is_member = at > 0 && [".", "?."].contains(&self.text(at - 1));
-        if !is_member && ["let", "const", "fn", "import", "export", "for"].contains(&self.text(at))
-        {
+        if !is_member && ["let", "const", "fn", "import", "export", "for"].contains(&self.text(at)) {
             // the previous statement may lack its semicolon
             self.end_statement(depth, at);
         }
@@ -354,8 +380,11 @@ impl Scanner {
             }
             word @ ("let" | "const") if self.is_name(at + 1) => {
                 let is_constant = word == "const";
-                let kind =
-                    if is_constant { DeclarationKind::Constant } else { DeclarationKind::Variable };
+                let kind = if is_constant {
+                    DeclarationKind::Constant
+                } else {
+                    DeclarationKind::Variable
+                };
                 let declaration = self.declare(at + 1, kind);
                 let start = self.range(at).start;
                 let declared = &mut self.index.declarations[declaration];
@@ -380,8 +409,11 @@ impl Scanner {
     }
 
     fn import(&mut self, at: usize) -> usize {
-        let is_string =
-            self.index.code.get(at + 1).is_some_and(|path| path.kind == TokenKind::String);
+        let is_string = self
+            .index
+            .code
+            .get(at + 1)
+            .is_some_and(|path| path.kind == TokenKind::String);
         let is_computed = self.text(at + 1).ends_with("${") || self.text(at + 2) == "+";
         if !is_string || is_computed {
             return at + 1;
@@ -406,17 +438,22 @@ impl Scanner {
         let name = self.text(at).to_owned();
         let is_called = self.text(at + 1) == "(";
         if self.text(at + 1) == "::" && !is_member {
-            let module =
-                match self.local(&name).filter(|one| self.index.declarations[*one].is_import()) {
-                    Some(import) => Target::Local(import),
-                    None => Target::Namespace(name.clone()),
-                };
+            let module = match self
+                .local(&name)
+                .filter(|one| self.index.declarations[*one].is_import())
+            {
+                Some(import) => Target::Local(import),
+                None => Target::Namespace(name.clone()),
+            };
             self.use_name(self.range(at), module);
             if self.is_name(at + 2) {
                 let item = self.text(at + 2).to_owned();
                 let target = match name == "global" {
                     true => self.constant(&item),
-                    false => Target::ModuleItem { module: name, name: item },
+                    false => Target::ModuleItem {
+                        module: name,
+                        name: item,
+                    },
                 };
                 self.use_name(self.range(at + 2), target);
                 return at + 3;
@@ -426,7 +463,9 @@ impl Scanner {
         let is_function = self.function_names.contains_key(&name);
         let is_key = self.text(at + 1) == ":"
             && self.open.last().is_some_and(|open| self.text(*open) == "#{")
-            && at.checked_sub(1).is_some_and(|before| ["#{", ","].contains(&self.text(before)));
+            && at
+                .checked_sub(1)
+                .is_some_and(|before| ["#{", ","].contains(&self.text(before)));
         let target = match self.local(&name) {
             _ if is_key => Target::Key(name),
             _ if is_called && is_function => Target::Function(name),
@@ -451,9 +490,11 @@ impl Scanner {
 
     /// A constant of the file, which functions see as `global::NAME`.
     fn constant(&self, name: &str) -> Target {
-        let constant = self.index.declarations.iter().position(|one| {
-            one.name == name && one.kind == DeclarationKind::Constant && one.function.is_none()
-        });
+        let constant = self
+            .index
+            .declarations
+            .iter()
+            .position(|one| one.name == name && one.kind == DeclarationKind::Constant && one.function.is_none());
         constant.map_or_else(|| Target::Unknown(name.to_owned()), Target::Local)
     }
 }

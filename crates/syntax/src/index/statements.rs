@@ -32,9 +32,11 @@ impl ScriptIndex {
         }
 
         // A bracket is not closed: the next line without indentation begins another statement.
-        let unindented = self.code.iter().skip(at + 1).find(|token| {
-            token.kind == TokenKind::Word && self.text[..token.start].ends_with('\n')
-        });
+        let unindented = self
+            .code
+            .iter()
+            .skip(at + 1)
+            .find(|token| token.kind == TokenKind::Word && self.text[..token.start].ends_with('\n'));
         start..unindented.map_or(self.text.len(), |token| token.start)
     }
 

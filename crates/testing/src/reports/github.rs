@@ -8,14 +8,20 @@ pub fn report(run: &TestRun) -> String {
     for file in &run.files {
         for test in &file.tests {
             let title = format!("{}::{}", file.display_name(), test.name);
-            let command = if test.verdict == Verdict::Flaky { "warning" } else { "error" };
+            let command = if test.verdict == Verdict::Flaky {
+                "warning"
+            } else {
+                "error"
+            };
             let name = file.name();
-            text.extend(test.failures.iter().map(|failure| line(command, &title, &name, failure)));
+            text.extend(
+                test.failures
+                    .iter()
+                    .map(|failure| line(command, &title, &name, failure)),
+            );
         }
         let failures = file.failures_outside_tests();
-        text.extend(
-            failures.map(|failure| line("error", &file.display_name(), &file.name(), failure)),
-        );
+        text.extend(failures.map(|failure| line("error", &file.display_name(), &file.name(), failure)));
     }
     text
 }

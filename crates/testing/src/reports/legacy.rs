@@ -25,7 +25,10 @@ pub fn summary_files(run: &TestRun, render: RenderError) -> [(&'static str, Stri
     let tree = result_tree(run, render);
     [
         ("UNITTEST_RESULT.json", format!("{tree:#}\n")),
-        ("UNITTEST_RESULT_EXECUTIVE_SUMMARY.json", format!("{}\n", run.succeeded())),
+        (
+            "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json",
+            format!("{}\n", run.succeeded()),
+        ),
         ("UNITTEST_RESULT_CRASHED.json", format!("{}\n", tree["crashed"])),
         ("testfailures.txt", failures(run, render)),
     ]
@@ -33,7 +36,10 @@ pub fn summary_files(run: &TestRun, render: RenderError) -> [(&'static str, Stri
 
 /// Name and text of the XML report of one test file.
 pub fn xml_file(file: &FileResult, render: RenderError) -> (String, String) {
-    (format!("UNITTEST_RESULT_{}.xml", xml_name(file)), xml_document(file, render))
+    (
+        format!("UNITTEST_RESULT_{}.xml", xml_name(file)),
+        xml_document(file, render),
+    )
 }
 
 /// Content of `UNITTEST_RESULT.json`: suite, files, tests.
@@ -69,13 +75,14 @@ fn crashes(run: &TestRun) -> Vec<&Failure> {
         .files
         .iter()
         .flat_map(|file| file.tests.iter().flat_map(|test| &test.failures).chain(&file.failures));
-    failures.filter(|failure| failure.error.kind == crate::crash_analysis::CRASHED_KIND).collect()
+    failures
+        .filter(|failure| failure.error.kind == crate::crash_analysis::CRASHED_KIND)
+        .collect()
 }
 
 fn file_tree(file: &FileResult, render: RenderError) -> Value {
     let suite = file.file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-    let total =
-        |part: fn(&TestResult) -> Duration| millis(file.tests.iter().map(part).sum::<Duration>());
+    let total = |part: fn(&TestResult) -> Duration| millis(file.tests.iter().map(part).sum::<Duration>());
     let failed = file.count(Verdict::Failed) + file.failures_outside_tests().count();
     let mut tree = json!({
         "status": file.succeeded(),
@@ -98,10 +105,17 @@ fn file_tree(file: &FileResult, render: RenderError) -> Value {
     for test in &file.tests {
         tree[&test.name] = test_tree(test, render);
     }
-    let isolation = file.failures_outside_tests().find(|failure| failure.phase == Phase::Isolation);
+    let isolation = file
+        .failures_outside_tests()
+        .find(|failure| failure.phase == Phase::Isolation);
     let Some(failure) = isolation else { return tree };
     // the framework replaces all results of the file by such a failure
-    let check = failure.error.context.get("check").and_then(Value::as_str).unwrap_or("all");
+    let check = failure
+        .error
+        .context
+        .get("check")
+        .and_then(Value::as_str)
+        .unwrap_or("all");
     let message = format!("{}\noriginal result:\n{tree:#}", failure_text(failure, render));
     json!({
         "status": false,
@@ -122,8 +136,7 @@ fn test_tree(test: &TestResult, render: RenderError) -> Value {
     if test.verdict == Verdict::Failed {
         tree["message"] = failures_text(&test.failures, render).into();
     }
-    let is_timeout =
-        |failure: &Failure| matches!(&*failure.error.kind, "test.timeout" | "test.deadline");
+    let is_timeout = |failure: &Failure| matches!(&*failure.error.kind, "test.timeout" | "test.deadline");
     if test.failures.iter().any(is_timeout) {
         tree["timeout"] = true.into();
     }
@@ -167,8 +180,10 @@ fn prefix(file: &FileResult) -> String {
 }
 
 fn xml_document(file: &FileResult, render: RenderError) -> String {
-    let own: Vec<String> =
-        file.failures_outside_tests().map(|one| failure_text(one, render)).collect();
+    let own: Vec<String> = file
+        .failures_outside_tests()
+        .map(|one| failure_text(one, render))
+        .collect();
     let failures = file.count(Verdict::Failed);
     let tests = file.tests.len() + usize::from(!own.is_empty());
     let mut text = format!(
@@ -214,7 +229,10 @@ fn failed_case(title: &str, time: f64, failure: &str) -> String {
 
 /// Escapes a string for an attribute.
 fn attribute(text: &str) -> String {
-    let text = valid_chars(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    let text = valid_chars(text)
+        .replace('&', "&amp;")
+        .replace('<', "&lt;")
+        .replace('>', "&gt;");
     text.replace('"', "&quot;").replace('\n', "&#10;").replace('\t', "&#9;")
 }
 

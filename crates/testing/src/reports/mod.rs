@@ -29,10 +29,7 @@ fn failure_text(failure: &Failure, render: RenderError) -> String {
     format!("in {}: {}", failure.phase, error_text(failure, render))
 }
 
-fn failures_text<'a>(
-    failures: impl IntoIterator<Item = &'a Failure>,
-    render: RenderError,
-) -> String {
+fn failures_text<'a>(failures: impl IntoIterator<Item = &'a Failure>, render: RenderError) -> String {
     let texts: Vec<String> = failures.into_iter().map(|one| failure_text(one, render)).collect();
     texts.join("\n")
 }

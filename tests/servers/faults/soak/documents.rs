@@ -19,13 +19,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// By database and key: whether a document must exist. A key is absent while the outcome of its last write is unknown.
 pub type Expected = BTreeMap<(&'static str, String), bool>;
 
-fn request(
-    cluster: &Cluster,
-    server: &str,
-    method: &str,
-    path: &str,
-    body: Option<&Value>,
-) -> Value {
+fn request(cluster: &Cluster, server: &str, method: &str, path: &str, body: Option<&Value>) -> Value {
     let response = cluster.request(server, method, path, body, REQUEST_TIMEOUT);
     response.map_or(Value::Null, |response| serde_json::from_slice(&response.body).unwrap())
 }
@@ -34,8 +28,11 @@ fn request(
 pub fn create_collections(cluster: &Cluster, random: &mut StdRng) {
     for database in DATABASES {
         let factor = random.random_range(if database == DATABASE { 2..=3 } else { 1..=3 });
-        let write_concern =
-            if database == DATABASE { 2 } else { random.random_range(1..=factor.min(2)) };
+        let write_concern = if database == DATABASE {
+            2
+        } else {
+            random.random_range(1..=factor.min(2))
+        };
         let properties = json!({
             "name": COLLECTION, "numberOfShards": 2, "waitForSync": true,
             "replicationFactor": factor, "writeConcern": write_concern,
@@ -48,12 +45,11 @@ pub fn create_collections(cluster: &Cluster, random: &mut StdRng) {
 }
 
 /// Id and planned shards of the collection in a database; `tree` is that of `Plan/Collections`.
-pub fn planned<'a>(
-    tree: &'a Value,
-    database: &str,
-) -> Option<(&'a String, Vec<(&'a String, &'a Value)>)> {
-    let (id, entry) =
-        tree[database].as_object()?.iter().find(|(_, entry)| entry["name"] == COLLECTION)?;
+pub fn planned<'a>(tree: &'a Value, database: &str) -> Option<(&'a String, Vec<(&'a String, &'a Value)>)> {
+    let (id, entry) = tree[database]
+        .as_object()?
+        .iter()
+        .find(|(_, entry)| entry["name"] == COLLECTION)?;
     Some((id, entry["shards"].as_object()?.iter().collect()))
 }
 
@@ -71,7 +67,11 @@ pub fn violations(cluster: &Cluster, expected: &Expected) -> Vec<String> {
 
         for (position, ((_, key), exists)) in own.enumerate() {
             let found = &found[position];
-            if if *exists { found["_key"] != **key } else { found["errorNum"] != 1202 } {
+            if if *exists {
+                found["_key"] != **key
+            } else {
+                found["errorNum"] != 1202
+            } {
                 violations.push(format!(
                     "document {key} in {database} should exist: {exists}; found {found}"
                 ));
@@ -80,16 +80,16 @@ pub fn violations(cluster: &Cluster, expected: &Expected) -> Vec<String> {
 
         let (id, shards) = planned(&tree["Plan"]["Collections"], database).unwrap();
         for (shard, _) in shards {
-            let path = format!(
-                "/_db/{database}/_api/collection/{shard}/checksum?withRevisions=true&withData=true"
-            );
-            let checksum = |server: &Value| {
-                request(cluster, server.as_str().unwrap(), "GET", &path, None)["checksum"].take()
-            };
+            let path = format!("/_db/{database}/_api/collection/{shard}/checksum?withRevisions=true&withData=true");
+            let checksum =
+                |server: &Value| request(cluster, server.as_str().unwrap(), "GET", &path, None)["checksum"].take();
 
             let servers = &tree["Current"]["Collections"][database][id][shard]["servers"];
             let checksums: Vec<Value> = servers.as_array().unwrap().iter().map(checksum).collect();
-            if checksums.iter().any(|checksum| checksum.is_null() || *checksum != checksums[0]) {
+            if checksums
+                .iter()
+                .any(|checksum| checksum.is_null() || *checksum != checksums[0])
+            {
                 violations.push(format!(
                     "{shard} in {database} has the checksums {checksums:?} on {servers}"
                 ));

@@ -38,8 +38,7 @@ impl LogObserver {
 
     pub fn apply(&mut self, poll: PollResult) {
         if let Some(snapshot) = poll.snapshot {
-            (self.tree, self.index) =
-                (Store::from_value(Node::from(snapshot)), Some(poll.commit_index));
+            (self.tree, self.index) = (Store::from_value(Node::from(snapshot)), Some(poll.commit_index));
             self.check();
         }
         for entry in poll.log {
@@ -54,10 +53,14 @@ impl LogObserver {
     fn check(&mut self) {
         for log in LOGS {
             let at = |part, rest| {
-                self.tree.get(&format!("{}/{rest}", log_path(part, log.id))).map(Value::from)
+                self.tree
+                    .get(&format!("{}/{rest}", log_path(part, log.id)))
+                    .map(Value::from)
             };
             let number = |part, rest| at(part, rest).and_then(|value| value.as_u64());
-            let Some(term) = number("Plan", "currentTerm/term") else { continue };
+            let Some(term) = number("Plan", "currentTerm/term") else {
+                continue;
+            };
             let generation = number("Plan", "participantsConfig/generation").unwrap();
 
             let before = self.latest.insert(log.id, (term, generation)).unwrap_or_default();
@@ -88,17 +91,15 @@ impl LogObserver {
 pub fn states(cluster: &Cluster) -> Vec<Value> {
     let agency = cluster.agency().unwrap();
     let agents = cluster.servers_with(Role::Agent).unwrap();
-    agents.iter().map(|agent| agency.state(agent.id.as_deref()).unwrap()).collect()
+    agents
+        .iter()
+        .map(|agent| agency.state(agent.id.as_deref()).unwrap())
+        .collect()
 }
 
 /// Returns all that is wrong with a cluster that has recovered, whose agents have these `states`. After `has_lost_data`, a log without
 /// `waitForSync` may have lost entries.
-pub fn violations(
-    cluster: &Cluster,
-    states: &[Value],
-    workload: &Workload,
-    has_lost_data: bool,
-) -> Vec<String> {
+pub fn violations(cluster: &Cluster, states: &[Value], workload: &Workload, has_lost_data: bool) -> Vec<String> {
     let begin = workload.history.now();
     let tree = cluster.agency().unwrap().read(&["/faults", APPLIED]).unwrap();
     record_read(&workload.history, 0, &tree, begin);
@@ -107,8 +108,9 @@ pub fn violations(
 
     let (whole_log, events) = renumber(tree.pointer(APPLIED).and_then(Value::as_array), events);
     violations.extend(audit::violations(&whole_log, &events));
-    violations
-        .extend(linearizability::violations(&audit::with_known_outcomes(&whole_log, &events)));
+    violations.extend(linearizability::violations(&audit::with_known_outcomes(
+        &whole_log, &events,
+    )));
     if !events
         .iter()
         .any(|event| event.id.is_some() && matches!(event.outcome, Outcome::Applied(_)))
@@ -119,7 +121,9 @@ pub fn violations(
     violations.extend(documents::violations(cluster, &workload.documents.lock().unwrap()));
     violations.append(&mut workload.observer.lock().unwrap().violations);
     let acknowledged = workload.acknowledged.lock().unwrap();
-    let durable = acknowledged.iter().filter(|entry| entry.log.wait_for_sync || !has_lost_data);
+    let durable = acknowledged
+        .iter()
+        .filter(|entry| entry.log.wait_for_sync || !has_lost_data);
     violations.extend(durable.filter_map(|entry| loss(cluster, entry)).take(3));
     violations
 }
@@ -130,8 +134,9 @@ fn renumber(applied: Option<&Vec<Value>>, mut events: Vec<Event>) -> ([Value; 1]
     let entry = |(id, index): (&Value, u64)| json!({ "_key": index.to_string(), "term": 1, "clientId": id });
 
     for event in events.iter_mut().filter(|event| event.index.is_some()) {
-        event.index =
-            numbered().find(|(id, _)| id.as_str() == event.id.as_deref()).map(|(_, index)| index);
+        event.index = numbered()
+            .find(|(id, _)| id.as_str() == event.id.as_deref())
+            .map(|(_, index)| index);
     }
     ([json!({ "log": numbered().map(entry).collect::<Value>() })], events)
 }
@@ -139,10 +144,8 @@ fn renumber(applied: Option<&Vec<Value>>, mut events: Vec<Event>) -> ([Value; 1]
 fn loss(cluster: &Cluster, Acknowledged { log, index, payload }: &Acknowledged) -> Option<String> {
     let path = format!("/_db/{DATABASE}/_api/log/{}/entry/{index}", log.id);
     let response = cluster.request("coordinator1", "GET", &path, None, REQUEST_TIMEOUT);
-    let found: Value =
-        response.map_or(Value::Null, |response| serde_json::from_slice(&response.body).unwrap());
-    (found["result"]["payload"] != *payload)
-        .then(|| format!("entry {index} of log {} was {payload}: {found}", log.id))
+    let found: Value = response.map_or(Value::Null, |response| serde_json::from_slice(&response.body).unwrap());
+    (found["result"]["payload"] != *payload).then(|| format!("entry {index} of log {} was {payload}: {found}", log.id))
 }
 
 /// Returns what is still wrong after the time for a recovery.
@@ -159,24 +162,21 @@ pub fn wait_recovered(cluster: &Cluster) -> Option<String> {
 fn remaining_problem(tree: &Value) -> Option<String> {
     let at = |path: &str| tree.pointer(path).unwrap_or(&Value::Null);
 
-    if let Some((id, health)) =
-        members(at("/arango/Supervision/Health")).find(|(_, health)| health["Status"] != "GOOD")
+    if let Some((id, health)) = members(at("/arango/Supervision/Health")).find(|(_, health)| health["Status"] != "GOOD")
     {
         return Some(format!("{id} is {health}"));
     }
-    if let Some((_, job)) =
-        members(at("/arango/Target/ToDo")).chain(members(at("/arango/Target/Pending"))).next()
+    if let Some((_, job)) = members(at("/arango/Target/ToDo"))
+        .chain(members(at("/arango/Target/Pending")))
+        .next()
     {
         return Some(format!("the job {job} has not ended"));
     }
 
-    let collections = |database| {
-        members(&at("/arango/Plan/Collections")[database]).map(move |entry| (database, entry))
-    };
+    let collections = |database| members(&at("/arango/Plan/Collections")[database]).map(move |entry| (database, entry));
     for (database, (id, collection)) in DATABASES.into_iter().flat_map(collections) {
         for (shard, planned) in members(&collection["shards"]) {
-            let current =
-                at(&format!("/arango/Current/Collections/{database}/{id}/{shard}/servers"));
+            let current = at(&format!("/arango/Current/Collections/{database}/{id}/{shard}/servers"));
             if current[0] != planned[0] || server_set(current) != server_set(planned) {
                 return Some(format!("{shard} is planned on {planned}, and is on {current}"));
             }
@@ -184,15 +184,17 @@ fn remaining_problem(tree: &Value) -> Option<String> {
     }
 
     LOGS.iter().find_map(|log| {
-        let [target, plan, current] =
-            ["Target", "Plan", "Current"].map(|part| at(&log_path(part, log.id)));
-        (!has_converged(target, plan, current))
-            .then(|| format!("target {target}\nplan {plan}\ncurrent {current}"))
+        let [target, plan, current] = ["Target", "Plan", "Current"].map(|part| at(&log_path(part, log.id)));
+        (!has_converged(target, plan, current)).then(|| format!("target {target}\nplan {plan}\ncurrent {current}"))
     })
 }
 
 fn server_set(list: &Value) -> BTreeSet<&str> {
-    list.as_array().into_iter().flatten().filter_map(Value::as_str).collect()
+    list.as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str)
+        .collect()
 }
 
 fn has_converged(target: &Value, plan: &Value, current: &Value) -> bool {
@@ -205,10 +207,11 @@ fn has_converged(target: &Value, plan: &Value, current: &Value) -> bool {
     current["supervision"]["targetVersion"] == target["version"]
         && current["leader"]["term"] == term["term"]
         && current["leader"]["leadershipEstablished"] == true
-        && target.get("leader").is_none_or(|leader| *leader == term["leader"]["serverId"])
+        && target
+            .get("leader")
+            .is_none_or(|leader| *leader == term["leader"]["serverId"])
         && members(participants).count() == members(&target["participants"]).count()
-        && members(&target["participants"])
-            .all(|(id, _)| participants.get(id).is_some() && is_operational(id))
+        && members(&target["participants"]).all(|(id, _)| participants.get(id).is_some() && is_operational(id))
 }
 
 fn members(value: &Value) -> impl Iterator<Item = (&String, &Value)> {

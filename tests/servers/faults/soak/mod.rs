@@ -54,8 +54,7 @@ fn run(seed: u64) -> Result<Value, String> {
     let mut settings = EmulatorSettings::default();
     if random.random_bool(0.3) {
         // agents that were away need a snapshot
-        settings.configure_agent =
-            Arc::new(|agent| agent.compaction = CompactionRule { step: 40, keep: 60 });
+        settings.configure_agent = Arc::new(|agent| agent.compaction = CompactionRule { step: 40, keep: 60 });
     }
     let cluster = Cluster::launch_with(options, settings).map_err(|error| error.to_string())?;
 
@@ -73,7 +72,12 @@ fn run(seed: u64) -> Result<Value, String> {
     // followers learn of the last commit
     cluster.deadline().sleep(Duration::from_secs(1)).unwrap();
     let mut states = invariants::states(&cluster);
-    violations.extend(invariants::violations(&cluster, &states, &workload, nemesis.has_lost_data));
+    violations.extend(invariants::violations(
+        &cluster,
+        &states,
+        &workload,
+        nemesis.has_lost_data,
+    ));
     violations.extend(cluster.crashes().iter().map(|crash| format!("{crash}: {}", crash.log)));
     if !violations.is_empty() {
         return Err(format!(
@@ -89,9 +93,7 @@ fn run(seed: u64) -> Result<Value, String> {
 fn nothing_acknowledged_is_lost_and_the_cluster_recovers() {
     for seed in seeds::fixed(DEFAULT_ROUNDS) {
         if let Err(violations) = run(seed) {
-            panic!(
-                "{violations}\n\nAGENCYSH_FAULTS_SEED={seed} AGENCYSH_FAULTS_ROUNDS=1 repeats this"
-            );
+            panic!("{violations}\n\nAGENCYSH_FAULTS_SEED={seed} AGENCYSH_FAULTS_ROUNDS=1 repeats this");
         }
     }
 }

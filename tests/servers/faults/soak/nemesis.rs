@@ -27,7 +27,12 @@ pub struct Nemesis<'a> {
 
 impl<'a> Nemesis<'a> {
     pub fn new(cluster: &'a Cluster, random: StdRng) -> Self {
-        Self { cluster, random, has_lost_data: false, journal: Vec::new() }
+        Self {
+            cluster,
+            random,
+            has_lost_data: false,
+            journal: Vec::new(),
+        }
     }
 
     pub fn step(&mut self) {
@@ -48,8 +53,7 @@ impl<'a> Nemesis<'a> {
                 self.inject(Fault::Delay { server, delay });
             }
             8 => {
-                let (server, probability) =
-                    (self.victim().name, self.random.random_range(0.05..0.6));
+                let (server, probability) = (self.victim().name, self.random.random_range(0.05..0.6));
                 self.inject(Fault::LoseResponses { server, probability });
             }
             9..12 => self.inject(Fault::Heal),
@@ -81,7 +85,10 @@ impl<'a> Nemesis<'a> {
     fn victim(&mut self) -> Server {
         let agency = self.cluster.agency().unwrap().with_timeout(Duration::from_millis(50));
         let leader = match self.random.random_range(0..5) {
-            0 => agency.leader_and_term().ok().and_then(|(leader, _)| Some(json!(leader?.id))),
+            0 => agency
+                .leader_and_term()
+                .ok()
+                .and_then(|(leader, _)| Some(json!(leader?.id))),
             1 => {
                 let log = log_path("Plan", LOGS.choose(&mut self.random).unwrap().id);
                 agency.get(&format!("{log}/currentTerm/leader/serverId")).ok().flatten()
@@ -103,17 +110,19 @@ impl<'a> Nemesis<'a> {
 
         let (collection, shards) = documents::planned(&collections, database)?;
         let (shard, servers) = shards.choose(&mut self.random)?;
-        Some(
-            json!({ "database": database, "collection": collection, "shard": shard, "servers": servers }),
-        )
+        Some(json!({ "database": database, "collection": collection, "shard": shard, "servers": servers }))
     }
 
     /// Asks for the move of a replica to any server, which may well be refused.
     fn move_shard(&mut self) {
         let Some(mut job) = self.any_shard() else { return };
         let dbservers = self.cluster.servers_with(Role::DbServer).unwrap();
-        job["fromServer"] =
-            job["servers"].as_array().unwrap().choose(&mut self.random).unwrap().clone();
+        job["fromServer"] = job["servers"]
+            .as_array()
+            .unwrap()
+            .choose(&mut self.random)
+            .unwrap()
+            .clone();
         job["toServer"] = json!(dbservers.choose(&mut self.random).unwrap().id);
 
         let response = self.cluster.request(
@@ -123,14 +132,19 @@ impl<'a> Nemesis<'a> {
             Some(&job),
             EDIT_TIMEOUT,
         );
-        self.note(format!("move {job}: {:?}", response.ok().map(|response| response.status)));
+        self.note(format!(
+            "move {job}: {:?}",
+            response.ok().map(|response| response.status)
+        ));
     }
 
     /// Makes a follower fall behind at the next insert, until it restarts. Otherwise it would catch up too soon to be
     /// behind when its leader fails.
     fn hold_follower_back(&mut self) {
         let Some(shard) = self.any_shard() else { return };
-        let Some(follower) = shard["servers"][1].as_str() else { return };
+        let Some(follower) = shard["servers"][1].as_str() else {
+            return;
+        };
 
         for point in ["SynchronizeShard::disable", "LogicalCollection::insert"] {
             let response = self.cluster.request(
@@ -154,9 +168,10 @@ impl<'a> Nemesis<'a> {
 
     fn bring_back(&mut self) {
         let servers = self.cluster.servers().unwrap();
-        let down: Vec<&Server> =
-            servers.iter().filter(|server| server.state != State::Running).collect();
-        let Some(server) = down.choose(&mut self.random) else { return };
+        let down: Vec<&Server> = servers.iter().filter(|server| server.state != State::Running).collect();
+        let Some(server) = down.choose(&mut self.random) else {
+            return;
+        };
 
         // a member starts only when it reaches a working agency
         if server.role != Role::Agent && server.state == State::Stopped {
@@ -202,10 +217,7 @@ impl<'a> Nemesis<'a> {
                 let term = entry["currentTerm"]["term"].as_u64().unwrap();
                 entry["currentTerm"] = json!({ "term": term + 1 });
             }
-            1 => {
-                entry["leader"] =
-                    json!(ids.iter().find(|id| entry["participants"].get(id).is_some()))
-            }
+            1 => entry["leader"] = json!(ids.iter().find(|id| entry["participants"].get(id).is_some())),
             2 => {
                 entry.as_object_mut().unwrap().remove("leader");
                 entry["participants"] = ids[..3].iter().map(|id| (id.clone(), json!({}))).collect();
@@ -225,11 +237,19 @@ impl<'a> Nemesis<'a> {
             }
             Ok::<_, agencysh::client::ClientError>(Some(entry))
         });
-        self.note(format!("edit {choice} of log {}, acknowledged: {}", log.id, result.is_ok()));
+        self.note(format!(
+            "edit {choice} of log {}, acknowledged: {}",
+            log.id,
+            result.is_ok()
+        ));
     }
 
     fn act(&mut self, server: &Server, action: &Action) {
-        self.note(format!("{action:?} {} ({})", server.name, server.id.as_deref().unwrap()));
+        self.note(format!(
+            "{action:?} {} ({})",
+            server.name,
+            server.id.as_deref().unwrap()
+        ));
         if let Err(error) = self.cluster.act(&server.name, action) {
             panic!("seed {:?}: {error}\n{}", self.cluster.seed(), self.journal.join("\n"));
         }

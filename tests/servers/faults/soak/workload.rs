@@ -4,9 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::client::{
-    AsyncAgencyClient, AsyncTransport, ClientOptions, Outcome as WriteOutcome, Transaction,
-};
+use agencysh::client::{AsyncAgencyClient, AsyncTransport, ClientOptions, Outcome as WriteOutcome, Transaction};
 use agencysh::cluster::{Cluster, Role};
 use agencysh::emulator::environment::Simulation;
 use agencysh::http::{Endpoint, Request};
@@ -29,19 +27,38 @@ pub struct Log {
     pub wait_for_sync: bool,
 }
 
-pub const LOGS: [Log; 2] =
-    [Log { id: 1001, wait_for_sync: true }, Log { id: 1002, wait_for_sync: false }];
+pub const LOGS: [Log; 2] = [
+    Log {
+        id: 1001,
+        wait_for_sync: true,
+    },
+    Log {
+        id: 1002,
+        wait_for_sync: false,
+    },
+];
 
 /// Few keys, so that a stale read is likely to show.
-pub const KEYS: [Key; 2] =
-    [Key { kind: KeyKind::Counter, number: 0 }, Key { kind: KeyKind::Register, number: 0 }];
+pub const KEYS: [Key; 2] = [
+    Key {
+        kind: KeyKind::Counter,
+        number: 0,
+    },
+    Key {
+        kind: KeyKind::Register,
+        number: 0,
+    },
+];
 
 /// Each write adds its client id to this list, which survives the compaction of the log.
 pub const APPLIED: &str = "/applied";
 
 /// Timeouts of the agency's writers: the short ones give up during an election, and try another agent next time.
-const WRITER_TIMEOUTS: [Duration; 3] =
-    [Duration::from_millis(150), Duration::from_millis(600), Duration::from_secs(8)];
+const WRITER_TIMEOUTS: [Duration; 3] = [
+    Duration::from_millis(150),
+    Duration::from_millis(600),
+    Duration::from_secs(8),
+];
 
 /// Timeout of other requests.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
@@ -73,8 +90,7 @@ impl Workload {
         create_logs(cluster);
         documents::create_collections(cluster, &mut seeds::rng(seed, 1000));
 
-        let (workload, simulation) =
-            (Arc::<Self>::default(), Simulation::of(cluster.deadline()).unwrap());
+        let (workload, simulation) = (Arc::<Self>::default(), Simulation::of(cluster.deadline()).unwrap());
         let agents = cluster.agent_urls().unwrap();
         let connect = |timeout| {
             let endpoints = agents.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
@@ -108,11 +124,7 @@ impl Workload {
             simulation.spawn(client().insert(simulation.transport(), coordinator.clone(), log));
         }
         for database in DATABASES {
-            simulation.spawn(client().write_documents(
-                simulation.transport(),
-                coordinator.clone(),
-                database,
-            ));
+            simulation.spawn(client().write_documents(simulation.transport(), coordinator.clone(), database));
         }
         simulation.spawn(observe(Arc::clone(&workload), connect(REQUEST_TIMEOUT)));
         workload
@@ -136,8 +148,10 @@ fn create_logs(cluster: &Cluster) {
 
     let dbservers = cluster.servers_with(Role::DbServer).unwrap();
     for (log, servers) in LOGS.iter().zip(dbservers.windows(3)) {
-        let participants: Value =
-            servers.iter().map(|server| (server.id.clone().unwrap(), json!({}))).collect();
+        let participants: Value = servers
+            .iter()
+            .map(|server| (server.id.clone().unwrap(), json!({})))
+            .collect();
         let target = json!({
             "id": log.id, "version": 1, "participants": participants,
             "config": { "writeConcern": 2, "softWriteConcern": 2, "waitForSync": log.wait_for_sync },
@@ -189,7 +203,13 @@ impl Client {
             unique += 1;
             let (key, operation) = match self.random.random_range(0..4) {
                 0 => (KEYS[1], Operation::Set(unique)),
-                1 => (KEYS[1], Operation::Swap { old: known.clone(), new: unique }),
+                1 => (
+                    KEYS[1],
+                    Operation::Swap {
+                        old: known.clone(),
+                        new: unique,
+                    },
+                ),
                 _ => (KEYS[0], Operation::Increment),
             };
             let mut transaction = Transaction::single(&key.path(), request(&operation));
@@ -201,12 +221,11 @@ impl Client {
             transaction.operations[APPLIED] = json!({ "op": "push", "new": id });
 
             let begin = self.workload.history.now();
-            let (outcome, index) =
-                match agency.write(&[transaction]).await.map(|result| result.outcome(0)) {
-                    Ok(WriteOutcome::Applied { index }) => (Outcome::Applied(None), Some(index)),
-                    Ok(_) => (Outcome::PreconditionFailed, None),
-                    Err(error) => (result_of(&error).outcome, None),
-                };
+            let (outcome, index) = match agency.write(&[transaction]).await.map(|result| result.outcome(0)) {
+                Ok(WriteOutcome::Applied { index }) => (Outcome::Applied(None), Some(index)),
+                Ok(_) => (Outcome::PreconditionFailed, None),
+                Err(error) => (result_of(&error).outcome, None),
+            };
             if key == KEYS[1] && index.is_some() {
                 known = Content::Number(unique);
             }
@@ -228,8 +247,7 @@ impl Client {
     /// Asks one agent, also after it has lost its leadership, which a client would soon leave.
     async fn read_agent(mut self, network: Arc<dyn AsyncTransport>, agent: String) {
         while self.pause().await {
-            let read =
-                Request::new("POST", format!("{agent}/_api/agency/read")).body(r#"[["/faults"]]"#);
+            let read = Request::new("POST", format!("{agent}/_api/agency/read")).body(r#"[["/faults"]]"#);
             let begin = self.workload.history.now();
             let response = network.send(read.timeout(REQUEST_TIMEOUT)).await;
 
@@ -240,19 +258,20 @@ impl Client {
     }
 
     /// Inserts documents, and removes some of them later.
-    async fn write_documents(
-        mut self,
-        network: Arc<dyn AsyncTransport>,
-        coordinator: String,
-        database: &'static str,
-    ) {
+    async fn write_documents(mut self, network: Arc<dyn AsyncTransport>, coordinator: String, database: &'static str) {
         let url = format!("{coordinator}/_db/{database}/_api/document/{COLLECTION}");
         let mut count = 0;
         while self.pause().await {
             count += 1;
             let is_insert = self.random.random_bool(0.8);
-            let key =
-                format!("k{}", if is_insert { count } else { self.random.random_range(0..count) });
+            let key = format!(
+                "k{}",
+                if is_insert {
+                    count
+                } else {
+                    self.random.random_range(0..count)
+                }
+            );
             let (request, status) = if is_insert {
                 (Request::new("POST", &url).body(json!({ "_key": key }).to_string()), 201)
             } else {
@@ -261,7 +280,11 @@ impl Client {
 
             self.workload.documents.lock().unwrap().remove(&(database, key.clone()));
             if body_of(network.send(request.timeout(REQUEST_TIMEOUT)).await, status).is_some() {
-                self.workload.documents.lock().unwrap().insert((database, key), is_insert);
+                self.workload
+                    .documents
+                    .lock()
+                    .unwrap()
+                    .insert((database, key), is_insert);
             }
         }
     }
@@ -275,16 +298,17 @@ impl Client {
                 "POST",
                 format!("{coordinator}/_db/{DATABASE}/_api/log/{}/insert", log.id),
             );
-            let response =
-                network.send(insert.body(payload.to_string()).timeout(REQUEST_TIMEOUT)).await;
+            let response = network
+                .send(insert.body(payload.to_string()).timeout(REQUEST_TIMEOUT))
+                .await;
 
             if let Some(body) = body_of(response, 201) {
                 let index = body["result"]["index"].as_u64().unwrap();
-                self.workload.acknowledged.lock().unwrap().push(Acknowledged {
-                    log,
-                    index,
-                    payload,
-                });
+                self.workload
+                    .acknowledged
+                    .lock()
+                    .unwrap()
+                    .push(Acknowledged { log, index, payload });
             }
         }
     }

@@ -82,7 +82,10 @@ pub(super) fn run(tree: &Json, transaction: &Json) -> (Verdict, Json) {
     if elements.len() > 3 {
         return same(Verdict::OperationFailed);
     }
-    if operations.keys().any(|key| key.find(".agency").is_some_and(|offset| offset <= 1)) {
+    if operations
+        .keys()
+        .any(|key| key.find(".agency").is_some_and(|offset| offset <= 1))
+    {
         return same(Verdict::Forbidden);
     }
     match elements.get(1).map(Json::as_object) {
@@ -136,7 +139,11 @@ fn has_slash(value: &Json) -> bool {
 }
 
 fn stored(value: &Json) -> Result<Change, Failure> {
-    if has_slash(value) { Err(Failure::Structural) } else { Ok(Change::Becomes(value.clone())) }
+    if has_slash(value) {
+        Err(Failure::Structural)
+    } else {
+        Ok(Change::Becomes(value.clone()))
+    }
 }
 
 /// The table of operators.
@@ -171,7 +178,10 @@ fn change(node: Option<&Json>, operation: &Json) -> Result<Change, Failure> {
         "shift" => array(elements.into_iter().skip(1).collect()),
         "push-queue" => {
             elements.push(required("new")?.clone());
-            let len = required("len")?.as_f64().filter(|len| *len >= 0.0).ok_or(Failure::Failed)?;
+            let len = required("len")?
+                .as_f64()
+                .filter(|len| *len >= 0.0)
+                .ok_or(Failure::Failed)?;
             while elements.len() as f64 > len.trunc() {
                 elements.remove(0);
             }
@@ -204,7 +214,11 @@ fn change(node: Option<&Json>, operation: &Json) -> Result<Change, Failure> {
         }
         "read-lock" | "read-unlock" | "write-lock" | "write-unlock" => {
             let by = required("by")?;
-            if by.is_string() { locked(op, by, node) } else { Err(Failure::Failed) }
+            if by.is_string() {
+                locked(op, by, node)
+            } else {
+                Err(Failure::Failed)
+            }
         }
         _ => Err(Failure::Failed),
     }
@@ -223,7 +237,11 @@ fn locked(op: &str, by: &Json, node: Option<&Json>) -> Result<Change, Failure> {
         }
         ("read-unlock", Some(Json::Array(readers))) if readers.contains(by) => {
             let rest: Vec<Json> = readers.iter().filter(|reader| *reader != by).cloned().collect();
-            Ok(if rest.is_empty() { Change::Removed } else { Change::Becomes(Json::Array(rest)) })
+            Ok(if rest.is_empty() {
+                Change::Removed
+            } else {
+                Change::Becomes(Json::Array(rest))
+            })
         }
         ("write-lock", _) if free => Ok(Change::Becomes(by.clone())),
         ("write-unlock", None) => Ok(Change::Nothing),
@@ -252,7 +270,10 @@ fn truncated(number: &Number) -> Option<i128> {
 }
 
 fn integer(number: &Number) -> Option<i128> {
-    number.as_i64().map(i128::from).or_else(|| number.as_u64().map(i128::from))
+    number
+        .as_i64()
+        .map(i128::from)
+        .or_else(|| number.as_u64().map(i128::from))
 }
 
 /// Returns whether the arguments of a condition are valid.
@@ -317,12 +338,11 @@ fn equal(a: &Json, b: &Json) -> bool {
             (Some(a), Some(b)) => a == b,
             _ => a.as_f64() == b.as_f64(),
         },
-        (Json::Array(a), Json::Array(b)) => {
-            a.len() == b.len() && (0..a.len()).all(|i| equal(&a[i], &b[i]))
-        }
+        (Json::Array(a), Json::Array(b)) => a.len() == b.len() && (0..a.len()).all(|i| equal(&a[i], &b[i])),
         (Json::Object(a), Json::Object(b)) => {
             let all = |a: &Map<String, Json>, b: &Map<String, Json>| {
-                a.iter().all(|(key, value)| b.get(key).is_some_and(|other| equal(value, other)))
+                a.iter()
+                    .all(|(key, value)| b.get(key).is_some_and(|other| equal(value, other)))
             };
             all(a, b) && all(b, a)
         }
@@ -342,12 +362,12 @@ fn same_element(a: &Json, b: &Json) -> bool {
                 double.is_some_and(|d| d.fract() == 0.0 && d.abs() < 1e30 && d as i128 == whole)
             }
         },
-        (Json::Array(a), Json::Array(b)) => (0..a.len().max(b.len())).all(|i| {
-            same_element(a.get(i).unwrap_or(&Json::Null), b.get(i).unwrap_or(&Json::Null))
-        }),
-        (Json::Object(a), Json::Object(b)) => {
-            a.keys().chain(b.keys()).all(|key| same_element(member(a, key), member(b, key)))
-        }
+        (Json::Array(a), Json::Array(b)) => (0..a.len().max(b.len()))
+            .all(|i| same_element(a.get(i).unwrap_or(&Json::Null), b.get(i).unwrap_or(&Json::Null))),
+        (Json::Object(a), Json::Object(b)) => a
+            .keys()
+            .chain(b.keys())
+            .all(|key| same_element(member(a, key), member(b, key))),
         _ => a == b,
     }
 }

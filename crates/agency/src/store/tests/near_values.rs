@@ -24,14 +24,17 @@ fn near_values() -> Vec<Json> {
 
 /// The values of one type, and a few others.
 fn arguments(kind: fn(&Json) -> bool) -> Vec<Json> {
-    let chosen =
-        |(position, value): (usize, Json)| (kind(&value) || position % 9 == 0).then_some(value);
+    let chosen = |(position, value): (usize, Json)| (kind(&value) || position % 9 == 0).then_some(value);
     near_values().into_iter().enumerate().filter_map(chosen).collect()
 }
 
 /// Trees with each of the values at `v`, and an empty one.
 fn nodes() -> Vec<Json> {
-    near_values().iter().map(|value| json!({ "v": value })).chain([json!({})]).collect()
+    near_values()
+        .iter()
+        .map(|value| json!({ "v": value }))
+        .chain([json!({})])
+        .collect()
 }
 
 /// Trees with each of the values in an array at `v`.
@@ -130,8 +133,11 @@ fn plain_values_and_names_of_operators_do_what_the_model_does() {
 fn conditions_agree(trees: &[Json], operators: &[&str], kind: fn(&Json) -> bool) {
     for value in arguments(kind) {
         for operator in operators {
-            let condition =
-                if operator.is_empty() { value.clone() } else { json!({ *operator: value }) };
+            let condition = if operator.is_empty() {
+                value.clone()
+            } else {
+                json!({ *operator: value })
+            };
             let condition = json!({ "v": condition });
             let preconditions = Value::from(condition.clone());
             let preconditions = preconditions.as_object().unwrap();

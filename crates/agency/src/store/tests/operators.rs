@@ -6,7 +6,14 @@ use super::{after, becomes, fails, rejects};
 
 /// One node of each type but array.
 fn other_nodes() -> [Json; 6] {
-    [json!("s"), json!(12), json!(true), json!(null), json!({}), json!({"a": 1})]
+    [
+        json!("s"),
+        json!(12),
+        json!(true),
+        json!(null),
+        json!({}),
+        json!({"a": 1}),
+    ]
 }
 
 #[test]
@@ -55,9 +62,17 @@ fn w44_every_operator_works_on_the_root() {
         (json!({}), json!({"op": "prepend", "new": 2}), json!([2])),
         (json!([1, 2]), json!({"op": "pop"}), json!([1])),
         (json!([1, 2]), json!({"op": "shift"}), json!([2])),
-        (json!([1, 2]), json!({"op": "push-queue", "new": 3, "len": 2}), json!([2, 3])),
+        (
+            json!([1, 2]),
+            json!({"op": "push-queue", "new": 3, "len": 2}),
+            json!([2, 3]),
+        ),
         (json!([1, 2]), json!({"op": "erase", "val": 1}), json!([2])),
-        (json!([1, 2]), json!({"op": "replace", "val": 1, "new": 9}), json!([9, 2])),
+        (
+            json!([1, 2]),
+            json!({"op": "replace", "val": 1, "new": 9}),
+            json!([9, 2]),
+        ),
         (json!(4), json!({"op": "increment"}), json!(5)),
         (json!(4), json!({"op": "decrement"}), json!(3)),
         (json!({}), json!({"op": "write-lock", "by": "a"}), json!("a")),
@@ -115,10 +130,18 @@ fn w46_step_is_honoured_and_delta_ignored() {
 fn w47_push_and_prepend_on_every_kind_of_node() {
     for node in [None].into_iter().chain(other_nodes().map(Some)) {
         becomes(node.clone(), &json!({"op": "push", "new": [1]}), Some(json!([[1]])));
-        becomes(node, &json!({"op": "prepend", "new": {"a": 1}}), Some(json!([{"a": 1}])));
+        becomes(
+            node,
+            &json!({"op": "prepend", "new": {"a": 1}}),
+            Some(json!([{"a": 1}])),
+        );
     }
     becomes(Some(json!([1])), &json!({"op": "push", "new": 2}), Some(json!([1, 2])));
-    becomes(Some(json!([1])), &json!({"op": "prepend", "new": null}), Some(json!([null, 1])));
+    becomes(
+        Some(json!([1])),
+        &json!({"op": "prepend", "new": null}),
+        Some(json!([null, 1])),
+    );
     for op in ["push", "prepend"] {
         rejects(Some(json!([1])), &json!({"op": op}));
         rejects(None, &json!({"op": op}));
@@ -142,7 +165,11 @@ fn w49_erase_by_value_removes_all_occurrences() {
     let erase = |value: Json| json!({"op": "erase", "val": value});
     becomes(Some(json!([1, 2, 1.0, "1"])), &erase(json!(1)), Some(json!([2, "1"])));
     becomes(Some(json!([[1], [1, null]])), &erase(json!([1])), Some(json!([])));
-    becomes(Some(json!([{"a": 1, "b": 2}])), &erase(json!({"b": 2, "a": 1})), Some(json!([])));
+    becomes(
+        Some(json!([{"a": 1, "b": 2}])),
+        &erase(json!({"b": 2, "a": 1})),
+        Some(json!([])),
+    );
     becomes(Some(json!([1])), &erase(json!(7)), Some(json!([1])));
     for node in other_nodes() {
         becomes(Some(node), &erase(json!(1)), Some(json!([])));
@@ -176,7 +203,11 @@ fn w51_erase_with_both_or_neither_argument_fails_unless_the_node_is_missing() {
 #[test]
 fn w52_replace_replaces_all_occurrences() {
     let replace = |val: Json, new: Json| json!({"op": "replace", "val": val, "new": new});
-    becomes(Some(json!([1, 2, 1.0])), &replace(json!(1), json!([9])), Some(json!([[9], 2, [9]])));
+    becomes(
+        Some(json!([1, 2, 1.0])),
+        &replace(json!(1), json!([9])),
+        Some(json!([[9], 2, [9]])),
+    );
     becomes(
         Some(json!([{"a": [1]}, 2])),
         &replace(json!({"a": [1]}), json!({"b": {}})),
@@ -243,7 +274,14 @@ fn w55_write_locks_are_exclusive() {
 
 #[test]
 fn w56_locks_fail_on_foreign_values_and_without_holder() {
-    for node in [json!(1), json!(null), json!({"a": 1}), json!([1]), json!(["a", 1]), json!(true)] {
+    for node in [
+        json!(1),
+        json!(null),
+        json!({"a": 1}),
+        json!([1]),
+        json!(["a", 1]),
+        json!(true),
+    ] {
         for op in ["read-lock", "write-lock", "write-unlock"] {
             rejects(Some(node.clone()), &json!({"op": op, "by": "b"}));
         }
@@ -252,12 +290,17 @@ fn w56_locks_fail_on_foreign_values_and_without_holder() {
     rejects(Some(json!([])), &json!({"op": "write-lock", "by": "a"}));
     rejects(Some(json!("a")), &json!({"op": "read-lock", "by": "b"}));
     for op in ["read-lock", "read-unlock", "write-lock", "write-unlock"] {
-        for operation in
-            [json!({"op": op}), json!({"op": op, "by": 1}), json!({"op": op, "by": null})]
-        {
+        for operation in [
+            json!({"op": op}),
+            json!({"op": op, "by": 1}),
+            json!({"op": op, "by": null}),
+        ] {
             rejects(None, &operation);
             rejects(Some(json!({})), &operation);
         }
     }
-    fails(&json!({}), &json!({"a": {"op": "write-lock", "by": "x"}, "b": {"op": "write-lock"}}));
+    fails(
+        &json!({}),
+        &json!({"a": {"op": "write-lock", "by": "x"}, "b": {"op": "write-lock"}}),
+    );
 }

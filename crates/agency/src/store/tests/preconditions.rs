@@ -26,7 +26,14 @@ fn table(operator: &str, rows: &[(Option<Json>, Json, bool)]) {
 
 #[test]
 fn p1_plain_scalars_and_arrays_are_compared() {
-    for value in [json!(1), json!("s"), json!(true), json!(null), json!([1, [2]]), json!([])] {
+    for value in [
+        json!(1),
+        json!("s"),
+        json!(true),
+        json!(null),
+        json!([1, [2]]),
+        json!([]),
+    ] {
         assert!(holds(Some(&value), &value), "{value}");
         assert!(!holds(Some(&json!("other")), &value), "{value}");
         assert!(!holds(None, &value), "{value}");
@@ -38,7 +45,11 @@ fn p2_old_compares_objects_in_any_key_order() {
     table(
         "old",
         &[
-            (Some(json!({"a": 1, "b": {"c": [1]}})), json!({"b": {"c": [1]}, "a": 1}), true),
+            (
+                Some(json!({"a": 1, "b": {"c": [1]}})),
+                json!({"b": {"c": [1]}, "a": 1}),
+                true,
+            ),
             (Some(json!({"a": 1})), json!({"a": 2}), false),
             (Some(json!({"a": 1})), json!({"a": 1, "b": 1}), false),
             (Some(json!(7)), json!(7), true),
@@ -67,8 +78,16 @@ fn p4_numbers_of_different_types_equal_and_strings_do_not() {
             (Some(json!(1.0)), json!(1), true),
             (Some(json!(1)), json!("1"), false),
             (Some(json!("1")), json!(1), false),
-            (Some(json!(9_007_199_254_740_993_i64)), json!(9_007_199_254_740_992.0), true),
-            (Some(json!(9_007_199_254_740_993_i64)), json!(9_007_199_254_740_992_i64), false),
+            (
+                Some(json!(9_007_199_254_740_993_i64)),
+                json!(9_007_199_254_740_992.0),
+                true,
+            ),
+            (
+                Some(json!(9_007_199_254_740_993_i64)),
+                json!(9_007_199_254_740_992_i64),
+                false,
+            ),
         ],
     );
 }
@@ -104,7 +123,10 @@ fn p7_old_empty_asks_for_presence() {
     for node in [json!(null), json!({}), json!([]), json!(1)] {
         table(
             "oldEmpty",
-            &[(Some(node.clone()), json!(true), false), (Some(node), json!(false), true)],
+            &[
+                (Some(node.clone()), json!(true), false),
+                (Some(node), json!(false), true),
+            ],
         );
     }
 }
@@ -185,7 +207,10 @@ fn p12_unknown_condition_keys_fail_and_an_empty_condition_holds() {
 #[test]
 fn p13_conditions_are_anded() {
     let node = json!([1, 2]);
-    assert!(holds(Some(&node), &json!({"isArray": true, "in": 1, "oldEmpty": false})));
+    assert!(holds(
+        Some(&node),
+        &json!({"isArray": true, "in": 1, "oldEmpty": false})
+    ));
     assert!(!holds(Some(&node), &json!({"isArray": true, "in": 3})));
     let tree = json!({"a": 1, "b": 2});
     let failing = |preconditions: Json| {
@@ -279,7 +304,12 @@ fn p17_preconditions_come_before_the_operations_of_their_transaction() {
     let (applied, tree) = outcome(&json!({"a": 1}), &transaction);
     assert!(matches!(applied, TransactionOutcome::Applied { .. }));
     let (again, tree) = outcome(&tree, &transaction);
-    assert_eq!(again, TransactionOutcome::PreconditionFailed { paths: vec!["a".to_owned()] });
+    assert_eq!(
+        again,
+        TransactionOutcome::PreconditionFailed {
+            paths: vec!["a".to_owned()]
+        }
+    );
     assert_eq!(tree, json!({"a": 2}));
 }
 

@@ -28,7 +28,11 @@ fn path() -> impl Strategy<Value = String> {
                 path.push_str(key);
                 path.push_str(slashes);
             }
-            if trailing { path } else { path.trim_end_matches('/').to_owned() }
+            if trailing {
+                path
+            } else {
+                path.trim_end_matches('/').to_owned()
+            }
         })
 }
 
@@ -56,7 +60,12 @@ fn scalar() -> impl Strategy<Value = Json> {
 
 fn object(value: impl Strategy<Value = Json>) -> impl Strategy<Value = Json> {
     vec((key(), value), 0..4).prop_map(|members| {
-        Json::Object(members.into_iter().map(|(key, value)| (key.to_owned(), value)).collect())
+        Json::Object(
+            members
+                .into_iter()
+                .map(|(key, value)| (key.to_owned(), value))
+                .collect(),
+        )
     })
 }
 
@@ -81,8 +90,10 @@ fn value() -> impl Strategy<Value = Json> {
 /// A tree, sometimes with an object near the size where its representation changes.
 fn tree() -> impl Strategy<Value = Json> {
     let wide = (object(value()), 60..68_usize).prop_map(|(mut tree, width)| {
-        tree["a"] =
-            (0..width).map(|i| (format!("k{i:02}"), json!(i))).collect::<Map<_, _>>().into();
+        tree["a"] = (0..width)
+            .map(|i| (format!("k{i:02}"), json!(i)))
+            .collect::<Map<_, _>>()
+            .into();
         tree
     });
     prop_oneof![8 => object(value()), 1 => wide, 1 => value()]
@@ -186,14 +197,12 @@ const OPERATORS: [&str; 12] = [
 ];
 
 fn condition() -> impl Strategy<Value = Condition> {
-    let flag = (select(vec!["oldEmpty", "isArray"]), any::<bool>())
-        .prop_map(|(operator, flag)| json!({ operator: flag }));
+    let flag =
+        (select(vec!["oldEmpty", "isArray"]), any::<bool>()).prop_map(|(operator, flag)| json!({ operator: flag }));
     let holder = (select(OPERATORS[7..11].to_vec()), select(vec!["a", "b", "c"]))
         .prop_map(|(operator, holder)| json!({ operator: holder }));
     let several = vec((select(OPERATORS.to_vec()), prop_oneof![value(), readers()]), 0..3)
-        .prop_map(|all| {
-            Json::Object(all.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
-        });
+        .prop_map(|all| Json::Object(all.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()));
     let given = prop_oneof![1 => scalar(), 2 => flag, 2 => holder, 3 => several];
     prop_oneof![
         1 => given.prop_map(Condition::Given),
@@ -210,7 +219,11 @@ impl Condition {
                 let node = model::node(tree, path).unwrap_or(json!({}));
                 let first = node.get(0).filter(|_| *element).cloned();
                 let argument = first.unwrap_or_else(|| model::visible(&node));
-                if operator.is_empty() { argument } else { json!({ *operator: argument }) }
+                if operator.is_empty() {
+                    argument
+                } else {
+                    json!({ *operator: argument })
+                }
             }
         }
     }
@@ -220,8 +233,8 @@ impl Condition {
 type Draft = (Vec<(String, Json)>, Vec<(String, Condition)>);
 
 fn draft() -> impl Strategy<Value = Draft> {
-    let conditions = prop_oneof![1 => Just(0), 1 => 0..3_usize]
-        .prop_flat_map(|length| vec((path(), condition()), length));
+    let conditions =
+        prop_oneof![1 => Just(0), 1 => 0..3_usize].prop_flat_map(|length| vec((path(), condition()), length));
     (vec((path(), operation()), 1..4), conditions)
 }
 
@@ -229,7 +242,10 @@ fn draft() -> impl Strategy<Value = Draft> {
 fn transaction((operations, conditions): &Draft, tree: &Json) -> Json {
     let mut used = Map::new();
     for (path, operation) in operations {
-        if !used.keys().any(|other| model::absolute_path(other) == model::absolute_path(path)) {
+        if !used
+            .keys()
+            .any(|other| model::absolute_path(other) == model::absolute_path(path))
+        {
             used.insert(path.clone(), operation.clone());
         }
     }

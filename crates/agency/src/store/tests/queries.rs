@@ -38,7 +38,11 @@ fn r4_the_existing_prefix_of_a_missing_path_appears() {
 
 #[test]
 fn r5_a_path_through_a_scalar_or_array_shows_an_empty_object() {
-    reads(&json!({"a": {"b": {"c": 1}}}), &["/a/b/c/d"], &json!({"a": {"b": {"c": {}}}}));
+    reads(
+        &json!({"a": {"b": {"c": 1}}}),
+        &["/a/b/c/d"],
+        &json!({"a": {"b": {"c": {}}}}),
+    );
     reads(&json!({"x": 12}), &["/x/y"], &json!({"x": {}}));
     reads(&json!({"x": [{"y": 1}]}), &["/x/y", "/x/0"], &json!({"x": {}}));
 }
@@ -81,7 +85,11 @@ fn r12_hidden_keys_are_omitted_unless_a_path_names_one() {
     reads(&tree, &["/a/b"], &json!({"a": {"b": {"c": 3}}}));
     reads(&tree, &["/.agency"], &json!({".agency": {"term": 1}}));
     reads(&tree, &[".agency", "a"], &tree);
-    reads(&tree, &["/a", "/a/.nope"], &json!({"a": {".h": 1, "b": {".i": 2, "c": 3}}}));
+    reads(
+        &tree,
+        &["/a", "/a/.nope"],
+        &json!({"a": {".h": 1, "b": {".i": 2, "c": 3}}}),
+    );
     reads(&json!({"a": {".h": 1}}), &["a"], &json!({"a": {}}));
 }
 

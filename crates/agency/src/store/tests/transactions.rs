@@ -24,7 +24,10 @@ fn w1_transactions_have_one_to_three_elements() {
         let operations = json!({"a": 1}).into();
         assert_eq!(
             outcome,
-            TransactionOutcome::Applied { operations, client_id: id.map(Into::into) }
+            TransactionOutcome::Applied {
+                operations,
+                client_id: id.map(Into::into)
+            }
         );
         assert_eq!(tree, json!({"a": 1, "k": 1}));
     }
@@ -33,8 +36,7 @@ fn w1_transactions_have_one_to_three_elements() {
 #[test]
 fn w4_an_element_that_is_no_array_is_a_syntax_error() {
     for transaction in [json!({"a": 1}), json!("x"), json!(null), json!(7)] {
-        let message =
-            "Transaction syntax is [{<operations>}, {<preconditions>}, \"clientId\"]".to_owned();
+        let message = "Transaction syntax is [{<operations>}, {<preconditions>}, \"clientId\"]".to_owned();
         assert_eq!(rejected(&transaction), TransactionOutcome::Malformed { message });
     }
 }
@@ -48,9 +50,15 @@ fn w5_malformed_transactions() {
             "{transaction}: {outcome:?}"
         );
     }
-    assert_eq!(rejected(&json!([{"a": 1}, {}, "id", 0])), TransactionOutcome::OperationFailed);
+    assert_eq!(
+        rejected(&json!([{"a": 1}, {}, "id", 0])),
+        TransactionOutcome::OperationFailed
+    );
     let message = "Expecting type String".to_owned();
-    assert_eq!(rejected(&json!([{"a": 1}, {}, 7])), TransactionOutcome::Malformed { message });
+    assert_eq!(
+        rejected(&json!([{"a": 1}, {}, 7])),
+        TransactionOutcome::Malformed { message }
+    );
 }
 
 #[test]
@@ -68,7 +76,10 @@ fn w6_no_operations_are_malformed_unless_a_precondition_fails() {
 
 #[test]
 fn w8_a_failed_operation_changes_nothing() {
-    assert_eq!(rejected(&json!([{"k": {"op": "set"}}, {}])), TransactionOutcome::OperationFailed);
+    assert_eq!(
+        rejected(&json!([{"k": {"op": "set"}}, {}])),
+        TransactionOutcome::OperationFailed
+    );
 }
 
 #[test]
@@ -86,7 +97,11 @@ fn w10_an_operator_name_that_is_no_string_is_structural() {
 #[test]
 fn w11_keys_of_the_agents_are_forbidden() {
     for path in [".agency", "/.agency", "/.agency/x", "x.agency", ".agencyfoo"] {
-        assert_eq!(rejected(&json!([{"a": 1, path: 1}])), TransactionOutcome::Forbidden, "{path}");
+        assert_eq!(
+            rejected(&json!([{"a": 1, path: 1}])),
+            TransactionOutcome::Forbidden,
+            "{path}"
+        );
         assert_eq!(
             rejected(&json!([{path: 1}, {"k": "no"}])),
             TransactionOutcome::Forbidden,

@@ -15,9 +15,12 @@ fn w20_a_failing_operation_rolls_back_its_transaction() {
         &json!({"z": 1}),
         &json!({"a/b/c": 2, "q": {"op": "push", "new": 1}, "y": {"op": "set"}}),
     );
-    for before in
-        [json!({"a": {"b": [1], "c": {"d": 1}}, "s": 7}), json!({}), json!([1]), json!("s")]
-    {
+    for before in [
+        json!({"a": {"b": [1], "c": {"d": 1}}, "s": 7}),
+        json!({}),
+        json!([1]),
+        json!("s"),
+    ] {
         for operation in [json!(2), json!({"op": "delete"}), json!({"op": "push", "new": 2})] {
             for path in ["/", "a", "a/b", "a/c/d", "a/c/d/e/f", "s/t", "n", "n/m/o"] {
                 let operations = json!({path: operation, "a/b/x": 1, "s": [], "z": {"op": "set"}});
@@ -48,8 +51,7 @@ fn w21_operations_are_applied_in_byte_order_of_their_paths() {
 fn w22_later_transactions_see_earlier_ones() {
     let mut store = store(&json!({}));
     for value in 0..3 {
-        let transaction =
-            json!([{"v": value}, if value == 0 { json!({}) } else { json!({"v": value - 1}) }]);
+        let transaction = json!([{"v": value}, if value == 0 { json!({}) } else { json!({"v": value - 1}) }]);
         let outcome = super::super::transaction::apply(&mut store, &transaction.into());
         assert!(matches!(outcome, TransactionOutcome::Applied { .. }));
     }
@@ -69,7 +71,10 @@ fn w24_nested_op_objects_are_data() {
     let data = json!({"x": {"op": "increment"}});
     assert_eq!(after(&json!({}), &json!({"a": data})), json!({"a": data}));
     let data = json!({"op": "set", "new": 1, "ttl": 5});
-    assert_eq!(after(&json!({}), &json!({"a": {"op": "set", "new": data}})), json!({"a": data}));
+    assert_eq!(
+        after(&json!({}), &json!({"a": {"op": "set", "new": data}})),
+        json!({"a": data})
+    );
 }
 
 #[test]
@@ -93,7 +98,10 @@ fn w25_a_slash_in_a_nested_key_is_rejected_but_not_in_arrays() {
 #[test]
 fn w26_an_intermediate_scalar_or_array_is_replaced_by_an_object() {
     for old in [json!(7), json!([1]), json!("s"), json!(null)] {
-        assert_eq!(after(&json!({"a": old}), &json!({"a/b/c": 1})), json!({"a": {"b": {"c": 1}}}));
+        assert_eq!(
+            after(&json!({"a": old}), &json!({"a/b/c": 1})),
+            json!({"a": {"b": {"c": 1}}})
+        );
         assert_eq!(after(&old, &json!({"a": 1})), json!({"a": 1}));
     }
 }
@@ -108,8 +116,9 @@ fn w27_keys_with_a_common_prefix_are_independent() {
 
 #[test]
 fn w28_keys_may_hold_anything_but_slashes() {
-    for key in ["é😀", " ", "a b", "%2F", "\\", "\"", "~0", ".", "..", "\u{1}", "ключ", "0"]
-    {
+    for key in [
+        "é😀", " ", "a b", "%2F", "\\", "\"", "~0", ".", "..", "\u{1}", "ключ", "0",
+    ] {
         assert_eq!(after(&json!({}), &json!({key: 1})), json!({key: 1}));
         assert_eq!(after(&json!({}), &json!({"p": {key: 1}})), json!({"p": {key: 1}}));
     }
@@ -153,11 +162,12 @@ fn recorded_operations_of_older_lines_are_applied_as_they_were() {
 fn a_copy_of_a_store_stays_as_it_was() {
     let children: Object = (0..500).map(|i| (Arc::from(format!("k{i}")), Value::Int(i))).collect();
     let mut original = store(&json!({}));
-    original.apply(&Object::from_iter([(Arc::from("wide"), Value::Object(children))])).unwrap();
+    original
+        .apply(&Object::from_iter([(Arc::from("wide"), Value::Object(children))]))
+        .unwrap();
     let copy = original.clone();
     let before = serde_json::Value::from(copy.root());
-    let change =
-        Value::from(json!({"wide/k7": -1, "wide/new/deep": 1, "wide/k8": {"op": "delete"}}));
+    let change = Value::from(json!({"wide/k7": -1, "wide/new/deep": 1, "wide/k8": {"op": "delete"}}));
     original.apply(change.as_object().unwrap()).unwrap();
     assert_eq!(serde_json::Value::from(copy.root()), before);
     assert_ne!(original, copy);

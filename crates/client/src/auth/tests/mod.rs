@@ -35,9 +35,16 @@ fn a_private_key_signs_and_its_public_key_verifies() {
             let claims = verify(&token, &[secret(b"shared"), secret(key)]).unwrap();
             assert_eq!(claims.server_id, "me");
         }
-        let others = [secret(EC_PUBLIC), secret(RSA_PUBLIC), secret(RSA_PKCS1), secret(b"shared")];
-        let others: Vec<JwtSecret> =
-            others.into_iter().filter(|other| other.key.algorithm != expected).collect();
+        let others = [
+            secret(EC_PUBLIC),
+            secret(RSA_PUBLIC),
+            secret(RSA_PKCS1),
+            secret(b"shared"),
+        ];
+        let others: Vec<JwtSecret> = others
+            .into_iter()
+            .filter(|other| other.key.algorithm != expected)
+            .collect();
         assert_eq!(verify(&token, &others), Err(TokenError::Invalid));
     }
 }
@@ -56,7 +63,9 @@ fn a_public_key_is_never_a_shared_secret() {
     for pem in [EC_PUBLIC, RSA_PUBLIC] {
         let text = String::from_utf8(pem.to_vec()).unwrap();
         let der = rustls_pemfile::read_one(&mut &pem[..]).unwrap();
-        let Some(rustls_pemfile::Item::SubjectPublicKeyInfo(der)) = der else { panic!("{text}") };
+        let Some(rustls_pemfile::Item::SubjectPublicKeyInfo(der)) = der else {
+            panic!("{text}")
+        };
         for bytes in [pem, text.trim().as_bytes(), der.as_ref(), b""] {
             for algorithm in [Algorithm::HS256, Algorithm::HS384, Algorithm::HS512] {
                 let key = EncodingKey::from_secret(bytes);

@@ -113,8 +113,18 @@ type TokenResult = Result<bool, NotJson>;
 impl<W: Write> Filter<W> {
     /// Writes only the value of `member` of the outermost object; `None` writes everything.
     pub(super) fn new(out: W, secrets: Arc<SecretMasker>, member: Option<&'static str>) -> Self {
-        let masker = Masker { member, ..Masker::default() };
-        Self { out, secrets, masker, rest: Vec::new(), min_input_bytes: 0, bytes: 0 }
+        let masker = Masker {
+            member,
+            ..Masker::default()
+        };
+        Self {
+            out,
+            secrets,
+            masker,
+            rest: Vec::new(),
+            min_input_bytes: 0,
+            bytes: 0,
+        }
     }
 
     /// Writes the buffered rest.
@@ -123,7 +133,14 @@ impl<W: Write> Filter<W> {
         self.out.write_all(&self.masker.output)?;
         let is_json = self.masker.expected == Expected::End && !self.masker.is_text;
         let has_member = self.masker.has_member;
-        Ok((self.out, BodySummary { is_json, has_member, bytes: self.bytes }))
+        Ok((
+            self.out,
+            BodySummary {
+                is_json,
+                has_member,
+                bytes: self.bytes,
+            },
+        ))
     }
 }
 
@@ -152,7 +169,11 @@ impl Masker {
         let used = chunk.at;
         self.copy_until(&mut chunk, used);
         self.is_text = !is_json || std::str::from_utf8(&data[..used]).is_err();
-        if is_json { used } else { used + self.process_text(&data[used..], secrets, is_end) }
+        if is_json {
+            used
+        } else {
+            used + self.process_text(&data[used..], secrets, is_end)
+        }
     }
 
     /// Copies the unchanged input before `end`.
@@ -180,7 +201,9 @@ impl Masker {
         while matches!(chunk.data.get(chunk.at), Some(b' ' | b'\n' | b'\r' | b'\t')) {
             chunk.at += 1;
         }
-        let Some(byte) = chunk.data.get(chunk.at).copied() else { return Ok(false) };
+        let Some(byte) = chunk.data.get(chunk.at).copied() else {
+            return Ok(false);
+        };
         let container = self.open.last().copied();
         match (byte, self.expected) {
             (b'"', Expected::Key | Expected::KeyOrEnd) => self.string(chunk, true, is_end),
@@ -226,7 +249,11 @@ impl Masker {
         self.is_operator_next = false;
         self.open.push(byte);
         chunk.at += 1;
-        self.expected = if byte == b'{' { Expected::KeyOrEnd } else { Expected::ValueOrEnd };
+        self.expected = if byte == b'{' {
+            Expected::KeyOrEnd
+        } else {
+            Expected::ValueOrEnd
+        };
         Ok(true)
     }
 
@@ -247,7 +274,11 @@ impl Masker {
         if self.credentials_depth == Some(self.open.len()) {
             self.credentials_depth = None;
         }
-        self.expected = if self.open.is_empty() { Expected::End } else { Expected::CommaOrEnd };
+        self.expected = if self.open.is_empty() {
+            Expected::End
+        } else {
+            Expected::CommaOrEnd
+        };
         Ok(true)
     }
 
@@ -264,8 +295,7 @@ impl Masker {
             return Err(NotJson);
         }
         let end = chunk.at + length;
-        let is_secret =
-            self.take_is_secret() || chunk.may_have_secrets && chunk.secrets.may_occur(scalar);
+        let is_secret = self.take_is_secret() || chunk.may_have_secrets && chunk.secrets.may_occur(scalar);
         if is_secret && !is_literal {
             self.replace(chunk, end, &quoted(MASK));
         }
@@ -289,8 +319,7 @@ impl Masker {
         } else {
             let is_operator = std::mem::take(&mut self.is_operator_next)
                 && OPERATORS.split(' ').any(|operator| operator.as_bytes() == content);
-            let is_private_key =
-                || chunk.may_have_keys && memchr::memmem::find(content, PRIVATE_KEY).is_some();
+            let is_private_key = || chunk.may_have_keys && memchr::memmem::find(content, PRIVATE_KEY).is_some();
             self.take_is_secret() && !is_operator || is_private_key()
         };
         if is_secret {
@@ -328,8 +357,7 @@ impl Masker {
         if names::holds_credentials(name) {
             self.credentials_depth.get_or_insert(self.open.len());
         }
-        self.is_secret_next = names::is_secret(name)
-            || self.credentials_depth.is_some() && names::is_credential(name);
+        self.is_secret_next = names::is_secret(name) || self.credentials_depth.is_some() && names::is_credential(name);
     }
 
     /// Processes text that is not JSON, up to a possible partial secret; returns its length.
@@ -375,7 +403,9 @@ fn quoted(content: &[u8]) -> Vec<u8> {
 fn string_length(content: &[u8]) -> Result<Option<usize>, NotJson> {
     let mut at = 0;
     loop {
-        let Some(found) = memchr::memchr2(b'"', b'\\', &content[at..]) else { return Ok(None) };
+        let Some(found) = memchr::memchr2(b'"', b'\\', &content[at..]) else {
+            return Ok(None);
+        };
         at += found;
         if content[at] == b'"' {
             return Ok(Some(at));
@@ -398,6 +428,8 @@ fn string_length(content: &[u8]) -> Result<Option<usize>, NotJson> {
 
 /// Returns whether a scalar is a JSON number.
 fn is_number(scalar: &[u8]) -> bool {
-    scalar.first().is_some_and(|byte| *byte == b'-' || byte.is_ascii_digit())
+    scalar
+        .first()
+        .is_some_and(|byte| *byte == b'-' || byte.is_ascii_digit())
         && serde_json::from_slice::<serde_json::Number>(scalar).is_ok()
 }

@@ -28,7 +28,9 @@ pub(super) fn holds_credentials(name: &[u8]) -> bool {
 
 /// Returns whether a member is secret within such a holder. Elsewhere these are ordinary names, such as of a database.
 pub(super) fn is_credential(name: &[u8]) -> bool {
-    segments(name).next_back().is_some_and(|last| matches!(last, b"license" | b"hash" | b"salt"))
+    segments(name)
+        .next_back()
+        .is_some_and(|last| matches!(last, b"license" | b"hash" | b"salt"))
 }
 
 fn segments(name: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {

@@ -32,7 +32,11 @@ impl SecretMasker {
         let json: Vec<Vec<u8>> = texts.flat_map(json_encodings).collect();
         let all = [json.clone(), secrets].concat();
         let max_len = all.iter().map(Vec::len).max().unwrap_or_default();
-        Self { json: finder(&json), text: finder(&all), max_len }
+        Self {
+            json: finder(&json),
+            text: finder(&all),
+            max_len,
+        }
     }
 
     /// Masks the credentials of a client, and more secrets.
@@ -67,8 +71,9 @@ impl SecretMasker {
     pub(super) fn mask(&self, text: &[u8], end: usize, is_json: bool) -> (Option<Vec<u8>>, usize) {
         let finder = if is_json { &self.json } else { &self.text };
         let (mut masked, mut done, mut from) = (Vec::new(), 0, 0);
-        while let Some(found) =
-            finder.find(Input::new(text).range(from..)).filter(|found| found.start() < end)
+        while let Some(found) = finder
+            .find(Input::new(text).range(from..))
+            .filter(|found| found.start() < end)
         {
             // a match may begin within an escape sequence
             if is_json && is_in_escape(text, done, found.start()) {
@@ -91,7 +96,9 @@ impl SecretMasker {
 
 /// Finds the longest of the forms at a position.
 fn finder(forms: &[Vec<u8>]) -> AhoCorasick {
-    let builder = AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(forms);
+    let builder = AhoCorasick::builder()
+        .match_kind(MatchKind::LeftmostLongest)
+        .build(forms);
     builder.expect("secrets are short")
 }
 

@@ -5,12 +5,7 @@ use serde_json::{Value, json};
 
 use super::*;
 
-fn run(
-    text: &[u8],
-    secrets: &[&str],
-    member: Option<&'static str>,
-    chunk: usize,
-) -> (Vec<u8>, BodySummary) {
+fn run(text: &[u8], secrets: &[&str], member: Option<&'static str>, chunk: usize) -> (Vec<u8>, BodySummary) {
     let secrets = secrets.iter().map(|secret| secret.as_bytes().to_vec());
     let mut filter = Filter::new(Vec::new(), Arc::new(SecretMasker::new(secrets)), member);
     for part in text.chunks(chunk.max(1)) {
@@ -41,7 +36,10 @@ fn m13_values_of_secret_members_are_masked_whatever_they_are() {
             r#"{"jwtFiles":["***",{"b":["***","***",null,true]}],"z":["c"]}"#,
         ),
         (r#"{"pass\u0077ord":"x"}"#, r#"{"pass\u0077ord":"***"}"#),
-        (r#"[{"a":{"secret":{}}},{"b":"c"}]"#, r#"[{"a":{"secret":{}}},{"b":"c"}]"#),
+        (
+            r#"[{"a":{"secret":{}}},{"b":"c"}]"#,
+            r#"[{"a":{"secret":{}}},{"b":"c"}]"#,
+        ),
         (r#"{"secret":null,"b":"c"}"#, r#"{"secret":null,"b":"c"}"#),
     ] {
         assert_eq!(masked(before, &[]), after);
@@ -53,7 +51,10 @@ fn m13_in_a_log_the_operation_stays_and_its_values_are_masked() {
     let before = r#"{"request":{"/arango/x/password":{"op":"set","new":"hidden"},"/a":{"op":"set","new":"seen"}}}"#;
     let after = r#"{"request":{"/arango/x/password":{"op":"set","new":"***"},"/a":{"op":"set","new":"seen"}}}"#;
     assert_eq!(masked(before, &[]), after);
-    assert_eq!(masked(r#"{"secret":{"op":"hidden"}}"#, &[]), r#"{"secret":{"op":"***"}}"#);
+    assert_eq!(
+        masked(r#"{"secret":{"op":"hidden"}}"#, &[]),
+        r#"{"secret":{"op":"***"}}"#
+    );
 }
 
 #[test]
@@ -107,8 +108,10 @@ fn a_secret_is_not_found_within_an_escape_sequence() {
 fn long_strings_are_masked_in_parts() {
     let filling = "é\\n".repeat(300_000);
     for around in [0, 5] {
-        let text =
-            format!("{{\"a\":\"{}{filling}topsecret{filling}\",\"b\":[1]}}", "x".repeat(around));
+        let text = format!(
+            "{{\"a\":\"{}{filling}topsecret{filling}\",\"b\":[1]}}",
+            "x".repeat(around)
+        );
         let expected = text.replace("topsecret", "***");
         for chunk in [262_144, usize::MAX] {
             let (found, seen) = run(text.as_bytes(), &["topsecret"], None, chunk);
@@ -124,7 +127,8 @@ fn long_strings_are_masked_in_parts() {
 
 #[test]
 fn a_member_is_picked_with_its_secrets_masked() {
-    let text = r#"{"spearhead": [{"read_db": 1}], "read_db": [{"a": {"password": "x"}, "read_db": 7}] , "transient": []}"#;
+    let text =
+        r#"{"spearhead": [{"read_db": 1}], "read_db": [{"a": {"password": "x"}, "read_db": 7}] , "transient": []}"#;
     for chunk in [1, 2, 10, 1000] {
         let (found, seen) = run(text.as_bytes(), &[], Some("read_db"), chunk);
         assert_eq!(
@@ -176,8 +180,15 @@ fn text_that_is_not_json_is_recognised_and_copied() {
     assert!(!seen.is_json);
     assert_eq!(found, b"[\"\xff\"]");
     assert!(!run(&b"[".repeat(20_000), &[], None, 100).1.is_json);
-    for text in ["1", " [ ] ", "{}", "-0.5e+10", "\"\\u00e9\\\"\"", "true", "{\"a\":{\"b\":[]}}\n"]
-    {
+    for text in [
+        "1",
+        " [ ] ",
+        "{}",
+        "-0.5e+10",
+        "\"\\u00e9\\\"\"",
+        "true",
+        "{\"a\":{\"b\":[]}}\n",
+    ] {
         assert!(is_json(text), "{text:?}");
     }
 }
@@ -188,8 +199,12 @@ fn short_secrets_are_not_masked() {
 }
 
 fn any_json() -> impl Strategy<Value = Value> {
-    let text =
-        prop_oneof!["[a-z]{0,3}", "\\PC{0,8}", any::<String>(), Just("opensesame".to_owned())];
+    let text = prop_oneof![
+        "[a-z]{0,3}",
+        "\\PC{0,8}",
+        any::<String>(),
+        Just("opensesame".to_owned())
+    ];
     let leaf = prop_oneof![
         Just(Value::Null),
         any::<bool>().prop_map(Value::from),
@@ -213,8 +228,7 @@ fn has_secret(value: &Value, hidden: bool) -> bool {
         Value::Number(_) => hidden,
         Value::Array(items) => items.iter().any(|item| has_secret(item, hidden)),
         Value::Object(members) => members.iter().any(|(key, item)| {
-            key.contains("opensesame")
-                || has_secret(item, hidden || names::is_secret(key.as_bytes()))
+            key.contains("opensesame") || has_secret(item, hidden || names::is_secret(key.as_bytes()))
         }),
         _ => false,
     }

@@ -39,7 +39,8 @@ impl Read for LimitedReader<'_> {
         }
         let length = self.inner.read(buffer)?;
         let rest = self.allowance.get().checked_sub(length as u64);
-        self.allowance.set(rest.ok_or_else(|| io::Error::other("a tar header is too large"))?);
+        self.allowance
+            .set(rest.ok_or_else(|| io::Error::other("a tar header is too large"))?);
         Ok(length)
     }
 }
@@ -57,9 +58,7 @@ pub(super) fn is_tar(content: &[u8]) -> bool {
     let mut header = [0; TAR_MAGIC_OFFSET + TAR_MAGIC.len()];
 
     // The name in a header is padded with zeros, which JSON in UTF-8 does not have.
-    decompressed(content).read_exact(&mut header).is_ok()
-        && header.ends_with(TAR_MAGIC)
-        && header.contains(&0)
+    decompressed(content).read_exact(&mut header).is_ok() && header.ends_with(TAR_MAGIC) && header.contains(&0)
 }
 
 /// The recorded response with the agency of the only deployment.
@@ -69,25 +68,37 @@ pub(super) fn read(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Resu
             return error;
         }
         let (path, part) = (path.to_owned(), "content".to_owned());
-        DumpError::Malformed { path, part, source: LenientParseError::Cancelled }
+        DumpError::Malformed {
+            path,
+            part,
+            source: LenientParseError::Cancelled,
+        }
     })
 }
 
 fn read_archive(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Result<Value> {
     let mut deployments: BTreeMap<String, [Option<Vec<u8>>; 2]> = BTreeMap::new();
     let allowance = &Cell::new(MAX_HEADER_BYTES);
-    let mut archive =
-        tar::Archive::new(LimitedReader { inner: decompressed(content), allowance, cancel });
+    let mut archive = tar::Archive::new(LimitedReader {
+        inner: decompressed(content),
+        allowance,
+        cancel,
+    });
     for entry in archive.entries().map_err(not_a_dump(path))? {
         let entry = entry.map_err(not_a_dump(path))?;
         let is_sparse = entry.header().entry_type().is_gnu_sparse();
-        let stored =
-            if is_sparse { entry.header().entry_size().unwrap_or(0) } else { entry.size() };
+        let stored = if is_sparse {
+            entry.header().entry_size().unwrap_or(0)
+        } else {
+            entry.size()
+        };
         allowance.set(stored.saturating_add(MAX_HEADER_BYTES));
 
         let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
-        let found =
-            FILES.iter().enumerate().find_map(|(at, file)| Some((at, name.strip_suffix(file)?)));
+        let found = FILES
+            .iter()
+            .enumerate()
+            .find_map(|(at, file)| Some((at, name.strip_suffix(file)?)));
         if let Some((at, folder)) = found.filter(|_| entry.size() > 0) {
             // Several deployments are an error, which needs only their names.
             let is_only = deployments.keys().all(|known| known == folder);
@@ -97,8 +108,10 @@ fn read_archive(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Result<
     }
 
     if deployments.len() > 1 {
-        let files: Vec<_> =
-            deployments.keys().map(|folder| format!("{folder}{}", FILES[0])).collect();
+        let files: Vec<_> = deployments
+            .keys()
+            .map(|folder| format!("{folder}{}", FILES[0]))
+            .collect();
         return Err(not_a_dump(path)(format!(
             "it has the agencies of {} deployments; unpack it, and name one of {}",
             files.len(),

@@ -56,13 +56,18 @@ pub fn dump_log_entries(log: &Value, path: &str) -> Vec<DumpLogEntry> {
 
 fn parse_operation((path, operation): (&Arc<str>, &Value)) -> LoggedOperation {
     let (name, value) = match operation.get("op").and_then(Value::as_str) {
-        Some(name) => {
-            (name, ["new", "val", "url", "step"].iter().find_map(|key| operation.get(key)))
-        }
+        Some(name) => (
+            name,
+            ["new", "val", "url", "step"].iter().find_map(|key| operation.get(key)),
+        ),
         None => ("set", Some(operation)),
     };
     let path = absolute_path(&format!("/{path}"));
-    LoggedOperation { path, name: name.to_owned(), value: value.cloned() }
+    LoggedOperation {
+        path,
+        name: name.to_owned(),
+        value: value.cloned(),
+    }
 }
 
 /// The tree in an agent's state, in a response of `read` or `stores`, or the recorded value itself.

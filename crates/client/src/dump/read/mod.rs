@@ -49,19 +49,18 @@ impl Dump {
     ///
     /// # Errors
     /// Those of [`Dump::open`]; [`DumpError::Forbidden`].
-    pub fn open_restricted(
-        path: &Path,
-        may_read: PathCheck,
-        cancel: CancelCheck<'_>,
-    ) -> Result<Self> {
+    pub fn open_restricted(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
         let source = DumpSource::open(path, may_read, cancel)?;
-        let mut dump = Self { source, manifest: None, agents: Vec::new() };
+        let mut dump = Self {
+            source,
+            manifest: None,
+            agents: Vec::new(),
+        };
         if let Some(text) = dump.source.text(manifest::MANIFEST_FILE, cancel)? {
-            let manifest: Manifest =
-                serde_json::from_slice(&text).map_err(|error| DumpError::NotADump {
-                    path: path.to_owned(),
-                    reason: format!("{}: {error}", manifest::MANIFEST_FILE),
-                })?;
+            let manifest: Manifest = serde_json::from_slice(&text).map_err(|error| DumpError::NotADump {
+                path: path.to_owned(),
+                reason: format!("{}: {error}", manifest::MANIFEST_FILE),
+            })?;
             dump.agents.clone_from(&manifest.agents);
             dump.manifest = Some(manifest);
         } else {
@@ -110,7 +109,12 @@ impl Dump {
         };
         found.ok_or_else(|| DumpError::UnknownAgent {
             agent: selector.unwrap_or_default().to_owned(),
-            known: self.agents.iter().map(|agent| &*agent.name).collect::<Vec<_>>().join(", "),
+            known: self
+                .agents
+                .iter()
+                .map(|agent| &*agent.name)
+                .collect::<Vec<_>>()
+                .join(", "),
         })
     }
 
@@ -175,7 +179,10 @@ impl Dump {
     }
 
     fn missing(&self, part: &str) -> DumpError {
-        DumpError::Missing { path: self.source.path.clone(), part: part.to_owned() }
+        DumpError::Missing {
+            path: self.source.path.clone(),
+            part: part.to_owned(),
+        }
     }
 
     /// The agents of a dump without manifest.
@@ -186,7 +193,10 @@ impl Dump {
             let Some(("agencyConfig" | "agencyState" | "agencyPlan", label)) = parts else {
                 continue;
             };
-            let record = FileRecord { name: name.clone(), bytes: 0 };
+            let record = FileRecord {
+                name: name.clone(),
+                bytes: 0,
+            };
             match agents.iter_mut().find(|agent| agent.name == label) {
                 Some(agent) => agent.files.push(record),
                 None => agents.push(AgentRecord {
@@ -200,7 +210,9 @@ impl Dump {
         for agent in &mut agents {
             let Some(name) = file(agent, "Config") else { continue };
             // an invalid configuration only means that the id is unknown
-            let Ok(config) = self.parsed(name, cancel) else { continue };
+            let Ok(config) = self.parsed(name, cancel) else {
+                continue;
+            };
             let id = config.get("configuration").and_then(|one| one.get("id")?.as_str());
             let leader = config.get("leaderId").and_then(Value::as_str);
             agent.leader = id.map(|id| leader == Some(id));
@@ -214,7 +226,5 @@ impl Dump {
 fn file<'a>(agent: &'a AgentRecord, kind: &str) -> Option<&'a str> {
     let prefix = format!("agency{kind}_");
     let mut names = agent.files.iter().map(|file| &*file.name);
-    names.find(|name| {
-        name.starts_with(&prefix) && name.ends_with(".json") && !name.ends_with(".error.json")
-    })
+    names.find(|name| name.starts_with(&prefix) && name.ends_with(".json") && !name.ends_with(".error.json"))
 }

@@ -48,7 +48,10 @@ impl Dump {
 
         let agents = whole_pool.unwrap_or_else(|| Agents::new(agents));
         let snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, agents);
-        Ok(Snapshot { gaps: gap.into_iter().collect(), ..snapshot })
+        Ok(Snapshot {
+            gaps: gap.into_iter().collect(),
+            ..snapshot
+        })
     }
 
     /// The time at which the dump was complete, if it has a manifest.

@@ -52,7 +52,9 @@ impl DumpSource {
             return Self::open_folder(path, may_read, cancel);
         }
         let content = read_path(path, &may_read, cancel)?;
-        let is_zip = [b"PK\x03\x04", b"PK\x05\x06"].iter().any(|head| content.starts_with(*head));
+        let is_zip = [b"PK\x03\x04", b"PK\x05\x06"]
+            .iter()
+            .any(|head| content.starts_with(*head));
         let (names, content) = if is_zip {
             zip_content(path, content, cancel)?
         } else if debug_package::is_tar(&content) {
@@ -60,9 +62,10 @@ impl DumpSource {
         } else {
             let parsed = parse(path, "content", decode(path, content, cancel)?, cancel);
             json_content(parsed.map_err(|error| match error {
-                DumpError::Malformed { source: LenientParseError::Malformed(error), .. } => {
-                    not_a_dump(path)(error)
-                }
+                DumpError::Malformed {
+                    source: LenientParseError::Malformed(error),
+                    ..
+                } => not_a_dump(path)(error),
                 other => other,
             })?)
         };
@@ -71,14 +74,18 @@ impl DumpSource {
         {
             return Err(not_a_dump(path)(NO_DUMP_FILES));
         }
-        Ok(Self { path: path.to_owned(), names, content, may_read })
+        Ok(Self {
+            path: path.to_owned(),
+            names,
+            content,
+            may_read,
+        })
     }
 
     fn open_folder(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
         let entries = std::fs::read_dir(path).map_err(unreadable(path))?;
-        let name = |entry: io::Result<std::fs::DirEntry>| {
-            entry.map(|entry| entry.file_name().to_string_lossy().into_owned())
-        };
+        let name =
+            |entry: io::Result<std::fs::DirEntry>| entry.map(|entry| entry.file_name().to_string_lossy().into_owned());
         let names: io::Result<Vec<String>> = entries.map(name).collect();
         let mut names = names.map_err(unreadable(path))?;
         names.sort_unstable();
@@ -122,9 +129,9 @@ impl DumpSource {
                 let path = self.path.join(name);
                 Some(decode(&path, read_path(&path, &self.may_read, cancel)?, cancel)?)
             }
-            SourceContent::Members(members) => {
-                members.get(name).map(|part| serde_json::to_vec(part).unwrap_or_default())
-            }
+            SourceContent::Members(members) => members
+                .get(name)
+                .map(|part| serde_json::to_vec(part).unwrap_or_default()),
             SourceContent::Response(_) => None,
         })
     }
@@ -134,20 +141,20 @@ impl DumpSource {
         if let SourceContent::Members(members) = &self.content {
             return Ok(members.get(name).cloned());
         }
-        self.text(name, cancel)?.map(|text| parse(&self.path, name, text, cancel)).transpose()
+        self.text(name, cancel)?
+            .map(|text| parse(&self.path, name, text, cancel))
+            .transpose()
     }
 }
 
 /// The files of a dump in an archive, or the response in its only JSON file.
-fn zip_content(
-    path: &Path,
-    content: Vec<u8>,
-    cancel: CancelCheck<'_>,
-) -> Result<(Vec<String>, SourceContent)> {
-    let archive: Archive =
-        ZipArchive::new(Cursor::new(content.into())).map_err(not_a_dump(path))?;
-    let names: Vec<String> =
-        archive.file_names().filter_map(Result::ok).map(|name| name.into_owned()).collect();
+fn zip_content(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<(Vec<String>, SourceContent)> {
+    let archive: Archive = ZipArchive::new(Cursor::new(content.into())).map_err(not_a_dump(path))?;
+    let names: Vec<String> = archive
+        .file_names()
+        .filter_map(Result::ok)
+        .map(|name| name.into_owned())
+        .collect();
     let file_name = |name: &str| name.rsplit('/').next().unwrap_or_default().to_owned();
     if let Some(first) = names.iter().find(|name| is_dump_file(&file_name(name))) {
         let folder = first[..first.len() - file_name(first).len()].to_owned();
@@ -178,14 +185,19 @@ fn is_dump_file(name: &str) -> bool {
 /// The dumps in a folder such as the one of `dump --output`.
 fn find_dumps<'a>(folder: &Path, names: &'a [String]) -> Vec<&'a str> {
     let is_dump = |name: &&str| {
-        [".zip", ".json.gz", ".tar.gz"].iter().any(|suffix| name.ends_with(suffix))
+        [".zip", ".json.gz", ".tar.gz"]
+            .iter()
+            .any(|suffix| name.ends_with(suffix))
             || folder.join(name).join(manifest::MANIFEST_FILE).is_file()
     };
     names.iter().map(String::as_str).filter(is_dump).collect()
 }
 
 fn json_content(content: Value) -> (Vec<String>, SourceContent) {
-    match content.as_object().filter(|files| files.get(manifest::MANIFEST_FILE).is_some()) {
+    match content
+        .as_object()
+        .filter(|files| files.get(manifest::MANIFEST_FILE).is_some())
+    {
         Some(files) => {
             let names = files.keys().map(|name| name.to_string()).collect();
             (names, SourceContent::Members(content))
@@ -195,19 +207,20 @@ fn json_content(content: Value) -> (Vec<String>, SourceContent) {
 }
 
 fn unreadable(path: &Path) -> impl Fn(io::Error) -> DumpError {
-    move |source| DumpError::Unreadable { path: path.to_owned(), source }
+    move |source| DumpError::Unreadable {
+        path: path.to_owned(),
+        source,
+    }
 }
 
 pub(super) fn not_a_dump<E: ToString>(path: &Path) -> impl Fn(E) -> DumpError {
-    move |reason| DumpError::NotADump { path: path.to_owned(), reason: reason.to_string() }
+    move |reason| DumpError::NotADump {
+        path: path.to_owned(),
+        reason: reason.to_string(),
+    }
 }
 
-fn zip_member(
-    path: &Path,
-    archive: &Archive,
-    name: &str,
-    cancel: CancelCheck<'_>,
-) -> Result<Vec<u8>> {
+fn zip_member(path: &Path, archive: &Archive, name: &str, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
     let mut archive = archive.clone();
     let file = archive.by_name(name).map_err(not_a_dump(path))?;
     decode(path, read_all(path, file, cancel)?, cancel)
@@ -234,45 +247,41 @@ fn read_path(path: &Path, may_read: &PathCheck, cancel: CancelCheck<'_>) -> Resu
 /// Decompresses a file if necessary, and converts it to UTF-8.
 fn decode(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
     let is_gzip = content.starts_with(b"\x1f\x8b");
-    let text =
-        if is_gzip { read_all(path, MultiGzDecoder::new(&*content), cancel)? } else { content };
+    let text = if is_gzip {
+        read_all(path, MultiGzDecoder::new(&*content), cancel)?
+    } else {
+        content
+    };
     Ok(json::utf16_to_utf8(text))
 }
 
 /// Reads an input of unknown size.
-pub(super) fn read_all(
-    path: &Path,
-    mut from: impl Read,
-    cancel: CancelCheck<'_>,
-) -> Result<Vec<u8>> {
+pub(super) fn read_all(path: &Path, mut from: impl Read, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
     let failed = |source: io::Error| match source.kind() {
-        ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::UnexpectedEof => {
-            not_a_dump(path)(source)
-        }
+        ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::UnexpectedEof => not_a_dump(path)(source),
         _ => unreadable(path)(source),
     };
 
     let mut text = Vec::new();
-    while from.by_ref().take(CHUNK_BYTES).read_to_end(&mut text).map_err(failed)? as u64
-        == CHUNK_BYTES
-    {
+    while from.by_ref().take(CHUNK_BYTES).read_to_end(&mut text).map_err(failed)? as u64 == CHUNK_BYTES {
         if text.len() as u64 > MAX_FILE_BYTES {
-            return Err(not_a_dump(path)(format!("a file is larger than {MAX_FILE_BYTES} bytes")));
+            return Err(not_a_dump(path)(format!(
+                "a file is larger than {MAX_FILE_BYTES} bytes"
+            )));
         }
         if cancel().is_break() {
             let (path, part) = (path.to_owned(), "content".to_owned());
-            return Err(DumpError::Malformed { path, part, source: LenientParseError::Cancelled });
+            return Err(DumpError::Malformed {
+                path,
+                part,
+                source: LenientParseError::Cancelled,
+            });
         }
     }
     Ok(text)
 }
 
-pub(super) fn parse(
-    path: &Path,
-    part: &str,
-    text: Vec<u8>,
-    cancel: CancelCheck<'_>,
-) -> Result<Value> {
+pub(super) fn parse(path: &Path, part: &str, text: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Value> {
     json::parse_lenient(&text, cancel).map_err(|source| DumpError::Malformed {
         path: path.to_owned(),
         part: part.to_owned(),

@@ -17,7 +17,9 @@ fn assert_rejected_document(document: &Json, kind: &str, parts: &[&str]) {
 
 #[track_caller]
 fn check(error: &ReplayError, kind: &str, parts: &[&str]) {
-    let source = std::error::Error::source(error).map(ToString::to_string).unwrap_or_default();
+    let source = std::error::Error::source(error)
+        .map(ToString::to_string)
+        .unwrap_or_default();
     let text = format!("{error}: {source}");
     assert_eq!(error.kind(), kind, "{text}");
     for part in [&["made.json"], parts].concat() {
@@ -35,7 +37,11 @@ fn a_file_that_cannot_be_read_is_named() {
         &["cannot be read"],
     );
     std::fs::create_dir(&missing).unwrap();
-    check(&RecordedLog::read(&missing, None).unwrap_err(), "dump.malformed", &["no dump files"]);
+    check(
+        &RecordedLog::read(&missing, None).unwrap_err(),
+        "dump.malformed",
+        &["no dump files"],
+    );
 }
 
 #[test]
@@ -56,9 +62,15 @@ fn invalid_json_is_rejected_with_its_position() {
 
 #[test]
 fn other_json_is_rejected() {
-    for document in
-        [json!(null), json!(7), json!("log"), json!([]), json!([1]), json!({}), json!({"a": {}})]
-    {
+    for document in [
+        json!(null),
+        json!(7),
+        json!("log"),
+        json!([]),
+        json!([1]),
+        json!({}),
+        json!({"a": {}}),
+    ] {
         assert_rejected_document(&document, "replay.not_a_dump", &["/_api/agency/state"]);
     }
 }
@@ -101,7 +113,10 @@ fn elements_of_the_log_that_are_no_entries_are_named() {
         (json!({"request": {}}), "neither `_key` nor `index`"),
         (json!({"_key": "12x", "request": {}}), "\"12x\""),
         (json!({"_key": "", "request": {}}), "\"\""),
-        (json!({"_key": "99999999999999999999", "request": {}}), "99999999999999999999"),
+        (
+            json!({"_key": "99999999999999999999", "request": {}}),
+            "99999999999999999999",
+        ),
         (json!({"_key": null, "request": {}}), "null"),
         (json!({"index": -1, "query": {}}), "-1"),
         (json!({"_key": "4"}), "neither `request` nor `query`"),
@@ -147,7 +162,10 @@ fn a_log_that_begins_late_needs_a_snapshot() {
 #[test]
 fn two_entries_with_one_index_are_rejected() {
     let mut document = state();
-    document["log"].as_array_mut().unwrap().push(entry(2, &json!({"other": 1})));
+    document["log"]
+        .as_array_mut()
+        .unwrap()
+        .push(entry(2, &json!({"other": 1})));
     assert_rejected_document(&document, "replay.conflict", &["index 2"]);
 }
 

@@ -46,7 +46,9 @@ fn the_log_of_a_synchronised_agency_makes_its_tree() {
 
 #[test]
 fn the_snapshot_of_an_agency_is_the_tree_at_its_index() {
-    let Some(file) = recorded("sync.source.json") else { return };
+    let Some(file) = recorded("sync.source.json") else {
+        return;
+    };
     let dump = RecordedLog::read(file, None).unwrap();
     let snapshot = dump.snapshot.as_ref().unwrap();
     let replayed = dump.replay(Some(snapshot.index)).unwrap();
@@ -55,10 +57,15 @@ fn the_snapshot_of_an_agency_is_the_tree_at_its_index() {
 
 #[test]
 fn an_edited_tree_differs_at_the_edited_paths() {
-    let Some(file) = recorded("agency_dump.3.9.jobs.json") else { return };
+    let Some(file) = recorded("agency_dump.3.9.jobs.json") else {
+        return;
+    };
     let dump = RecordedLog::read(file, None).unwrap();
     let differences = dump.replay(None).unwrap().differences(&dump).unwrap();
-    let paths: Vec<_> = differences.iter().map(|d| (d.path.as_str(), d.after.is_some())).collect();
+    let paths: Vec<_> = differences
+        .iter()
+        .map(|d| (d.path.as_str(), d.after.is_some()))
+        .collect();
     let mut expected = vec![("/arango/Plan/Collections/_system/10011/replicationFactor", true)];
     expected.extend(
         [
@@ -80,7 +87,9 @@ fn an_edited_tree_differs_at_the_edited_paths() {
 
 #[test]
 fn a_recorded_tree_without_log_cannot_be_replayed() {
-    let Some(file) = recorded("agency_dump.3.10.json") else { return };
+    let Some(file) = recorded("agency_dump.3.10.json") else {
+        return;
+    };
     assert_eq!(RecordedLog::read(file, None).unwrap_err().kind(), "replay.no_log");
 }
 

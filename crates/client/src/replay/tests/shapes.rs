@@ -99,12 +99,22 @@ fn a_log_that_begins_late_starts_from_the_snapshot() {
     assert_eq!(tree(&replayed(&document, Some(10)).1), json!({"n": 10, "old": true}));
     let error = recorded.replay(Some(9)).unwrap_err();
     assert_eq!(error.kind(), "replay.out_of_range");
-    assert!(error.to_string().ends_with("index 9 is out of range, the dump covers 10 to 12"));
+    assert!(
+        error
+            .to_string()
+            .ends_with("index 9 is out of range, the dump covers 10 to 12")
+    );
 }
 
 #[test]
 fn an_invalid_snapshot_is_ignored_if_it_is_not_needed() {
-    for compaction in [json!(null), json!({}), json!(7), json!({"_key": "x"}), json!({"_key": 1})] {
+    for compaction in [
+        json!(null),
+        json!({}),
+        json!(7),
+        json!({"_key": "x"}),
+        json!({"_key": 1}),
+    ] {
         let mut document = state();
         document["compaction"] = compaction;
         let (dump, replayed) = replayed(&document, None);
@@ -159,7 +169,10 @@ fn an_entry_that_fails_changes_nothing_and_is_counted() {
     let (dump, replayed) = replayed(&document, None);
     assert_eq!(replayed.differences(&dump).unwrap(), []);
     assert_eq!(replayed.entries, 3);
-    assert_eq!(replayed.failed.iter().map(|failed| failed.index).collect::<Vec<_>>(), [2]);
+    assert_eq!(
+        replayed.failed.iter().map(|failed| failed.index).collect::<Vec<_>>(),
+        [2]
+    );
     assert_eq!(replayed.failed[0].error.to_string(), "operation nonsense failed at b");
 }
 

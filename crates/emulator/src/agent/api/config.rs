@@ -14,7 +14,11 @@ use agencysh_agency::{LogEntry, Value};
 /// Responds with the configuration. `PUT` changes the supervision before, `POST` an agent's endpoint.
 pub(super) async fn config(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     if request.method != Method::GET {
-        let body = request.parse_body().await?.map_err(ApiError::internal)?.unwrap_or_default();
+        let body = request
+            .parse_body()
+            .await?
+            .map_err(ApiError::internal)?
+            .unwrap_or_default();
         if request.method == Method::PUT {
             if body.as_object().is_some() {
                 let mut settings = lock(&agent.supervision);
@@ -39,9 +43,7 @@ pub(super) async fn config(agent: &Agent, mut request: ApiRequest) -> ApiResult 
 fn with_changes(old: &SupervisionConfig, changes: &Json) -> ApiResult<SupervisionConfig> {
     let number = |key: &str, old: f64| changes[key].as_f64().unwrap_or(old);
     let delay = |key: &str, old: u64| match changes[key].as_f64() {
-        Some(seconds) if seconds < 0.0 => {
-            Err(ApiError::internal(format!("{key} must not be negative")))
-        }
+        Some(seconds) if seconds < 0.0 => Err(ApiError::internal(format!("{key} must not be negative"))),
         // saturates
         Some(seconds) => Ok(seconds as u64),
         None => Ok(old),
@@ -67,7 +69,9 @@ pub(super) async fn change_endpoint(agent: &Agent, id: &str, endpoint: &str) -> 
         return Err(ApiError::internal(message));
     }
     agent.pool.update_endpoints(&json!({ "pool": { id: endpoint } }));
-    let RaftRole::Leader { term } = agent.role() else { return Ok(()) };
+    let RaftRole::Leader { term } = agent.role() else {
+        return Ok(());
+    };
     // not logged yet after a failed attempt, or if this agent was no leader when it adopted the endpoint
     let committed = agent.machine.read(|state| state.store());
     if committed.get("/.agency/pool").map(Json::from) == Some(agent.pool.to_json()) {
@@ -81,7 +85,14 @@ pub(super) async fn change_endpoint(agent: &Agent, id: &str, endpoint: &str) -> 
             // setting a plain value cannot fail
             let _ = store.apply(operations);
         }
-        Ok((vec![LogEntry { request, client_id: None, epoch_millis: now_millis() }], ()))
+        Ok((
+            vec![LogEntry {
+                request,
+                client_id: None,
+                epoch_millis: now_millis(),
+            }],
+            (),
+        ))
     })?;
     agent.wait_for_commit(logged.depends_on_index, Some(term)).await?;
     Ok(())
@@ -91,7 +102,11 @@ pub(super) async fn change_endpoint(agent: &Agent, id: &str, endpoint: &str) -> 
 fn describe(agent: &Agent) -> Json {
     let role = agent.role();
     let (commit_index, compacted, next) = agent.machine.read(|state| {
-        (state.commit_index(), state.last_compaction_at(), state.next_compaction_after())
+        (
+            state.commit_index(),
+            state.last_compaction_at(),
+            state.next_compaction_after(),
+        )
     });
     let mut body = json!({
         "term": agent.term(),

@@ -69,8 +69,12 @@ pub(super) async fn append_entries(agent: &Agent, mut request: ApiRequest) -> Ap
 /// first time gets none.
 pub(super) async fn gossip(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let message = serde_json::from_value(parse_json(&mut request).await?);
-    let GossipMessage { id, endpoint, incarnations, .. } =
-        message.map_err(|_| ApiError::BadParameter)?;
+    let GossipMessage {
+        id,
+        endpoint,
+        incarnations,
+        ..
+    } = message.map_err(|_| ApiError::BadParameter)?;
     if !agent.config.pool.iter().any(|(member, _)| *member == id) {
         return Err(ApiError::forbidden("agency pool is complete"));
     }

@@ -16,9 +16,7 @@ use axum::http::Request;
 use axum::response::Response;
 use serde_json::json;
 
-use super::raft::network::{
-    APPEND_ROUTE, LAST_LOG_ROUTE, PRIVATE_PREFIX, SNAPSHOT_ROUTE, VOTE_ROUTE,
-};
+use super::raft::network::{APPEND_ROUTE, LAST_LOG_ROUTE, PRIVATE_PREFIX, SNAPSHOT_ROUTE, VOTE_ROUTE};
 use super::{Agent, RaftRole};
 use crate::ARANGODB_VERSION;
 use crate::web::async_jobs::Next;
@@ -31,13 +29,18 @@ pub(super) use peers::is_peer;
 
 static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
     let routes = server_info::routes().merge(server_routes());
-    routes.merge(agency_routes()).merge(peer_routes()).fallback(async |_, request| {
-        Err(match request.path.segments()[..] {
-            ["_api", "agency" | "agency_priv", ..] => ApiError::NotFound,
-            _ if request.is_for_coordinators() => ApiError::only_on_coordinators(),
-            _ => ApiError::NotImplemented { path: request.path.text },
+    routes
+        .merge(agency_routes())
+        .merge(peer_routes())
+        .fallback(async |_, request| {
+            Err(match request.path.segments()[..] {
+                ["_api", "agency" | "agency_priv", ..] => ApiError::NotFound,
+                _ if request.is_for_coordinators() => ApiError::only_on_coordinators(),
+                _ => ApiError::NotImplemented {
+                    path: request.path.text,
+                },
+            })
         })
-    })
 });
 
 /// Handles a request to `agent`.
@@ -68,34 +71,49 @@ async fn handle(agent: Arc<Agent>, request: ApiRequest) -> ApiResult {
 
 /// The endpoints about the agent itself.
 fn server_routes() -> Routes<Agent> {
-    let mode =
-        async |_, _| Ok(response::ok(&json!({ "error": false, "code": 200, "mode": "default" })));
+    let mode = async |_, _| Ok(response::ok(&json!({ "error": false, "code": 200, "mode": "default" })));
     Routes::<Agent>::new()
         .delete("/_admin/shutdown", async |agent, _| Ok(shut_down(&agent)))
-        .get_only("/_api/version", async |agent, request| Ok(agent.info().version(&request)))
+        .get_only("/_api/version", async |agent, request| {
+            Ok(agent.info().version(&request))
+        })
         .get_only("/_admin/status", async |agent, _| Ok(status(&agent)))
         .get_only("/_admin/server/availability", mode)
         .get_only("/_admin/server/mode", mode)
         // only cluster members have an id
-        .get_only("/_admin/server/id", async |_, _| Err(ApiError::internal("internal error")))
+        .get_only("/_admin/server/id", async |_, _| {
+            Err(ApiError::internal("internal error"))
+        })
 }
 
 /// The endpoints below `/_api/agency`.
 fn agency_routes() -> Routes<Agent> {
     let config = async |agent: Arc<Agent>, request| config::config(&agent, request).await;
     Routes::<Agent>::new()
-        .post("/_api/agency/read", async |agent, request| write::read(&agent, request).await)
-        .post("/_api/agency/write", async |agent, request| write::write(&agent, request).await)
+        .post("/_api/agency/read", async |agent, request| {
+            write::read(&agent, request).await
+        })
+        .post("/_api/agency/write", async |agent, request| {
+            write::write(&agent, request).await
+        })
         .post("/_api/agency/transact", async |agent, request| {
             write::transact(&agent, request).await
         })
         .post("/_api/agency/transient", async |agent, request| {
             write::transient(&agent, request).await
         })
-        .post("/_api/agency/inquire", async |agent, request| write::inquire(&agent, request).await)
-        .post("/_api/agency/store", async |agent, request| state::store(&agent, request).await)
-        .get_only("/_api/agency/poll", async |agent, request| state::poll(&agent, request).await)
-        .get_only("/_api/agency/state", async |agent, request| state::state(&agent, &request))
+        .post("/_api/agency/inquire", async |agent, request| {
+            write::inquire(&agent, request).await
+        })
+        .post("/_api/agency/store", async |agent, request| {
+            state::store(&agent, request).await
+        })
+        .get_only("/_api/agency/poll", async |agent, request| {
+            state::poll(&agent, request).await
+        })
+        .get_only("/_api/agency/state", async |agent, request| {
+            state::state(&agent, &request)
+        })
         .get_only("/_api/agency/stores", async |agent, _| Ok(state::stores(&agent)))
         .get_only("/_api/agency/config", config)
         .put("/_api/agency/config", config)
@@ -110,7 +128,9 @@ fn peer_routes() -> Routes<Agent> {
         .post(&path(APPEND_ROUTE), async |agent, request| {
             peers::append_entries(&agent, request).await
         })
-        .post(&path(VOTE_ROUTE), async |agent, request| peers::request_vote(&agent, request).await)
+        .post(&path(VOTE_ROUTE), async |agent, request| {
+            peers::request_vote(&agent, request).await
+        })
         .get_only(&path(LAST_LOG_ROUTE), async |agent, _| peers::last_log_id(&agent))
         .post(&path(SNAPSHOT_ROUTE), async |agent, request| {
             peers::install_snapshot(&agent, request).await
@@ -118,10 +138,18 @@ fn peer_routes() -> Routes<Agent> {
         .post(&path("appendEntries"), async |agent, request| {
             legacy_peers::append_entries(&agent, request).await
         })
-        .post(&path("gossip"), async |agent, request| legacy_peers::gossip(&agent, request).await)
-        .post(&path("inform"), async |agent, request| legacy_peers::inform(&agent, request).await)
-        .post(&path("notifyAll"), async |agent, request| legacy_peers::notify_all(&agent, &request))
-        .get_only(&path("activeAgents"), async |agent, _| Ok(legacy_peers::active_agents(&agent)))
+        .post(&path("gossip"), async |agent, request| {
+            legacy_peers::gossip(&agent, request).await
+        })
+        .post(&path("inform"), async |agent, request| {
+            legacy_peers::inform(&agent, request).await
+        })
+        .post(&path("notifyAll"), async |agent, request| {
+            legacy_peers::notify_all(&agent, &request)
+        })
+        .get_only(&path("activeAgents"), async |agent, _| {
+            Ok(legacy_peers::active_agents(&agent))
+        })
         .any(&path("requestVote"), async |agent, request| {
             Ok(legacy_peers::request_vote(&agent, &request))
         })
@@ -144,7 +172,11 @@ impl Server for Agent {
         let commit_index = self.machine.read(|state| state.commit_index()) as f64;
         vec![
             ("arangodb_agency_term", "Term of the agent", self.term() as f64),
-            ("arangodb_agency_local_commit_index", "Commit index of the agent", commit_index),
+            (
+                "arangodb_agency_local_commit_index",
+                "Commit index of the agent",
+                commit_index,
+            ),
         ]
     }
 }
@@ -172,9 +204,12 @@ fn shut_down(agent: &Agent) -> Response {
 fn term_or_redirect(role: &RaftRole, path: &str) -> ApiResult<u64> {
     match role {
         RaftRole::Leader { term } | RaftRole::Preparing { term } => Ok(*term),
-        RaftRole::Follower { endpoint: Some(endpoint), .. } => {
-            Err(ApiError::Redirect { location: format!("{}{path}", to_url(endpoint)) })
-        }
+        RaftRole::Follower {
+            endpoint: Some(endpoint),
+            ..
+        } => Err(ApiError::Redirect {
+            location: format!("{}{path}", to_url(endpoint)),
+        }),
         RaftRole::Follower { .. } | RaftRole::Leaderless => Err(ApiError::NoLeader),
     }
 }

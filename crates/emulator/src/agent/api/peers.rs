@@ -41,7 +41,10 @@ pub(super) async fn install_snapshot(agent: &Agent, request: ApiRequest) -> ApiR
     check_address(agent, &request)?;
     let decoded = body::decode(request.body()?, decode_state::<SnapshotHeader>).await?;
     let (header, state) = decoded.map_err(|_| ApiError::BadParameter)?;
-    let snapshot = Snapshot { meta: header.meta, snapshot: Box::new(Arc::new(state)) };
+    let snapshot = Snapshot {
+        meta: header.meta,
+        snapshot: Box::new(Arc::new(state)),
+    };
     respond(agent.raft.install_full_snapshot(header.vote, snapshot).await)
 }
 
@@ -49,23 +52,25 @@ pub(super) async fn install_snapshot(agent: &Agent, request: ApiRequest) -> ApiR
 pub(in super::super) fn is_peer(agent: &Agent, head: &Parts) -> bool {
     head.uri.path().starts_with(PRIVATE_PREFIX)
         && is_addressed_to(agent, &head.headers)
-        && auth::authenticate(agent.config.authentication.as_ref(), None, head)
-            == Ok(Access::Superuser)
+        && auth::authenticate(agent.config.authentication.as_ref(), None, head) == Ok(Access::Superuser)
 }
 
 fn is_addressed_to(agent: &Agent, headers: &HeaderMap) -> bool {
-    headers.get(&RAFT_ADDRESS).is_some_and(|a| a.as_bytes() == agent.raft_address.as_bytes())
+    headers
+        .get(&RAFT_ADDRESS)
+        .is_some_and(|a| a.as_bytes() == agent.raft_address.as_bytes())
 }
 
 /// Ports are reused, so a message may be meant for an agent that no longer exists.
 fn check_address(agent: &Agent, request: &ApiRequest) -> ApiResult<()> {
-    if is_addressed_to(agent, &request.headers) { Ok(()) } else { Err(ApiError::WrongRecipient) }
+    if is_addressed_to(agent, &request.headers) {
+        Ok(())
+    } else {
+        Err(ApiError::WrongRecipient)
+    }
 }
 
-async fn decode<T: DeserializeOwned + Send + 'static>(
-    agent: &Agent,
-    request: ApiRequest,
-) -> ApiResult<T> {
+async fn decode<T: DeserializeOwned + Send + 'static>(agent: &Agent, request: ApiRequest) -> ApiResult<T> {
     check_address(agent, &request)?;
     let decoded = body::decode(request.body()?, |bytes| decode_any_depth(bytes)).await?;
     decoded.map_err(|_| ApiError::BadParameter)

@@ -34,7 +34,8 @@ pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {
         ("log", entries.iter().map(log_document).collect::<Vec<_>>().into()),
     ]);
     if let Some(snapshot) = snapshot {
-        body.ensure_object().insert("compaction".into(), snapshot_document(&snapshot));
+        body.ensure_object()
+            .insert("compaction".into(), snapshot_document(&snapshot));
     }
     Ok(response::value(StatusCode::OK, &body))
 }
@@ -149,12 +150,9 @@ fn entries_from(agent: &Agent, index: u64) -> Response {
         if index == 0 || index < state.first_retained_index() {
             return tree_response(state);
         }
-        let entries = state.entries_from(index).map(|entry| {
-            response::object([
-                ("index", entry.index.into()),
-                ("query", entry.entry.request.clone()),
-            ])
-        });
+        let entries = state
+            .entries_from(index)
+            .map(|entry| response::object([("index", entry.index.into()), ("query", entry.entry.request.clone())]));
         log_response(state.commit_index(), Some(index), entries.collect())
     })
 }

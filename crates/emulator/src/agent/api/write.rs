@@ -5,9 +5,7 @@ use std::time::Duration;
 use axum::http::StatusCode;
 
 use super::{leader_term, serving_term};
-use crate::agent::{
-    Agent, PATH_TOO_DEEP, TransactionResult, client_id, has_too_deep_path, now_millis,
-};
+use crate::agent::{Agent, PATH_TOO_DEEP, TransactionResult, client_id, has_too_deep_path, now_millis};
 use crate::lock;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
 use agencysh_agency::store::transaction::has_reserved_path;
@@ -36,15 +34,13 @@ impl WaitMode {
 }
 
 /// Parses the body of `write`, `transact` and `transient`: a non-empty array.
-pub(super) async fn parse_transactions(
-    request: &mut ApiRequest,
-) -> ApiResult<std::sync::Arc<Vec<Value>>> {
+pub(super) async fn parse_transactions(request: &mut ApiRequest) -> ApiResult<std::sync::Arc<Vec<Value>>> {
     match request.parse_body().await?.map_err(ApiError::agency_bad_request)? {
-        Some(Value::Array(elements)) if elements.is_empty() => {
-            Err(ApiError::agency_bad_request("Empty request"))
-        }
+        Some(Value::Array(elements)) if elements.is_empty() => Err(ApiError::agency_bad_request("Empty request")),
         Some(Value::Array(elements)) => Ok(elements),
-        _ => Err(ApiError::agency_bad_request("Expecting array of arrays as body for writes")),
+        _ => Err(ApiError::agency_bad_request(
+            "Expecting array of arrays as body for writes",
+        )),
     }
 }
 
@@ -82,7 +78,10 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
         StatusCode::OK
     };
     let indices: Vec<Value> = results.iter().map(|result| result.index().into()).collect();
-    Ok(response::value(status, &response::object([("results", indices.into())])))
+    Ok(response::value(
+        status,
+        &response::object([("results", indices.into())]),
+    ))
 }
 
 /// Number of items after which the task yields to other requests.
@@ -110,9 +109,11 @@ impl<'a> Item<'a> {
             None => Err(ApiError::agency_bad_request("Expecting type Array")),
             Some([]) => Err(ApiError::agency_bad_request("Index out of bounds")),
             Some(paths @ [Value::String(_), ..]) => Ok(Self::Read(paths)),
-            Some([Value::Object(operations), optional @ ..]) => {
-                Ok(Self::Write(WriteItem { operations, transaction, optional }))
-            }
+            Some([Value::Object(operations), optional @ ..]) => Ok(Self::Write(WriteItem {
+                operations,
+                transaction,
+                optional,
+            })),
             Some(_) => Ok(Self::Ignored),
         }
     }
@@ -133,8 +134,7 @@ impl WriteItem<'_> {
         }
         if let Some(preconditions) = self.optional.first() {
             let preconditions = preconditions.as_object();
-            let preconditions = preconditions
-                .ok_or_else(|| ApiError::agency_bad_request("Expecting Object slice"))?;
+            let preconditions = preconditions.ok_or_else(|| ApiError::agency_bad_request("Expecting Object slice"))?;
             let failed = store
                 .check(preconditions)
                 .map_err(|e| ApiError::agency_bad_request(e.to_string()))?;
@@ -165,7 +165,8 @@ pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResul
     let elements = parse_transactions(&mut request).await?;
     let in_progress = agent.writes_in_progress.register(&elements);
     let term = serving_term(agent, &request).await?;
-    let is_forbidden = |element| matches!(Item::parse(element), Ok(Item::Write(write)) if has_reserved_path(write.operations));
+    let is_forbidden =
+        |element| matches!(Item::parse(element), Ok(Item::Write(write)) if has_reserved_path(write.operations));
     if elements.iter().any(is_forbidden) {
         return Err(ApiError::forbidden("forbidden"));
     }
@@ -180,8 +181,7 @@ pub(super) async fn transact(agent: &Agent, mut request: ApiRequest) -> ApiResul
         let (result, index) = match Item::parse(element)? {
             Item::Ignored => continue,
             Item::Read(paths) => {
-                let (store, last_index) =
-                    lock(&agent.spearhead).snapshot(term).ok_or(ApiError::LeadershipLost)?;
+                let (store, last_index) = lock(&agent.spearhead).snapshot(term).ok_or(ApiError::LeadershipLost)?;
                 (run_query(&store, paths)?, last_index)
             }
             Item::Write(write) => {
@@ -232,7 +232,9 @@ pub(super) async fn read(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let body = request.parse_body().await?.map_err(ApiError::agency_bad_request)?;
     serving_term(agent, &request).await?;
     let Some(Value::Array(queries)) = body else {
-        return Err(ApiError::agency_bad_request("Expecting array of arrays as body for reads"));
+        return Err(ApiError::agency_bad_request(
+            "Expecting array of arrays as body for reads",
+        ));
     };
     if let [only] = queries.as_slice()
         && only.as_array().is_none()
@@ -286,7 +288,11 @@ pub(super) async fn inquire(agent: &Agent, mut request: ApiRequest) -> ApiResult
             return Err(ApiError::LeadershipLost);
         }
     }
-    let status = if indices.contains(&0) { StatusCode::NOT_FOUND } else { StatusCode::OK };
+    let status = if indices.contains(&0) {
+        StatusCode::NOT_FOUND
+    } else {
+        StatusCode::OK
+    };
     let results = indices.into_iter().map(Value::from).collect::<Vec<_>>().into();
     let mut body = response::object([("results", results), ("inquired", Value::Bool(true))]);
     if is_uncommitted && !waits {
@@ -296,12 +302,7 @@ pub(super) async fn inquire(agent: &Agent, mut request: ApiRequest) -> ApiResult
 }
 
 /// Waits until no write request with one of these client ids is in progress.
-async fn wait_until_logged(
-    agent: &Agent,
-    request: &ApiRequest,
-    term: u64,
-    ids: &[&str],
-) -> ApiResult<()> {
+async fn wait_until_logged(agent: &Agent, request: &ApiRequest, term: u64, ids: &[&str]) -> ApiResult<()> {
     while ids.iter().any(|id| agent.writes_in_progress.contains(id)) {
         tokio::time::sleep(POLL_INTERVAL).await;
         if leader_term(agent, request)? != term {

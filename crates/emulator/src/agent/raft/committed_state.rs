@@ -43,7 +43,10 @@ pub struct CompactionRule {
 
 impl Default for CompactionRule {
     fn default() -> Self {
-        Self { step: 1000, keep: 50_000 }
+        Self {
+            step: 1000,
+            keep: 50_000,
+        }
     }
 }
 
@@ -79,7 +82,11 @@ impl CommittedState {
         Self {
             tree: Store::default().root().clone(),
             leader_term: 0,
-            log: VecDeque::from([CommittedEntry { index: 0, term: 0, entry: Arc::new(sentinel) }]),
+            log: VecDeque::from([CommittedEntry {
+                index: 0,
+                term: 0,
+                entry: Arc::new(sentinel),
+            }]),
             snapshots: VecDeque::new(),
             next_compaction_after: rule.step,
             tree_is_snapshot: false,
@@ -94,7 +101,11 @@ impl CommittedState {
         self.rule = rule;
         if std::mem::take(&mut self.tree_is_snapshot) {
             let AgencyLogPosition { index, term } = self.position();
-            let snapshot = AgencySnapshot { index, term, tree: self.tree.clone() };
+            let snapshot = AgencySnapshot {
+                index,
+                term,
+                tree: self.tree.clone(),
+            };
             self.snapshots = VecDeque::from([snapshot]);
         }
         self.next_compaction_after = self.last_compaction_at() + rule.step;
@@ -105,7 +116,10 @@ impl CommittedState {
 
     /// Position of the last committed entry.
     pub fn position(&self) -> AgencyLogPosition {
-        AgencyLogPosition { index: self.commit_index(), term: self.leader_term }
+        AgencyLogPosition {
+            index: self.commit_index(),
+            term: self.leader_term,
+        }
     }
 
     /// Applies a command of the Raft log. Has no effect on a write of a replaced leader, or if an earlier
@@ -183,7 +197,11 @@ impl CommittedState {
         if self.rule.step == 0 || index < self.next_compaction_after {
             return;
         }
-        self.snapshots.push_back(AgencySnapshot { index, term, tree: self.tree.clone() });
+        self.snapshots.push_back(AgencySnapshot {
+            index,
+            term,
+            tree: self.tree.clone(),
+        });
         self.next_compaction_after = index + self.rule.step;
         let first_retained_index = index.saturating_sub(self.rule.keep);
         while self.log.len() > 1 && self.first_index() < first_retained_index {
@@ -240,7 +258,10 @@ impl CommittedState {
 
     /// Term of an available entry.
     pub fn term_at(&self, index: u64) -> Option<u64> {
-        self.entries_from(index).next().filter(|e| e.index == index).map(|e| e.term)
+        self.entries_from(index)
+            .next()
+            .filter(|e| e.index == index)
+            .map(|e| e.term)
     }
 
     /// Available entries from `index` on.
@@ -321,17 +342,23 @@ impl AgencyLogPosition {
                 self.term = *term;
                 std::slice::from_ref(entry)
             }
-            RaftCommand::Write { term, first_index, entries }
-                if *term == self.term && *first_index == self.index + 1 =>
-            {
-                entries
-            }
+            RaftCommand::Write {
+                term,
+                first_index,
+                entries,
+            } if *term == self.term && *first_index == self.index + 1 => entries,
             RaftCommand::Write { .. } => &[],
         };
         let first = self.index + 1;
         self.index += entries.len() as u64;
         let entries = entries.iter().cloned().zip(first..);
-        entries.map(|(entry, index)| CommittedEntry { index, term: self.term, entry }).collect()
+        entries
+            .map(|(entry, index)| CommittedEntry {
+                index,
+                term: self.term,
+                entry,
+            })
+            .collect()
     }
 }
 
@@ -356,12 +383,18 @@ mod tests {
             entries: ids.iter().map(|id| entry(id)).collect(),
         };
         let mut state = CommittedState::new(CompactionRule::default());
-        state.apply(&RaftCommand::Lead { term: 1, entry: entry("") });
+        state.apply(&RaftCommand::Lead {
+            term: 1,
+            entry: entry(""),
+        });
         let uncommitted = [
             write(1, 2, &["a", "b"]),
             write(1, 5, &["after a gap"]),
             write(1, 4, &["a"]),
-            RaftCommand::Lead { term: 2, entry: entry("") },
+            RaftCommand::Lead {
+                term: 2,
+                entry: entry(""),
+            },
             write(1, 6, &["of a leader replaced"]),
             write(2, 6, &["c"]),
         ];

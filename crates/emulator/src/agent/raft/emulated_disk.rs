@@ -38,23 +38,22 @@ impl AgentDisk {
         environment::spawn(self.clone().write_all(jobs));
 
         let mut restarted = false;
-        self.0.send_modify(|disk| restarted = std::mem::replace(&mut disk.is_used, true));
+        self.0
+            .send_modify(|disk| restarted = std::mem::replace(&mut disk.is_used, true));
         let disk = self.0.borrow();
         let log = RaftLog::on_disk(disk.vote, node_id(id), disk.log.clone(), writer);
         let snapshot = disk.snapshot.clone();
-        let snapshot =
-            snapshot.map(|(description, state)| (description, Arc::unwrap_or_clone(state)));
-        let machine =
-            StateMachine::on_disk(rule, snapshot, SnapshotTarget::Emulated(self.clone()), &log);
-        OpenedStorage { log, machine, restarted }
+        let snapshot = snapshot.map(|(description, state)| (description, Arc::unwrap_or_clone(state)));
+        let machine = StateMachine::on_disk(rule, snapshot, SnapshotTarget::Emulated(self.clone()), &log);
+        OpenedStorage {
+            log,
+            machine,
+            restarted,
+        }
     }
 
     /// Keeps a snapshot, unless there is a newer one.
-    pub(super) fn store_snapshot(
-        &self,
-        description: SnapshotDescription,
-        state: Arc<CommittedState>,
-    ) {
+    pub(super) fn store_snapshot(&self, description: SnapshotDescription, state: Arc<CommittedState>) {
         self.0.send_modify(|disk| {
             if disk.last_in_snapshot() <= description.meta.last_log_id {
                 disk.snapshot = Some((description, state));

@@ -6,17 +6,13 @@ use std::ops::RangeBounds;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
-use openraft::{
-    AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, RaftLogReader, StorageIOError,
-};
+use openraft::{AnyError, EntryPayload, ErrorSubject, ErrorVerb, OptionalSend, RaftLogReader, StorageIOError};
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::sync::oneshot;
 
 use super::disk::{LogContents, WriteCallback, WriteJob};
 use super::network::Outboxes;
-use super::{
-    AppendRequest, Entry, LogId, NodeId, RaftCommand, RaftTrace, StorageResult, TypeConfig, Vote,
-};
+use super::{AppendRequest, Entry, LogId, NodeId, RaftCommand, RaftTrace, StorageResult, TypeConfig, Vote};
 use crate::lock;
 
 /// Maximum number of agency entries per message, unless one Raft entry has more.
@@ -43,7 +39,9 @@ impl RaftLogState {
     /// The message that replicates new entries, if this agent is the leader.
     fn append_request(&self, entries: &[Entry]) -> Option<(Outboxes, AppendRequest)> {
         let (own_id, outboxes) = self.outboxes.as_ref()?;
-        let vote = self.vote.filter(|v| v.committed && v.leader_id.voted_for == Some(*own_id))?;
+        let vote = self
+            .vote
+            .filter(|v| v.committed && v.leader_id.voted_for == Some(*own_id))?;
         let message = AppendRequest {
             vote,
             prev_log_id: self.log.last(),
@@ -72,7 +70,11 @@ impl RaftLog {
             Some(other) if other != own_id => vote,
             _ => Vote::new(vote.leader_id.term, own_id),
         });
-        let state = RaftLogState { log, vote, outboxes: None };
+        let state = RaftLogState {
+            log,
+            vote,
+            outboxes: None,
+        };
         Self {
             state: Arc::new(Mutex::new(state)),
             writer: Some(writer),
@@ -140,8 +142,11 @@ impl RaftLog {
     /// The commands in a range of entries.
     pub(super) fn commands_in(&self, range: impl RangeBounds<u64>) -> Vec<RaftCommand> {
         let state = self.lock();
-        let commands =
-            state.log.entries.range(range).filter_map(|(_, entry)| match &entry.payload {
+        let commands = state
+            .log
+            .entries
+            .range(range)
+            .filter_map(|(_, entry)| match &entry.payload {
                 EntryPayload::Normal(command) => Some(command.clone()),
                 _ => None,
             });
@@ -184,7 +189,10 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
 
     async fn get_log_state(&mut self) -> StorageResult<LogState<TypeConfig>> {
         let log = &self.lock().log;
-        Ok(LogState { last_purged_log_id: log.purged, last_log_id: log.last() })
+        Ok(LogState {
+            last_purged_log_id: log.purged,
+            last_log_id: log.last(),
+        })
     }
 
     async fn get_log_reader(&mut self) -> Self {
@@ -193,7 +201,8 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
 
     async fn save_vote(&mut self, vote: &Vote) -> StorageResult {
         let vote = *vote;
-        self.write_durably(ErrorSubject::Vote, |done| WriteJob::Vote { vote, done }).await?;
+        self.write_durably(ErrorSubject::Vote, |done| WriteJob::Vote { vote, done })
+            .await?;
         let before = self.lock().vote.replace(vote);
         self.trace.vote_saved(before, vote, self.last_log_id());
         Ok(())
@@ -227,7 +236,10 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
         let request = {
             let mut state = self.lock();
             let request = state.append_request(&entries);
-            state.log.entries.extend(entries.iter().map(|e| (e.log_id.index, e.clone())));
+            state
+                .log
+                .entries
+                .extend(entries.iter().map(|e| (e.log_id.index, e.clone())));
             request
         };
         match &self.writer {
@@ -259,6 +271,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
         self.trace.purged(log_id);
         self.lock().log.purge(log_id);
         let subject = ErrorSubject::Log(log_id);
-        self.write_durably(subject, |done| WriteJob::Purge { upto: log_id, done }).await
+        self.write_durably(subject, |done| WriteJob::Purge { upto: log_id, done })
+            .await
     }
 }

@@ -17,15 +17,11 @@ pub mod types;
 #[cfg(test)]
 mod tests;
 
-pub(super) use committed_state::{
-    AgencyLogPosition, AgencySnapshot, CommittedEntry, CommittedState, CompactionRule,
-};
+pub(super) use committed_state::{AgencyLogPosition, AgencySnapshot, CommittedEntry, CommittedState, CompactionRule};
 pub(super) use log_store::RaftLog;
 pub(super) use peer_contacts::PeerContacts;
 use state_machine::{CompactionPosition, encode_state};
 pub(super) use state_machine::{StateMachine, decode_any_depth, decode_state};
 pub(super) use trace::RaftTrace;
-pub(super) use types::{
-    AgentNode, LogId, NO_NODE, NodeId, Raft, RaftCommand, Snapshot, TypeConfig, Vote, node_id,
-};
+pub(super) use types::{AgentNode, LogId, NO_NODE, NodeId, Raft, RaftCommand, Snapshot, TypeConfig, Vote, node_id};
 use types::{AppendRequest, Entry, SnapshotMeta, StorageResult, StoredMembership};

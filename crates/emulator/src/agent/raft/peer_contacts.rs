@@ -65,12 +65,17 @@ impl PeerContacts {
     /// Called at the start of a leadership.
     pub fn reset(&self) {
         let since = Some(Instant::now());
-        *lock(&self.leadership) = LeadershipContacts { since, contacts: HashMap::new() };
+        *lock(&self.leadership) = LeadershipContacts {
+            since,
+            contacts: HashMap::new(),
+        };
     }
 
     /// Time since the start of the last leadership.
     pub fn leadership_age(&self) -> Duration {
-        lock(&self.leadership).since.map_or(Duration::ZERO, |since| since.elapsed())
+        lock(&self.leadership)
+            .since
+            .map_or(Duration::ZERO, |since| since.elapsed())
     }
 
     /// Last contact with `peer`.

@@ -51,8 +51,16 @@ pub async fn run(raft: Raft, mut batches: mpsc::UnboundedReceiver<Batch>) {
             }
             batch.entries.extend(next.entries);
         }
-        let Batch { term, first_index, entries } = batch;
-        let command = RaftCommand::Write { term, first_index, entries };
+        let Batch {
+            term,
+            first_index,
+            entries,
+        } = batch;
+        let command = RaftCommand::Write {
+            term,
+            first_index,
+            entries,
+        };
         if let Err(error) = raft.client_write(command).await {
             tracing::debug!(%error, "transactions were not replicated");
         }

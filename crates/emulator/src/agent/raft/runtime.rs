@@ -23,9 +23,7 @@ impl AsyncRuntime for AgentRuntime {
     type OneshotReceiverError = <TokioRuntime as AsyncRuntime>::OneshotReceiverError;
     type OneshotReceiver<T: Send> = <TokioRuntime as AsyncRuntime>::OneshotReceiver<T>;
 
-    fn spawn<T: Future<Output: Send + 'static> + Send + 'static>(
-        task: T,
-    ) -> Self::JoinHandle<T::Output> {
+    fn spawn<T: Future<Output: Send + 'static> + Send + 'static>(task: T) -> Self::JoinHandle<T::Output> {
         environment::spawn(task)
     }
 

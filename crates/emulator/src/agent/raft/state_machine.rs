@@ -17,8 +17,8 @@ use super::super::Pool;
 use super::disk::{SnapshotDescription, SnapshotFiles};
 use super::emulated_disk::AgentDisk;
 use super::{
-    AgencyLogPosition, CommittedState, CompactionRule, Entry, LogId, RaftCommand, RaftLog,
-    RaftTrace, Snapshot, SnapshotMeta, StorageResult, StoredMembership, TypeConfig,
+    AgencyLogPosition, CommittedState, CompactionRule, Entry, LogId, RaftCommand, RaftLog, RaftTrace, Snapshot,
+    SnapshotMeta, StorageResult, StoredMembership, TypeConfig,
 };
 use crate::lock;
 
@@ -95,19 +95,20 @@ impl StateMachine {
         log: &RaftLog,
     ) -> Self {
         let state = match snapshot {
-            Some((description, snapshot)) => {
-                AppliedState::restored(description, snapshot, rule, log)
-            }
+            Some((description, snapshot)) => AppliedState::restored(description, snapshot, rule, log),
             None => AppliedState::new(CommittedState::new(rule)),
         };
-        Self::with_state(state, rule, Some(SnapshotStore { target, log: log.clone() }))
+        Self::with_state(
+            state,
+            rule,
+            Some(SnapshotStore {
+                target,
+                log: log.clone(),
+            }),
+        )
     }
 
-    fn with_state(
-        state: AppliedState,
-        rule: CompactionRule,
-        snapshots: Option<SnapshotStore>,
-    ) -> Self {
+    fn with_state(state: AppliedState, rule: CompactionRule, snapshots: Option<SnapshotStore>) -> Self {
         Self(Arc::new(StateMachineInner {
             progress: watch::Sender::new(state.committed.position()),
             state: Mutex::new(state),
@@ -135,9 +136,13 @@ impl StateMachine {
     }
 
     fn apply_pool_change(&self, raft_index: u64, command: &RaftCommand, state: &CommittedState) {
-        let RaftCommand::Write { entries, .. } = command else { return };
+        let RaftCommand::Write { entries, .. } = command else {
+            return;
+        };
         let sets_agency = |operations: &Value| {
-            operations.as_object().is_some_and(|operations| operations.get(".agency").is_some())
+            operations
+                .as_object()
+                .is_some_and(|operations| operations.get(".agency").is_some())
         };
         if let Some(updates) = self.0.pool_updates.get()
             && raft_index > updates.after
@@ -170,14 +175,19 @@ impl StateMachine {
         let checkpoints = &mut lock(&self.0.state).checkpoints;
         let newest = checkpoints.iter().rev().find(|c| Some(c.raft) <= snapshot)?;
         let first_retained_index = newest.agency.index.saturating_sub(self.0.rule.keep);
-        let dropped = checkpoints.iter().rposition(|c| c.agency.index < first_retained_index)?;
+        let dropped = checkpoints
+            .iter()
+            .rposition(|c| c.agency.index < first_retained_index)?;
         checkpoints.drain(..dropped);
         checkpoints.front().map(|dropped| dropped.raft.index)
     }
 
     /// Waits for a snapshot that is being written, and prevents further ones. Blocks.
     pub fn finish_snapshots(&self) {
-        if let Some(SnapshotStore { target: SnapshotTarget::Files(files), .. }) = &self.0.snapshots
+        if let Some(SnapshotStore {
+            target: SnapshotTarget::Files(files),
+            ..
+        }) = &self.0.snapshots
         {
             files.close();
         }
@@ -289,7 +299,11 @@ impl AppliedState {
         let snapshot_id = environment::uuid().to_string();
         // the set of agents never changes
         let last_membership = self.membership.clone();
-        let meta = SnapshotMeta { last_log_id, last_membership, snapshot_id };
+        let meta = SnapshotMeta {
+            last_log_id,
+            last_membership,
+            snapshot_id,
+        };
         let checkpoints = self.checkpoints.iter().copied().collect();
         (SnapshotDescription { meta, checkpoints }, state)
     }
@@ -297,11 +311,7 @@ impl AppliedState {
 
 impl SnapshotStore {
     /// Writes a snapshot on a blocking thread and waits until it is durable.
-    async fn write(
-        &self,
-        description: SnapshotDescription,
-        state: Arc<CommittedState>,
-    ) -> StorageResult {
+    async fn write(&self, description: SnapshotDescription, state: Arc<CommittedState>) -> StorageResult {
         let files = match &self.target {
             SnapshotTarget::Files(files) => files.clone(),
             SnapshotTarget::Emulated(disk) => {
@@ -379,15 +389,14 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         Ok(Box::new(Arc::new(CommittedState::new(self.0.rule))))
     }
 
-    async fn install_snapshot(
-        &mut self,
-        meta: &SnapshotMeta,
-        snapshot: Box<Arc<CommittedState>>,
-    ) -> StorageResult {
+    async fn install_snapshot(&mut self, meta: &SnapshotMeta, snapshot: Box<Arc<CommittedState>>) -> StorageResult {
         let committed = CommittedState::clone(&snapshot).restore_skipped_fields(self.0.rule);
         if let Some(snapshots) = &self.0.snapshots {
             // the log has no entries before this snapshot
-            let description = SnapshotDescription { meta: meta.clone(), checkpoints: Vec::new() };
+            let description = SnapshotDescription {
+                meta: meta.clone(),
+                checkpoints: Vec::new(),
+            };
             snapshots.write(description, (*snapshot).clone()).await?;
         }
         let mut state = lock(&self.0.state);
@@ -400,7 +409,10 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn get_current_snapshot(&mut self) -> StorageResult<Option<Snapshot>> {
         let current = lock(&self.0.state).snapshot.clone();
-        Ok(current.map(|(meta, state)| Snapshot { meta, snapshot: Box::new(state) }))
+        Ok(current.map(|(meta, state)| Snapshot {
+            meta,
+            snapshot: Box::new(state),
+        }))
     }
 }
 
@@ -409,16 +421,25 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
         let (description, snapshot) = lock(&self.0.state).prepare_snapshot();
         let (meta, snapshot) = (description.meta.clone(), Arc::new(snapshot));
         if let Some(snapshots) = &self.0.snapshots {
-            snapshots.write(description, Arc::new(snapshot.without_earlier_entries())).await?;
+            snapshots
+                .write(description, Arc::new(snapshot.without_earlier_entries()))
+                .await?;
         }
         self.trace().snapshot_taken(meta.last_log_id);
 
         let mut state = lock(&self.0.state);
         // the leader may have sent a newer one meanwhile
-        if state.snapshot.as_ref().is_none_or(|(of, _)| of.last_log_id <= meta.last_log_id) {
+        if state
+            .snapshot
+            .as_ref()
+            .is_none_or(|(of, _)| of.last_log_id <= meta.last_log_id)
+        {
             state.snapshot = Some((meta.clone(), snapshot.clone()));
         }
-        Ok(Snapshot { meta, snapshot: Box::new(snapshot) })
+        Ok(Snapshot {
+            meta,
+            snapshot: Box::new(snapshot),
+        })
     }
 }
 

@@ -34,16 +34,15 @@ impl Storage {
     ///
     /// # Errors
     /// The directory is in use, damaged or belongs to another agent.
-    pub fn open(
-        &self,
-        id: &str,
-        rule: CompactionRule,
-        sync: bool,
-    ) -> Result<OpenedStorage, DataDirectoryError> {
+    pub fn open(&self, id: &str, rule: CompactionRule, sync: bool) -> Result<OpenedStorage, DataDirectoryError> {
         match self {
             Self::Memory => {
                 let (log, machine) = (RaftLog::default(), StateMachine::new(rule));
-                Ok(OpenedStorage { log, machine, restarted: false })
+                Ok(OpenedStorage {
+                    log,
+                    machine,
+                    restarted: false,
+                })
             }
             Self::Emulated(disk) => Ok(disk.agent.open(id, rule)),
             Self::Disk(directory) => disk::open(directory, id, rule, sync),

@@ -26,9 +26,7 @@ fn storage_passes_the_suite_of_openraft() {
 struct OnDisk;
 
 impl StoreBuilder<TypeConfig, RaftLog, StateMachine, tempfile::TempDir> for OnDisk {
-    async fn build(
-        &self,
-    ) -> Result<(tempfile::TempDir, RaftLog, StateMachine), StorageError<NodeId>> {
+    async fn build(&self) -> Result<(tempfile::TempDir, RaftLog, StateMachine), StorageError<NodeId>> {
         let directory = tempfile::tempdir().unwrap();
         let storage = Storage::Disk(directory.path().to_owned());
         let stored = storage.open("AGNT-suite", CompactionRule::default(), true).unwrap();

@@ -58,7 +58,10 @@ impl RaftTrace {
         let ids = config.pool.iter().map(|(id, _)| id).chain([&config.id]);
         let names = ids.map(|id| {
             let name = config.names.get(id).cloned();
-            (node_id(id), name.unwrap_or_else(|| id.chars().take(SHORT_ID_CHARS).collect()))
+            (
+                node_id(id),
+                name.unwrap_or_else(|| id.chars().take(SHORT_ID_CHARS).collect()),
+            )
         });
 
         Self(Arc::new(RaftTraceInner {
@@ -82,7 +85,11 @@ impl RaftTrace {
             self.0.log.log_agency_detail(level, &text);
         }
         if let Some(host_log) = host_log {
-            host_log.push(ServerLogLine { time: environment::system_now(), level, text });
+            host_log.push(ServerLogLine {
+                time: environment::system_now(),
+                level,
+                text,
+            });
         }
     }
 
@@ -108,7 +115,10 @@ impl RaftTrace {
                 self.write(LogLevel::Debug, || format!("becomes the leader of term {term}"));
             }
             Some(agent) if agent == self.0.own_id => self.write(LogLevel::Debug, || {
-                format!("becomes a candidate in term {term} and requests votes; {}", log_end(last))
+                format!(
+                    "becomes a candidate in term {term} and requests votes; {}",
+                    log_end(last)
+                )
             }),
             Some(leader) if vote.committed => self.write(LogLevel::Debug, || {
                 format!("follows {}, the leader of term {term}", self.name(leader))
@@ -121,11 +131,7 @@ impl RaftTrace {
     }
 
     /// The agent has responded to a candidate.
-    pub(crate) fn vote_requested(
-        &self,
-        request: &VoteRequest<NodeId>,
-        response: &VoteResponse<NodeId>,
-    ) {
+    pub(crate) fn vote_requested(&self, request: &VoteRequest<NodeId>, response: &VoteResponse<NodeId>) {
         self.write(LogLevel::Debug, || {
             let term = request.vote.leader_id.term;
             let candidate = self.name(request.vote.leader_id.voted_for.unwrap_or(NO_NODE));
@@ -137,11 +143,7 @@ impl RaftTrace {
         });
     }
 
-    fn denial_reason(
-        &self,
-        request: &VoteRequest<NodeId>,
-        response: &VoteResponse<NodeId>,
-    ) -> String {
+    fn denial_reason(&self, request: &VoteRequest<NodeId>, response: &VoteResponse<NodeId>) -> String {
         let (own, term) = (response.vote.leader_id, request.vote.leader_id.term);
         if own.term > term {
             return format!("it is in term {} already", own.term);
@@ -213,7 +215,10 @@ impl RaftTrace {
 
     pub(crate) fn truncated(&self, from: LogId) {
         self.write(LogLevel::Debug, || {
-            format!("deletes its entries from {} on: they conflict with the leader's", from.index)
+            format!(
+                "deletes its entries from {} on: they conflict with the leader's",
+                from.index
+            )
         });
     }
 
@@ -269,11 +274,11 @@ fn contents(entry: &Entry) -> String {
         EntryPayload::Blank => "no-op".to_owned(),
         EntryPayload::Membership(_) => "the set of agents".to_owned(),
         EntryPayload::Normal(RaftCommand::Lead { .. }) => "the new leadership".to_owned(),
-        EntryPayload::Normal(RaftCommand::Write { first_index, entries, .. }) => {
-            match entries.len() {
-                1 => format!("1 transaction (agency index {first_index})"),
-                count => format!("{count} transactions (from agency index {first_index})"),
-            }
-        }
+        EntryPayload::Normal(RaftCommand::Write {
+            first_index, entries, ..
+        }) => match entries.len() {
+            1 => format!("1 transaction (agency index {first_index})"),
+            count => format!("{count} transactions (from agency index {first_index})"),
+        },
     }
 }

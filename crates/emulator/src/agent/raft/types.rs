@@ -28,7 +28,11 @@ pub enum RaftCommand {
     /// Begins the leadership of a term with one agency entry, whose operations are `{".agency":{…}}`.
     Lead { term: u64, entry: Arc<LogEntry> },
     /// Transactions that the leader of a term accepted, in order, from the agency log index `first_index` on.
-    Write { term: u64, first_index: u64, entries: Vec<Arc<LogEntry>> },
+    Write {
+        term: u64,
+        first_index: u64,
+        entries: Vec<Arc<LogEntry>>,
+    },
 }
 
 openraft::declare_raft_types!(

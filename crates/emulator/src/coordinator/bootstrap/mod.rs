@@ -11,8 +11,8 @@ use tokio::time::Instant;
 
 use super::Coordinator;
 use super::collections::{
-    FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, creation_result,
-    find_collection, is_name_taken,
+    FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR, all_collections, creation_result, find_collection,
+    is_name_taken,
 };
 use super::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::environment;
@@ -51,7 +51,10 @@ impl Coordinator {
     /// Returns when this coordinator or another one has bootstrapped the cluster, which needs as many DB-servers as
     /// `replication_factor`. `version` is that of this server.
     pub(crate) async fn bootstrap(&self, replication_factor: Option<usize>, version: &str) {
-        let mut placement = Placement { replication_factor, first_server_seen: None };
+        let mut placement = Placement {
+            replication_factor,
+            first_server_seen: None,
+        };
         loop {
             let index = self.view().index();
             let tree = self.view().tree();
@@ -67,18 +70,17 @@ impl Coordinator {
     }
 
     /// Writes the next transaction, if it is due. A failed precondition is no error: the tree is outdated then.
-    async fn advance_bootstrap(
-        &self,
-        tree: &Tree,
-        placement: &mut Placement,
-        version: &str,
-    ) -> ApiResult<()> {
+    async fn advance_bootstrap(&self, tree: &Tree, placement: &mut Placement, version: &str) -> ApiResult<()> {
         let transaction = if !can_create_collections(tree) {
             finish(tree, &self.id, version)
         } else if !is_name_taken(tree, SYSTEM_DATABASE, FIRST_SYSTEM_COLLECTION) {
             let serving = self.serving_db_servers(tree).await?;
-            let Some(servers) = placement.choose(serving, Instant::now()) else { return Ok(()) };
-            self.plan_system_database(tree, servers).await?.set(BOOTSTRAP, &*self.id)
+            let Some(servers) = placement.choose(serving, Instant::now()) else {
+                return Ok(());
+            };
+            self.plan_system_database(tree, servers)
+                .await?
+                .set(BOOTSTRAP, &*self.id)
         } else if are_reported(tree) {
             finish(tree, &self.id, version).set(SYSTEM_COLLECTIONS_CREATED, true)
         } else {
@@ -139,14 +141,11 @@ fn can_create_collections(tree: &Tree) -> bool {
 /// Returns whether Current has all shards of the planned system collections, in sync and without an error.
 fn are_reported(tree: &Tree) -> bool {
     let mut collections = all_collections(tree, SYSTEM_DATABASE);
-    collections.retain(|collection| {
-        system_collection_names(SYSTEM_DATABASE).any(|name| name == collection.name)
-    });
+    collections.retain(|collection| system_collection_names(SYSTEM_DATABASE).any(|name| name == collection.name));
 
     let ids: Vec<&str> = collections.iter().map(|collection| &*collection.id).collect();
     // a `_graphs` that a client is still creating is not among them
-    system_collections_leader(tree).is_some()
-        && creation_result(tree, SYSTEM_DATABASE, &ids, true) == Some(Ok(()))
+    system_collections_leader(tree).is_some() && creation_result(tree, SYSTEM_DATABASE, &ids, true) == Some(Ok(()))
 }
 
 /// Marks the bootstrap as done, and records the version without its patch level.

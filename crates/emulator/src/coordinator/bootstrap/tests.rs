@@ -20,8 +20,15 @@ fn cluster(registered: &[&str], serving: &[&str]) -> TestCluster {
 
 /// Lets a coordinator that has just started take one step, for a replication factor of 2.
 async fn step(cluster: &TestCluster, id: &str, tree: &Tree) {
-    let mut placement = Placement { replication_factor: Some(2), first_server_seen: None };
-    cluster.coordinator(id).advance_bootstrap(tree, &mut placement, VERSION).await.unwrap();
+    let mut placement = Placement {
+        replication_factor: Some(2),
+        first_server_seen: None,
+    };
+    cluster
+        .coordinator(id)
+        .advance_bootstrap(tree, &mut placement, VERSION)
+        .await
+        .unwrap();
 }
 
 fn report_shards(cluster: &TestCluster) {
@@ -71,7 +78,10 @@ async fn ds1_any_coordinator_finishes_the_bootstrap_once_the_shards_are_reported
 async fn ds1_db_servers_without_heartbeats_get_no_replica() {
     let cluster = cluster(&["PRMR-a", "PRMR-b", "PRMR-dumped"], &["PRMR-a"]);
     step(&cluster, "CRDN-1", &cluster.tree()).await;
-    assert_eq!((cluster.json(PLANNED), cluster.json(BOOTSTRAP)), (json!({}), Json::Null));
+    assert_eq!(
+        (cluster.json(PLANNED), cluster.json(BOOTSTRAP)),
+        (json!({}), Json::Null)
+    );
 
     cluster.set("/arango/Sync/ServerStates/PRMR-b", json!({"status": "SERVING"}));
     step(&cluster, "CRDN-1", &cluster.tree()).await;
@@ -93,10 +103,17 @@ fn ds1_a_single_db_server_suffices_after_a_timeout_unless_the_factor_is_configur
         (Some(2), 1, None, None),
         (Some(3), 3, Some(3), Some(3)),
     ] {
-        let mut placement = Placement { replication_factor, first_server_seen: None };
+        let mut placement = Placement {
+            replication_factor,
+            first_server_seen: None,
+        };
         let serving = ["a", "b", "c"].map(ServerId::from)[..servers].to_vec();
         let replicas = [start, late].map(|now| Some(placement.choose(serving.clone(), now)?.len()));
-        assert_eq!(replicas, [at_first, at_last], "{replication_factor:?} with {servers} servers");
+        assert_eq!(
+            replicas,
+            [at_first, at_last],
+            "{replication_factor:?} with {servers} servers"
+        );
     }
 }
 
@@ -108,7 +125,9 @@ async fn c1_1_the_bootstrap_continues_from_any_value_and_keeps_a_newer_version()
         cluster.set(UPGRADE_VERSION, json!(40000));
 
         let coordinator = cluster.coordinator("CRDN-1");
-        cluster.simulating(db_servers, coordinator.bootstrap(Some(1), VERSION)).await;
+        cluster
+            .simulating(db_servers, coordinator.bootstrap(Some(1), VERSION))
+            .await;
 
         assert_eq!(cluster.json(BOOTSTRAP), "CRDN-1: done", "{left}");
         assert_eq!(cluster.json(UPGRADE_VERSION), 40000, "{left}");

@@ -17,8 +17,12 @@ use agencysh_model::{Tree, paths};
 const FLUSH_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// Properties of `/_api/collection` that the planned collection does not show.
-const OMITTED_PROPERTIES: [&str; 4] =
-    ["numberOfShards", "distributeShardsLike", "keyOptions", "globallyUniqueId"];
+const OMITTED_PROPERTIES: [&str; 4] = [
+    "numberOfShards",
+    "distributeShardsLike",
+    "keyOptions",
+    "globallyUniqueId",
+];
 
 pub(super) fn routes() -> Routes<Coordinator> {
     let path = |rest: &str| format!("/_api/cluster/cluster-info/{rest}");
@@ -35,10 +39,13 @@ pub(super) fn routes() -> Routes<Coordinator> {
             let body = read_json(&request).await?.unwrap_or_default();
             responsible_servers(&this.view().tree(), &body)
         })
-        .post(&path("get_responsible_shard/{database}/{name}/{complete}"), async |this, request| {
-            let document = request.value().await?.unwrap_or_default();
-            responsible_shard(&this.view().tree(), &request, &document)
-        })
+        .post(
+            &path("get_responsible_shard/{database}/{name}/{complete}"),
+            async |this, request| {
+                let document = request.value().await?.unwrap_or_default();
+                responsible_shard(&this.view().tree(), &request, &document)
+            },
+        )
         .get(&path("get_analyzers_revision/{database}"), async |this, request| {
             analyzers_revision(&this.view().tree(), request.path_parameter("database"))
         })
@@ -82,11 +89,16 @@ impl Coordinator {
 
     async fn wait_for_plan_version(&self, version: &str) -> ApiResult {
         // arangosh sends `undefined` if a script names no version, and expects a success
-        let version = if version == "undefined" { Ok(0) } else { version.parse::<u64>() };
+        let version = if version == "undefined" {
+            Ok(0)
+        } else {
+            version.parse::<u64>()
+        };
         let version = version.map_err(|_| bad_request("the version must be a number"))?;
 
         let message = format!("timeout: the Plan has not reached version {version}");
-        self.wait_until(message, |tree| tree.number(paths::PLAN_VERSION) >= Some(version)).await?;
+        self.wait_until(message, |tree| tree.number(paths::PLAN_VERSION) >= Some(version))
+            .await?;
         plain(json!({ "OK": true }))
     }
 }
@@ -100,7 +112,10 @@ fn planned_collection(tree: &Tree, request: &ApiRequest) -> ApiResult {
     let (mut shards, mut shorts) = (Map::new(), Map::new());
     for shard in collection.shards() {
         // as in the Plan, with the mark of a leader that should resign
-        let planned = collection.entry.get("shards").and_then(|shards| shards.get(&shard.name));
+        let planned = collection
+            .entry
+            .get("shards")
+            .and_then(|shards| shards.get(&shard.name));
         shards.insert(shard.name.clone(), planned.map(Json::from).unwrap_or_default());
         shorts.insert(shard.name, json!(short_names(tree, &shard.servers)));
     }
@@ -115,15 +130,17 @@ fn is_shard_name(name: &str) -> bool {
 }
 
 fn current_shard(tree: &Tree, request: &ApiRequest) -> ApiResult {
-    let [database, name, shard] =
-        ["database", "name", "shard"].map(|name| request.path_parameter(name));
+    let [database, name, shard] = ["database", "name", "shard"].map(|name| request.path_parameter(name));
     if !is_shard_name(shard) {
         return Err(bad_request(format!("'{shard}' is not the name of a shard")));
     }
 
     let collection = find_collection(tree, database, name)?;
-    let report =
-        tree.node("Current/Collections").child(database).child(&*collection.id).child(shard);
+    let report = tree
+        .node("Current/Collections")
+        .child(database)
+        .child(&*collection.id)
+        .child(shard);
     let indexes: Vec<Json> = report.at("indexes").elements().iter().map(Json::from).collect();
     let has_error = report.at("error").is_true();
     let mut body = json!({
@@ -148,8 +165,7 @@ fn current_shard(tree: &Tree, request: &ApiRequest) -> ApiResult {
 fn responsible_servers(tree: &Tree, body: &Json) -> ApiResult {
     let names = body.as_array().filter(|names| !names.is_empty());
     let names = names.and_then(|names| names.iter().map(Json::as_str).collect::<Option<Vec<_>>>());
-    let names =
-        names.ok_or_else(|| bad_request("the body must be an array of one or more shards"))?;
+    let names = names.ok_or_else(|| bad_request("the body must be an array of one or more shards"))?;
 
     let mut leaders = Map::new();
     for name in names {
@@ -165,10 +181,10 @@ fn responsible_servers(tree: &Tree, body: &Json) -> ApiResult {
 
 /// In a complete document, a missing shard key counts as null; in a partial one, its value is unknown.
 fn responsible_shard(tree: &Tree, request: &ApiRequest, document: &Value) -> ApiResult {
-    let [database, name, is_complete] =
-        ["database", "name", "complete"].map(|name| request.path_parameter(name));
-    let is_complete: bool =
-        is_complete.parse().map_err(|_| bad_request("the path must end with true or false"))?;
+    let [database, name, is_complete] = ["database", "name", "complete"].map(|name| request.path_parameter(name));
+    let is_complete: bool = is_complete
+        .parse()
+        .map_err(|_| bad_request("the path must end with true or false"))?;
     if document.as_object().is_none() {
         return Err(bad_request("the body must be an object"));
     }
@@ -216,8 +232,7 @@ mod tests {
     async fn ds58_the_planned_collection_has_ids_and_short_names_of_its_servers() {
         let cluster = cluster_with_collection();
         for name in ["c", "7"] {
-            let (_, body) =
-                send(&cluster, &format!("GET get_collection_info/d/{name}"), None).await;
+            let (_, body) = send(&cluster, &format!("GET get_collection_info/d/{name}"), None).await;
 
             assert_eq!((&body["id"], &body["replicationFactor"]), (&json!("7"), &json!(2)));
             assert_eq!(body["shards"]["s8"], json!(["_PRMR-a", "PRMR-b"]));
@@ -252,8 +267,7 @@ mod tests {
             let request = "PUT /_db/d/_api/collection/c/responsibleShard";
             let (_, body) = cluster.coordinator("CRDN-1").send(request, document.clone()).await;
 
-            let expected =
-                json!({"shardId": body["shardId"], "usesDefaultShardingAttributes": true});
+            let expected = json!({"shardId": body["shardId"], "usesDefaultShardingAttributes": true});
             assert_eq!(
                 send(&cluster, "POST get_responsible_shard/d/c/false", document).await,
                 (200, expected)
@@ -267,12 +281,28 @@ mod tests {
         let servers = "POST get_responsible_servers";
         for (request, body, expected) in [
             ("PUT flush", None, json!({"OK": true})),
-            (servers, Some(json!(["s8", "s9"])), json!({"s8": "PRMR-a", "s9": "PRMR-c"})),
-            ("GET get_analyzers_revision/d", None, json!({"revision": 0, "buildingRevision": 0})),
+            (
+                servers,
+                Some(json!(["s8", "s9"])),
+                json!({"s8": "PRMR-a", "s9": "PRMR-c"}),
+            ),
+            (
+                "GET get_analyzers_revision/d",
+                None,
+                json!({"revision": 0, "buildingRevision": 0}),
+            ),
             ("GET wait_for_plan_version/1", None, json!({"OK": true})),
             ("GET get_max_number_of_shards", None, json!({"maxNumberOfShards": 1000})),
-            ("GET get_max_replication_factor", None, json!({"maxReplicationfactor": 10})),
-            ("GET get_min_replication_factor", None, json!({"minReplicationfactor": 1})),
+            (
+                "GET get_max_replication_factor",
+                None,
+                json!({"maxReplicationfactor": 10}),
+            ),
+            (
+                "GET get_min_replication_factor",
+                None,
+                json!({"minReplicationfactor": 1}),
+            ),
         ] {
             assert_eq!(send(&cluster, request, body).await, (200, expected), "{request}");
         }

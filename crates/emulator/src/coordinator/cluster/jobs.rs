@@ -5,9 +5,7 @@ use serde_json::{Value as Json, json};
 
 use crate::coordinator::Coordinator;
 use crate::coordinator::collections::find_collection;
-use crate::coordinator::http_json::{
-    self, JsonBody, bad_request, not_found, object, precondition_failed,
-};
+use crate::coordinator::http_json::{self, JsonBody, bad_request, not_found, object, precondition_failed};
 use crate::coordinator::lookup::{child_at, db_server_id, server_id};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
@@ -23,7 +21,8 @@ impl Coordinator {
     pub(super) async fn clean_out_server(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
         let server = server_id(&self.view().tree(), body.required_string("server")?);
-        self.create_job(json!({ "type": "cleanOutServer", "server": &*server })).await
+        self.create_job(json!({ "type": "cleanOutServer", "server": &*server }))
+            .await
     }
 
     /// `POST resignLeadership`.
@@ -152,12 +151,13 @@ mod tests {
             let order = "POST /_admin/cluster/resignLeadership";
             let (status, response) = coordinator.send(order, Some(body)).await;
             let id = response["id"].as_str().unwrap();
-            assert_eq!((status, &response), (202, &json!({"error": false, "code": 202, "id": id})));
+            assert_eq!(
+                (status, &response),
+                (202, &json!({"error": false, "code": 202, "id": id}))
+            );
             let mut job = cluster.json(&format!("/arango/Target/ToDo/{id}"));
             let created = job["timeCreated"].take();
-            assert!(
-                agencysh_model::timestamp::parse_timestamp(created.as_str().unwrap()).is_some()
-            );
+            assert!(agencysh_model::timestamp::parse_timestamp(created.as_str().unwrap()).is_some());
             assert_eq!(
                 job,
                 json!({
@@ -208,11 +208,16 @@ mod tests {
             cluster.set(&format!("/arango/Target/{state}/7"), job);
             assert_eq!(coordinator.send(query, None).await.1["status"], state);
         }
-        assert_eq!(coordinator.status("GET /_admin/cluster/queryAgencyJob", None).await, 400);
+        assert_eq!(
+            coordinator.status("GET /_admin/cluster/queryAgencyJob", None).await,
+            400
+        );
         cluster.set("/arango/Target/ToDo/9", json!("garbage"));
-        let (status, body) =
-            coordinator.send("GET /_admin/cluster/queryAgencyJob?id=9", None).await;
-        assert_eq!((status, body), (200, json!({"error": false, "job": "9", "status": "ToDo"})));
+        let (status, body) = coordinator.send("GET /_admin/cluster/queryAgencyJob?id=9", None).await;
+        assert_eq!(
+            (status, body),
+            (200, json!({"error": false, "job": "9", "status": "ToDo"}))
+        );
         let inside = "GET /_admin/cluster/queryAgencyJob?id=7/type";
         assert_eq!(coordinator.status(inside, None).await, 404);
     }
@@ -307,7 +312,9 @@ mod move_shard_tests {
     fn request_body(change: Json) -> Json {
         let mut body = json!({"database": "d", "collection": "c", "shard": "s1",
             "fromServer": "DBServer0001", "toServer": "PRMR-c"});
-        body.as_object_mut().unwrap().extend(change.as_object().unwrap().clone());
+        body.as_object_mut()
+            .unwrap()
+            .extend(change.as_object().unwrap().clone());
         body
     }
 
@@ -321,11 +328,12 @@ mod move_shard_tests {
             (json!({"remainsFollower": false, "tryUndo": true}), true, false, true),
         ] {
             let cluster = cluster();
-            let (status, body) =
-                cluster.coordinator("CRDN-1").send(MOVE, Some(request_body(change.clone()))).await;
+            let (status, body) = cluster
+                .coordinator("CRDN-1")
+                .send(MOVE, Some(request_body(change.clone())))
+                .await;
             assert_eq!(status, 202, "{change} {body}");
-            let job =
-                cluster.json(&format!("/arango/Target/ToDo/{}", body["id"].as_str().unwrap()));
+            let job = cluster.json(&format!("/arango/Target/ToDo/{}", body["id"].as_str().unwrap()));
             assert_eq!((&job["type"], &job["database"]), (&json!("moveShard"), &json!("d")));
             assert_eq!((&job["collection"], &job["shard"]), (&json!("7"), &json!("s1")));
             let from = change.get("fromServer").cloned().unwrap_or(json!("PRMR-a"));

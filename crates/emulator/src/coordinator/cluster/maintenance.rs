@@ -5,9 +5,7 @@ use std::time::Duration;
 use serde_json::{Value as Json, json};
 
 use crate::coordinator::Coordinator;
-use crate::coordinator::http_json::{
-    self, JsonBody, as_unsigned, bad_request, ok, precondition_failed,
-};
+use crate::coordinator::http_json::{self, JsonBody, as_unsigned, bad_request, ok, precondition_failed};
 use crate::coordinator::lookup::{child_at, db_server_id};
 use crate::environment;
 use crate::web::{ApiRequest, ApiResult};
@@ -55,7 +53,11 @@ impl Coordinator {
                 let until = timestamp_in(seconds);
                 let operation = json!({ "op": "set", "new": until, "ttl": seconds });
                 let warning = format!("supervision suspended until {until}: no failover");
-                (Transaction::new().operation(MAINTENANCE, operation), "Maintenance", warning)
+                (
+                    Transaction::new().operation(MAINTENANCE, operation),
+                    "Maintenance",
+                    warning,
+                )
             }
         };
         self.write(transaction).await?;
@@ -76,11 +78,7 @@ impl Coordinator {
     }
 
     /// `PUT maintenance/<dbserver>`.
-    pub(super) async fn set_server_maintenance(
-        &self,
-        request: &ApiRequest,
-        name: &str,
-    ) -> ApiResult {
+    pub(super) async fn set_server_maintenance(&self, request: &ApiRequest, name: &str) -> ApiResult {
         let body = JsonBody::read(request).await?;
         let begins = match body.required_string("mode")? {
             "maintenance" => true,
@@ -99,7 +97,10 @@ impl Coordinator {
         } else {
             Transaction::new().delete(path)
         };
-        if !self.write(transaction.when_equal(paths::health_status(&server), "GOOD")).await? {
+        if !self
+            .write(transaction.when_equal(paths::health_status(&server), "GOOD"))
+            .await?
+        {
             return Err(precondition_failed(format!("the status of '{name}' is not GOOD")));
         }
         let message = "timeout: the supervision has not changed the server's mode";
@@ -124,8 +125,7 @@ mod tests {
     /// Changes the mode of the supervision.
     fn supervision(tree: &Tree) -> Option<Transaction> {
         let mode = if tree.has(MAINTENANCE) { "Maintenance" } else { "Normal" };
-        (tree.string(SUPERVISION_MODE) != Some(mode))
-            .then(|| Transaction::new().set(SUPERVISION_MODE, mode))
+        (tree.string(SUPERVISION_MODE) != Some(mode)).then(|| Transaction::new().set(SUPERVISION_MODE, mode))
     }
 
     #[tokio::test(start_paused = true)]
@@ -134,17 +134,22 @@ mod tests {
         let coordinator = cluster.coordinator("CRDN-1");
         let (get, normal) = ("GET /_admin/cluster/maintenance", json!("Normal"));
         assert_eq!(coordinator.send(get, None).await.1["result"], normal);
-        for (body, seconds) in
-            [(json!("on"), 3600), (json!(60), 60), (json!("120"), 120), (json!(30.0), 30)]
-        {
+        for (body, seconds) in [
+            (json!("on"), 3600),
+            (json!(60), 60),
+            (json!("120"), 120),
+            (json!(30.0), 30),
+        ] {
             let request = coordinator.send(CLUSTER, Some(body.clone()));
             let (status, response) = cluster.simulating(supervision, request).await;
             assert_eq!((status, &response["error"]), (200, &json!(false)), "{body}");
             assert!(response["warning"].is_string());
             let until = cluster.json(MAINTENANCE);
             let until = timestamp::parse_timestamp(until.as_str().unwrap()).unwrap();
-            let left =
-                until.duration_since(environment::system_now()).unwrap_or_default().as_secs();
+            let left = until
+                .duration_since(environment::system_now())
+                .unwrap_or_default()
+                .as_secs();
             assert!((seconds - 10..=seconds).contains(&left), "{body}: {left}");
             assert_eq!(coordinator.send(get, None).await.1["result"], "Maintenance");
         }
@@ -204,7 +209,10 @@ mod tests {
         let entry = coordinator.send(get, None).await.1["result"].clone();
         assert_eq!(entry["Mode"], "maintenance");
         let until = timestamp::parse_timestamp(entry["Until"].as_str().unwrap()).unwrap();
-        let left = until.duration_since(environment::system_now()).unwrap_or_default().as_secs();
+        let left = until
+            .duration_since(environment::system_now())
+            .unwrap_or_default()
+            .as_secs();
         assert!((90..=100).contains(&left), "{left}");
         let request = coordinator.send(put, Some(json!({"mode": "normal"})));
         assert_eq!(cluster.simulating(copy_entries, request).await, (200, done));

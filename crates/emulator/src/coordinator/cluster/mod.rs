@@ -38,12 +38,18 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .post("/_admin/cluster/resignLeadership", async |this, request| {
             this.resign_leadership(&request).await
         })
-        .post("/_admin/cluster/moveShard", async |this, request| this.move_shard(&request).await)
-        .get("/_admin/cluster/queryAgencyJob", async |this, request| this.query_job(&request))
+        .post("/_admin/cluster/moveShard", async |this, request| {
+            this.move_shard(&request).await
+        })
+        .get("/_admin/cluster/queryAgencyJob", async |this, request| {
+            this.query_job(&request)
+        })
         .post("/_admin/cluster/cancelAgencyJob", async |this, request| {
             this.cancel_job(&request).await
         })
-        .get("/_admin/cluster/numberOfServers", async |this, _| this.number_of_servers())
+        .get("/_admin/cluster/numberOfServers", async |this, _| {
+            this.number_of_servers()
+        })
         .put("/_admin/cluster/numberOfServers", async |this, request| {
             this.set_number_of_servers(&request).await
         })
@@ -55,9 +61,12 @@ pub(super) fn routes() -> Routes<Coordinator> {
             this.server_maintenance(request.path_parameter("server"))
         })
         .put("/_admin/cluster/maintenance/{server}", async |this, request| {
-            this.set_server_maintenance(&request, request.path_parameter("server")).await
+            this.set_server_maintenance(&request, request.path_parameter("server"))
+                .await
         })
-        .put("/_admin/cluster/uniqId", async |this, request| this.allocate_ids(&request).await)
+        .put("/_admin/cluster/uniqId", async |this, request| {
+            this.allocate_ids(&request).await
+        })
         .get("/_admin/cluster/nodeVersion", async |this, request| {
             this.ask_server(&request, "ServerID", "/_api/version").await
         })
@@ -80,8 +89,12 @@ pub(super) fn routes() -> Routes<Coordinator> {
             this.shard_statistics(&request)
         })
         .get("/_admin/cluster/rebalance", async |this, _| this.show_imbalance())
-        .post("/_admin/cluster/rebalance", async |this, request| this.rebalance(&request).await)
-        .put("/_admin/cluster/rebalance", async |this, request| this.rebalance(&request).await)
+        .post("/_admin/cluster/rebalance", async |this, request| {
+            this.rebalance(&request).await
+        })
+        .put("/_admin/cluster/rebalance", async |this, request| {
+            this.rebalance(&request).await
+        })
         .post("/_admin/cluster/rebalance/execute", async |this, request| {
             this.execute_moves(&request).await
         })
@@ -96,8 +109,7 @@ impl Coordinator {
         let name = name.ok_or_else(|| bad_request(format!("'{parameter}' is missing")))?;
         let tree = self.view().tree();
         let endpoint = tree.endpoint(&server_id(&tree, &name));
-        let endpoint =
-            endpoint.ok_or_else(|| not_found(404, format!("server '{name}' not found")))?;
+        let endpoint = endpoint.ok_or_else(|| not_found(404, format!("server '{name}' not found")))?;
         let timeout = self.timing.probe_timeout;
         let response = self.backend.send(endpoint, &Method::GET, target, None, timeout).await;
         let (status, body) = response.map_err(|error| unavailable(&error))?;

@@ -42,7 +42,9 @@ impl Coordinator {
 
     /// `GET /_admin/deployment/id`.
     pub(in crate::coordinator) fn deployment_id(&self) -> ApiResult {
-        Ok(response::ok(&json!({ "id": self.view().tree().string("/arango/Cluster") })))
+        Ok(response::ok(
+            &json!({ "id": self.view().tree().string("/arango/Cluster") }),
+        ))
     }
 
     /// `GET /_admin/support-info`: the servers of the cluster and their machines.
@@ -104,8 +106,7 @@ impl Coordinator {
         }
         if body.has_field("cleanedServers") {
             let servers = body.strings("cleanedServers")?;
-            let servers =
-                servers.ok_or_else(|| bad_request("'cleanedServers' must be an array"))?;
+            let servers = servers.ok_or_else(|| bad_request("'cleanedServers' must be an array"))?;
             let tree = self.view().tree();
             let ids: Vec<_> = servers.into_iter().map(|name| server_id(&tree, name)).collect();
             transaction = transaction.set(CLEANED_SERVERS, ids);
@@ -146,7 +147,9 @@ impl Coordinator {
 fn member_health(tree: &Tree) -> Map<String, Json> {
     let records = tree.children("/arango/Supervision/Health");
     let entries = records.filter_map(|(id, record)| {
-        let Json::Object(mut entry) = Json::from(record) else { return None };
+        let Json::Object(mut entry) = Json::from(record) else {
+            return None;
+        };
         let role = MemberRole::from_server_id(id)?;
         entry.insert("Role".to_owned(), json!(role.short_name()));
         entry.insert("CanBeDeleted".to_owned(), json!(can_be_deleted(tree, id, role, record)));
@@ -156,8 +159,7 @@ fn member_health(tree: &Tree) -> Map<String, Json> {
 }
 
 fn can_be_deleted(tree: &Tree, id: &str, role: MemberRole, record: &Value) -> bool {
-    child_str(record, "Status") == Some("FAILED")
-        && (role == MemberRole::Coordinator || !is_responsible(tree, id))
+    child_str(record, "Status") == Some("FAILED") && (role == MemberRole::Coordinator || !is_responsible(tree, id))
 }
 
 fn agent_health(agents: &[AgentDetails]) -> impl Iterator<Item = (String, Json)> {
@@ -196,8 +198,10 @@ mod tests {
         let registered = json!({"endpoint": "tcp://in:1", "advertisedEndpoint": "tcp://out:1"});
         cluster.set("/arango/Current/ServersRegistered/CRDN-2", registered);
         cluster.set("/arango/Current/ServersRegistered/CRDN-3", json!("garbage"));
-        let (status, body) =
-            cluster.coordinator("CRDN-1").send("GET /_api/cluster/endpoints", None).await;
+        let (status, body) = cluster
+            .coordinator("CRDN-1")
+            .send("GET /_api/cluster/endpoints", None)
+            .await;
         let endpoints = json!([
             {"endpoint": "tcp://CRDN-1:1"},
             {"endpoint": "tcp://out:1", "internal": "tcp://in:1"},
@@ -211,8 +215,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn c8_2_the_dump_is_the_state_of_the_agency() {
         let cluster = TestCluster::bootstrapped();
-        let (status, body) =
-            cluster.coordinator("CRDN-1").send("GET /_api/cluster/agency-dump", None).await;
+        let (status, body) = cluster
+            .coordinator("CRDN-1")
+            .send("GET /_api/cluster/agency-dump", None)
+            .await;
         assert_eq!(status, 200);
         assert_eq!(body["agency"]["arango"]["Plan"]["Version"], 1);
         assert!(body["log"].is_array() && body["index"].is_number() && body["term"].is_number());
@@ -255,8 +261,10 @@ mod tests {
     async fn c8_2_the_number_of_servers_is_shown_and_set() {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         let coordinator = cluster.coordinator("CRDN-1");
-        let (path, get) =
-            ("PUT /_admin/cluster/numberOfServers", "GET /_admin/cluster/numberOfServers");
+        let (path, get) = (
+            "PUT /_admin/cluster/numberOfServers",
+            "GET /_admin/cluster/numberOfServers",
+        );
         let shown = |db: Json, coordinators: Json, cleaned: Json| {
             json!({"error": false, "code": 200, "numberOfDBServers": db,
                 "numberOfCoordinators": coordinators, "cleanedServers": cleaned})
@@ -309,11 +317,9 @@ mod health_tests {
         let cluster = TestCluster::with_servers(&["PRMR-a", "PRMR-b"], &["CRDN-1", "CRDN-2"]);
         let pool = json!({"AGNT-x": "tcp://x:1", "AGNT-y": "tcp://y:1", "AGNT-z": "tcp://z:1"});
         cluster.set_pool(pool);
-        let config =
-            |leader: &str| json!({"leaderId": leader, "engine": "rocksdb", "version": "3.12.6"});
+        let config = |leader: &str| json!({"leaderId": leader, "engine": "rocksdb", "version": "3.12.6"});
         let mut leading = config("AGNT-x");
-        leading["lastAcked"] =
-            json!({"AGNT-x": {"lastAckedTime": 0.0}, "AGNT-y": {"lastAckedTime": 0.25}});
+        leading["lastAcked"] = json!({"AGNT-x": {"lastAckedTime": 0.0}, "AGNT-y": {"lastAckedTime": 0.25}});
         cluster.serve("tcp://x:1", move |_, _| (200, leading.clone()));
         cluster.serve("tcp://y:1", move |_, _| (200, config("AGNT-x")));
         for id in ["PRMR-b", "CRDN-2"] {
@@ -321,7 +327,10 @@ mod health_tests {
         }
         let coordinator = cluster.coordinator("CRDN-1");
         let (status, body) = coordinator.send("GET /_admin/cluster/health", None).await;
-        assert_eq!((status, &body["error"], &body["code"]), (200, &json!(false), &json!(200)));
+        assert_eq!(
+            (status, &body["error"], &body["code"]),
+            (200, &json!(false), &json!(200))
+        );
         assert_eq!(body["ClusterId"], cluster.json("/arango/Cluster"));
         let health = &body["Health"];
         assert_eq!(health.as_object().unwrap().len(), 7);
@@ -361,8 +370,10 @@ mod health_tests {
         cluster.set("/arango/Supervision/Health/PRMR-x", json!("garbage"));
         cluster.set("/arango/Supervision/Health/who", json!({}));
         cluster.set_pool(json!({"AGNT-x": 7}));
-        let (_, body) =
-            cluster.coordinator("CRDN-1").send("GET /_admin/cluster/health", None).await;
+        let (_, body) = cluster
+            .coordinator("CRDN-1")
+            .send("GET /_admin/cluster/health", None)
+            .await;
         assert_eq!(body["Health"].as_object().unwrap().len(), 1);
         assert_eq!(body["Health"]["PRMR-a"]["CanBeDeleted"], false);
     }

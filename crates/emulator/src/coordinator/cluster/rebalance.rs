@@ -67,7 +67,11 @@ struct BalancedShard {
 impl BalancedShard {
     /// Its leader, or all its servers.
     fn replicas(&self, only_leader: bool) -> &[ServerId] {
-        &self.servers[..if only_leader { self.servers.len().min(1) } else { self.servers.len() }]
+        &self.servers[..if only_leader {
+            self.servers.len().min(1)
+        } else {
+            self.servers.len()
+        }]
     }
 }
 
@@ -114,7 +118,10 @@ impl Distribution {
                 }));
             }
         }
-        Self { shards, servers: available_db_servers(tree) }
+        Self {
+            shards,
+            servers: available_db_servers(tree),
+        }
     }
 
     fn load(&self, only_leaders: bool) -> Load<'_> {
@@ -133,8 +140,7 @@ impl Distribution {
     /// The sum of the squared differences from the mean, with the numbers that it is made of.
     fn imbalance(&self) -> Json {
         let describe = |only_leaders: bool, [used, target, total]: [&str; 3]| {
-            let (weights, counts): (Vec<u64>, Vec<u64>) =
-                self.load(only_leaders).into_values().unzip();
+            let (weights, counts): (Vec<u64>, Vec<u64>) = self.load(only_leaders).into_values().unzip();
             let sum: u64 = weights.iter().sum();
             let mean = sum as f64 / weights.len().max(1) as f64;
             let squares = weights.iter().map(|weight| (*weight as f64 - mean).powi(2));
@@ -177,16 +183,18 @@ impl Distribution {
                 let Some((source, _)) = load.get(&**from) else { continue };
                 for to in &self.servers {
                     let is_allowed = match (is_leader, shard.servers.contains(to)) {
-                        (true, true) => {
-                            options.leader_changes && shard.in_sync.contains(to) && to != from
-                        }
+                        (true, true) => options.leader_changes && shard.in_sync.contains(to) && to != from,
                         (true, false) => options.move_leaders,
                         (false, false) => options.move_followers,
                         (false, true) => false,
                     };
                     let gain = source.saturating_sub(load[&**to].0 + shard.weight);
                     if is_allowed && gain > best.as_ref().map_or(0, |best| best.0) {
-                        let found = Move { from: from.clone(), to: to.clone(), is_leader };
+                        let found = Move {
+                            from: from.clone(),
+                            to: to.clone(),
+                            is_leader,
+                        };
                         best = Some((gain, position, found));
                     }
                 }
@@ -226,7 +234,8 @@ impl Coordinator {
         let tree = self.view().tree();
         let count = |state: &str| {
             let jobs = tree.children(state);
-            jobs.filter(|(_, job)| child_str(job, "type") == Some("moveShard")).count()
+            jobs.filter(|(_, job)| child_str(job, "type") == Some("moveShard"))
+                .count()
         };
         http_json::ok(json!({
             "result": Distribution::read(&tree).imbalance(),
@@ -245,9 +254,7 @@ impl Coordinator {
             self.create_move_jobs(&moves).await?;
         }
         let after = distribution.imbalance();
-        http_json::result(
-            json!({ "imbalanceBefore": before, "imbalanceAfter": after, "moves": moves }),
-        )
+        http_json::result(json!({ "imbalanceBefore": before, "imbalanceAfter": after, "moves": moves }))
     }
 
     /// `POST rebalance/execute`.
@@ -257,7 +264,11 @@ impl Coordinator {
         let moves = body.get("moves").and_then(Json::as_array);
         let moves = moves.ok_or_else(|| bad_request("'moves' must be an array"))?;
         self.create_move_jobs(moves).await?;
-        let status = if moves.is_empty() { StatusCode::OK } else { StatusCode::ACCEPTED };
+        let status = if moves.is_empty() {
+            StatusCode::OK
+        } else {
+            StatusCode::ACCEPTED
+        };
         Ok(success(status, json!({})))
     }
 
@@ -313,7 +324,10 @@ mod tests {
         assert_eq!(plan["result"]["imbalanceAfter"]["leader"]["weightUsed"], json!([2, 2]));
         assert!(cluster.tree().children("/arango/Target/ToDo").next().is_none());
         let body = json!({"version": 1, "moves": moves});
-        assert_eq!(coordinator.status(&format!("POST {path}/execute"), Some(body)).await, 202);
+        assert_eq!(
+            coordinator.status(&format!("POST {path}/execute"), Some(body)).await,
+            202
+        );
         assert_eq!(coordinator.status(&format!("PUT {path}"), Some(options)).await, 200);
         assert_eq!(cluster.tree().children("/arango/Target/ToDo").count(), 4);
         assert_eq!(coordinator.status(&format!("POST {path}"), Some(json!({}))).await, 400);

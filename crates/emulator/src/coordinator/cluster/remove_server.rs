@@ -42,7 +42,9 @@ impl Coordinator {
 /// Removes a server if it has failed and the Plan has not changed. Returns `None` if the server is
 /// still responsible for data, or without a Plan.
 fn removal(tree: &Tree, server: &str) -> Option<Transaction> {
-    let plan_version = tree.get(paths::PLAN_VERSION).filter(|_| !is_responsible(tree, server))?;
+    let plan_version = tree
+        .get(paths::PLAN_VERSION)
+        .filter(|_| !is_responsible(tree, server))?;
     let removed = format!("/arango/Target/RemovedServers/{server}");
     let transaction = Transaction::new()
         .delete_server(server)
@@ -59,7 +61,11 @@ pub(super) fn is_responsible(tree: &Tree, server: &str) -> bool {
 }
 
 fn values(object: &Value) -> impl Iterator<Item = &Value> {
-    object.as_object().into_iter().flat_map(Object::iter).map(|(_, value)| value)
+    object
+        .as_object()
+        .into_iter()
+        .flat_map(Object::iter)
+        .map(|(_, value)| value)
 }
 
 /// Returns whether the server has a shard, in Plan or Current, of a database without replicated logs.
@@ -75,7 +81,9 @@ fn has_shard(tree: &Tree, server: &str) -> bool {
     let current = collections("/arango/Current/Collections")
         .flat_map(values)
         .filter_map(|shard| shard.get("servers"));
-    planned.chain(current).any(|servers| server_ids(servers).iter().any(|id| **id == *server))
+    planned
+        .chain(current)
+        .any(|servers| server_ids(servers).iter().any(|id| **id == *server))
 }
 
 /// Returns whether the server is the leader of a log, in Plan or Current, or may be elected.
@@ -92,8 +100,7 @@ fn leads_log(tree: &Tree, server: &str) -> bool {
         })
     };
     logs("/arango/Plan/ReplicatedLogs").any(is_planned)
-        || logs("/arango/Current/ReplicatedLogs")
-            .any(|log| log.get("leader").is_some_and(is_server))
+        || logs("/arango/Current/ReplicatedLogs").any(|log| log.get("leader").is_some_and(is_server))
 }
 
 #[cfg(test)]
@@ -125,7 +132,10 @@ mod tests {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         assert_eq!(coordinator.status(REMOVE, Some(json!("PRMR-a"))).await, 412);
-        assert_eq!(coordinator.status(REMOVE, Some(json!({"server": "PRMR-zz"}))).await, 404);
+        assert_eq!(
+            coordinator.status(REMOVE, Some(json!({"server": "PRMR-zz"}))).await,
+            404
+        );
         assert_eq!(coordinator.status(REMOVE, Some(json!("DBServer0009"))).await, 404);
         assert!(cluster.has("/arango/Plan/DBServers/PRMR-a"));
     }
@@ -155,9 +165,7 @@ mod tests {
                 );
             }
             let removed = cluster.json("/arango/Target/RemovedServers/PRMR-a");
-            assert!(
-                agencysh_model::timestamp::parse_timestamp(removed.as_str().unwrap()).is_some()
-            );
+            assert!(agencysh_model::timestamp::parse_timestamp(removed.as_str().unwrap()).is_some());
             assert_eq!(cluster.versions(), versions);
             assert_eq!(cluster.json("/arango/Plan/ReplicatedLogs/two/4"), led_by("PRMR-b"));
             assert_eq!(coordinator.status(REMOVE, Some(json!("PRMR-a"))).await, 404);
@@ -180,8 +188,7 @@ mod tests {
             tokio::time::sleep(std::time::Duration::from_millis(3)).await;
             cluster.set("/arango/Plan/ReplicatedLogs/two/4", led_by("PRMR-b"));
         };
-        let (status, ()) =
-            tokio::join!(coordinator.status(REMOVE, Some(json!("PRMR-a"))), failover);
+        let (status, ()) = tokio::join!(coordinator.status(REMOVE, Some(json!("PRMR-a"))), failover);
         assert_eq!(status, 200);
     }
 
@@ -193,7 +200,10 @@ mod tests {
         assert_eq!(endpoints().await.1["endpoints"].as_array().unwrap().len(), 2);
         fail(&cluster, "CRDN-2");
         assert_eq!(coordinator.status(REMOVE, Some(json!("Coordinator0002"))).await, 200);
-        assert_eq!(endpoints().await.1["endpoints"], json!([{"endpoint": "tcp://CRDN-1:1"}]));
+        assert_eq!(
+            endpoints().await.1["endpoints"],
+            json!([{"endpoint": "tcp://CRDN-1:1"}])
+        );
         assert!(!cluster.has("/arango/Plan/Coordinators/CRDN-2"));
         assert!(!cluster.has("/arango/Current/Coordinators/CRDN-2"));
     }
@@ -219,8 +229,7 @@ mod tests {
     }
 
     fn responsible(path: &str, value: Json) -> bool {
-        let databases =
-            json!({"one": {"replicationVersion": "1"}, "two": {"replicationVersion": "2"}});
+        let databases = json!({"one": {"replicationVersion": "1"}, "two": {"replicationVersion": "2"}});
         let mut tree = json!({"Plan": {"Databases": databases}, "Current": {}});
         let mut node = &mut tree;
         for key in path.split('/') {
@@ -260,7 +269,11 @@ mod tests {
                 {"participants": {"PRMR-x": {}}}}}),
                 false,
             ),
-            ("Current/ReplicatedLogs/two", json!({"1": {"leader": {"serverId": "PRMR-x"}}}), true),
+            (
+                "Current/ReplicatedLogs/two",
+                json!({"1": {"leader": {"serverId": "PRMR-x"}}}),
+                true,
+            ),
             (
                 "Current/ReplicatedLogs/two",
                 json!({"1": {"leader": {"serverId": "PRMR-y"},

@@ -38,8 +38,7 @@ impl Coordinator {
     pub(super) async fn shards_of_collection(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
         let tree = self.view().tree();
-        let collection =
-            find_collection(&tree, &request.database, body.required_string("collection")?)?;
+        let collection = find_collection(&tree, &request.database, body.required_string("collection")?)?;
         let distribution = distribution(&tree, &collection);
         http_json::ok(json!({ "results": { collection.name: distribution } }))
     }
@@ -62,8 +61,7 @@ impl Coordinator {
 
 /// Counts the shards of all databases, or those of one server.
 pub(super) fn statistics(tree: &Tree, server: Option<&str>) -> Json {
-    let (mut databases, mut collections, mut servers) =
-        (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let (mut databases, mut collections, mut servers) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     let (mut shards, mut leaders, mut real_leaders, mut followers) = (0, 0, 0, 0);
     for (database, _) in tree.children("/arango/Plan/Databases") {
         for collection in all_collections(tree, database) {

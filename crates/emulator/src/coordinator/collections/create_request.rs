@@ -46,15 +46,25 @@ impl ReplicationFactor {
 
     /// The value in databases and in collections with replication version 1.
     pub(crate) fn to_json(self) -> Json {
-        if self == Self::SATELLITE { json!("satellite") } else { json!(self.0) }
+        if self == Self::SATELLITE {
+            json!("satellite")
+        } else {
+            json!(self.0)
+        }
     }
 
     pub(crate) fn check_write_concern(self, write_concern: u64) -> ApiResult<()> {
-        let max = if self == Self::SATELLITE { MAX_SATELLITE_WRITE_CONCERN } else { self.0 };
+        let max = if self == Self::SATELLITE {
+            MAX_SATELLITE_WRITE_CONCERN
+        } else {
+            self.0
+        };
         if (1..=max).contains(&write_concern) {
             return Ok(());
         }
-        Err(bad_request(format!("'writeConcern' must be from 1 to the replication factor, {max}")))
+        Err(bad_request(format!(
+            "'writeConcern' must be from 1 to the replication factor, {max}"
+        )))
     }
 }
 
@@ -76,11 +86,9 @@ impl DatabaseDefaults {
         let factor = factor.and_then(|value| ReplicationFactor::from_json(&value).ok());
         let number = |value: &Value| Json::from(value).as_u64();
         Self {
-            replication_factor: factor
-                .unwrap_or(ReplicationFactor(policy.default_replication_factor)),
+            replication_factor: factor.unwrap_or(ReplicationFactor(policy.default_replication_factor)),
             write_concern: get("writeConcern").and_then(number).unwrap_or(policy.write_concern),
-            one_shard: policy.force_one_shard
-                || get("sharding").and_then(Value::as_str) == Some("single"),
+            one_shard: policy.force_one_shard || get("sharding").and_then(Value::as_str) == Some("single"),
         }
     }
 }
@@ -108,11 +116,7 @@ pub(super) struct CreateCollection {
 }
 
 impl CreateCollection {
-    pub(super) fn parse(
-        body: &JsonBody,
-        defaults: DatabaseDefaults,
-        policy: &CreationPolicy,
-    ) -> ApiResult<Self> {
+    pub(super) fn parse(body: &JsonBody, defaults: DatabaseDefaults, policy: &CreationPolicy) -> ApiResult<Self> {
         let name = body.string("name")?.unwrap_or_default();
         let collection_type = body.number("type")?.unwrap_or(DOCUMENT_COLLECTION);
         if !(DOCUMENT_COLLECTION..=EDGE_COLLECTION).contains(&collection_type) {
@@ -123,7 +127,10 @@ impl CreateCollection {
             let message = format!("illegal name: '{name}'");
             return Err(ApiError::numbered(StatusCode::BAD_REQUEST, 1208, message));
         }
-        let factor = body.get("replicationFactor").map(ReplicationFactor::from_json).transpose()?;
+        let factor = body
+            .get("replicationFactor")
+            .map(ReplicationFactor::from_json)
+            .transpose()?;
         let factor = factor.unwrap_or(defaults.replication_factor);
         let write_concern = write_concern(body)?.unwrap_or(match factor {
             ReplicationFactor::SATELLITE => 1,
@@ -235,12 +242,11 @@ pub(super) fn parse_property(name: &str, value: &Json) -> ApiResult<Json> {
 
     match (name, value) {
         ("computedValues", Json::Array(values)) => values.iter().map(computed_value).collect(),
-        ("keyOptions", Json::Object(given)) => {
-            Ok(with_defaults(given, json!({ "type": "traditional", "allowUserKeys": true })))
-        }
-        ("schema", Json::Object(given)) if !given.is_empty() => {
-            Ok(with_defaults(given, json!({ "level": "strict" })))
-        }
+        ("keyOptions", Json::Object(given)) => Ok(with_defaults(
+            given,
+            json!({ "type": "traditional", "allowUserKeys": true }),
+        )),
+        ("schema", Json::Object(given)) if !given.is_empty() => Ok(with_defaults(given, json!({ "level": "strict" }))),
         _ => Ok(value.clone()),
     }
 }
@@ -251,7 +257,9 @@ fn computed_value(value: &Json) -> ApiResult<Json> {
     let given = JsonBody(object(value.clone()));
     given.required_string("name")?;
     given.required_string("expression")?;
-    given.bool("overwrite")?.ok_or_else(|| bad_request("'overwrite' is missing"))?;
+    given
+        .bool("overwrite")?
+        .ok_or_else(|| bad_request("'overwrite' is missing"))?;
     given.bool("keepNull")?;
     given.bool("failOnWarning")?;
 
@@ -275,12 +283,7 @@ fn with_defaults(given: &Map<String, Json>, defaults: Json) -> Json {
 }
 
 /// All properties that the collection group does not have, with defaults.
-fn properties(
-    body: &JsonBody,
-    collection_type: u64,
-    is_system: bool,
-    is_smart: bool,
-) -> ApiResult<Map<String, Json>> {
+fn properties(body: &JsonBody, collection_type: u64, is_system: bool, is_smart: bool) -> ApiResult<Map<String, Json>> {
     let index = |id: &str, kind: &str, name: &str, field: &str, unique: bool| {
         json!({"id": id, "type": kind, "name": name, "fields": [field], "unique": unique,
             "sparse": false})
@@ -330,7 +333,11 @@ mod tests {
     fn c6_2_a_minimal_create_request_has_defaults() {
         let request = parse(json!({"name": "c"})).unwrap();
         assert_eq!(
-            (request.number_of_shards, request.replication_factor, request.write_concern),
+            (
+                request.number_of_shards,
+                request.replication_factor,
+                request.write_concern
+            ),
             (1, ReplicationFactor(1), 1)
         );
         let collections = request.collections(7);
@@ -350,8 +357,7 @@ mod tests {
 
     #[test]
     fn nested_properties_get_their_defaults() {
-        let computed =
-            json!({"name": "x", "expression": "RETURN 1", "overwrite": true, "keepNull": false});
+        let computed = json!({"name": "x", "expression": "RETURN 1", "overwrite": true, "keepNull": false});
         let body = json!({"name": "c", "computedValues": [computed], "keyOptions": {"allowUserKeys": false}});
         let properties = parse(body).unwrap().properties;
 
@@ -369,12 +375,21 @@ mod tests {
         let request = parse(json!({"name": "e", "type": 3, "isSmart": true})).unwrap();
         let collections = request.collections(7);
         let names: Vec<_> = collections.iter().map(|new| (&*new.name, &*new.id)).collect();
-        assert_eq!(names, [("_local_e", "7"), ("_from_e", "8"), ("_to_e", "9"), ("e", "10")]);
+        assert_eq!(
+            names,
+            [("_local_e", "7"), ("_from_e", "8"), ("_to_e", "9"), ("e", "10")]
+        );
         let visible = Json::Object(collections[3].entry.clone());
         assert_eq!(visible["shadowCollections"], json!(["7", "8", "9"]));
-        assert_eq!((&visible["numberOfShards"], &visible["isSmart"]), (&json!(0), &json!(true)));
+        assert_eq!(
+            (&visible["numberOfShards"], &visible["isSmart"]),
+            (&json!(0), &json!(true))
+        );
         let local = Json::Object(collections[0].entry.clone());
-        assert_eq!((&local["isSmartChild"], &local["isSystem"]), (&json!(true), &json!(true)));
+        assert_eq!(
+            (&local["isSmartChild"], &local["isSystem"]),
+            (&json!(true), &json!(true))
+        );
         assert!(local.get("shadowCollections").is_none());
         assert_eq!(local["indexes"].as_array().unwrap().len(), 3);
     }

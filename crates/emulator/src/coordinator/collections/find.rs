@@ -24,7 +24,12 @@ impl PlannedCollection {
     fn new(database: &str, id: &str, entry: &Value) -> Option<Self> {
         let name = child_str(entry, "name")?.to_owned();
         let entry = entry.as_object()?.clone();
-        Some(Self { id: id.to_owned(), name, entry, database: database.to_owned() })
+        Some(Self {
+            id: id.to_owned(),
+            name,
+            entry,
+            database: database.to_owned(),
+        })
     }
 
     pub(crate) fn group_id(&self) -> Option<u64> {
@@ -35,7 +40,11 @@ impl PlannedCollection {
     pub(super) fn group<'a>(&'a self, tree: &'a Tree) -> Option<Group<'a>> {
         let database = &*self.database;
         let id = self.group_id().filter(|_| tree.uses_replication2(database))?;
-        Some(Group { database, id, target: tree.get(&paths::target_group(database, id))? })
+        Some(Group {
+            database,
+            id,
+            target: tree.get(&paths::target_group(database, id))?,
+        })
     }
 
     pub(super) fn is_system(&self) -> bool {
@@ -45,9 +54,13 @@ impl PlannedCollection {
     /// Its shards in the order of their numbers.
     pub(crate) fn shards(&self) -> Vec<PlannedShard> {
         let shards = self.entry.get("shards").and_then(Value::as_object);
-        let shards = shards.into_iter().flat_map(Object::iter).map(|(name, servers)| {
-            PlannedShard { name: name.to_string(), servers: server_ids(servers) }
-        });
+        let shards = shards
+            .into_iter()
+            .flat_map(Object::iter)
+            .map(|(name, servers)| PlannedShard {
+                name: name.to_string(),
+                servers: server_ids(servers),
+            });
         let mut shards: Vec<PlannedShard> = shards.collect();
         let number = |shard: &PlannedShard| shard.name.trim_start_matches('s').parse::<u64>();
         shards.sort_by_key(|shard| number(shard).unwrap_or(u64::MAX));
@@ -57,7 +70,9 @@ impl PlannedCollection {
     /// The servers that have a shard in sync, the leader first.
     pub(crate) fn in_sync_servers(&self, tree: &Tree, shard: &str) -> Vec<ServerId> {
         let current = paths::current_collection(&self.database, &self.id);
-        tree.get(&format!("{current}/{shard}/servers")).map(server_ids).unwrap_or_default()
+        tree.get(&format!("{current}/{shard}/servers"))
+            .map(server_ids)
+            .unwrap_or_default()
     }
 
     /// Ids of the hidden collections that have the shards of a smart edge collection.
@@ -72,8 +87,7 @@ impl PlannedCollection {
             Some(group) => child_str(group.target, "leader")?,
             None => self.entry.get("distributeShardsLike")?.as_str()?,
         };
-        let is_own =
-            like.is_empty() || like == self.id || self.shadow_collections().contains(&like);
+        let is_own = like.is_empty() || like == self.id || self.shadow_collections().contains(&like);
         (!is_own).then(|| like.to_owned())
     }
 }
@@ -93,7 +107,10 @@ pub(crate) fn server_ids(servers: &Value) -> Vec<ServerId> {
 /// The entries of all collections of a database, by id.
 fn entries<'a>(tree: &'a Tree, database: &str) -> impl Iterator<Item = (&'a str, &'a Value)> {
     let planned = child_at(tree, "/arango/Plan/Collections", database).and_then(Value::as_object);
-    planned.into_iter().flat_map(Object::iter).map(|(id, entry)| (&**id, entry))
+    planned
+        .into_iter()
+        .flat_map(Object::iter)
+        .map(|(id, entry)| (&**id, entry))
 }
 
 /// All collections of a database, except those that are being created.
@@ -105,11 +122,7 @@ pub(crate) fn all_collections(tree: &Tree, database: &str) -> Vec<PlannedCollect
 }
 
 /// The collection with this name, or else with this id.
-pub(crate) fn find_collection(
-    tree: &Tree,
-    database: &str,
-    name: &str,
-) -> ApiResult<PlannedCollection> {
+pub(crate) fn find_collection(tree: &Tree, database: &str, name: &str) -> ApiResult<PlannedCollection> {
     let mut collections = all_collections(tree, database);
     let index = collections.iter().position(|collection| collection.name == name);
     match index.or_else(|| collections.iter().position(|collection| collection.id == name)) {
@@ -144,7 +157,10 @@ pub(crate) fn creation_result(
     // a failed server is up to the supervision, which may have none to replace it with
     let is_in_sync = |shard: &Shard<'_>| {
         let in_sync = shard.in_sync();
-        shard.planned().iter().all(|id| in_sync.contains(id) || tree.server(id).is_failed())
+        shard
+            .planned()
+            .iter()
+            .all(|id| in_sync.contains(id) || tree.server(id).is_failed())
     };
     let result = combined_result(shards.iter().map(|shard| shard.current().value()))?;
     (result.is_err() || !with_followers || shards.iter().all(is_in_sync)).then_some(result)
@@ -179,11 +195,7 @@ impl Coordinator {
     }
 
     /// `GET /_api/collection/<name>`.
-    pub(in crate::coordinator) fn show_collection(
-        &self,
-        request: &ApiRequest,
-        name: &str,
-    ) -> ApiResult {
+    pub(in crate::coordinator) fn show_collection(&self, request: &ApiRequest, name: &str) -> ApiResult {
         ok(summary(&find_collection(&self.view().tree(), &request.database, name)?))
     }
 
@@ -249,7 +261,10 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
     }
     if let Some(like) = collection.distribute_shards_like(tree) {
         let collections = all_collections(tree, &collection.database);
-        let name = collections.into_iter().find(|other| other.id == like).map(|other| other.name);
+        let name = collections
+            .into_iter()
+            .find(|other| other.id == like)
+            .map(|other| other.name);
         properties.insert("distributeShardsLike".to_owned(), json!(name.unwrap_or(like)));
     }
     properties
@@ -309,8 +324,7 @@ mod tests {
     #[test]
     fn distribute_shards_like_comes_from_the_group_or_the_collection() {
         let tree = tree();
-        let like =
-            |name: &str| find_collection(&tree, "d", name).unwrap().distribute_shards_like(&tree);
+        let like = |name: &str| find_collection(&tree, "d", name).unwrap().distribute_shards_like(&tree);
         assert_eq!(like("a"), None);
         assert_eq!(like("b").as_deref(), Some("1"));
         assert_eq!(like("like").as_deref(), Some("6"));
@@ -328,13 +342,16 @@ mod show_tests {
         let cluster = cluster("2");
         let coordinator = cluster.coordinator("CRDN-1");
         let shards = json!({"s11": ["PRMR-b", "PRMR-a"], "s12": ["PRMR-c", "PRMR-a"]});
-        cluster.set("/arango/Plan/Collections/d", json!({
-            "7": {"id": "7", "name": "c", "type": 3, "groupId": 5, "isSystem": false, "shards": shards,
-                "shardKeys": ["x"], "schema": null},
-            "8": {"id": "8", "name": "_s", "type": 2, "isSystem": true, "numberOfShards": 4},
-            "9": {"id": "9", "name": "making", "isBuilding": true},
-            "10": "garbage",
-        }));
+        cluster.set(
+            "/arango/Plan/Collections/d",
+            json!({
+                "7": {"id": "7", "name": "c", "type": 3, "groupId": 5, "isSystem": false, "shards": shards,
+                    "shardKeys": ["x"], "schema": null},
+                "8": {"id": "8", "name": "_s", "type": 2, "isSystem": true, "numberOfShards": 4},
+                "9": {"id": "9", "name": "making", "isBuilding": true},
+                "10": "garbage",
+            }),
+        );
         cluster.set(
             "/arango/Target/CollectionGroups/d/5",
             json!({"leader": "7", "attributes": {
@@ -347,12 +364,16 @@ mod show_tests {
             let (status, body) = coordinator.send(request, None).await;
             assert_eq!(status, 200);
             let result = body["result"].as_array().unwrap().clone();
-            result.iter().map(|c| c["name"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
+            result
+                .iter()
+                .map(|c| c["name"].as_str().unwrap().to_owned())
+                .collect::<Vec<_>>()
         };
         assert_eq!(names("GET /_db/d/_api/collection").await, ["_s", "c"]);
         assert_eq!(names("GET /_db/d/_api/collection?excludeSystem=true").await, ["c"]);
-        let (_, list) =
-            coordinator.send("GET /_db/d/_api/collection?excludeSystem=true", None).await;
+        let (_, list) = coordinator
+            .send("GET /_db/d/_api/collection?excludeSystem=true", None)
+            .await;
         assert_eq!(list["result"], json!([basics]));
         let with = |more: Json| {
             let mut shown = basics.clone();
@@ -375,8 +396,9 @@ mod show_tests {
             ("c/shards", with(names)),
             ("c/shards?details=true", with(details)),
         ] {
-            let (status, body) =
-                coordinator.send(&format!("GET /_db/d/_api/collection/{path}"), None).await;
+            let (status, body) = coordinator
+                .send(&format!("GET /_db/d/_api/collection/{path}"), None)
+                .await;
             assert_eq!((status, body), (200, expected), "{path}");
         }
     }

@@ -12,7 +12,11 @@ use agencysh_agency::Value;
 use agencysh_model::{Transaction, Tree, paths};
 
 fn indexes(collection: &PlannedCollection) -> Vec<Json> {
-    let indexes = collection.entry.get("indexes").and_then(Value::as_array).unwrap_or_default();
+    let indexes = collection
+        .entry
+        .get("indexes")
+        .and_then(Value::as_array)
+        .unwrap_or_default();
     indexes.iter().map(Json::from).collect()
 }
 
@@ -30,7 +34,10 @@ fn parse(body: &JsonBody) -> ApiResult<Json> {
     if matches!(kind, "primary" | "edge") || !INDEX_TYPES.contains(&kind) {
         return Err(bad_request(format!("an index of type '{kind}' cannot be created")));
     }
-    let fields = body.get("fields").and_then(Json::as_array).filter(|fields| !fields.is_empty());
+    let fields = body
+        .get("fields")
+        .and_then(Json::as_array)
+        .filter(|fields| !fields.is_empty());
     if fields.is_none() {
         return Err(bad_request("'fields' must be an array that is not empty"));
     }
@@ -46,7 +53,9 @@ fn parse(body: &JsonBody) -> ApiResult<Json> {
 
 /// Returns whether two indexes are the same apart from id and name.
 fn is_same(one: &Json, other: &Json) -> bool {
-    ["type", "fields", "unique", "sparse"].iter().all(|name| one[name] == other[name])
+    ["type", "fields", "unique", "sparse"]
+        .iter()
+        .all(|name| one[name] == other[name])
 }
 
 /// The endpoints below `/_api/index`.
@@ -76,7 +85,9 @@ pub(super) fn routes() -> Routes<Coordinator> {
 }
 
 fn collection_parameter(request: &ApiRequest) -> ApiResult<String> {
-    request.parameter("collection").ok_or_else(|| bad_request("'collection' is missing"))
+    request
+        .parameter("collection")
+        .ok_or_else(|| bad_request("'collection' is missing"))
 }
 
 impl Coordinator {
@@ -128,8 +139,7 @@ impl Coordinator {
         let (collection, index) = self
             .change_indexes(request, name, |indexes| {
                 let position = indexes.iter().position(|index| has_id_or_name(index, id));
-                let position =
-                    position.ok_or_else(|| ApiError::standard(StatusCode::NOT_FOUND, 1212))?;
+                let position = position.ok_or_else(|| ApiError::standard(StatusCode::NOT_FOUND, 1212))?;
                 if matches!(indexes[position]["type"].as_str(), Some("primary" | "edge")) {
                     return Err(ApiError::standard(StatusCode::FORBIDDEN, 11));
                 }
@@ -191,9 +201,14 @@ mod tests {
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.add_database("d", "1");
         let primary = json!({"id": "0", "type": "primary", "name": "primary", "fields": ["_key"]});
-        cluster.set("/arango/Plan/Collections/d/7", json!({"name": "c", "indexes": [primary]}));
-        let (create, list) =
-            ("POST /_db/d/_api/index?collection=c", "GET /_db/d/_api/index?collection=c");
+        cluster.set(
+            "/arango/Plan/Collections/d/7",
+            json!({"name": "c", "indexes": [primary]}),
+        );
+        let (create, list) = (
+            "POST /_db/d/_api/index?collection=c",
+            "GET /_db/d/_api/index?collection=c",
+        );
         let index = json!({"type": "persistent", "fields": ["x"], "name": "by_x", "unique": true});
         let (status, created) = coordinator.send(create, Some(index.clone())).await;
         assert_eq!(
@@ -208,8 +223,16 @@ mod tests {
         let (_, listed) = coordinator.send(list, None).await;
         assert_eq!(listed["indexes"].as_array().unwrap().len(), 2);
         let id = created["id"].as_str().unwrap();
-        assert_eq!(coordinator.status(&format!("GET /_db/d/_api/index/{id}"), None).await, 200);
-        assert_eq!(coordinator.status(&format!("DELETE /_db/d/_api/index/{id}"), None).await, 200);
+        assert_eq!(
+            coordinator.status(&format!("GET /_db/d/_api/index/{id}"), None).await,
+            200
+        );
+        assert_eq!(
+            coordinator
+                .status(&format!("DELETE /_db/d/_api/index/{id}"), None)
+                .await,
+            200
+        );
         for (request, body, status, number) in [
             ("DELETE /_db/d/_api/index/c/by_x", json!(null), 404, 1212),
             ("DELETE /_db/d/_api/index/c/0", json!(null), 403, 11),

@@ -19,8 +19,8 @@ mod update;
 pub(super) use create::system::{FIRST_SYSTEM_COLLECTION, SYSTEM_REPLICATION_FACTOR};
 pub(super) use create_request::ReplicationFactor;
 pub(super) use find::{
-    PlannedCollection, PlannedShard, all_collections, creation_result, find_collection,
-    is_name_taken, properties, server_ids,
+    PlannedCollection, PlannedShard, all_collections, creation_result, find_collection, is_name_taken, properties,
+    server_ids,
 };
 
 use super::{Coordinator, documents_not_supported};
@@ -29,8 +29,12 @@ use crate::web::Routes;
 /// The endpoints below `/_api/collection` and `/_api/index`.
 pub(super) fn routes() -> Routes<Coordinator> {
     indexes::routes()
-        .get("/_api/collection", async |this, request| this.list_collections(&request))
-        .post("/_api/collection", async |this, request| this.create_collection(&request).await)
+        .get("/_api/collection", async |this, request| {
+            this.list_collections(&request)
+        })
+        .post("/_api/collection", async |this, request| {
+            this.create_collection(&request).await
+        })
         .get("/_api/collection/{name}", async |this, request| {
             this.show_collection(&request, request.path_parameter("name"))
         })
@@ -47,11 +51,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
             this.show_shards(&request, request.path_parameter("name"))
         })
         .any("/_api/collection/{name}/{*rest}", async |this, request| {
-            find_collection(
-                &this.view().tree(),
-                &request.database,
-                request.path_parameter("name"),
-            )?;
+            find_collection(&this.view().tree(), &request.database, request.path_parameter("name"))?;
             Err(documents_not_supported(&request.path.text))
         })
 }

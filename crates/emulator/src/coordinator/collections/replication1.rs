@@ -39,8 +39,9 @@ pub(super) fn plan_entries(
     let entry = |collection: &NewCollection| {
         let servers = if collection.has_shards() { shard_servers } else { &[] };
         let shards = servers.iter().zip(&mut numbers);
-        let shards: Map<String, Json> =
-            shards.map(|(servers, number)| (format!("s{number}"), json!(servers))).collect();
+        let shards: Map<String, Json> = shards
+            .map(|(servers, number)| (format!("s{number}"), json!(servers)))
+            .collect();
         let mut entry = collection.entry.clone();
         entry.extend(object(json!({
             "numberOfShards": shards.len(),
@@ -98,10 +99,7 @@ pub(super) fn finish_creation(database: &str, entries: &[PlanEntry]) -> Transact
 }
 
 /// Removes collections from the Plan.
-pub(super) fn remove_from_plan<'a>(
-    database: &str,
-    ids: impl Iterator<Item = &'a String>,
-) -> Transaction {
+pub(super) fn remove_from_plan<'a>(database: &str, ids: impl Iterator<Item = &'a String>) -> Transaction {
     let deletions = ids.fold(Transaction::new(), |transaction, id| {
         transaction.delete(paths::plan_collection(database, id))
     });

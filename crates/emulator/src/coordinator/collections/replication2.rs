@@ -40,8 +40,10 @@ pub(super) fn create_group(
     request: &CreateCollection,
     collections: &[NewCollection],
 ) -> Transaction {
-    let members: Map<String, Json> =
-        collections.iter().map(|collection| (collection.id.clone(), json!({}))).collect();
+    let members: Map<String, Json> = collections
+        .iter()
+        .map(|collection| (collection.id.clone(), json!({})))
+        .collect();
     let mut target = json!({
         "id": group,
         "leader": collections.first().map(|collection| &*collection.id).unwrap_or_default(),
@@ -80,7 +82,10 @@ impl Group<'_> {
 
     /// Increments the version of the Target unless it has changed. Returns the new version.
     fn increment_version(&self) -> (Transaction, u64) {
-        let version = self.target.get("version").and_then(|value| from_value::<u64>(value).ok());
+        let version = self
+            .target
+            .get("version")
+            .and_then(|value| from_value::<u64>(value).ok());
         let next = version.unwrap_or(0).saturating_add(1);
         let key = format!("{}/version", self.path());
         let transaction = Transaction::new().set(&*key, next);
@@ -97,7 +102,10 @@ impl Group<'_> {
             let member = format!("{}/collections/{}", self.path(), collection.id);
             transaction = transaction.set(member, json!({}));
         }
-        (add_collections(transaction, self.database, self.id, collections), version)
+        (
+            add_collections(transaction, self.database, self.id, collections),
+            version,
+        )
     }
 
     /// Removes collections from the group, and their entries in Target.

@@ -32,7 +32,10 @@ impl UpdateProperties {
             let value = body.get(name).cloned().unwrap_or_default();
             own_properties.push((name, parse_property(name, &value)?));
         }
-        let factor = body.get("replicationFactor").map(ReplicationFactor::from_json).transpose()?;
+        let factor = body
+            .get("replicationFactor")
+            .map(ReplicationFactor::from_json)
+            .transpose()?;
         Ok(Self {
             own_properties,
             replication_factor: factor,
@@ -41,12 +44,7 @@ impl UpdateProperties {
         })
     }
 
-    fn check(
-        &self,
-        tree: &Tree,
-        collection: &PlannedCollection,
-        policy: &CreationPolicy,
-    ) -> ApiResult<()> {
+    fn check(&self, tree: &Tree, collection: &PlannedCollection, policy: &CreationPolicy) -> ApiResult<()> {
         if self.replication_factor.is_none() && self.write_concern.is_none() {
             return Ok(());
         }
@@ -62,7 +60,9 @@ impl UpdateProperties {
         let requested = self.replication_factor.unwrap_or(factor);
         let satellite = ReplicationFactor::SATELLITE;
         if (requested == satellite) != (factor == satellite) {
-            return Err(bad_request("'replicationFactor' cannot change from or to \"satellite\""));
+            return Err(bad_request(
+                "'replicationFactor' cannot change from or to \"satellite\"",
+            ));
         }
         if requested != factor {
             requested.check_limits(policy)?;
@@ -118,8 +118,7 @@ impl Coordinator {
                         ("waitForSync", json!(update.wait_for_sync)),
                     ];
                     attributes.retain(|(_, value)| !value.is_null());
-                    let (transaction, version) =
-                        group.update(&attributes, &update.own_properties, &ids);
+                    let (transaction, version) = group.update(&attributes, &update.own_properties, &ids);
                     (transaction, Some((group.id, version)))
                 }
                 None => (update.update_plan(tree, database, &ids), None),
@@ -129,8 +128,7 @@ impl Coordinator {
         let (id, group) = self.read_and_write(prepare).await?;
         if let Some((group, version)) = group {
             let message = format!("timeout: the supervision has not changed '{name}'");
-            let is_done =
-                |tree: &Tree| replication2::has_reached_version(tree, database, group, version);
+            let is_done = |tree: &Tree| replication2::has_reached_version(tree, database, group, version);
             self.wait_until(message, is_done).await?;
         }
         let tree = self.view().tree();
@@ -155,16 +153,14 @@ impl Coordinator {
                 None => {
                     let version = tree.get(paths::PLAN_VERSION).ok_or(ApiError::LeadershipLost)?;
                     let ids = dropped.iter().map(|dropped| &dropped.id);
-                    replication1::remove_from_plan(database, ids)
-                        .when_equal(paths::PLAN_VERSION, version)
+                    replication1::remove_from_plan(database, ids).when_equal(paths::PLAN_VERSION, version)
                 }
             };
             Ok((removal, (collection.id, dropped)))
         };
         let (id, dropped) = self.read_and_write(prepare).await?;
         let message = format!("timeout: '{name}' is still in the Plan");
-        let is_gone =
-            |tree: &Tree| dropped.iter().all(|one| tree.collection(database, &one.id).is_none());
+        let is_gone = |tree: &Tree| dropped.iter().all(|one| tree.collection(database, &one.id).is_none());
         self.wait_until(message, is_gone).await?;
 
         self.remove_reports(database, &dropped).await?;
@@ -175,7 +171,11 @@ impl Coordinator {
     async fn remove_reports(&self, database: &str, dropped: &[PlannedCollection]) -> ApiResult<()> {
         let reports = || dropped.iter().map(|one| paths::current_collection(database, &one.id));
         let are_gone = |tree: &Tree| reports().all(|path| tree.children(&path).next().is_none());
-        if self.wait_for(DROP_REPORT_TIMEOUT, |tree| are_gone(tree).then_some(())).await.is_some() {
+        if self
+            .wait_for(DROP_REPORT_TIMEOUT, |tree| are_gone(tree).then_some(()))
+            .await
+            .is_some()
+        {
             return Ok(());
         }
 
@@ -188,14 +188,11 @@ impl Coordinator {
 fn check_unused(tree: &Tree, database: &str, dropped: &[PlannedCollection]) -> ApiResult<()> {
     let is_dropped = |id: &str| dropped.iter().any(|dropped| dropped.id == id);
     let depends = |other: &PlannedCollection| {
-        !is_dropped(&other.id)
-            && other.distribute_shards_like(tree).is_some_and(|id| is_dropped(&id))
+        !is_dropped(&other.id) && other.distribute_shards_like(tree).is_some_and(|id| is_dropped(&id))
     };
     match all_collections(tree, database).into_iter().find(depends) {
         None => Ok(()),
-        Some(other) => {
-            Err(ApiError::standard_with_detail(StatusCode::FORBIDDEN, 1485, &other.name))
-        }
+        Some(other) => Err(ApiError::standard_with_detail(StatusCode::FORBIDDEN, 1485, &other.name)),
     }
 }
 
@@ -212,7 +209,9 @@ mod tests {
         let cluster = cluster("2");
         let coordinator = cluster.coordinator("CRDN-1");
         let send = async |request: &str, body: Json| {
-            cluster.simulating(supervision, coordinator.send(request, Some(body))).await
+            cluster
+                .simulating(supervision, coordinator.send(request, Some(body)))
+                .await
         };
         send(CREATE, json!({"name": "a"})).await;
         send(CREATE, json!({"name": "b", "distributeShardsLike": "a"})).await;
@@ -228,16 +227,21 @@ mod tests {
         assert_eq!(group["version"], 3);
         let mutable = json!({"replicationFactor": 3, "waitForSync": true, "writeConcern": 2});
         assert_eq!(group["attributes"]["mutable"], mutable);
-        let other =
-            send("PUT /_db/d/_api/collection/b/properties", json!({"replicationFactor": 2})).await;
+        let other = send(
+            "PUT /_db/d/_api/collection/b/properties",
+            json!({"replicationFactor": 2}),
+        )
+        .await;
         assert_eq!(other.0, 400);
-        let other =
-            send("PUT /_db/d/_api/collection/b/properties", json!({"cacheEnabled": true})).await;
+        let other = send("PUT /_db/d/_api/collection/b/properties", json!({"cacheEnabled": true})).await;
         assert_eq!((other.0, &other.1["replicationFactor"]), (200, &json!(3)));
         let (_, response) = send(CHANGE, json!({"schema": null})).await;
         assert_eq!(response["schema"], Json::Null);
         let coordinator = cluster.impatient_coordinator("CRDN-1");
-        assert_eq!(coordinator.status(CHANGE, Some(json!({"waitForSync": false}))).await, 408);
+        assert_eq!(
+            coordinator.status(CHANGE, Some(json!({"waitForSync": false}))).await,
+            408
+        );
     }
 
     #[tokio::test(start_paused = true)]
@@ -245,7 +249,9 @@ mod tests {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");
         let send = async |request: &str, body: Json| {
-            cluster.simulating(db_servers, coordinator.send(request, Some(body))).await
+            cluster
+                .simulating(db_servers, coordinator.send(request, Some(body)))
+                .await
         };
         send(CREATE, json!({"name": "a"})).await;
         send(CREATE, json!({"name": "b", "distributeShardsLike": "a"})).await;
@@ -256,7 +262,10 @@ mod tests {
         for (name, value) in body.as_object().unwrap() {
             assert_eq!(response[name], *value, "{name}");
         }
-        let other = coordinator.send("GET /_db/d/_api/collection/b/properties", None).await.1;
+        let other = coordinator
+            .send("GET /_db/d/_api/collection/b/properties", None)
+            .await
+            .1;
         assert_eq!(
             (&other["replicationFactor"], &other["waitForSync"]),
             (&json!(2), &json!(false))
@@ -287,8 +296,7 @@ mod tests {
             ] {
                 assert_eq!(coordinator.status(CHANGE, Some(body.clone())).await, 400, "{body}");
             }
-            let (status, body) =
-                coordinator.send(CHANGE, Some(json!({"replicationFactor": 4}))).await;
+            let (status, body) = coordinator.send(CHANGE, Some(json!({"replicationFactor": 4}))).await;
             assert_eq!((status, &body["errorNum"]), (500, &json!(1487)));
             assert_eq!(cluster.json("/arango"), before);
             let nope = "PUT /_db/d/_api/collection/nope/properties";
@@ -321,7 +329,10 @@ mod drop_tests {
         let groups = cluster.json("/arango/Target/CollectionGroups/d");
         let group = groups.as_object().unwrap().values().next().unwrap();
         let id = a["id"].as_str().unwrap();
-        assert_eq!((&group["version"], &group["collections"]), (&json!(3), &json!({id: {}})));
+        assert_eq!(
+            (&group["version"], &group["collections"]),
+            (&json!(3), &json!({id: {}}))
+        );
         assert_eq!(cluster.json("/arango/Target/CollectionNames/d"), json!({"a": {}}));
         let (status, body) = send(&format!("DELETE /_db/d/_api/collection/{id}"), None).await;
         assert_eq!((status, body), (200, json!({"error": false, "code": 200, "id": id})));

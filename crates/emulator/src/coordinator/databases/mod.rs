@@ -3,9 +3,7 @@
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
-use super::lookup::{
-    SYSTEM_DATABASE, available_db_servers, check_server_count, complete_database, database,
-};
+use super::lookup::{SYSTEM_DATABASE, available_db_servers, check_server_count, complete_database, database};
 use super::{Coordinator, DROP_REPORT_TIMEOUT};
 use crate::coordinator::collections::ReplicationFactor;
 use crate::coordinator::http_json::{JsonBody, bad_request, object, result, success};
@@ -27,10 +25,12 @@ pub(super) fn routes() -> Routes<Coordinator> {
             this.create_database(&request).await
         })
         // not routes of their own, which would prevent dropping databases of these names
-        .get("/_api/database/{name}", async |this, request| match request.path_parameter("name") {
-            "user" => result(names(&this.view().tree())),
-            "current" => result(this.current_database(&request)?),
-            _ => Err(ApiError::MethodNotSupported),
+        .get("/_api/database/{name}", async |this, request| {
+            match request.path_parameter("name") {
+                "user" => result(names(&this.view().tree())),
+                "current" => result(this.current_database(&request)?),
+                _ => Err(ApiError::MethodNotSupported),
+            }
         })
         .delete("/_api/database/{name}", async |this, request| {
             require_system_database(&request)?;
@@ -52,7 +52,13 @@ impl Coordinator {
         let database = database(&tree, &request.database).ok_or(ApiError::DatabaseNotFound)?;
         let is_system = request.database == SYSTEM_DATABASE;
         let mut body = json!({ "name": request.database, "path": "none", "isSystem": is_system });
-        for key in ["id", "sharding", "replicationFactor", "writeConcern", "replicationVersion"] {
+        for key in [
+            "id",
+            "sharding",
+            "replicationFactor",
+            "writeConcern",
+            "replicationVersion",
+        ] {
             if let Some(value) = database.get(key) {
                 body[key] = value.into();
             }
@@ -72,12 +78,14 @@ impl Coordinator {
             return Err(ApiError::DatabaseNotFound);
         }
 
-        self.wait_for(DROP_REPORT_TIMEOUT, |tree| is_gone(tree, name).then_some(())).await;
+        self.wait_for(DROP_REPORT_TIMEOUT, |tree| is_gone(tree, name).then_some(()))
+            .await;
         // Servers that are not running have not removed their reports. Those of a new database with this name stay.
         let removal = CURRENT_KEYS.iter().fold(Transaction::new(), |removal, key| {
             removal.delete(format!("/arango/Current/{key}/{name}"))
         });
-        self.write(removal.increment(paths::CURRENT_VERSION).when_missing(plan)).await?;
+        self.write(removal.increment(paths::CURRENT_VERSION).when_missing(plan))
+            .await?;
         result(true)
     }
 
@@ -159,7 +167,10 @@ impl Coordinator {
     /// supervision removes the database after this coordinator's end.
     async fn cancel_creation(&self, name: &str, building: Json) {
         let removal = Transaction::new().delete_database(name);
-        match self.write(removal.when_equal(paths::plan_database(name), building)).await {
+        match self
+            .write(removal.when_equal(paths::plan_database(name), building))
+            .await
+        {
             Ok(done) => tracing::info!(name, done, "removed an unfinished database"),
             Err(error) => tracing::error!(%error, name, "cannot remove an unfinished database"),
         }
@@ -186,7 +197,10 @@ impl Coordinator {
 /// The names of all databases that are not being created.
 fn names(tree: &Tree) -> Json {
     let names = tree.children("/arango/Plan/Databases").map(|(name, _)| name);
-    names.filter(|name| complete_database(tree, name).is_some()).map(Json::from).collect()
+    names
+        .filter(|name| complete_database(tree, name).is_some())
+        .map(Json::from)
+        .collect()
 }
 
 /// Validates the body of `POST /_api/database`. Returns the entry for the Plan.
@@ -209,8 +223,9 @@ fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy) -> ApiResult<Ma
         Some(other) => return Err(bad_request(format!("invalid sharding '{other}'"))),
     };
     let factor = options.get("replicationFactor").map(ReplicationFactor::from_json);
-    let replication_factor =
-        factor.transpose()?.unwrap_or(ReplicationFactor(policy.default_replication_factor));
+    let replication_factor = factor
+        .transpose()?
+        .unwrap_or(ReplicationFactor(policy.default_replication_factor));
     replication_factor.check_limits(policy)?;
     let default_write_concern = policy.write_concern.min(replication_factor.0).max(1);
     let write_concern = options.number("writeConcern")?.unwrap_or(default_write_concern);
@@ -236,9 +251,13 @@ const CURRENT_KEYS: [&str; 4] = ["Databases", "Collections", "CollectionGroups",
 
 /// Returns whether no running DB-server has the database.
 fn is_gone(tree: &Tree, name: &str) -> bool {
-    let Some(reports) = child_at(tree, "/arango/Current/Databases", name) else { return true };
+    let Some(reports) = child_at(tree, "/arango/Current/Databases", name) else {
+        return true;
+    };
     reports.as_object().is_none_or(Object::is_empty)
-        || running_db_servers(tree).iter().all(|server| reports.get(server).is_none())
+        || running_db_servers(tree)
+            .iter()
+            .all(|server| reports.get(server).is_none())
 }
 
 #[cfg(test)]
@@ -261,7 +280,10 @@ mod tests {
         assert_eq!(coordinator.send("GET /_db/d/_api/database/user", None).await, names);
         let shown = json!({"name": "d", "path": "none", "isSystem": false, "id": "77", "sharding": "",
             "replicationFactor": 2, "writeConcern": 1, "replicationVersion": "2"});
-        assert_eq!(coordinator.send("GET /_db/d/_api/database/current", None).await, done(shown));
+        assert_eq!(
+            coordinator.send("GET /_db/d/_api/database/current", None).await,
+            done(shown)
+        );
         let system = coordinator.send("GET /_api/database/current", None).await.1["result"].clone();
         assert_eq!((&system["isSystem"], &system["id"]), (&json!(true), &json!("1")));
     }
@@ -307,8 +329,7 @@ mod create_tests {
             for server in ["PRMR-a", "PRMR-b"] {
                 let path = format!("/arango/Current/Databases/{name}/{server}");
                 if !tree.has(&path) {
-                    let report =
-                        json!({"error": false, "errorNum": 0, "errorMessage": "", "name": name});
+                    let report = json!({"error": false, "errorNum": 0, "errorMessage": "", "name": name});
                     return Some(Transaction::new().set(path, report));
                 }
             }
@@ -321,10 +342,10 @@ mod create_tests {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         let [_, plan, _] = cluster.versions();
-        let body =
-            json!({"name": "d", "options": {"replicationVersion": "2", "replicationFactor": 2}});
-        let response =
-            cluster.simulating(other_servers, coordinator.send(CREATE, Some(body))).await;
+        let body = json!({"name": "d", "options": {"replicationVersion": "2", "replicationFactor": 2}});
+        let response = cluster
+            .simulating(other_servers, coordinator.send(CREATE, Some(body)))
+            .await;
         assert_eq!(response, (201, json!({"error": false, "code": 201, "result": true})));
         let mut entry = cluster.json("/arango/Plan/Databases/d");
         assert!(entry["id"].take().as_str().unwrap().parse::<u64>().is_ok());
@@ -361,9 +382,7 @@ mod create_tests {
             .as_object()
             .unwrap()
             .values()
-            .map(|c| {
-                json!(c["shards"].as_object().unwrap().values().collect::<Vec<_>>()).to_string()
-            })
+            .map(|c| json!(c["shards"].as_object().unwrap().values().collect::<Vec<_>>()).to_string())
             .collect();
         assert_eq!((collections.as_object().unwrap().len(), shard_servers.len()), (8, 1));
         let own = coordinator.send("POST /_db/d/_api/collection", Some(json!({"name": "c"})));
@@ -390,7 +409,11 @@ mod create_tests {
         assert!(body["errorMessage"].as_str().unwrap().contains("disk full"));
         let begun = begun.into_inner().unwrap();
         assert_eq!(
-            (&begun["isBuilding"], &begun["coordinator"], &begun["coordinatorRebootId"]),
+            (
+                &begun["isBuilding"],
+                &begun["coordinator"],
+                &begun["coordinatorRebootId"]
+            ),
             (&json!(true), &json!("CRDN-1"), &json!(1))
         );
         assert!(!cluster.has("/arango/Plan/Databases/d"));
@@ -472,8 +495,9 @@ mod create_tests {
         };
         let coordinator = cluster.coordinator_with_policy("CRDN-1", policy);
         let create = async |body: Json| {
-            let (_, body) =
-                cluster.simulating(other_servers, coordinator.send(CREATE, Some(body))).await;
+            let (_, body) = cluster
+                .simulating(other_servers, coordinator.send(CREATE, Some(body)))
+                .await;
             body["errorNum"].as_u64()
         };
 
@@ -603,8 +627,10 @@ mod drop_tests {
         let cluster = TestCluster::with_servers(&["PRMR-a"], &["CRDN-1"]);
         cluster.add_database("d", "2");
         cluster.set("/arango/Current/Databases/d/PRMR-a", json!({}));
-        let status =
-            cluster.impatient_coordinator("CRDN-1").status("DELETE /_api/database/d", None).await;
+        let status = cluster
+            .impatient_coordinator("CRDN-1")
+            .status("DELETE /_api/database/d", None)
+            .await;
         assert_eq!(status, 200);
         assert!(!cluster.has("/arango/Current/Databases/d"));
     }

@@ -23,7 +23,9 @@ pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
         .post("/_api/document", async |this, request| {
             this.write_body(&request, WriteKind::Insert).await
         })
-        .post(LIST, async |this, request| this.write_body(&request, WriteKind::Insert).await)
+        .post(LIST, async |this, request| {
+            this.write_body(&request, WriteKind::Insert).await
+        })
         .put(LIST, async |this, request| {
             if request.flag("onlyget", false) {
                 this.read_list(&request).await
@@ -31,13 +33,25 @@ pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
                 this.write_body(&request, WriteKind::Replace).await
             }
         })
-        .patch(LIST, async |this, request| this.write_body(&request, WriteKind::Update).await)
-        .delete(LIST, async |this, request| this.write_body(&request, WriteKind::Remove).await)
+        .patch(LIST, async |this, request| {
+            this.write_body(&request, WriteKind::Update).await
+        })
+        .delete(LIST, async |this, request| {
+            this.write_body(&request, WriteKind::Remove).await
+        })
         .get(SINGLE, async |this, request| this.read_single(&request).await)
-        .put(SINGLE, async |this, request| this.write_single(&request, WriteKind::Replace).await)
-        .patch(SINGLE, async |this, request| this.write_single(&request, WriteKind::Update).await)
-        .delete(SINGLE, async |this, request| this.write_single(&request, WriteKind::Remove).await)
-        .get("/_api/collection/{name}/count", async |this, request| this.count(&request).await)
+        .put(SINGLE, async |this, request| {
+            this.write_single(&request, WriteKind::Replace).await
+        })
+        .patch(SINGLE, async |this, request| {
+            this.write_single(&request, WriteKind::Update).await
+        })
+        .delete(SINGLE, async |this, request| {
+            this.write_single(&request, WriteKind::Remove).await
+        })
+        .get("/_api/collection/{name}/count", async |this, request| {
+            this.count(&request).await
+        })
         .put("/_api/collection/{name}/truncate", async |this, request| {
             this.truncate(&request).await
         })
@@ -48,11 +62,7 @@ pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
 
 impl Coordinator {
     /// The collection that the path names, or for an insert the parameter `collection`.
-    async fn addressed(
-        &self,
-        request: &ApiRequest,
-        access: Access,
-    ) -> ApiResult<PlannedCollection> {
+    async fn addressed(&self, request: &ApiRequest, access: Access) -> ApiResult<PlannedCollection> {
         let name = match request.path_parameter("name") {
             "" => request.parameter("collection"),
             name => Some(name.to_owned()),
@@ -72,9 +82,7 @@ impl Coordinator {
             known.is_some() && known == document.get("_rev").and_then(Value::as_str)
         };
         Ok(match outcome {
-            Ok(document) if is_unchanged(&document) => {
-                with_etag(response::empty(StatusCode::NOT_MODIFIED), &document)
-            }
+            Ok(document) if is_unchanged(&document) => with_etag(response::empty(StatusCode::NOT_MODIFIED), &document),
             Ok(document) => with_etag(response::value(StatusCode::OK, &document), &document),
             Err(error) => error_response(&error),
         })
@@ -94,15 +102,25 @@ impl Coordinator {
     /// `PUT`, `PATCH` or `DELETE /_api/document/<name>/<key>`.
     async fn write_single(&self, request: &ApiRequest, kind: WriteKind) -> ApiResult {
         let collection = self.addressed(request, Access::Write).await?;
-        let body = if kind == WriteKind::Remove { Value::Null } else { body(request).await? };
+        let body = if kind == WriteKind::Remove {
+            Value::Null
+        } else {
+            body(request).await?
+        };
         if kind != WriteKind::Remove && body.as_object().is_none() {
             return Err(DocumentError::NotAnObject.into());
         }
 
         let mut options = write_options(request)?;
         options.check_revisions |= revision_header(request, header::IF_MATCH).is_some();
-        self.write_one(request, &collection, kind, with_key_and_revision(request, body), options)
-            .await
+        self.write_one(
+            request,
+            &collection,
+            kind,
+            with_key_and_revision(request, body),
+            options,
+        )
+        .await
     }
 
     /// A write whose body is a list, or one new document.
@@ -130,19 +148,16 @@ impl Coordinator {
         options: WriteOptions,
     ) -> ApiResult {
         let status = self.write_status(collection, kind, options);
-        Ok(match only(self.write_documents(collection, kind, &[element], options).await?) {
-            Ok(_) if request.flag("silent", false) => response::json(status, &json!({})),
-            Ok(written) => with_etag(response::value(status, &written), &written),
-            Err(error) => error_response(&error),
-        })
+        Ok(
+            match only(self.write_documents(collection, kind, &[element], options).await?) {
+                Ok(_) if request.flag("silent", false) => response::json(status, &json!({})),
+                Ok(written) => with_etag(response::value(status, &written), &written),
+                Err(error) => error_response(&error),
+            },
+        )
     }
 
-    fn write_status(
-        &self,
-        collection: &PlannedCollection,
-        kind: WriteKind,
-        options: WriteOptions,
-    ) -> StatusCode {
+    fn write_status(&self, collection: &PlannedCollection, kind: WriteKind, options: WriteOptions) -> StatusCode {
         match kind {
             _ if !options.wait_for_sync && !self.always_syncs(collection) => StatusCode::ACCEPTED,
             WriteKind::Remove => StatusCode::OK,
@@ -158,7 +173,12 @@ impl Coordinator {
         let counts = counts.collect::<Result<Vec<_>, _>>()?;
 
         let count = if request.flag("details", false) {
-            collection.shards().into_iter().map(|shard| shard.name).zip(counts).collect()
+            collection
+                .shards()
+                .into_iter()
+                .map(|shard| shard.name)
+                .zip(counts)
+                .collect()
         } else {
             Json::from(counts.iter().filter_map(Json::as_u64).sum::<u64>())
         };
@@ -173,7 +193,10 @@ impl Coordinator {
         let wait_for_sync = request.flag("waitForSync", false) || self.always_syncs(&collection);
         let write_id = self.unique_id().await?;
 
-        let truncate = || Operation::Truncate { write_id, wait_for_sync };
+        let truncate = || Operation::Truncate {
+            write_id,
+            wait_for_sync,
+        };
         for outcomes in self.ask_all_shards(&collection, truncate).await? {
             only(outcomes)?;
         }
@@ -202,7 +225,10 @@ async fn body(request: &ApiRequest) -> ApiResult<Value> {
 }
 
 fn write_options(request: &ApiRequest) -> ApiResult<WriteOptions> {
-    if request.parameter("versionAttribute").is_some_and(|name| !name.is_empty()) {
+    if request
+        .parameter("versionAttribute")
+        .is_some_and(|name| !name.is_empty())
+    {
         return Err(not_emulated("external versioning (versionAttribute)"));
     }
     let overwrite_mode = match request.parameter("overwriteMode") {
@@ -259,7 +285,8 @@ fn with_etag(mut response: Response, document: &Value) -> Response {
 /// Unlike an [`ApiError`], this has the stored revision after a conflict.
 fn error_response(error: &DocumentError) -> Response {
     let (status, mut body) = (error.status_and_number().0, error.to_value());
-    body.ensure_object().insert("code".into(), u64::from(status.as_u16()).into());
+    body.ensure_object()
+        .insert("code".into(), u64::from(status.as_u16()).into());
 
     if let DocumentError::Conflict(Value::Object(meta)) = error {
         for (name, value) in meta.iter() {

@@ -15,8 +15,7 @@ use axum::http::StatusCode;
 use super::Coordinator;
 use super::collections::{PlannedCollection, find_collection, properties};
 use crate::documents::{
-    DocumentError, Item, MAX_DEPTH, Operation, Outcome, Write, WriteOptions, is_deeper,
-    is_valid_key,
+    DocumentError, Item, MAX_DEPTH, Operation, Outcome, Write, WriteOptions, is_deeper, is_valid_key,
 };
 use crate::web::{ApiError, ApiRequest, ApiResult};
 use agencysh_agency::Value;
@@ -70,13 +69,9 @@ impl Coordinator {
             Some(_) => true,
         };
         match access {
-            _ if has("isSmart") || has("smartJoinAttribute") => {
-                Err(not_emulated("documents in smart collections"))
-            }
+            _ if has("isSmart") || has("smartJoinAttribute") => Err(not_emulated("documents in smart collections")),
             Access::Read => Ok(collection),
-            Access::Write if self.view().tree().is_read_only() => {
-                Err(ApiError::standard(StatusCode::FORBIDDEN, 1004))
-            }
+            Access::Write if self.view().tree().is_read_only() => Err(ApiError::standard(StatusCode::FORBIDDEN, 1004)),
             Access::Write if has("schema") => Err(not_emulated("schema validation")),
             Access::Write if has("computedValues") => Err(not_emulated("computed values")),
             Access::Write => Ok(collection),
@@ -84,10 +79,7 @@ impl Coordinator {
     }
 
     /// All documents of a collection, in no defined order.
-    pub(super) async fn all_documents(
-        &self,
-        collection: &PlannedCollection,
-    ) -> ApiResult<Vec<Value>> {
+    pub(super) async fn all_documents(&self, collection: &PlannedCollection) -> ApiResult<Vec<Value>> {
         let shards = self.ask_all_shards(collection, || Operation::All).await?;
         shards.into_iter().flatten().map(|document| Ok(document?)).collect()
     }
@@ -99,9 +91,11 @@ impl Coordinator {
         selectors: &[Value],
         check_revisions: bool,
     ) -> ApiResult<Vec<Outcome>> {
-        let items =
-            selectors.iter().map(|selector| selected(collection, selector, check_revisions));
-        self.distribute(collection, items.collect(), false, Operation::Read).await
+        let items = selectors
+            .iter()
+            .map(|selector| selected(collection, selector, check_revisions));
+        self.distribute(collection, items.collect(), false, Operation::Read)
+            .await
     }
 
     /// Writes documents, which for a removal are selectors. Returns an outcome for each.
@@ -116,7 +110,11 @@ impl Coordinator {
         options.wait_for_sync |= self.always_syncs(collection);
 
         // the id of the write, and a key for each new document
-        let keys = if kind == WriteKind::Insert { elements.len() as u64 } else { 0 };
+        let keys = if kind == WriteKind::Insert {
+            elements.len() as u64
+        } else {
+            0
+        };
         let id = self.unique_ids(1 + keys).await?;
 
         let item = |(element, key): (&Value, u64)| match kind {
@@ -126,7 +124,10 @@ impl Coordinator {
             WriteKind::Insert => inserted(collection, &sharding, element, key),
             WriteKind::Replace | WriteKind::Update => {
                 let item = selected(collection, element, options.check_revisions)?;
-                Ok(Item { body: element.clone(), ..item })
+                Ok(Item {
+                    body: element.clone(),
+                    ..item
+                })
             }
         };
         let items = elements.iter().zip(id + 1..).map(item).collect();
@@ -142,7 +143,8 @@ impl Coordinator {
                 items,
             })
         };
-        self.distribute(collection, items, kind == WriteKind::Insert, write).await
+        self.distribute(collection, items, kind == WriteKind::Insert, write)
+            .await
     }
 
     /// Returns whether a collection has the property `waitForSync`.
@@ -185,15 +187,17 @@ impl Coordinator {
             }
         }
 
-        let parts =
-            sharding.shards.into_iter().zip(parts).filter(|(_, (_, items))| !items.is_empty());
-        let (positions, requests): (Vec<_>, Vec<_>) =
-            parts.map(|(shard, (positions, items))| (positions, (shard, operation(items)))).unzip();
+        let parts = sharding
+            .shards
+            .into_iter()
+            .zip(parts)
+            .filter(|(_, (_, items))| !items.is_empty());
+        let (positions, requests): (Vec<_>, Vec<_>) = parts
+            .map(|(shard, (positions, items))| (positions, (shard, operation(items))))
+            .unzip();
         let responses = self.ask_shards(requests).await?;
 
-        for (position, outcome) in
-            positions.into_iter().flatten().zip(responses.into_iter().flatten())
-        {
+        for (position, outcome) in positions.into_iter().flatten().zip(responses.into_iter().flatten()) {
             if outcome != Err(DocumentError::NotFound) {
                 outcomes[position] = outcome;
             }
@@ -208,16 +212,13 @@ impl Coordinator {
         operation: impl Fn() -> Operation,
     ) -> ApiResult<Vec<Vec<Outcome>>> {
         let shards = Sharding::of(collection)?.shards.into_iter();
-        self.ask_shards(shards.map(|shard| (shard, operation())).collect()).await
+        self.ask_shards(shards.map(|shard| (shard, operation())).collect())
+            .await
     }
 }
 
 /// The item for a key, an id, or an object with one of them.
-fn selected(
-    collection: &PlannedCollection,
-    selector: &Value,
-    check_revision: bool,
-) -> Result<Item, DocumentError> {
+fn selected(collection: &PlannedCollection, selector: &Value, check_revision: bool) -> Result<Item, DocumentError> {
     let name = selector.get("_key").or_else(|| selector.get("_id")).unwrap_or(selector);
     let name = name.as_str().ok_or(DocumentError::InvalidSelector)?;
     let key = match name.split_once('/') {
@@ -227,7 +228,11 @@ fn selected(
     };
 
     let revision = selector.get("_rev").and_then(Value::as_str).filter(|_| check_revision);
-    Ok(Item { key: key.into(), revision: revision.map(Arc::from), body: Value::Null })
+    Ok(Item {
+        key: key.into(),
+        revision: revision.map(Arc::from),
+        body: Value::Null,
+    })
 }
 
 /// The item for a new document, which gets `generated` as its key unless it has one.
@@ -237,8 +242,10 @@ fn inserted(
     document: &Value,
     generated: u64,
 ) -> Result<Item, DocumentError> {
-    let allows_keys =
-        collection.entry.get("keyOptions").and_then(|options| options.get("allowUserKeys"));
+    let allows_keys = collection
+        .entry
+        .get("keyOptions")
+        .and_then(|options| options.get("allowUserKeys"));
     let key = match document.get("_key") {
         None => generated.to_string().into(),
         Some(_) if !sharding.is_by_key() => return Err(DocumentError::KeyWithShardKeys),
@@ -248,5 +255,9 @@ fn inserted(
         Some(Value::String(key)) if is_valid_key(key) => key.clone(),
         Some(_) => return Err(DocumentError::InvalidKey),
     };
-    Ok(Item { key, revision: None, body: document.clone() })
+    Ok(Item {
+        key,
+        revision: None,
+        body: document.clone(),
+    })
 }

@@ -9,9 +9,7 @@ use tokio::task::JoinSet;
 
 use crate::coordinator::Coordinator;
 use crate::coordinator::backend::{CoordinatorBackend, PeerResponse};
-use crate::documents::{
-    Operation, Outcome, REQUEST_PATH, Refusal, ShardName, ShardRequest, ShardResponse, to_value,
-};
+use crate::documents::{Operation, Outcome, REQUEST_PATH, Refusal, ShardName, ShardRequest, ShardResponse, to_value};
 use crate::environment;
 use crate::member::PeerError;
 use crate::web::{ApiError, ApiResult};
@@ -23,19 +21,18 @@ const LAST_RETRY_DELAY: Duration = Duration::from_millis(500);
 
 impl Coordinator {
     /// Sends requests at the same time. Returns their outcomes in the same order, or the first error.
-    pub(super) async fn ask_shards(
-        &self,
-        requests: Vec<(ShardName, Operation)>,
-    ) -> ApiResult<Vec<Vec<Outcome>>> {
+    pub(super) async fn ask_shards(&self, requests: Vec<(ShardName, Operation)>) -> ApiResult<Vec<Vec<Outcome>>> {
         let mut responses = vec![Vec::new(); requests.len()];
         let mut asking = JoinSet::new();
         for (position, (shard, operation)) in requests.into_iter().enumerate() {
             let (backend, timeout) = (Arc::clone(&self.backend), self.timing.forward_timeout);
             environment::spawn_in(&mut asking, async move {
                 let request = ShardRequest { shard, operation };
-                let response =
-                    tokio::time::timeout(timeout, ask_leader(&*backend, &request, timeout));
-                (position, response.await.unwrap_or_else(|_| Err(no_leader(&request.shard))))
+                let response = tokio::time::timeout(timeout, ask_leader(&*backend, &request, timeout));
+                (
+                    position,
+                    response.await.unwrap_or_else(|_| Err(no_leader(&request.shard))),
+                )
             });
         }
 
@@ -99,9 +96,7 @@ async fn ask_leader(
 /// Reads a response. A server that is down, starting or shutting down counts as no leader.
 fn shard_response(response: PeerResponse) -> ApiResult<ShardResponse> {
     match response {
-        Ok((StatusCode::OK, body)) => {
-            from_value(&body).map_err(|error| ApiError::internal(error.to_string()))
-        }
+        Ok((StatusCode::OK, body)) => from_value(&body).map_err(|error| ApiError::internal(error.to_string())),
         // 403 and 404 come from another server on the leader's former port
         Ok((status, body)) if !matches!(status.as_u16(), 403 | 404 | 503) => {
             let message = agencysh_model::child_str(&body, "errorMessage").unwrap_or_default();

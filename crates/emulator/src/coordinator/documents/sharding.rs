@@ -28,13 +28,19 @@ impl Sharding {
             return Err(ApiError::internal(message));
         }
 
-        let keys = collection.entry.get("shardKeys").and_then(Value::as_array).unwrap_or_default();
-        let mut keys: Vec<Arc<str>> =
-            keys.iter().filter_map(Value::as_str).map(Arc::from).collect();
+        let keys = collection
+            .entry
+            .get("shardKeys")
+            .and_then(Value::as_array)
+            .unwrap_or_default();
+        let mut keys: Vec<Arc<str>> = keys.iter().filter_map(Value::as_str).map(Arc::from).collect();
         if keys.is_empty() {
             keys.push("_key".into());
         }
-        if keys.iter().any(|key| key.contains('.') || key.starts_with(':') || key.ends_with(':')) {
+        if keys
+            .iter()
+            .any(|key| key.contains('.') || key.starts_with(':') || key.ends_with(':'))
+        {
             return Err(not_emulated("shard keys that are sub-attributes or parts of a value"));
         }
         Ok(Self { shards, keys })
@@ -61,9 +67,7 @@ impl Sharding {
         let mut text = Vec::new();
         for name in &self.keys {
             match key {
-                Some(key) if **name == *"_key" => {
-                    json::write(&Value::String(key.clone()), &mut text)
-                }
+                Some(key) if **name == *"_key" => json::write(&Value::String(key.clone()), &mut text),
                 _ => json::write(shard_key(document, name), &mut text),
             }
         }

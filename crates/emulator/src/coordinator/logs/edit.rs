@@ -10,8 +10,8 @@ use crate::environment;
 use crate::web::{ApiRequest, ApiResult};
 use agencysh_agency::{Value, from_value};
 use agencysh_model::{
-    LogImplementation, LogName, LogProperties, LogTarget, LogTargetConfig, ParticipantFlags,
-    ServerId, Transaction, Tree, paths,
+    LogImplementation, LogName, LogProperties, LogTarget, LogTargetConfig, ParticipantFlags, ServerId, Transaction,
+    Tree, paths,
 };
 
 impl Coordinator {
@@ -59,23 +59,22 @@ impl Coordinator {
         if self.write(transaction).await? {
             return http_json::result(json!({}));
         }
-        Err(precondition_failed(format!("'{server}' is not a participant of log {}", log.log)))
+        Err(precondition_failed(format!(
+            "'{server}' is not a participant of log {}",
+            log.log
+        )))
     }
 
     /// `DELETE /_api/log/<id>/leader`.
     pub(super) async fn unset_leader(&self, log: &LogName) -> ApiResult {
         let leader = format!("{}/leader", log.target());
-        self.write(Transaction::new().delete(leader).increment(paths::TARGET_VERSION)).await?;
+        self.write(Transaction::new().delete(leader).increment(paths::TARGET_VERSION))
+            .await?;
         http_json::result(json!({}))
     }
 
     /// `POST /_api/log/<id>/participant/<old>/replace-with/<new>`.
-    pub(super) async fn replace_participant(
-        &self,
-        log: &LogName,
-        old: &str,
-        new: &str,
-    ) -> ApiResult {
+    pub(super) async fn replace_participant(&self, log: &LogName, old: &str, new: &str) -> ApiResult {
         let tree = self.view().tree();
         let (old, new) = (server_key(&tree, old)?, server_key(&tree, new)?);
         let target = log.target();
@@ -134,7 +133,9 @@ fn read_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Optio
     let requested = body.number("numberOfServers")?.or(given);
     let leader = body.string("leader")?.map(|name| server_key(tree, name)).transpose()?;
     servers.extend(leader.clone().filter(|leader| !servers.contains(leader)));
-    let others = tree.children("/arango/Current/DBServers").map(|(id, _)| ServerId::from(id));
+    let others = tree
+        .children("/arango/Current/DBServers")
+        .map(|(id, _)| ServerId::from(id));
     let mut others: Vec<ServerId> = others.filter(|id| !servers.contains(id)).collect();
     others.shuffle(&mut environment::rng());
     let max = (servers.len() + others.len()) as u64;
@@ -150,12 +151,7 @@ fn read_servers(body: &JsonBody, tree: &Tree) -> ApiResult<(Vec<ServerId>, Optio
     Ok((servers, leader))
 }
 
-fn target(
-    body: &JsonBody,
-    id: u64,
-    servers: &[ServerId],
-    leader: Option<ServerId>,
-) -> ApiResult<LogTarget> {
+fn target(body: &JsonBody, id: u64, servers: &[ServerId], leader: Option<ServerId>) -> ApiResult<LogTarget> {
     let config = body.object("config")?.unwrap_or_default();
     let number = servers.len() as u64;
     let write_concern = config.number("writeConcern")?;
@@ -169,7 +165,10 @@ fn target(
         version: Some(1),
         leader,
         owner: None,
-        participants: servers.iter().map(|id| (id.clone(), ParticipantFlags::default())).collect(),
+        participants: servers
+            .iter()
+            .map(|id| (id.clone(), ParticipantFlags::default()))
+            .collect(),
         config: LogTargetConfig {
             write_concern: write_concern.unwrap_or(DEFAULT_WRITE_CONCERN.min(number)),
             soft_write_concern: Some(soft_write_concern),
@@ -220,8 +219,18 @@ mod tests {
         };
         let (a, b) = (Some("PRMR-a"), json!({"forced": true}));
         for (request, before, status, after) in [
-            ("POST /_db/d/_api/log/4/leader/PRMR-b", None, 200, target(Some("PRMR-b"))),
-            ("POST /_db/d/_api/log/4/leader/DBServer0002", a, 200, target(Some("PRMR-b"))),
+            (
+                "POST /_db/d/_api/log/4/leader/PRMR-b",
+                None,
+                200,
+                target(Some("PRMR-b")),
+            ),
+            (
+                "POST /_db/d/_api/log/4/leader/DBServer0002",
+                a,
+                200,
+                target(Some("PRMR-b")),
+            ),
             ("POST /_db/d/_api/log/4/leader/PRMR-c", a, 412, target(a)),
             ("DELETE /_db/d/_api/log/4/leader", a, 200, target(None)),
             ("DELETE /_db/d/_api/log/4/leader", None, 200, target(None)),
@@ -243,11 +252,31 @@ mod tests {
                 200,
                 with(None, json!({"PRMR-b": b, "PRMR-c": {}})),
             ),
-            ("POST /_db/d/_api/log/4/participant/PRMR-c/replace-with/PRMR-d", a, 412, target(a)),
-            ("POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-b", a, 412, target(a)),
-            ("POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-a", a, 412, target(a)),
+            (
+                "POST /_db/d/_api/log/4/participant/PRMR-c/replace-with/PRMR-d",
+                a,
+                412,
+                target(a),
+            ),
+            (
+                "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-b",
+                a,
+                412,
+                target(a),
+            ),
+            (
+                "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-a",
+                a,
+                412,
+                target(a),
+            ),
             ("POST /_db/d/_api/log/4/leader/x%2Fy", a, 400, target(a)),
-            ("POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/x%2Fy", a, 400, target(a)),
+            (
+                "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/x%2Fy",
+                a,
+                400,
+                target(a),
+            ),
         ] {
             let cluster = cluster();
             cluster.set(TARGET, target(before));
@@ -259,9 +288,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn s61_a_leader_that_changed_meanwhile_is_not_overwritten() {
-        for (before, meanwhile) in
-            [(Some("PRMR-a"), Some("PRMR-b")), (None, Some("PRMR-a")), (Some("PRMR-a"), None)]
-        {
+        for (before, meanwhile) in [
+            (Some("PRMR-a"), Some("PRMR-b")),
+            (None, Some("PRMR-a")),
+            (Some("PRMR-a"), None),
+        ] {
             let cluster = cluster();
             cluster.set(TARGET, target(before));
             cluster.freeze();
@@ -338,7 +369,9 @@ mod create_tests {
 
     async fn create(cluster: &TestCluster, body: Json) -> (u16, Json) {
         let coordinator = cluster.coordinator("CRDN-1");
-        cluster.simulating(supervision, coordinator.send(CREATE, Some(body))).await
+        cluster
+            .simulating(supervision, coordinator.send(CREATE, Some(body)))
+            .await
     }
 
     #[tokio::test(start_paused = true)]
@@ -351,9 +384,11 @@ mod create_tests {
         assert_eq!(cluster.versions(), [target + 1, plan, current]);
         let (status, body) = create(&cluster, json!({})).await;
         let id = body["result"]["id"].as_u64().unwrap();
-        assert_eq!((status, &body["error"], &body["code"]), (200, &json!(false), &json!(200)));
-        let mut servers: Vec<String> =
-            serde_json::from_value(body["result"]["servers"].clone()).unwrap();
+        assert_eq!(
+            (status, &body["error"], &body["code"]),
+            (200, &json!(false), &json!(200))
+        );
+        let mut servers: Vec<String> = serde_json::from_value(body["result"]["servers"].clone()).unwrap();
         servers.sort();
         assert_eq!(servers, ["PRMR-a", "PRMR-b", "PRMR-c"]);
         let flags = json!({"forced": false, "allowedInQuorum": true, "allowedAsLeader": true});
@@ -435,9 +470,8 @@ mod create_tests {
             let id = response["result"]["id"].as_u64().unwrap();
             let tree = cluster.tree();
             let target: LogTarget = tree.read(&paths::target_log("d", id)).unwrap().unwrap();
-            let keys = |participants: &Participants| -> Vec<String> {
-                participants.keys().map(|id| id.to_string()).collect()
-            };
+            let keys =
+                |participants: &Participants| -> Vec<String> { participants.keys().map(|id| id.to_string()).collect() };
             if let Some(participants) = participants {
                 assert_eq!(keys(&target.participants), participants, "{body}");
             }

@@ -16,9 +16,7 @@ use agencysh_model::{LogName, LogPlan, Tree};
 /// Returns whether a response says that the server is not, or not yet, the leader.
 fn is_not_leader(plan: &LogPlan, call: &str, status: StatusCode, body: &Value) -> bool {
     match status {
-        StatusCode::NOT_FOUND => {
-            body.get("errorNum").is_some_and(|number| Json::from(number) == 1418)
-        }
+        StatusCode::NOT_FOUND => body.get("errorNum").is_some_and(|number| Json::from(number) == 1418),
         // Otherwise the log's implementation does not accept entries of clients.
         StatusCode::FORBIDDEN => {
             plan.properties.implementation.kind == "black-hole"
@@ -31,12 +29,7 @@ fn is_not_leader(plan: &LogPlan, call: &str, status: StatusCode, body: &Value) -
 impl Coordinator {
     /// Forwards a request to the planned leader and returns its response. `call` is the part of the
     /// path after the id of the log.
-    pub(super) async fn forward(
-        &self,
-        request: &ApiRequest,
-        log: &LogName,
-        call: &str,
-    ) -> ApiResult {
+    pub(super) async fn forward(&self, request: &ApiRequest, log: &LogName, call: &str) -> ApiResult {
         // Checked before parsing: values take many times the memory of their text.
         if request.body()?.len() > MAX_INSERT_BYTES {
             return Err(ApiError::BodyTooLarge);
@@ -53,7 +46,9 @@ impl Coordinator {
         if Some(planned_log(&self.view().tree(), log)?) == stale.as_ref() {
             return Err(no_leader());
         }
-        self.send_to_leader(request, log, call, body.as_ref()).await?.ok_or_else(no_leader)
+        self.send_to_leader(request, log, call, body.as_ref())
+            .await?
+            .ok_or_else(no_leader)
     }
 
     /// Sends a request to the leader in the local Plan. Returns `None` if it certainly had no
@@ -70,7 +65,11 @@ impl Coordinator {
         let Some(leader) = plan.leader().and_then(|leader| tree.endpoint(&leader.server_id)) else {
             return Ok(None);
         };
-        let query = request.query.as_deref().map(|query| format!("?{query}")).unwrap_or_default();
+        let query = request
+            .query
+            .as_deref()
+            .map(|query| format!("?{query}"))
+            .unwrap_or_default();
         let target = database_path(&log.database, &format!("{}{query}", request.path.text));
         let timeout = self.timing.forward_timeout;
         let sending = self.backend.send(leader, &request.method, &target, body, timeout);

@@ -19,8 +19,17 @@ use agencysh_agency::{Value, from_value};
 use agencysh_model::{LogName, LogPlan, ServerId, Tree, is_valid_key};
 
 /// Calls below `/_api/log/<id>` that are forwarded to the leader, besides `entry/<index>`.
-const LEADER_CALLS: [&str; 9] =
-    ["head", "tail", "slice", "poll", "insert", "multi-insert", "ping", "release", "compact"];
+const LEADER_CALLS: [&str; 9] = [
+    "head",
+    "tail",
+    "slice",
+    "poll",
+    "insert",
+    "multi-insert",
+    "ping",
+    "release",
+    "compact",
+];
 
 /// The endpoints below `/_api/log`.
 pub(super) fn routes() -> Routes<Coordinator> {
@@ -36,15 +45,19 @@ pub(super) fn routes() -> Routes<Coordinator> {
             http_json::result(this.global_status(&log_name(&request)?, is_cached).await?)
         })
         .post("/_api/log/{log}/leader/{server}", async |this, request| {
-            this.set_leader(&log_name(&request)?, request.path_parameter("server")).await
+            this.set_leader(&log_name(&request)?, request.path_parameter("server"))
+                .await
         })
         .delete("/_api/log/{log}/leader", async |this, request| {
             this.unset_leader(&log_name(&request)?).await
         })
-        .post("/_api/log/{log}/participant/{old}/replace-with/{new}", async |this, request| {
-            let (old, new) = (request.path_parameter("old"), request.path_parameter("new"));
-            this.replace_participant(&log_name(&request)?, old, new).await
-        })
+        .post(
+            "/_api/log/{log}/participant/{old}/replace-with/{new}",
+            async |this, request| {
+                let (old, new) = (request.path_parameter("old"), request.path_parameter("new"));
+                this.replace_participant(&log_name(&request)?, old, new).await
+            },
+        )
         // an invalid id is reported first
         .other_methods(async |_, request| log_name(&request).and(Err(ApiError::MethodNotSupported)))
         .any("/_api/log/{log}/entry/{index}", async |this, request| {
@@ -72,7 +85,10 @@ pub(super) fn routes() -> Routes<Coordinator> {
 fn log_name(request: &ApiRequest) -> ApiResult<LogName> {
     let id = request.path_parameter("log");
     let log = id.parse().map_err(|_| bad_request(format!("invalid log id '{id}'")))?;
-    Ok(LogName { database: request.database.as_str().into(), log })
+    Ok(LogName {
+        database: request.database.as_str().into(),
+        log,
+    })
 }
 
 impl Coordinator {
@@ -93,13 +109,21 @@ fn participant_ids(plan: &LogPlan) -> Json {
     let leader = plan.leader().map(|leader| &leader.server_id);
     let participants = plan.participants_config.participants.keys();
     let followers = participants.filter(|id| Some(*id) != leader);
-    leader.into_iter().chain(followers).map(|id| Json::from(&**id)).collect()
+    leader
+        .into_iter()
+        .chain(followers)
+        .map(|id| Json::from(&**id))
+        .collect()
 }
 
 /// Resolves a short name. Fails if the result cannot be a key of the tree.
 fn server_key(tree: &Tree, name: &str) -> ApiResult<ServerId> {
     let id = server_id(tree, name);
-    if is_valid_key(&id) { Ok(id) } else { Err(bad_request(format!("invalid server '{name}'"))) }
+    if is_valid_key(&id) {
+        Ok(id)
+    } else {
+        Err(bad_request(format!("invalid server '{name}'")))
+    }
 }
 
 fn no_leader() -> ApiError {
@@ -108,8 +132,7 @@ fn no_leader() -> ApiError {
 
 /// The path of a request to another server.
 fn database_path(database: &str, path: &str) -> String {
-    let database =
-        percent_encoding::utf8_percent_encode(database, percent_encoding::NON_ALPHANUMERIC);
+    let database = percent_encoding::utf8_percent_encode(database, percent_encoding::NON_ALPHANUMERIC);
     format!("/_db/{database}{path}")
 }
 
@@ -166,8 +189,7 @@ mod tests {
         cluster.set("/arango/Plan/ReplicatedLogs/d/6", json!({"garbage": true}));
         let (status, body) = coordinator.send(list, None).await;
         assert_eq!(status, 200);
-        let lists =
-            json!({"4": ["PRMR-b", "PRMR-a", "PRMR-c"], "5": ["PRMR-a", "PRMR-b", "PRMR-c"]});
+        let lists = json!({"4": ["PRMR-b", "PRMR-a", "PRMR-c"], "5": ["PRMR-a", "PRMR-b", "PRMR-c"]});
         assert_eq!(body, json!({"error": false, "code": 200, "result": lists}));
     }
 

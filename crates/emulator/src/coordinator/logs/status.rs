@@ -35,7 +35,10 @@ impl Coordinator {
         }
         let mut participants = Map::new();
         let mut servers = Vec::new();
-        for id in plan.iter().flat_map(|plan| plan.participants_config.participants.keys()) {
+        for id in plan
+            .iter()
+            .flat_map(|plan| plan.participants_config.participants.keys())
+        {
             match tree.endpoint(id) {
                 Some(endpoint) => servers.push((id.to_string(), endpoint.to_owned())),
                 None => {
@@ -65,9 +68,14 @@ impl Coordinator {
         let shard_logs = tree.shard_logs(database, &collection.id);
         let mut logs = Map::new();
         for (_, id) in &shard_logs {
-            let log = LogName { database: database.into(), log: *id };
+            let log = LogName {
+                database: database.into(),
+                log: *id,
+            };
             // Fails if the log was deleted meanwhile.
-            let Ok(status) = self.global_status(&log, false).await else { continue };
+            let Ok(status) = self.global_status(&log, false).await else {
+                continue;
+            };
             let shards = members.iter().flat_map(|member| tree.shard_logs(database, &member.id));
             let shards = shards.filter(|(_, other)| other == id).map(|(shard, _)| shard);
             let entry = json!({
@@ -102,7 +110,11 @@ fn participant_status(response: PeerResponse) -> Json {
         }
         Err(error) => {
             let is_timeout = matches!(error, PeerError::Timeout { .. });
-            let number = if is_timeout { TIMEOUT_ERROR_NUM } else { UNREACHABLE_ERROR_NUM };
+            let number = if is_timeout {
+                TIMEOUT_ERROR_NUM
+            } else {
+                UNREACHABLE_ERROR_NUM
+            };
             failure(number, &error.to_string())
         }
     }
@@ -114,8 +126,9 @@ fn failure(error_code: u64, message: &str) -> Json {
 
 /// Availability of the snapshot of each participant, as reported in Current.
 fn snapshots(tree: &Tree, log: &LogName) -> Map<String, Json> {
-    let available =
-        tree.children(&format!("{}/localStatus", log.current())).filter_map(|(id, status)| {
+    let available = tree
+        .children(&format!("{}/localStatus", log.current()))
+        .filter_map(|(id, status)| {
             let available = Json::from(status.get("snapshotAvailable")?);
             Some((id.to_owned(), json!({ "snapshotAvailable": available })))
         });
@@ -190,10 +203,15 @@ mod tests {
         let entry = |id: &str, name: &str, shards: [&str; 2]| json!({"id": id, "groupId": 9, "name": name, "type": 2, "shardsR2": shards});
         cluster.set("/arango/Plan/Collections/d/10", entry("10", "c", ["s1", "s2"]));
         cluster.set("/arango/Plan/Collections/d/11", entry("11", "e", ["s3", "s4"]));
-        cluster
-            .set("/arango/Plan/Collections/d/12", json!({"id": "12", "name": "other", "type": 2}));
+        cluster.set(
+            "/arango/Plan/Collections/d/12",
+            json!({"id": "12", "name": "other", "type": 2}),
+        );
         let sheaves = json!([{"replicatedLog": 4}, {"replicatedLog": 5}, "garbage"]);
-        cluster.set("/arango/Plan/CollectionGroups/d/9", json!({"id": 9, "shardSheaves": sheaves}));
+        cluster.set(
+            "/arango/Plan/CollectionGroups/d/9",
+            json!({"id": 9, "shardSheaves": sheaves}),
+        );
         cluster.set("/arango/Plan/ReplicatedLogs/d/4", plan(Some("PRMR-a")));
         cluster.set(
             "/arango/Current/ReplicatedLogs/d/4/localStatus",
@@ -203,7 +221,10 @@ mod tests {
         let (status, body) = coordinator.send(request, None).await;
         assert_eq!(status, 200);
         let result = &body["result"];
-        assert_eq!((&result["groupId"], &result["collectionShards"]), (&json!(9), &json!([1, 2])));
+        assert_eq!(
+            (&result["groupId"], &result["collectionShards"]),
+            (&json!(9), &json!([1, 2]))
+        );
         assert_eq!(result["allCollectionsInGroup"], json!(["c", "e"]));
         assert_eq!(result["logs"].as_object().unwrap().keys().collect::<Vec<_>>(), ["4"]);
         assert_eq!(result["logs"]["4"]["shards"], json!(["s1", "s3"]));

@@ -16,19 +16,19 @@ use crate::in_process::{InProcessServer, test_agency};
 use crate::member::{Member, MemberConfig, MemberRole};
 use crate::tasks::BackgroundTasks;
 use agencysh_client::http::Endpoint;
-use agencysh_client::{
-    AgencyClient, AsyncAgencyClient, ClientOptions, Deadline, JwtSecret, Outcome,
-};
+use agencysh_client::{AgencyClient, AsyncAgencyClient, ClientOptions, Deadline, JwtSecret, Outcome};
 use agencysh_model::{Transaction, Tree};
 
 /// An agency of one agent without supervision, and a coordinator.
-async fn cluster(
-    environment: &Environment,
-) -> (InProcessServer, AsyncAgencyClient, Arc<Coordinator>) {
+async fn cluster(environment: &Environment) -> (InProcessServer, AsyncAgencyClient, Arc<Coordinator>) {
     let (agent, client) = test_agency(environment).await;
     let member = Arc::new(Member::for_test(MemberRole::Coordinator, client.clone()));
     let config = MemberConfig::new(MemberRole::Coordinator, "", Vec::new());
-    (agent, client, Coordinator::new(member.id.clone(), member, &config, JwtSecret::random()))
+    (
+        agent,
+        client,
+        Coordinator::new(member.id.clone(), member, &config, JwtSecret::random()),
+    )
 }
 
 /// Sets a key below `/arango`, and returns the log index.
@@ -43,7 +43,9 @@ async fn set(client: &AsyncAgencyClient, key: &str, value: Json) -> u64 {
 /// The value of a key below `/arango`.
 async fn get(client: &AsyncAgencyClient, key: &str) -> Option<Json> {
     let path = format!("/arango/{key}");
-    Tree::from(client.read(&[&path]).await.unwrap()).get(&path).map(Json::from)
+    Tree::from(client.read(&[&path]).await.unwrap())
+        .get(&path)
+        .map(Json::from)
 }
 
 #[test]
@@ -77,16 +79,20 @@ fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
         let mut drawing = JoinSet::new();
         for _ in 0..20 {
             let coordinator = Arc::clone(&coordinator);
-            environment::spawn_in(&mut drawing, async move {
-                coordinator.unique_ids(600_000).await.unwrap()
-            });
+            environment::spawn_in(
+                &mut drawing,
+                async move { coordinator.unique_ids(600_000).await.unwrap() },
+            );
         }
         (Endpoint::parse(&client.endpoints()[0]).unwrap(), drawing)
     };
     let (endpoint, drawing) = driver.run(start_drawing, &deadline).unwrap();
 
     // the coordinator runs while the script waits for responses
-    let options = ClientOptions { endpoints: vec![endpoint], ..ClientOptions::default() };
+    let options = ClientOptions {
+        endpoints: vec![endpoint],
+        ..ClientOptions::default()
+    };
     let script = AgencyClient::new(options, deadline.clone()).unwrap();
     let mut own = Vec::new();
     for _ in 0..20 {
@@ -121,7 +127,10 @@ fn s60_s61_and_s12_in_a_real_agency() {
         };
         let creating = send("POST /_db/d/_api/log", Some(json!({"id": 4, "servers": ["PRMR-a"]})));
         let ((status, body), ()) = tokio::join!(creating, ready);
-        assert_eq!((status, &body["result"]), (200, &json!({"id": 4, "servers": ["PRMR-a"]})));
+        assert_eq!(
+            (status, &body["result"]),
+            (200, &json!({"id": 4, "servers": ["PRMR-a"]}))
+        );
         assert_eq!(send("POST /_db/d/_api/log/4/leader/PRMR-a", None).await.0, 200);
         let replace = "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-b";
         assert_eq!(send(replace, None).await.0, 200);
@@ -149,7 +158,10 @@ fn c8_2_a_real_agency_reports_its_agents_and_its_state() {
             (status, &health["Status"], &health["Leading"]),
             (200, &json!("GOOD"), &json!(true))
         );
-        assert_eq!((&health["Role"], &health["Leader"]), (&json!("Agent"), &json!(agent.id())));
+        assert_eq!(
+            (&health["Role"], &health["Leader"]),
+            (&json!("Agent"), &json!(agent.id()))
+        );
         assert!(health["LastAckedTime"].is_number() && health["Version"].is_string());
         let (status, dump) = coordinator.send("GET /_api/cluster/agency-dump", None).await;
         assert_eq!((status, &dump["agency"]["arango"]["InitDone"]), (200, &json!(true)));
@@ -163,13 +175,20 @@ fn recent_writes_of_others_are_visible() {
         let (_agent, client, coordinator) = cluster(&environment).await;
         for n in 0..20 {
             let name = format!("d{n}");
-            set(&client, &format!("Plan/Databases/{name}"), json!({"replicationVersion": "2"}))
-                .await;
+            set(
+                &client,
+                &format!("Plan/Databases/{name}"),
+                json!({"replicationVersion": "2"}),
+            )
+            .await;
             set(&client, &format!("Target/ToDo/{n}"), json!({"type": "moveShard"})).await;
 
             let query = format!("GET /_admin/cluster/queryAgencyJob?id={n}");
             assert_eq!(coordinator.send(&query, None).await.1["status"], "ToDo");
-            assert_eq!(coordinator.send(&format!("GET /_db/{name}/_api/log"), None).await.0, 200);
+            assert_eq!(
+                coordinator.send(&format!("GET /_db/{name}/_api/log"), None).await.0,
+                200
+            );
         }
     });
 }

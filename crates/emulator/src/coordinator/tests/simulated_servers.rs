@@ -19,9 +19,14 @@ fn object(tree: &Tree, path: &str) -> serde_json::Map<String, Json> {
 
 /// Copies collections from Target to Plan, reports the versions of groups, and then the shards.
 pub(crate) fn supervision(tree: &Tree) -> Option<Transaction> {
-    let databases: Vec<String> =
-        tree.children("/arango/Plan/Databases").map(|(name, _)| name.to_owned()).collect();
-    databases.iter().find_map(|database| supervise(tree, database)).or_else(|| db_servers(tree))
+    let databases: Vec<String> = tree
+        .children("/arango/Plan/Databases")
+        .map(|(name, _)| name.to_owned())
+        .collect();
+    databases
+        .iter()
+        .find_map(|database| supervise(tree, database))
+        .or_else(|| db_servers(tree))
 }
 
 fn supervise(tree: &Tree, database: &str) -> Option<Transaction> {
@@ -32,8 +37,11 @@ fn supervise(tree: &Tree, database: &str) -> Option<Transaction> {
     for (id, entry) in object(tree, &target) {
         let mut planned = entry.clone();
         let shards = entry.get("shadowCollections").is_none();
-        planned["shards"] =
-            if shards { json!({ format!("s{id}"): ["PRMR-a"] }) } else { json!({}) };
+        planned["shards"] = if shards {
+            json!({ format!("s{id}"): ["PRMR-a"] })
+        } else {
+            json!({})
+        };
         if tree.get(&format!("{plan}/{id}")).map(Json::from) != Some(planned.clone()) {
             return Some(Transaction::new().set(format!("{plan}/{id}"), planned));
         }
@@ -45,8 +53,7 @@ fn supervise(tree: &Tree, database: &str) -> Option<Transaction> {
     }
     let groups = format!("/arango/Target/CollectionGroups/{database}");
     for (id, group) in object(tree, &groups) {
-        let reached =
-            format!("/arango/Current/CollectionGroups/{database}/{id}/supervision/targetVersion");
+        let reached = format!("/arango/Current/CollectionGroups/{database}/{id}/supervision/targetVersion");
         if tree.get(&reached).map(Json::from) != group.get("version").cloned() {
             return Some(Transaction::new().set(reached, &group["version"]));
         }
@@ -56,8 +63,10 @@ fn supervise(tree: &Tree, database: &str) -> Option<Transaction> {
 
 /// Reports planned shards in Current, and removes others.
 pub(crate) fn db_servers(tree: &Tree) -> Option<Transaction> {
-    let databases: Vec<String> =
-        tree.children("/arango/Plan/Databases").map(|(name, _)| name.to_owned()).collect();
+    let databases: Vec<String> = tree
+        .children("/arango/Plan/Databases")
+        .map(|(name, _)| name.to_owned())
+        .collect();
     databases.iter().find_map(|database| maintain(tree, database))
 }
 
@@ -76,7 +85,8 @@ fn maintain(tree: &Tree, database: &str) -> Option<Transaction> {
             }
         }
     }
-    let gone =
-        object(tree, &current).into_iter().find(|(id, _)| !tree.has(&format!("{plan}/{id}")));
+    let gone = object(tree, &current)
+        .into_iter()
+        .find(|(id, _)| !tree.has(&format!("{plan}/{id}")));
     gone.map(|(id, _)| Transaction::new().delete(format!("{current}/{id}")))
 }

@@ -13,9 +13,7 @@ use serde_json::{Value as Json, json};
 
 use crate::coordinator::Coordinator;
 use crate::coordinator::backend::{CoordinatorBackend, PeerResponse};
-use crate::member::{
-    AgencyView, CreationPolicy, MemberConfig, MemberRole, MemberTiming, PeerError,
-};
+use crate::member::{AgencyView, CreationPolicy, MemberConfig, MemberRole, MemberTiming, PeerError};
 use crate::web::response::BodyFormat;
 use crate::web::{ApiError, ApiRequest, ApiResult, BoxFuture, response};
 use crate::{initial_tree, lock};
@@ -59,8 +57,10 @@ impl TestCluster {
     /// A cluster with registered servers, such as `PRMR-a`, all with status `GOOD`.
     pub(crate) fn with_servers(db_servers: &[&str], coordinators: &[&str]) -> Self {
         let cluster = Self::bootstrapped();
-        let lists =
-            [("DBServers", "DBServer", db_servers), ("Coordinators", "Coordinator", coordinators)];
+        let lists = [
+            ("DBServers", "DBServer", db_servers),
+            ("Coordinators", "Coordinator", coordinators),
+        ];
         for (list, short, ids) in lists {
             for (position, id) in ids.iter().enumerate() {
                 let short = format!("{short}{:04}", position + 1);
@@ -96,11 +96,7 @@ impl TestCluster {
     }
 
     /// As [`Self::coordinator`], with other defaults and limits.
-    pub(crate) fn coordinator_with_policy(
-        &self,
-        id: &str,
-        policy: CreationPolicy,
-    ) -> Arc<Coordinator> {
+    pub(crate) fn coordinator_with_policy(&self, id: &str, policy: CreationPolicy) -> Arc<Coordinator> {
         self.new_coordinator(id, Duration::from_secs(30), policy)
     }
 
@@ -109,12 +105,7 @@ impl TestCluster {
         self.new_coordinator(id, Duration::from_millis(500), CreationPolicy::default())
     }
 
-    fn new_coordinator(
-        &self,
-        id: &str,
-        completion_timeout: Duration,
-        creation: CreationPolicy,
-    ) -> Arc<Coordinator> {
+    fn new_coordinator(&self, id: &str, completion_timeout: Duration, creation: CreationPolicy) -> Arc<Coordinator> {
         let timing = MemberTiming {
             removal_retry_delay: Duration::from_millis(2),
             max_removal_attempts: 5,
@@ -124,7 +115,11 @@ impl TestCluster {
             ..MemberTiming::default()
         };
         let defaults = MemberConfig::new(MemberRole::Coordinator, "", Vec::new());
-        let config = MemberConfig { timing, creation, ..defaults };
+        let config = MemberConfig {
+            timing,
+            creation,
+            ..defaults
+        };
         Coordinator::new(id.into(), Arc::new(self.clone()), &config, JwtSecret::random())
     }
 
@@ -139,20 +134,23 @@ impl TestCluster {
         let outcome = transaction::apply(&mut agency.store, &transaction.to_value());
         if !matches!(outcome, transaction::TransactionOutcome::Applied { .. }) {
             return match outcome {
-                transaction::TransactionOutcome::PreconditionFailed { .. } => {
-                    Outcome::PreconditionFailed
-                }
+                transaction::TransactionOutcome::PreconditionFailed { .. } => Outcome::PreconditionFailed,
                 _ => Outcome::OperationFailed,
             };
         }
         self.publish(&agency);
-        Outcome::Applied { index: self.0.view.index() }
+        Outcome::Applied {
+            index: self.0.view.index(),
+        }
     }
 
     /// Runs a transaction that must succeed.
     pub(crate) fn apply(&self, transaction: Transaction) {
         let outcome = self.run(&transaction);
-        assert!(matches!(outcome, Outcome::Applied { .. }), "{outcome:?}: {transaction:?}");
+        assert!(
+            matches!(outcome, Outcome::Applied { .. }),
+            "{outcome:?}: {transaction:?}"
+        );
     }
 
     pub(crate) fn set(&self, path: &str, value: Json) {
@@ -167,7 +165,8 @@ impl TestCluster {
     pub(crate) fn set_pool(&self, pool: Json) {
         let mut agency = lock(&self.0.agency);
         let mut root = agency.store.root().clone();
-        root.ensure_object().insert(".agency".into(), Value::from(json!({ "pool": pool })));
+        root.ensure_object()
+            .insert(".agency".into(), Value::from(json!({ "pool": pool })));
         agency.store = Store::from_value(root);
         self.publish(&agency);
     }
@@ -204,11 +203,7 @@ impl TestCluster {
     }
 
     /// Sets the handler of a server.
-    pub(crate) fn serve(
-        &self,
-        endpoint: &str,
-        response: impl Fn(&str, &Json) -> (u16, Json) + Send + Sync + 'static,
-    ) {
+    pub(crate) fn serve(&self, endpoint: &str, response: impl Fn(&str, &Json) -> (u16, Json) + Send + Sync + 'static) {
         lock(&self.0.servers).insert(endpoint.to_owned(), Box::new(response));
     }
 
@@ -308,7 +303,9 @@ impl CoordinatorBackend for TestCluster {
                 let (status, body) = server(&format!("{method} {target}"), &body);
                 Ok((StatusCode::from_u16(status).unwrap(), Value::from(body)))
             }
-            None => Err(PeerError::Timeout { endpoint: endpoint.to_owned() }),
+            None => Err(PeerError::Timeout {
+                endpoint: endpoint.to_owned(),
+            }),
         };
         Box::pin(std::future::ready(response))
     }
@@ -332,8 +329,11 @@ impl Coordinator {
         let response = response::encode(response, BodyFormat::Json);
         let status = response.status().as_u16();
         let body = response.into_body().collect().await.unwrap().to_bytes();
-        let body =
-            if body.is_empty() { Json::Null } else { serde_json::from_slice(&body).unwrap() };
+        let body = if body.is_empty() {
+            Json::Null
+        } else {
+            serde_json::from_slice(&body).unwrap()
+        };
         let code = body.get("code").and_then(Json::as_u64);
         assert!(code.is_none_or(|code| code == u64::from(status)), "{request}: {body}");
         (status, body)

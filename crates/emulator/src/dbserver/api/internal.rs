@@ -22,16 +22,16 @@ pub(super) struct CompactRequest {
 
 pub(super) async fn respond(server: &DbServer, request: &ApiRequest) -> ApiResult {
     let body = request.value().await?.unwrap_or_default();
-    let invalid =
-        |error: DeserializeError| ApiError::invalid_request(format!("invalid body: {error}"));
+    let invalid = |error: DeserializeError| ApiError::invalid_request(format!("invalid body: {error}"));
     match request.path_parameter("call") {
         "append" => {
             let batch: AppendBatch = from_value(&body).map_err(invalid)?;
             check_receiver(server, &batch.to)?;
             let messages = batch.messages.into_iter().map(|m| (m.log, m.append)).collect();
-            let batch = BatchResponse { responses: server.engine.append(messages).await? };
-            let body = serde_json::to_vec(&batch)
-                .map_err(|error| ApiError::internal(error.to_string()))?;
+            let batch = BatchResponse {
+                responses: server.engine.append(messages).await?,
+            };
+            let body = serde_json::to_vec(&batch).map_err(|error| ApiError::internal(error.to_string()))?;
             Ok(response::raw_json(body))
         }
         "compact" => {
@@ -40,12 +40,18 @@ pub(super) async fn respond(server: &DbServer, request: &ApiRequest) -> ApiResul
             compact(server, log).await?;
             Ok(response::empty_with_content_type(StatusCode::OK))
         }
-        _ => Err(ApiError::NotImplemented { path: request.path.text.clone() }),
+        _ => Err(ApiError::NotImplemented {
+            path: request.path.text.clone(),
+        }),
     }
 }
 
 pub(super) fn check_receiver(server: &DbServer, to: &ServerId) -> ApiResult<()> {
-    if *to == server.member.id { Ok(()) } else { Err(ApiError::WrongRecipient) }
+    if *to == server.member.id {
+        Ok(())
+    } else {
+        Err(ApiError::WrongRecipient)
+    }
 }
 
 /// Compacts a log on this server.

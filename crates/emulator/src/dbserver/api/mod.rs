@@ -65,29 +65,45 @@ pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
         // an invalid id is reported first
         .other_methods(async |_, request| log_name(&request).and(Err(ApiError::MethodNotSupported)))
         .any("/_api/log/{log}/{*rest}", async |_, request| {
-            log_name(&request).and(Err(ApiError::NotImplemented { path: request.path.text }))
+            log_name(&request).and(Err(ApiError::NotImplemented {
+                path: request.path.text,
+            }))
         })
-        .get("/_api/log", async |server, request| read::all_statuses(&server, &request).await)
+        .get("/_api/log", async |server, request| {
+            read::all_statuses(&server, &request).await
+        })
         .post("/_api/log/internal/{call}", async |server, request| {
             internal::respond(&server, &request).await
         })
-        .post(REQUEST_PATH, async |server, request| shards::execute(&server, &request).await)
-        .post(MESSAGE_PATH, async |server, request| shards::follow(&server, &request).await)
+        .post(REQUEST_PATH, async |server, request| {
+            shards::execute(&server, &request).await
+        })
+        .post(MESSAGE_PATH, async |server, request| {
+            shards::follow(&server, &request).await
+        })
         .get("/_api/collection/{shard}/count", async |server, request| {
             shards::count(&server, &request).await
         })
         .get("/_api/collection/{shard}/checksum", async |server, request| {
             shards::checksum(&server, &request).await
         })
-        .fallback(async |_, request| Err(ApiError::NotImplemented { path: request.path.text }))
+        .fallback(async |_, request| {
+            Err(ApiError::NotImplemented {
+                path: request.path.text,
+            })
+        })
 });
 
 /// The log that the path names.
 fn log_name(request: &ApiRequest) -> ApiResult<LogName> {
     let id = request.path_parameter("log");
-    let log =
-        id.parse().map_err(|_| ApiError::invalid_request(format!("invalid log id '{id}'")))?;
-    Ok(LogName { database: request.database.as_str().into(), log })
+    let log = id
+        .parse()
+        .map_err(|_| ApiError::invalid_request(format!("invalid log id '{id}'")))?;
+    Ok(LogName {
+        database: request.database.as_str().into(),
+        log,
+    })
 }
 
 /// Waits for a commit until the timeout.
@@ -113,9 +129,7 @@ impl From<ReplicatedLogError> for ApiError {
         match error {
             ReplicatedLogError::NotFound => Self::numbered(StatusCode::NOT_FOUND, 1418, message),
             ReplicatedLogError::NoLeader => Self::standard(StatusCode::SERVICE_UNAVAILABLE, 1422),
-            ReplicatedLogError::NotLeader | ReplicatedLogError::NotWritable => {
-                Self::forbidden(message)
-            }
+            ReplicatedLogError::NotLeader | ReplicatedLogError::NotWritable => Self::forbidden(message),
             ReplicatedLogError::ShuttingDown => Self::ShuttingDown,
         }
     }

@@ -18,7 +18,9 @@ const DEFAULT_LIMIT: u64 = 10;
 /// Returns the local status of all logs of a database.
 pub(super) async fn all_statuses(server: &DbServer, request: &ApiRequest) -> ApiResult {
     let database = request.database.clone();
-    let all = server.engine.with_all_logs(database, |running| running.participant.status());
+    let all = server
+        .engine
+        .with_all_logs(database, |running| running.participant.status());
     let all = all.await?.into_iter().map(|(log, status)| (log.to_string(), status));
     result(StatusCode::OK, Json::Object(all.collect::<Map<_, _>>()))
 }
@@ -34,7 +36,9 @@ async fn entries(
     log: LogName,
     select: impl FnOnce(&PersistentState) -> Vec<Arc<ReplicatedLogEntry>> + Send + 'static,
 ) -> ApiResult {
-    let entries = server.engine.with_log(log, |running| Ok(select(&running.participant.persisted)));
+    let entries = server
+        .engine
+        .with_log(log, |running| Ok(select(&running.participant.persisted)));
     result(StatusCode::OK, json!(entries.await?))
 }
 
@@ -58,9 +62,15 @@ pub(super) async fn tail(server: &DbServer, request: &ApiRequest, log: LogName) 
 /// Returns the entries from index `start` to before `stop`.
 pub(super) async fn slice(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let start = request.number("start")?.unwrap_or(0);
-    let stop = request.number("stop")?.unwrap_or(start.saturating_add(DEFAULT_LIMIT + 1));
+    let stop = request
+        .number("stop")?
+        .unwrap_or(start.saturating_add(DEFAULT_LIMIT + 1));
     entries(server, log, move |state| {
-        state.from(start).take_while(|entry| entry.index < stop).cloned().collect()
+        state
+            .from(start)
+            .take_while(|entry| entry.index < stop)
+            .cloned()
+            .collect()
     })
     .await
 }
@@ -69,11 +79,16 @@ pub(super) async fn slice(server: &DbServer, request: &ApiRequest, log: LogName)
 pub(super) async fn poll(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let first = request.number("first")?.unwrap_or(0);
     let end = first.saturating_add(request.number("limit")?.unwrap_or(DEFAULT_LIMIT));
-    let commit = server.engine.with_log(log.clone(), move |running| running.wait_for_commit(first));
+    let commit = server
+        .engine
+        .with_log(log.clone(), move |running| running.wait_for_commit(first));
     let committed = committed(server, commit.await?).await?.commit_index;
     entries(server, log, move |state| {
         let requested = state.from(first).take_while(|entry| entry.index < end);
-        requested.take_while(|entry| entry.index <= committed).cloned().collect()
+        requested
+            .take_while(|entry| entry.index <= committed)
+            .cloned()
+            .collect()
     })
     .await
 }
@@ -83,9 +98,9 @@ pub(super) async fn entry(server: &DbServer, log: LogName, index: &str) -> ApiRe
     let index: u64 = index
         .parse()
         .map_err(|_| ApiError::invalid_request(format!("invalid log index '{index}'")))?;
-    let entry = server
-        .engine
-        .with_log(log, move |running| Ok(running.participant.persisted.get(index).cloned()));
+    let entry = server.engine.with_log(log, move |running| {
+        Ok(running.participant.persisted.get(index).cloned())
+    });
     match entry.await? {
         Some(entry) => result(StatusCode::OK, json!(entry)),
         None => Err(ApiError::NotFound),

@@ -26,32 +26,34 @@ pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResul
     let index = request.number("index")?.unwrap_or_default();
     let request: ShardRequest = message(request).await?;
 
-    let response =
-        match (request.shard.log(&server.member.view.tree()), server.shards.get(&request.shard)) {
-            (Some(log), _) => execute_in_log(server, log, request).await,
-            (None, Some(shard)) => {
-                // a task of its own, which goes on if the connection closes
-                let executing =
-                    environment::spawn(
-                        async move { shard.execute(&request.operation, index).await },
-                    );
-                executing.await.unwrap_or(Err(Refusal::NotLeader))
-            }
-            (None, None) => Err(Refusal::NotLeader),
-        };
+    let response = match (
+        request.shard.log(&server.member.view.tree()),
+        server.shards.get(&request.shard),
+    ) {
+        (Some(log), _) => execute_in_log(server, log, request).await,
+        (None, Some(shard)) => {
+            // a task of its own, which goes on if the connection closes
+            let executing = environment::spawn(async move { shard.execute(&request.operation, index).await });
+            executing.await.unwrap_or(Err(Refusal::NotLeader))
+        }
+        (None, None) => Err(Refusal::NotLeader),
+    };
     Ok(response::value(StatusCode::OK, &to_value(&response)))
 }
 
 async fn execute_in_log(server: &DbServer, log: LogName, request: ShardRequest) -> ShardResponse {
     let ShardRequest { shard, operation } = request;
-    if operation.failure_point().is_some_and(|name| server.member.failure_points.is_set(name)) {
+    if operation
+        .failure_point()
+        .is_some_and(|name| server.member.failure_points.is_set(name))
+    {
         return Ok(operation.failed());
     }
 
     let has_write_concern = has_write_concern(&server.member.view.tree(), &log);
-    let executing = server
-        .engine
-        .with_log(log, move |log| Ok(log.execute(shard.shard, &operation, has_write_concern)));
+    let executing = server.engine.with_log(log, move |log| {
+        Ok(log.execute(shard.shard, &operation, has_write_concern))
+    });
     let (outcomes, commit) = executing.await.map_err(|_| Refusal::NotLeader)??;
     if let Some(commit) = commit
         && !matches!(commit.await, Ok(Ok(_)))
@@ -63,11 +65,12 @@ async fn execute_in_log(server: &DbServer, log: LogName, request: ShardRequest) 
 
 /// Returns whether enough participants of a log have not failed.
 fn has_write_concern(tree: &Tree, log: &LogName) -> bool {
-    let required =
-        tree.number(&format!("{}/config/writeConcern", paths::target_log(&log.database, log.log)));
+    let required = tree.number(&format!(
+        "{}/config/writeConcern",
+        paths::target_log(&log.database, log.log)
+    ));
     let participants = tree.children(&format!("{}/participantsConfig/participants", log.plan()));
-    participants.filter(|(id, _)| !tree.server(id).is_failed()).count() as u64
-        >= required.unwrap_or(1)
+    participants.filter(|(id, _)| !tree.server(id).is_failed()).count() as u64 >= required.unwrap_or(1)
 }
 
 /// A leader's message to a follower.
@@ -78,17 +81,17 @@ pub(super) async fn follow(server: &DbServer, request: &ApiRequest) -> ApiResult
     // a new follower may not have seen its Plan yet
     let (view, name) = (&server.member.view, message.shard.clone());
     let knows_leader = |tree: &Tree| {
-        name.leader(tree) == Some(&message.leader)
-            && tree.strings(&name.planned_servers()).any(|id| *id == *message.to)
+        name.leader(tree) == Some(&message.leader) && tree.strings(&name.planned_servers()).any(|id| *id == *message.to)
     };
     if message.is_catch_up() || !knows_leader(&view.tree()) {
         view.catch_up(message.index).await;
     }
 
     let accepted = match server.shards.get(&name) {
-        Some(shard) => {
-            environment::spawn(async move { shard.follow(message).await }).await.ok().flatten()
-        }
+        Some(shard) => environment::spawn(async move { shard.follow(message).await })
+            .await
+            .ok()
+            .flatten(),
         None => None,
     };
     Ok(response::ok(&json!(accepted.is_some())))
@@ -96,15 +99,14 @@ pub(super) async fn follow(server: &DbServer, request: &ApiRequest) -> ApiResult
 
 /// This server's copy of the shard that the path names, as leader or follower.
 async fn own_copy(server: &DbServer, request: &ApiRequest) -> ApiResult<Replica> {
-    let (tree, shard) =
-        (server.member.view.tree(), Arc::<str>::from(request.path_parameter("shard")));
-    let not_found = || {
-        ApiError::standard_with_detail(StatusCode::NOT_FOUND, 1203, request.path_parameter("shard"))
-    };
+    let (tree, shard) = (
+        server.member.view.tree(),
+        Arc::<str>::from(request.path_parameter("shard")),
+    );
+    let not_found = || ApiError::standard_with_detail(StatusCode::NOT_FOUND, 1203, request.path_parameter("shard"));
 
     let mut collections = tree.children(&format!("/arango/Plan/Collections/{}", request.database));
-    let found = collections
-        .find(|(_, entry)| entry.get("shards").is_some_and(|shards| shards.get(&shard).is_some()));
+    let found = collections.find(|(_, entry)| entry.get("shards").is_some_and(|shards| shards.get(&shard).is_some()));
     let (collection, _) = found.ok_or_else(not_found)?;
     let name = ShardName {
         database: request.database.as_str().into(),
@@ -133,8 +135,7 @@ pub(super) async fn count(server: &DbServer, request: &ApiRequest) -> ApiResult 
 
 /// `GET /_api/collection/<shard>/checksum`: of the keys, and as requested of revisions and contents.
 pub(super) async fn checksum(server: &DbServer, request: &ApiRequest) -> ApiResult {
-    let (with_revisions, with_data) =
-        (request.flag("withRevisions", false), request.flag("withData", false));
+    let (with_revisions, with_data) = (request.flag("withRevisions", false), request.flag("withData", false));
     let mut checksum = crc32fast::Hasher::new();
 
     for (_, document) in own_copy(server, request).await?.documents.iter() {
@@ -153,5 +154,7 @@ pub(super) async fn checksum(server: &DbServer, request: &ApiRequest) -> ApiResu
     }
 
     let (name, checksum) = (request.path_parameter("shard"), checksum.finalize().to_string());
-    Ok(response::ok(&json!({ "error": false, "code": 200, "name": name, "checksum": checksum })))
+    Ok(response::ok(
+        &json!({ "error": false, "code": 200, "name": name, "checksum": checksum }),
+    ))
 }

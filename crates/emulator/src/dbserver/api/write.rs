@@ -38,11 +38,7 @@ pub(super) async fn insert(server: &DbServer, request: &ApiRequest, log: LogName
     append(server, request, log, vec![EntryContent::Payload(payload)], one_index).await
 }
 
-pub(super) async fn multi_insert(
-    server: &DbServer,
-    request: &ApiRequest,
-    log: LogName,
-) -> ApiResult {
+pub(super) async fn multi_insert(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let payloads = match body(request).await? {
         Some(Value::Array(payloads)) if !payloads.is_empty() => payloads,
         _ => return Err(ApiError::invalid_request("the body must be an array of entries")),
@@ -55,9 +51,14 @@ pub(super) async fn multi_insert(
 /// Appends an entry without a payload.
 pub(super) async fn ping(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let body = body(request).await?;
-    let message = body.as_ref().and_then(Value::as_object).and_then(|body| body.get("message"));
-    let ping =
-        MetaPayload::Ping { message: message.cloned(), time: timestamp(environment::system_now()) };
+    let message = body
+        .as_ref()
+        .and_then(Value::as_object)
+        .and_then(|body| body.get("message"));
+    let ping = MetaPayload::Ping {
+        message: message.cloned(),
+        time: timestamp(environment::system_now()),
+    };
     append(server, request, log, vec![EntryContent::Meta(ping)], one_index).await
 }
 
@@ -68,7 +69,11 @@ fn one_index(indices: &[u64]) -> (&'static str, Json) {
 /// Fails if clients may not insert entries into the log.
 async fn check_writable(server: &DbServer, log: &LogName) -> ApiResult<()> {
     let check = server.engine.with_log(log.clone(), |running| {
-        if running.is_writable { Ok(()) } else { Err(ReplicatedLogError::NotWritable) }
+        if running.is_writable {
+            Ok(())
+        } else {
+            Err(ReplicatedLogError::NotWritable)
+        }
     });
     Ok(check.await?)
 }
@@ -82,7 +87,9 @@ async fn append(
     indices: impl FnOnce(&[u64]) -> (&'static str, Json),
 ) -> ApiResult {
     let sync = request.flag("waitForSync", false);
-    let inserted = server.engine.with_log(log, move |running| running.insert(contents, sync));
+    let inserted = server
+        .engine
+        .with_log(log, move |running| running.insert(contents, sync));
     let (inserted, commit) = inserted.await?;
     let (name, indices) = indices(&inserted);
     if request.flag("dontWaitForCommit", false) {
@@ -97,15 +104,19 @@ pub(super) async fn release(server: &DbServer, request: &ApiRequest, log: LogNam
     let index = request.number("index")?;
     let index = index.ok_or_else(|| ApiError::invalid_request("'index' is missing"))?;
     check_writable(server, &log).await?;
-    server.engine.with_log(log, move |running| running.release(index)).await?;
+    server
+        .engine
+        .with_log(log, move |running| running.release(index))
+        .await?;
     result(StatusCode::ACCEPTED, json!({}))
 }
 
 /// Compacts the log on this server; on the leader, also on all followers.
 pub(super) async fn compact(server: &DbServer, log: LogName) -> ApiResult {
     internal::compact(server, log.clone()).await?;
-    let followers =
-        server.engine.with_log(log.clone(), |running| Ok(running.participant.followers()));
+    let followers = server
+        .engine
+        .with_log(log.clone(), |running| Ok(running.participant.followers()));
     let mut requests = tokio::task::JoinSet::new();
     for follower in followers.await? {
         let request = compact_follower(server, follower.clone(), log.clone());
@@ -133,8 +144,9 @@ fn compact_follower(
     async move {
         let endpoint = endpoint.ok_or("the server is not registered")?;
         let path = internal::COMPACT_PATH;
-        let response: Result<(_, Json), _> =
-            peers.send_json(&endpoint, Method::POST, path, Some(&request), COMPACT_TIMEOUT).await;
+        let response: Result<(_, Json), _> = peers
+            .send_json(&endpoint, Method::POST, path, Some(&request), COMPACT_TIMEOUT)
+            .await;
         match response {
             Ok((StatusCode::OK, _)) => Ok(()),
             Ok((status, body)) => Err(body["errorMessage"]

@@ -30,13 +30,15 @@ pub(super) struct LogShards {
 impl LogShards {
     /// A shard after the entry with this index.
     fn replica_at(&mut self, log: &PersistentState, index: u64, shard: &str) -> Replica {
-        if self.applied.index > index || log.term_at(self.applied.index) != Some(self.applied.term)
-        {
+        if self.applied.index > index || log.term_at(self.applied.index) != Some(self.applied.term) {
             // the log has been truncated
             *self = Self::default();
         }
 
-        for entry in log.from(self.applied.index + 1).take_while(|entry| entry.index <= index) {
+        for entry in log
+            .from(self.applied.index + 1)
+            .take_while(|entry| entry.index <= index)
+        {
             if let EntryContent::Payload(payload) = &entry.content
                 && let Ok(ShardEntry { shard, change }) = from_value(payload)
             {
@@ -51,11 +53,8 @@ impl LogShards {
 impl RunningLog {
     /// A shard with all writes that this participant knows to be committed.
     pub(crate) fn committed_replica(&mut self, shard: &str) -> Replica {
-        self.committed_shards.replica_at(
-            &self.participant.persisted,
-            self.participant.commit_index,
-            shard,
-        )
+        self.committed_shards
+            .replica_at(&self.participant.persisted, self.participant.commit_index, shard)
     }
 
     /// Executes an operation as leader. The outcomes of a write are valid once the receiver has got the commit.
@@ -81,7 +80,8 @@ impl RunningLog {
         let commit = match change {
             Some(change) => {
                 let entry = EntryContent::Payload(to_value(&ShardEntry { shard, change }));
-                self.insert(vec![entry], operation.waits_for_sync()).map(|(_, commit)| commit)
+                self.insert(vec![entry], operation.waits_for_sync())
+                    .map(|(_, commit)| commit)
             }
             // the outcomes may depend on writes that are not committed yet
             None => self.wait_for_commit(last),

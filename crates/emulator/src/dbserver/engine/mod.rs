@@ -63,11 +63,7 @@ pub(super) struct LogEngine {
 }
 
 impl LogEngine {
-    pub(super) fn new(
-        member: Arc<Member>,
-        store: LogStore,
-        timing: MemberTiming,
-    ) -> (LogEngineHandle, Self) {
+    pub(super) fn new(member: Arc<Member>, store: LogStore, timing: MemberTiming) -> (LogEngineHandle, Self) {
         let (sender, commands) = mpsc::unbounded_channel();
         let engine = Self {
             reports: ReportTracker::new(member.id.clone()),
@@ -128,8 +124,10 @@ impl LogEngine {
             for command in commands {
                 command(&mut self);
             }
-            let due =
-                self.logs.iter().filter(|(_, log)| log.next_check.is_some_and(|at| at <= now));
+            let due = self
+                .logs
+                .iter()
+                .filter(|(_, log)| log.next_check.is_some_and(|at| at <= now));
             self.dirty.extend(due.map(|(name, _)| name.clone()));
             self.store_and_publish(now).await?;
         }
@@ -176,28 +174,36 @@ impl LogEngine {
         let (changes, sync) = running.participant.take_changes();
         self.sync |= sync;
         if !changes.is_empty() {
-            self.records.push(LogRecord { log: name.clone(), changes: Some(changes) });
+            self.records.push(LogRecord {
+                log: name.clone(),
+                changes: Some(changes),
+            });
         }
     }
 
     /// Reports the state of a log, notifies clients, and schedules messages and the next check.
     fn publish_log(&mut self, name: LogName, now: Instant) {
         self.report_log(&name, now);
-        let Some(running) = self.logs.get_mut(&name) else { return };
+        let Some(running) = self.logs.get_mut(&name) else {
+            return;
+        };
         running.notify_committed();
         if running.participant.start_state_machine() {
             self.dirty.insert(name.clone());
         }
         for follower in running.participant.followers_due(now) {
-            self.peers.entry(follower).or_default().pending_logs.insert(name.clone());
+            self.peers
+                .entry(follower)
+                .or_default()
+                .pending_logs
+                .insert(name.clone());
         }
         let in_sync = running.participant.in_sync();
         if in_sync != running.in_sync {
             running.in_sync = in_sync;
             self.reports.mark_log(&name);
         }
-        running.next_check =
-            running.participant.next_deadline(self.timing.commit_warning_delay, now);
+        running.next_check = running.participant.next_deadline(self.timing.commit_warning_delay, now);
     }
 }
 
@@ -213,26 +219,25 @@ pub(crate) struct LogEngineHandle {
 impl LogEngineHandle {
     /// Runs a closure in the engine. Returns its result after everything is stored that it depends
     /// on.
-    async fn run<T: Send + 'static>(
-        &self,
-        run: impl FnOnce(&mut LogEngine) -> T + Send + 'static,
-    ) -> LogResult<T> {
+    async fn run<T: Send + 'static>(&self, run: impl FnOnce(&mut LogEngine) -> T + Send + 'static) -> LogResult<T> {
         let (reply, response) = oneshot::channel();
         let command: EngineCommand = Box::new(move |engine| {
             let result = run(engine);
             engine.replies.push(Box::new(move || drop(reply.send(result))));
         });
-        self.commands.send(command).map_err(|_| ReplicatedLogError::ShuttingDown)?;
+        self.commands
+            .send(command)
+            .map_err(|_| ReplicatedLogError::ShuttingDown)?;
         response.await.map_err(|_| ReplicatedLogError::ShuttingDown)
     }
 
     /// Handles requests of another server.
-    pub(crate) async fn append(
-        &self,
-        messages: Vec<(LogName, AppendEntries)>,
-    ) -> LogResult<Vec<AppendResponse>> {
+    pub(crate) async fn append(&self, messages: Vec<(LogName, AppendEntries)>) -> LogResult<Vec<AppendResponse>> {
         let append = move |engine: &mut LogEngine| {
-            messages.iter().map(|(name, message)| engine.append(name, message)).collect()
+            messages
+                .iter()
+                .map(|(name, message)| engine.append(name, message))
+                .collect()
         };
         self.run(append).await
     }
@@ -278,7 +283,10 @@ mod tests {
         let member = Arc::new(Member::without_agency("PRMR-a"));
         let timing = MemberTiming::default();
         let (handle, mut engine) = LogEngine::new(member, LogStore::default(), timing);
-        let name = LogName { database: "d".into(), log: 4 };
+        let name = LogName {
+            database: "d".into(),
+            log: 4,
+        };
         engine.logs.insert(name.clone(), led());
         (handle, engine, name)
     }
@@ -289,7 +297,10 @@ mod tests {
         let now = Instant::now();
         let inserting = {
             let (handle, log) = (handle.clone(), log.clone());
-            let ping = MetaPayload::Ping { message: None, time: String::new() };
+            let ping = MetaPayload::Ping {
+                message: None,
+                time: String::new(),
+            };
             let contents = vec![EntryContent::Meta(ping)];
             environment::spawn(async move {
                 let inserted = handle.with_log(log, |running| running.insert(contents, false));
@@ -299,14 +310,9 @@ mod tests {
         let last = |running: &RunningLog| running.participant.persisted.last().index;
         let reading = {
             let (handle, log) = (handle.clone(), log.clone());
-            environment::spawn(
-                async move { handle.with_log(log, move |r| Ok(last(r))).await.unwrap() },
-            )
+            environment::spawn(async move { handle.with_log(log, move |r| Ok(last(r))).await.unwrap() })
         };
-        let all =
-            environment::spawn(
-                async move { handle.with_all_logs("d".to_owned(), last).await.unwrap() },
-            );
+        let all = environment::spawn(async move { handle.with_all_logs("d".to_owned(), last).await.unwrap() });
         for _ in 0..3 {
             let command = engine.commands.recv().await.unwrap();
             command(&mut engine);

@@ -53,7 +53,11 @@ impl LogEngine {
     /// Sends pending messages to all servers without a request in flight.
     pub(super) fn send_batches(&mut self, now: Instant) {
         let ready = |peer: &PeerQueue| !peer.is_busy && !peer.pending_logs.is_empty();
-        let ready = self.peers.iter().filter(|(_, peer)| ready(peer)).map(|(id, _)| id.clone());
+        let ready = self
+            .peers
+            .iter()
+            .filter(|(_, peer)| ready(peer))
+            .map(|(id, _)| id.clone());
         for to in ready.collect::<Vec<ServerId>>() {
             self.send_batch(to, now);
         }
@@ -68,13 +72,17 @@ impl LogEngine {
             }
             return;
         };
-        let mut batch = AppendBatch { to: to.clone(), messages: Vec::new() };
+        let mut batch = AppendBatch {
+            to: to.clone(),
+            messages: Vec::new(),
+        };
         let mut bytes = 0;
         while batch.messages.len() < MAX_BATCH_MESSAGES && bytes < MAX_BATCH_BYTES {
-            let Some(log) = peer.pending_logs.pop_first() else { break };
+            let Some(log) = peer.pending_logs.pop_first() else {
+                break;
+            };
             let running = self.logs.get_mut(&log);
-            let message =
-                running.and_then(|running| running.participant.next_append_entries(&to, now));
+            let message = running.and_then(|running| running.participant.next_append_entries(&to, now));
             if let Some(append) = message {
                 bytes += append.entries.iter().map(|e| e.approximate_bytes()).sum::<usize>();
                 batch.messages.push(BatchedAppend { log, append });
@@ -87,12 +95,13 @@ impl LogEngine {
         let peers = self.member.peers.clone();
         environment::spawn_in(&mut self.tasks, async move {
             let sent = batch.messages.iter();
-            let sent = sent.map(|m| (m.log.clone(), m.append.term, m.append.sequence)).collect();
+            let sent = sent
+                .map(|m| (m.log.clone(), m.append.term, m.append.sequence))
+                .collect();
             let response = peers
                 .send_json(&endpoint, Method::POST, APPEND_PATH, Some(&batch), REQUEST_TIMEOUT)
                 .await;
-            Box::new(move |engine: &mut Self| engine.handle_batch_response(&to, sent, response))
-                as EngineCommand
+            Box::new(move |engine: &mut Self| engine.handle_batch_response(&to, sent, response)) as EngineCommand
         });
     }
 

@@ -64,7 +64,8 @@ impl LogEngine {
             self.apply_plan(&name, now);
         }
         let reported = changed_database_entries(&before, &self.tree, CURRENT_LOGS).into_iter();
-        self.dirty.extend(reported.filter_map(|(database, id)| LogName::parse(&database, &id)));
+        self.dirty
+            .extend(reported.filter_map(|(database, id)| LogName::parse(&database, &id)));
         self.reports.mark_changes(&before, &self.tree);
     }
 
@@ -82,26 +83,40 @@ impl LogEngine {
             }
         };
         self.invalid_plans.remove(name);
-        let is_participant =
-            |plan: &LogPlan| plan.participants_config.participants.contains_key(&self.member.id);
-        let Some(plan) = plan.filter(is_participant) else { return self.drop_log(name) };
-        let Some(term) = &plan.current_term else { return self.drop_log(name) };
+        let is_participant = |plan: &LogPlan| plan.participants_config.participants.contains_key(&self.member.id);
+        let Some(plan) = plan.filter(is_participant) else {
+            return self.drop_log(name);
+        };
+        let Some(term) = &plan.current_term else {
+            return self.drop_log(name);
+        };
         self.record_changes(name);
         let config = &plan.participants_config;
-        let assignment = PlannedConfig { term, config, reboot_ids: &self.reboot_ids };
-        let me = ServerInstance { server_id: self.member.id.clone(), reboot_id: self.reboot_id };
+        let assignment = PlannedConfig {
+            term,
+            config,
+            reboot_ids: &self.reboot_ids,
+        };
+        let me = ServerInstance {
+            server_id: self.member.id.clone(),
+            reboot_id: self.reboot_id,
+        };
         self.dirty.insert(name.clone());
         match self.logs.get_mut(name) {
             None => {
                 let persisted = self.store.get(name);
                 if persisted.is_none() {
-                    let record = LogRecord { log: name.clone(), changes: Some(Vec::new()) };
+                    let record = LogRecord {
+                        log: name.clone(),
+                        changes: Some(Vec::new()),
+                    };
                     self.records.push(record);
                 }
                 let persisted = persisted.unwrap_or_default();
                 let participant = Participant::start(me, assignment, persisted, 0, now);
                 let is_writable = plan.properties.implementation.kind == "black-hole";
-                self.logs.insert(name.clone(), RunningLog::new(participant, is_writable));
+                self.logs
+                    .insert(name.clone(), RunningLog::new(participant, is_writable));
             }
             Some(running) if running.participant.must_restart(&me, assignment) => {
                 let old = &running.participant;
@@ -120,7 +135,10 @@ impl LogEngine {
             return;
         }
         self.reports.mark_log(name);
-        self.records.push(LogRecord { log: name.clone(), changes: None });
+        self.records.push(LogRecord {
+            log: name.clone(),
+            changes: None,
+        });
     }
 }
 

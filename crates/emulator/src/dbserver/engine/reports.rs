@@ -13,11 +13,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 impl LogEngine {
     /// Writes a report. Calls `handle` when the local tree has it, or after a delay if it was not applied.
-    fn write_report(
-        &mut self,
-        report: Transaction,
-        handle: impl FnOnce(&mut Self) + Send + 'static,
-    ) {
+    fn write_report(&mut self, report: Transaction, handle: impl FnOnce(&mut Self) + Send + 'static) {
         let member = self.member.clone();
         environment::spawn_in(&mut self.tasks, async move {
             match member.agency.write(report).await {

@@ -72,11 +72,7 @@ impl RunningLog {
     }
 
     /// Appends entries. Returns their indices, and a receiver for the result of the commit.
-    pub(crate) fn insert(
-        &mut self,
-        contents: Vec<EntryContent>,
-        sync: bool,
-    ) -> LogResult<(Vec<u64>, CommitReceiver)> {
+    pub(crate) fn insert(&mut self, contents: Vec<EntryContent>, sync: bool) -> LogResult<(Vec<u64>, CommitReceiver)> {
         let indices = self.participant.insert(contents, sync, Instant::now());
         let indices = indices.ok_or_else(|| self.not_leader())?;
         let committed = self.wait_for_commit(indices.last().copied().unwrap_or(0))?;
@@ -100,7 +96,9 @@ impl RunningLog {
         if self.waiters.is_empty() {
             return;
         }
-        let Some(committed) = self.participant.commit_state() else { return };
+        let Some(committed) = self.participant.commit_state() else {
+            return;
+        };
         let (ready, waiting): (VecDeque<_>, _) = std::mem::take(&mut self.waiters)
             .into_iter()
             .partition(|(index, _)| *index <= committed.commit_index);
@@ -141,15 +139,28 @@ pub(super) mod tests {
 
     /// A log with PRMR-a as its only participant.
     pub(crate) fn led() -> RunningLog {
-        let me = ServerInstance { server_id: "PRMR-a".into(), reboot_id: 1 };
-        let term = LogTerm { term: 1, leader: Some(me.clone()) };
+        let me = ServerInstance {
+            server_id: "PRMR-a".into(),
+            reboot_id: 1,
+        };
+        let term = LogTerm {
+            term: 1,
+            leader: Some(me.clone()),
+        };
         let config = ParticipantsConfig {
             generation: 1,
-            config: LogPlanConfig { effective_write_concern: 1, wait_for_sync: true },
+            config: LogPlanConfig {
+                effective_write_concern: 1,
+                wait_for_sync: true,
+            },
             participants: [(me.server_id.clone(), Default::default())].into(),
         };
         let reboot_ids = BTreeMap::from([(me.server_id.clone(), 1)]);
-        let plan = PlannedConfig { term: &term, config: &config, reboot_ids: &reboot_ids };
+        let plan = PlannedConfig {
+            term: &term,
+            config: &config,
+            reboot_ids: &reboot_ids,
+        };
         let state = PersistentState::default();
         RunningLog::new(Participant::start(me, plan, state, 0, Instant::now()), true)
     }

@@ -113,8 +113,10 @@ impl CommitRule {
 
     /// A quorum for an entry, of minimum size. Prefers forced servers, then the leader.
     pub(crate) fn quorum(&self, index: u64, leader: &ServerId) -> Vec<ServerId> {
-        let mut servers: Vec<_> =
-            self.eligible().filter(|(_, voter)| voter.acknowledged.index >= index).collect();
+        let mut servers: Vec<_> = self
+            .eligible()
+            .filter(|(_, voter)| voter.acknowledged.index >= index)
+            .collect();
         servers.sort_by_key(|(id, voter)| (!voter.flags.forced, *id != leader));
         let servers = servers.into_iter().take(self.required_count());
         let mut quorum: Vec<_> = servers.map(|(id, _)| id.clone()).collect();
@@ -137,9 +139,10 @@ impl CommitRule {
             return CommitStatus::ForcedParticipantNotInQuorum { who: who.clone() };
         }
         if eligible >= self.required_count() {
-            let lagging = self.voters.iter().filter(|(_, voter)| {
-                self.ineligible(voter).is_some() || voter.acknowledged.index < newest.index
-            });
+            let lagging = self
+                .voters
+                .iter()
+                .filter(|(_, voter)| self.ineligible(voter).is_some() || voter.acknowledged.index < newest.index);
             let lagging = lagging.map(|(id, voter)| {
                 let participant = LaggingParticipant {
                     is_allowed_in_quorum: voter.flags.allowed_in_quorum,
@@ -155,6 +158,8 @@ impl CommitRule {
         }
         let candidates = self.voters.iter();
         let candidates = candidates.filter_map(|(id, v)| Some((id.clone(), self.ineligible(v)?)));
-        CommitStatus::NonEligibleServerRequiredForQuorum { candidates: candidates.collect() }
+        CommitStatus::NonEligibleServerRequiredForQuorum {
+            candidates: candidates.collect(),
+        }
     }
 }

@@ -21,9 +21,7 @@ impl Participant {
     /// Handles a request of a leader.
     pub(crate) fn append(&mut self, message: &AppendEntries) -> AppendResponse {
         let is_leader = match &self.role {
-            ParticipantRole::Follower(follower) => {
-                follower.leader.as_ref() == Some(&message.leader)
-            }
+            ParticipantRole::Follower(follower) => follower.leader.as_ref() == Some(&message.leader),
             ParticipantRole::Leader(_) => false,
         };
         // A participant that has not noticed its new reboot id yet will start again, and would
@@ -33,9 +31,7 @@ impl Participant {
             AppendResult::NotFollowing
         } else {
             match message.snapshot {
-                Some(snapshot) if snapshot.last.index >= MAX_SNAPSHOT_INDEX => {
-                    AppendResult::NotFollowing
-                }
+                Some(snapshot) if snapshot.last.index >= MAX_SNAPSHOT_INDEX => AppendResult::NotFollowing,
                 Some(snapshot) => self.install_snapshot(snapshot),
                 None => self.append_entries(message),
             }
@@ -78,9 +74,7 @@ impl Participant {
         if previous.index > last.index {
             return AppendResult::Conflict(last.index);
         }
-        if previous.index >= base.index
-            && self.persisted.term_at(previous.index) != Some(previous.term)
-        {
+        if previous.index >= base.index && self.persisted.term_at(previous.index) != Some(previous.term) {
             return self.conflict(previous.index);
         }
         for entry in &message.entries {

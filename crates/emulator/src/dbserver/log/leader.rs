@@ -6,9 +6,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::commit::{CommitRule, CommitStatus, Voter};
-use super::message::{
-    AppendEntries, AppendResponse, AppendResult, EntryContent, LogSnapshot, MetaPayload, Quorum,
-};
+use super::message::{AppendEntries, AppendResponse, AppendResult, EntryContent, LogSnapshot, MetaPayload, Quorum};
 use super::participant::{Participant, ParticipantRole, PlannedConfig};
 use super::persistent_state::LogChange;
 use super::progress::{FollowerProgress, InFlight};
@@ -63,7 +61,13 @@ impl LeaderState {
     pub(super) fn lowest_acknowledged(&self) -> u64 {
         self.followers
             .values()
-            .map(|progress| if progress.restarted { 0 } else { progress.acknowledged.index })
+            .map(|progress| {
+                if progress.restarted {
+                    0
+                } else {
+                    progress.acknowledged.index
+                }
+            })
             .min()
             .unwrap_or(u64::MAX)
     }
@@ -81,10 +85,21 @@ impl LeaderState {
                 Some(progress) => (progress.acknowledged, progress.snapshot_available),
                 None => (TermIndex::default(), false),
             };
-            (id.clone(), Voter { flags: *flags, acknowledged, snapshot_available })
+            (
+                id.clone(),
+                Voter {
+                    flags: *flags,
+                    acknowledged,
+                    snapshot_available,
+                },
+            )
         });
         let write_concern = config.config.effective_write_concern;
-        CommitRule { term, write_concern, voters: voters.collect() }
+        CommitRule {
+            term,
+            write_concern,
+            voters: voters.collect(),
+        }
     }
 
     /// Activates a configuration whose entry is at `index`.
@@ -98,11 +113,12 @@ impl LeaderState {
         let participants = &configuration.config.participants;
         self.followers.retain(|id, _| participants.contains_key(id));
         for (id, progress) in &mut self.followers {
-            progress.restarted |=
-                self.active.reboot_ids.get(id) != configuration.reboot_ids.get(id);
+            progress.restarted |= self.active.reboot_ids.get(id) != configuration.reboot_ids.get(id);
         }
         for id in participants.keys().filter(|id| **id != self.me) {
-            self.followers.entry(id.clone()).or_insert_with(|| FollowerProgress::new(index));
+            self.followers
+                .entry(id.clone())
+                .or_insert_with(|| FollowerProgress::new(index));
         }
         self.active = Arc::clone(&configuration);
         self.pending_configurations.push_back((index, configuration));
@@ -115,18 +131,16 @@ impl Configuration {
             let known = plan.reboot_ids.get(id).copied().unwrap_or(0);
             (id.clone(), if *id == me.server_id { me.reboot_id } else { known })
         });
-        Self { reboot_ids: ids.collect(), config: plan.config.clone() }
+        Self {
+            reboot_ids: ids.collect(),
+            config: plan.config.clone(),
+        }
     }
 }
 
 impl Participant {
     /// Appends entries of clients and returns their indices.
-    pub(crate) fn insert(
-        &mut self,
-        contents: Vec<EntryContent>,
-        sync: bool,
-        now: Instant,
-    ) -> Option<Vec<u64>> {
+    pub(crate) fn insert(&mut self, contents: Vec<EntryContent>, sync: bool, now: Instant) -> Option<Vec<u64>> {
         self.leader()?;
         let indices = contents.into_iter().map(|content| self.propose(content, now)).collect();
         if sync {
@@ -154,13 +168,18 @@ impl Participant {
             sequence: self.persisted.last().index.wrapping_mul(1 << 20),
         }));
         let leader = self.me.server_id.clone();
-        let first = MetaPayload::FirstEntryOfTerm { leader, participants: plan.config.clone() };
+        let first = MetaPayload::FirstEntryOfTerm {
+            leader,
+            participants: plan.config.clone(),
+        };
         self.propose_configuration(configuration, first, now);
     }
 
     /// Proposes the Plan's configuration if this is a leader and generation or reboot ids are new.
     pub(crate) fn configure(&mut self, plan: PlannedConfig<'_>, now: Instant) {
-        let Some(active) = self.leader().map(|leader| Arc::clone(&leader.active)) else { return };
+        let Some(active) = self.leader().map(|leader| Arc::clone(&leader.active)) else {
+            return;
+        };
         let newer = plan.config.generation > active.config.generation;
         let config = if newer { plan.config } else { &active.config };
         let next = Configuration::new(&self.me, PlannedConfig { config, ..plan });
@@ -174,12 +193,7 @@ impl Participant {
         self.propose_configuration(Arc::new(next), update, now);
     }
 
-    fn propose_configuration(
-        &mut self,
-        configuration: Arc<Configuration>,
-        entry: MetaPayload,
-        now: Instant,
-    ) {
+    fn propose_configuration(&mut self, configuration: Arc<Configuration>, entry: MetaPayload, now: Instant) {
         let next = self.persisted.last().index.saturating_add(1);
         if let ParticipantRole::Leader(leader) = &mut self.role {
             leader.activate(configuration, next);
@@ -202,14 +216,19 @@ impl Participant {
     /// Commits all entries that the commit rule permits.
     pub(super) fn advance_commit_index(&mut self) {
         let last = self.persisted.last();
-        let ParticipantRole::Leader(leader) = &mut self.role else { return };
+        let ParticipantRole::Leader(leader) = &mut self.role else {
+            return;
+        };
         let rule = leader.commit_rule(self.term, last);
-        let Some(index) = rule.committable_index().filter(|index| *index > self.commit_index)
-        else {
+        let Some(index) = rule.committable_index().filter(|index| *index > self.commit_index) else {
             return;
         };
         self.commit_index = index;
-        leader.quorum = Quorum { index, term: self.term, quorum: rule.quorum(index, &leader.me) };
+        leader.quorum = Quorum {
+            index,
+            term: self.term,
+            quorum: rule.quorum(index, &leader.me),
+        };
         while leader.uncommitted.pop_front_if(|(entry, _)| *entry <= index).is_some() {}
         let pending = &mut leader.pending_configurations;
         while let Some((_, configuration)) = pending.pop_front_if(|(entry, _)| *entry <= index) {
@@ -232,9 +251,8 @@ impl Participant {
     pub(crate) fn followers_due(&self, now: Instant) -> Vec<ServerId> {
         let Some(leader) = self.leader() else { return Vec::new() };
         let followers = leader.followers.iter();
-        let due = followers.filter(|(_, progress)| {
-            progress.retry.is_none_or(|time| time <= now) && self.has_updates_for(progress)
-        });
+        let due = followers
+            .filter(|(_, progress)| progress.retry.is_none_or(|time| time <= now) && self.has_updates_for(progress));
         due.map(|(id, _)| id.clone()).collect()
     }
 
@@ -248,9 +266,7 @@ impl Participant {
     /// Commit index and released index for followers.
     fn published_indices(&self) -> (u64, u64) {
         match self.leader() {
-            Some(leader) if leader.is_established() => {
-                (self.commit_index, self.persisted.released_index())
-            }
+            Some(leader) if leader.is_established() => (self.commit_index, self.persisted.released_index()),
             _ => (0, 0),
         }
     }
@@ -264,13 +280,18 @@ impl Participant {
         let indices = self.published_indices();
         let base = self.persisted.last_compacted();
         let next = progress.next;
-        let snapshot = (next <= base.index)
-            .then_some(LogSnapshot { last: base, complete: !progress.snapshot_available });
+        let snapshot = (next <= base.index).then_some(LogSnapshot {
+            last: base,
+            complete: !progress.snapshot_available,
+        });
         let previous = match snapshot {
             Some(_) => TermIndex::default(),
             None => {
                 let index = next.saturating_sub(1);
-                TermIndex { term: self.persisted.term_at(index)?, index }
+                TermIndex {
+                    term: self.persisted.term_at(index)?,
+                    index,
+                }
             }
         };
         let mut entries = Vec::new();
@@ -284,7 +305,9 @@ impl Participant {
                 entries.push(Arc::clone(entry));
             }
         }
-        let ParticipantRole::Leader(leader) = &mut self.role else { return None };
+        let ParticipantRole::Leader(leader) = &mut self.role else {
+            return None;
+        };
         leader.sequence = leader.sequence.wrapping_add(1);
         let sequence = leader.sequence;
         let incarnation = leader.active.reboot_ids.get(to).copied().unwrap_or(0);
@@ -309,11 +332,16 @@ impl Participant {
     /// before a restart.
     pub(crate) fn handle_response(&mut self, from: &str, response: AppendResponse, now: Instant) {
         let (base, last) = (self.persisted.last_compacted().index, self.persisted.last().index);
-        let ParticipantRole::Leader(leader) = &mut self.role else { return };
-        let Some(progress) = leader.followers.get_mut(from) else { return };
-        let matches_response =
-            |sent: &InFlight| self.term == response.term && sent.sequence == response.sequence;
-        let Some(sent) = progress.in_flight.filter(matches_response) else { return };
+        let ParticipantRole::Leader(leader) = &mut self.role else {
+            return;
+        };
+        let Some(progress) = leader.followers.get_mut(from) else {
+            return;
+        };
+        let matches_response = |sent: &InFlight| self.term == response.term && sent.sequence == response.sequence;
+        let Some(sent) = progress.in_flight.filter(matches_response) else {
+            return;
+        };
         match response.result {
             AppendResult::Stored(up_to) if up_to.index <= last => {
                 progress.finish_request();
@@ -329,8 +357,7 @@ impl Participant {
             }
             AppendResult::Conflict(agreed) => {
                 progress.finish_request();
-                progress.next =
-                    progress.next.saturating_sub(1).min(agreed.saturating_add(1)).max(1);
+                progress.next = progress.next.saturating_sub(1).min(agreed.saturating_add(1)).max(1);
                 if agreed < progress.acknowledged.index {
                     progress.acknowledged = TermIndex::default();
                 }
@@ -341,7 +368,9 @@ impl Participant {
 
     /// Schedules a retry after a request without a response.
     pub(crate) fn request_failed(&mut self, to: &str, term: u64, sequence: u64, now: Instant) {
-        let ParticipantRole::Leader(leader) = &mut self.role else { return };
+        let ParticipantRole::Leader(leader) = &mut self.role else {
+            return;
+        };
         if let Some(progress) = leader.followers.get_mut(to)
             && self.term == term
             && progress.in_flight.is_some_and(|sent| sent.sequence == sequence)

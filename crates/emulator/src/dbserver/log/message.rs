@@ -96,7 +96,10 @@ pub(crate) struct ReplicatedLogEntry {
 
 impl ReplicatedLogEntry {
     pub(crate) fn term_index(&self) -> TermIndex {
-        TermIndex { term: self.term, index: self.index }
+        TermIndex {
+            term: self.term,
+            index: self.index,
+        }
     }
 
     /// Approximate size as JSON.
@@ -112,11 +115,16 @@ fn approximate_bytes(value: &Value) -> usize {
     match value {
         Value::String(text) => text.len() + 2,
         Value::Array(elements) => {
-            elements.iter().map(|element| approximate_bytes(element) + 1).sum::<usize>() + 2
+            elements
+                .iter()
+                .map(|element| approximate_bytes(element) + 1)
+                .sum::<usize>()
+                + 2
         }
         Value::Object(object) => {
-            let members =
-                object.iter().map(|(key, value)| key.len() + approximate_bytes(value) + 4);
+            let members = object
+                .iter()
+                .map(|(key, value)| key.len() + approximate_bytes(value) + 4);
             members.sum::<usize>() + 2
         }
         _ => 8,

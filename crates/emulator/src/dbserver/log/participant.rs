@@ -7,9 +7,7 @@ use super::follower::FollowerState;
 use super::leader::LeaderState;
 use super::message::{CommitState, EntryContent, ReplicatedLogEntry};
 use super::persistent_state::{LogChange, PersistentState};
-use agencysh_model::{
-    LocalStatus, LogTerm, ParticipantState, ParticipantsConfig, ServerId, ServerInstance,
-};
+use agencysh_model::{LocalStatus, LogTerm, ParticipantState, ParticipantsConfig, ServerId, ServerInstance};
 
 /// Planned configuration of a log, and the known reboot ids.
 #[derive(Clone, Copy, Debug)]
@@ -53,14 +51,16 @@ impl Participant {
     ) -> Self {
         let is_leader = plan.term.leader.as_ref() == Some(&me);
         let leader = plan.term.leader.as_ref().map(|leader| leader.server_id.clone());
-        let commit_index =
-            commit_index.clamp(persisted.last_compacted().index, persisted.last().index);
+        let commit_index = commit_index.clamp(persisted.last_compacted().index, persisted.last().index);
         let mut participant = Self {
             me,
             term: plan.term.term,
             persisted,
             commit_index,
-            role: ParticipantRole::Follower(FollowerState { leader, knows_commit: false }),
+            role: ParticipantRole::Follower(FollowerState {
+                leader,
+                knows_commit: false,
+            }),
             changes: Vec::new(),
             sync: false,
             synced: 0,
@@ -85,13 +85,21 @@ impl Participant {
 
     /// The last entry that is synced to disk once the recorded changes are stored.
     pub(super) fn synced_index(&self) -> u64 {
-        if self.sync { self.persisted.last().index } else { self.synced }
+        if self.sync {
+            self.persisted.last().index
+        } else {
+            self.synced
+        }
     }
 
     /// Appends an entry and returns its index.
     pub(super) fn push(&mut self, content: EntryContent) -> u64 {
         let index = self.persisted.last().index.saturating_add(1);
-        let entry = ReplicatedLogEntry { index, term: self.term, content };
+        let entry = ReplicatedLogEntry {
+            index,
+            term: self.term,
+            content,
+        };
         self.apply(LogChange::Append(entry.into()));
         index
     }
@@ -124,8 +132,11 @@ impl Participant {
     /// Removes released entries that no participant needs.
     pub(crate) fn compact(&mut self) {
         let needed = self.lowest_index_to_keep();
-        let up_to =
-            self.persisted.released_index().min(self.commit_index).min(needed.saturating_sub(1));
+        let up_to = self
+            .persisted
+            .released_index()
+            .min(self.commit_index)
+            .min(needed.saturating_sub(1));
         if up_to > self.persisted.last_compacted().index {
             self.apply(LogChange::Compact(up_to));
         }
@@ -155,32 +166,35 @@ impl Participant {
     pub(crate) fn is_leaderless(&self) -> bool {
         match &self.role {
             ParticipantRole::Leader(_) => false,
-            ParticipantRole::Follower(follower) => {
-                follower.leader.as_ref().is_none_or(|leader| *leader == self.me.server_id)
-            }
+            ParticipantRole::Follower(follower) => follower
+                .leader
+                .as_ref()
+                .is_none_or(|leader| *leader == self.me.server_id),
         }
     }
 
     /// The followers of this leader.
     pub(crate) fn followers(&self) -> Vec<ServerId> {
-        self.leader().into_iter().flat_map(|leader| leader.followers.keys().cloned()).collect()
+        self.leader()
+            .into_iter()
+            .flat_map(|leader| leader.followers.keys().cloned())
+            .collect()
     }
 
     /// Commit index and quorum; `None` until this leader has committed an entry.
     pub(crate) fn commit_state(&self) -> Option<CommitState> {
         let leader = self.leader().filter(|leader| leader.is_established())?;
-        Some(CommitState { commit_index: self.commit_index, quorum: leader.quorum.clone() })
+        Some(CommitState {
+            commit_index: self.commit_index,
+            quorum: leader.quorum.clone(),
+        })
     }
 
     pub(crate) fn state(&self) -> ParticipantState {
         match &self.role {
             ParticipantRole::Leader(leader) => leader.state(),
-            ParticipantRole::Follower(follower) if !follower.knows_commit => {
-                ParticipantState::Connecting
-            }
-            ParticipantRole::Follower(_) if !self.persisted.snapshot_available() => {
-                ParticipantState::AcquiringSnapshot
-            }
+            ParticipantRole::Follower(follower) if !follower.knows_commit => ParticipantState::Connecting,
+            ParticipantRole::Follower(_) if !self.persisted.snapshot_available() => ParticipantState::AcquiringSnapshot,
             ParticipantRole::Follower(_) => ParticipantState::ServiceOperational,
         }
     }

@@ -130,7 +130,11 @@ pub(crate) mod tests {
 
     /// An entry with its index as payload.
     pub(crate) fn entry(term: u64, index: u64) -> Arc<ReplicatedLogEntry> {
-        Arc::new(ReplicatedLogEntry { index, term, content: EntryContent::Payload(index.into()) })
+        Arc::new(ReplicatedLogEntry {
+            index,
+            term,
+            content: EntryContent::Payload(index.into()),
+        })
     }
 
     #[test]

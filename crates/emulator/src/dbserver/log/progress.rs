@@ -42,7 +42,11 @@ pub(super) struct InFlight {
 impl FollowerProgress {
     /// Starts with the assumption that the follower has all entries before `next`.
     pub(super) fn new(next: u64) -> Self {
-        Self { next, snapshot_available: true, ..Self::default() }
+        Self {
+            next,
+            snapshot_available: true,
+            ..Self::default()
+        }
     }
 
     /// Schedules a retry after a failed or rejected request.

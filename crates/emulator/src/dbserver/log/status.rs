@@ -9,9 +9,7 @@ use serde_json::{Map, Value as Json, json};
 use super::leader::LeaderState;
 use super::participant::{Participant, ParticipantRole};
 use agencysh_agency::{Value, from_value};
-use agencysh_model::{
-    CurrentLeader, LocalStatus, LogName, ServerId, TermIndex, Transaction, paths,
-};
+use agencysh_model::{CurrentLeader, LocalStatus, LogName, ServerId, TermIndex, Transaction, paths};
 
 impl Participant {
     pub(crate) fn status(&self) -> Json {
@@ -19,8 +17,7 @@ impl Participant {
             ParticipantRole::Leader(leader) => self.status_of_leader(leader),
             ParticipantRole::Follower(follower) => {
                 let snapshot_available = self.persisted.snapshot_available();
-                let mut status =
-                    json!({ "role": "follower", "snapshotAvailable": snapshot_available });
+                let mut status = json!({ "role": "follower", "snapshotAvailable": snapshot_available });
                 if let Some(leader) = &follower.leader {
                     status["leader"] = json!(leader);
                 }
@@ -78,8 +75,7 @@ impl Participant {
     pub(crate) fn in_sync(&self) -> Option<Vec<ServerId>> {
         let leader = self.leader().filter(|leader| leader.is_established())?;
         let followers = leader.followers.iter();
-        let in_sync = followers
-            .filter(|(_, progress)| progress.has_acknowledged && progress.snapshot_available);
+        let in_sync = followers.filter(|(_, progress)| progress.has_acknowledged && progress.snapshot_available);
         let mut servers = vec![self.me.server_id.clone()];
         servers.extend(in_sync.map(|(id, _)| id.clone()));
         Some(servers)
@@ -101,8 +97,12 @@ impl Participant {
         let reported: Option<LocalStatus> = read_at(current, &["localStatus", &self.me.server_id]);
         // The spearhead alone is not reported. A wrong reboot id would block elections.
         let is_reported = reported.is_some_and(|reported| {
-            (reported.term, reported.state, reported.snapshot_available, reported.reboot_id)
-                == (local.term, local.state, local.snapshot_available, local.reboot_id)
+            (
+                reported.term,
+                reported.state,
+                reported.snapshot_available,
+                reported.reboot_id,
+            ) == (local.term, local.state, local.snapshot_available, local.reboot_id)
         });
         if !is_reported {
             report = report.set(format!("{path}/localStatus/{}", self.me.server_id), local);
@@ -127,7 +127,9 @@ impl Participant {
 
     fn leader_report(&self, warning_delay: Duration, now: Instant) -> Option<CurrentLeader> {
         let leader = self.leader()?;
-        let overdue = leader.uncommitted_since().is_some_and(|since| since + warning_delay <= now);
+        let overdue = leader
+            .uncommitted_since()
+            .is_some_and(|since| since + warning_delay <= now);
         let commit_status = overdue.then(|| serde_json::to_value(self.commit_status()));
         Some(CurrentLeader {
             server_id: self.me.server_id.clone(),

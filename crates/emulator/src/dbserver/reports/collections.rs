@@ -22,16 +22,23 @@ pub(super) fn reports(
     }
     let mut reports = Vec::new();
     for (shard, log) in tree.shard_logs(database, id) {
-        let name = LogName { database: database.into(), log };
-        let Some((term, servers)) = in_sync(&name) else { continue };
-        let mut report =
-            Transaction::new().when_equal(format!("{}/currentTerm/term", name.plan()), term);
+        let name = LogName {
+            database: database.into(),
+            log,
+        };
+        let Some((term, servers)) = in_sync(&name) else {
+            continue;
+        };
+        let mut report = Transaction::new().when_equal(format!("{}/currentTerm/term", name.plan()), term);
         let entry = shard_entry(tree, &planned, &servers, &servers);
         let path = format!("{}/{shard}", paths::current_collection(database, id));
         if tree.get(&path).map(Json::from).as_ref() == Some(&entry) {
             continue;
         }
-        report = report.set(&*path, entry).increment(CURRENT_VERSION).when_exists(&*planned);
+        report = report
+            .set(&*path, entry)
+            .increment(CURRENT_VERSION)
+            .when_exists(&*planned);
         let planned = format!("{planned}/shards/{shard}");
         report = match tree.get(&planned) {
             Some(servers) => report.when_equal(planned, servers),

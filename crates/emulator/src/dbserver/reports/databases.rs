@@ -26,9 +26,7 @@ pub(super) fn reports(tree: &Tree, me: &str) -> Vec<(String, Transaction)> {
     reports.extend(current.filter_map(|name| removal(tree, name, me)));
     for key in DATABASE_KEYS {
         for (name, _) in tree.children(&format!("/arango/Current/{key}")) {
-            if !tree.has(&paths::plan_database(name))
-                && !tree.has(&format!("/arango/Plan/{key}/{name}"))
-            {
+            if !tree.has(&paths::plan_database(name)) && !tree.has(&format!("/arango/Plan/{key}/{name}")) {
                 reports.push(delete(format!("/arango/Current/{key}/{name}"), name));
             }
         }

@@ -49,9 +49,7 @@ impl ReportTracker {
         for path in ["/arango/Plan/Collections", "/arango/Current/Collections"] {
             self.collections.extend(changed_database_entries(before, after, path));
         }
-        for (database, group) in
-            changed_database_entries(before, after, "/arango/Plan/CollectionGroups")
-        {
+        for (database, group) in changed_database_entries(before, after, "/arango/Plan/CollectionGroups") {
             let members = format!("/arango/Plan/CollectionGroups/{database}/{group}/collections");
             let members = after.children(&members).map(|(id, _)| (database.clone(), id.into()));
             self.collections.extend(members);
@@ -66,7 +64,8 @@ impl ReportTracker {
 
     /// Marks the collections with shards in a log for a check.
     pub(super) fn mark_log(&mut self, log: &LogName) {
-        self.collections.extend(self.by_log.get(log).into_iter().flatten().cloned());
+        self.collections
+            .extend(self.by_log.get(log).into_iter().flatten().cloned());
     }
 
     /// Checks everything that is marked. Returns the reports to write, with their paths.
@@ -81,8 +80,14 @@ impl ReportTracker {
         }
         for (database, id) in std::mem::take(&mut self.collections) {
             for (_, log) in tree.shard_logs(&database, &id) {
-                let log = LogName { database: database.clone(), log };
-                self.by_log.entry(log).or_default().insert((database.clone(), id.clone()));
+                let log = LogName {
+                    database: database.clone(),
+                    log,
+                };
+                self.by_log
+                    .entry(log)
+                    .or_default()
+                    .insert((database.clone(), id.clone()));
             }
             reports.extend(collections::reports(tree, &database, &id, &self.me, &in_sync));
         }

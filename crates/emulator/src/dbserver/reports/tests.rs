@@ -67,14 +67,20 @@ fn c6_1_databases_are_reported_and_removed() {
         agency.json("/arango/Current/Databases/shop/a"),
         json!({"error": false, "errorNum": 0, "errorMessage": "", "id": "7", "name": "shop"})
     );
-    assert_eq!((agency.work("b", &[]), agency.json("/arango/Current/Version")), (1, json!(3)));
+    assert_eq!(
+        (agency.work("b", &[]), agency.json("/arango/Current/Version")),
+        (1, json!(3))
+    );
     for key in ["Collections", "ReplicatedLogs", "CollectionGroups"] {
         agency.set(&format!("{CURRENT}/{key}/shop/1"), json!({}));
     }
     assert_eq!(agency.work("a", &[]), 0);
     agency.delete("/arango/Plan/Databases/shop");
     assert!(agency.work("a", &[]) > 0);
-    assert_eq!(agency.json("/arango/Current/Databases/shop").as_object().unwrap().len(), 1);
+    assert_eq!(
+        agency.json("/arango/Current/Databases/shop").as_object().unwrap().len(),
+        1
+    );
     assert!(agency.work("b", &[]) > 0);
     for key in ["Databases", "Collections", "ReplicatedLogs", "CollectionGroups"] {
         assert_eq!(agency.json(&format!("{CURRENT}/{key}")), json!({}), "{key}");
@@ -89,7 +95,10 @@ fn c6_1_a_late_report_does_not_resurrect_a_database() {
     agency.delete("/arango/Plan/Databases/shop");
     assert!(late.iter().all(|transaction| !agency.run(transaction)));
     agency.set("/arango/Plan/Databases/shop", json!({"id": "8"}));
-    assert!(late.iter().all(|transaction| !agency.run(transaction)), "another one of that name");
+    assert!(
+        late.iter().all(|transaction| !agency.run(transaction)),
+        "another one of that name"
+    );
 }
 
 /// A database with collection 2000, which has shards in the logs 21 and 22.
@@ -149,7 +158,10 @@ fn c6_3_a_shard_of_a_collection_without_a_group_is_on_the_log_of_its_number() {
         "ReplicatedLogs": {"shop": {"21": {"currentTerm": {"term": 1}}}},
     }));
     assert_eq!(agency.work("a", &[(21, 1, &["a"])]), 2);
-    assert_eq!(agency.json("/arango/Current/Collections/shop/2000/s21/servers"), json!(["a"]));
+    assert_eq!(
+        agency.json("/arango/Current/Collections/shop/2000/s21/servers"),
+        json!(["a"])
+    );
 }
 
 #[test]

@@ -38,7 +38,11 @@ pub(super) enum Step {
     /// What has changed since the copy began. With it, the copy replaces the follower's documents.
     Join(Change),
     /// A write, with the failure point of its operation.
-    Write { change: Arc<Change>, failure_point: Option<Arc<str>>, wait_for_sync: bool },
+    Write {
+        change: Arc<Change>,
+        failure_point: Option<Arc<str>>,
+        wait_for_sync: bool,
+    },
 }
 
 #[derive(Default)]
@@ -66,7 +70,9 @@ impl Shard {
             *role = Role::default();
         }
 
-        let Role::Follower(following) = &mut *role else { return None };
+        let Role::Follower(following) = &mut *role else {
+            return None;
+        };
         let failure_points = &self.context.member.failure_points;
         match message.step {
             Step::Copy { .. } if failure_points.is_set("SynchronizeShard::disable") => None,
@@ -75,8 +81,7 @@ impl Shard {
                 Some(())
             }
             Step::Copy { part, .. } => {
-                let (_, staged) =
-                    following.staged.as_mut().filter(|(own, _)| *own == message.session)?;
+                let (_, staged) = following.staged.as_mut().filter(|(own, _)| *own == message.session)?;
                 staged.documents.extend(part.documents);
                 Some(())
             }
@@ -86,7 +91,11 @@ impl Shard {
                 following.session = Some(message.session);
                 self.store(ReplicaChange::Replace(Arc::new(copy)), true).await.ok()
             }
-            Step::Write { change, failure_point, wait_for_sync } => {
+            Step::Write {
+                change,
+                failure_point,
+                wait_for_sync,
+            } => {
                 let fails = failure_point.is_some_and(|name| failure_points.is_set(&name));
                 if fails || following.session != Some(message.session) {
                     return None;

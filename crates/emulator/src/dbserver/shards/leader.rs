@@ -65,11 +65,7 @@ impl Follower {
 
 impl Shard {
     /// Executes the request of a coordinator whose copy of the agency had this index. A write must not be cancelled.
-    pub(in crate::dbserver) async fn execute(
-        self: &Arc<Self>,
-        operation: &Operation,
-        index: u64,
-    ) -> ShardResponse {
+    pub(in crate::dbserver) async fn execute(self: &Arc<Self>, operation: &Operation, index: u64) -> ShardResponse {
         if operation.write_id().is_none() {
             return Ok(self.evaluate(operation)?.0);
         }
@@ -142,15 +138,12 @@ impl Shard {
         }
     }
 
-    fn check_write_concern(
-        &self,
-        leadership: &Leadership,
-        operation: &Operation,
-    ) -> Result<(), Refusal> {
+    fn check_write_concern(&self, leadership: &Leadership, operation: &Operation) -> Result<(), Refusal> {
         let (tree, collection) = (self.tree(), self.name.planned_collection());
         let property = |name| tree.number(&format!("{collection}/{name}"));
-        let required =
-            property("writeConcern").or_else(|| property("minReplicationFactor")).unwrap_or(1);
+        let required = property("writeConcern")
+            .or_else(|| property("minReplicationFactor"))
+            .unwrap_or(1);
         let in_sync = 1 + leadership.followers.len() as u64;
         if in_sync >= required {
             return Ok(());
@@ -162,15 +155,19 @@ impl Shard {
             let is_new = *id != self.me() && !leadership.followers.contains_key(*id);
             is_new && placement.has(id) && !tree.server(id).is_failed()
         });
-        let is_recovering = leadership.began_at.elapsed() < RETURN_TIMEOUT
-            && in_sync + returning.count() as u64 >= required;
+        let is_recovering =
+            leadership.began_at.elapsed() < RETURN_TIMEOUT && in_sync + returning.count() as u64 >= required;
         if is_recovering || !placement.is_served_by(self.me()) {
             return Err(Refusal::NotLeader);
         }
 
         // the write that has caused a drop succeeds, also when its response was lost
         let is_repeated = operation.write_id().is_some_and(|id| self.replica().has_applied(id));
-        if is_repeated { Ok(()) } else { Err(Refusal::WriteConcern) }
+        if is_repeated {
+            Ok(())
+        } else {
+            Err(Refusal::WriteConcern)
+        }
     }
 
     /// Replicates a change, drops the servers that lack it from Current, and applies it. In this order, this leader
@@ -186,7 +183,11 @@ impl Shard {
         let mut confirmations = JoinSet::new();
         for (change, (id, &follower)) in change.iter().cycle().zip(&leadership.followers) {
             let failure_point = operation.failure_point().map(Arc::from);
-            let step = Step::Write { change: Arc::clone(change), failure_point, wait_for_sync };
+            let step = Step::Write {
+                change: Arc::clone(change),
+                failure_point,
+                wait_for_sync,
+            };
             let (shard, id) = (Arc::clone(self), id.clone());
             environment::spawn_in(&mut confirmations, async move {
                 (shard.send(&id, follower, step).await, id)
@@ -216,16 +217,19 @@ impl Shard {
         let member = &self.context.member;
         let (index, tree) = (member.view.index(), self.tree());
         let (to, shard, leader) = (id.clone(), self.name.clone(), self.me().clone());
-        let message = LeaderMessage { to, shard, index, leader, session: follower.session, step };
+        let message = LeaderMessage {
+            to,
+            shard,
+            index,
+            leader,
+            session: follower.session,
+            step,
+        };
 
         let endpoint = tree.endpoint(id)?;
-        let response = member.peers.send_json(
-            endpoint,
-            Method::POST,
-            MESSAGE_PATH,
-            Some(&message),
-            FOLLOWER_TIMEOUT,
-        );
+        let response = member
+            .peers
+            .send_json(endpoint, Method::POST, MESSAGE_PATH, Some(&message), FOLLOWER_TIMEOUT);
         let is_pointless = |tree: &Tree| {
             let placement = self.placement(tree);
             follower.is_lost(tree, id) || !placement.has(id) || !placement.is_led_by(self.me())
@@ -271,15 +275,12 @@ impl Shard {
 
     /// The entry for Current, with the servers in their planned order.
     fn entry(&self, leadership: &Leadership, placement: &Placement, tree: &Tree) -> Json {
-        let is_in_sync =
-            |id: &&ServerId| *id == self.me() || leadership.followers.contains_key(*id);
-        let is_candidate =
-            |id: &&ServerId| is_in_sync(id) || leadership.former_candidates.contains(id);
+        let is_in_sync = |id: &&ServerId| *id == self.me() || leadership.followers.contains_key(*id);
+        let is_candidate = |id: &&ServerId| is_in_sync(id) || leadership.former_candidates.contains(id);
         let unplanned = leadership.followers.keys().filter(|id| !placement.has(id));
         let all = placement.servers.iter().chain(unplanned);
 
-        let mut servers: Vec<String> =
-            all.clone().filter(is_in_sync).map(ToString::to_string).collect();
+        let mut servers: Vec<String> = all.clone().filter(is_in_sync).map(ToString::to_string).collect();
         if placement.is_resigning {
             servers[0].insert(0, '_');
         }
@@ -290,15 +291,20 @@ impl Shard {
     /// As leader, drops the followers that are lost or not planned, and reports. Returns those that should catch up.
     pub(super) async fn check_followers(&self) -> Vec<ServerId> {
         let mut role = self.role.lock().await;
-        let Some(leadership) = self.leadership(&mut role) else { return Vec::new() };
+        let Some(leadership) = self.leadership(&mut role) else {
+            return Vec::new();
+        };
         let tree = self.tree();
         let placement = self.placement(&tree);
 
-        let keeps_unplanned =
-            self.context.member.failure_points.is_set("Maintenance::doNotRemoveUnPlannedFollowers");
-        leadership.followers.retain(|id, follower| {
-            !follower.is_lost(&tree, id) && (placement.has(id) || keeps_unplanned)
-        });
+        let keeps_unplanned = self
+            .context
+            .member
+            .failure_points
+            .is_set("Maintenance::doNotRemoveUnPlannedFollowers");
+        leadership
+            .followers
+            .retain(|id, follower| !follower.is_lost(&tree, id) && (placement.has(id) || keeps_unplanned));
         leadership.former_candidates.retain(|id| placement.has(id));
         if self.report(leadership).await.is_none() {
             return Vec::new();
@@ -321,7 +327,15 @@ impl Shard {
 
         for (number, part) in copy_parts(&copied).into_iter().enumerate() {
             let duration = COPY_TIME_PER_DOCUMENT * part.documents.len() as u32;
-            self.send(id, follower, Step::Copy { is_first: number == 0, part }).await?;
+            self.send(
+                id,
+                follower,
+                Step::Copy {
+                    is_first: number == 0,
+                    part,
+                },
+            )
+            .await?;
             tokio::time::sleep(duration).await;
         }
 

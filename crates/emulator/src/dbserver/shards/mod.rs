@@ -50,13 +50,24 @@ struct Known {
 impl Shards {
     pub(super) fn new(member: Arc<Member>, store: ShardStore, timing: MemberTiming) -> Self {
         let (failures, receiver) = mpsc::unbounded_channel();
-        let context = Arc::new(Context { member, store, timing, failures });
-        Self { context, failures: Mutex::new(Some(receiver)), known: Mutex::default() }
+        let context = Arc::new(Context {
+            member,
+            store,
+            timing,
+            failures,
+        });
+        Self {
+            context,
+            failures: Mutex::new(Some(receiver)),
+            known: Mutex::default(),
+        }
     }
 
     /// Follows the Plan until the store fails.
     pub(super) async fn run(&self) -> Result<(), StoreError> {
-        let Some(mut failures) = lock(&self.failures).take() else { return Ok(()) };
+        let Some(mut failures) = lock(&self.failures).take() else {
+            return Ok(());
+        };
         let (view, interval) = (&self.context.member.view, self.context.timing.refresh_interval);
         let mut changes = view.changes();
 
@@ -89,9 +100,7 @@ impl Shards {
         let before = std::mem::replace(&mut known.tree, tree.clone());
 
         let changed = ["/arango/Plan/Collections", "/arango/Current/Collections"].into_iter();
-        for (database, collection) in
-            changed.flat_map(|path| changed_database_entries(&before, &tree, path))
-        {
+        for (database, collection) in changed.flat_map(|path| changed_database_entries(&before, &tree, path)) {
             let name = |shard: &str| ShardName {
                 database: database.clone(),
                 collection: collection.clone(),
@@ -105,8 +114,7 @@ impl Shards {
             }
 
             let own = known.shards.range(name("")..);
-            let own = own
-                .take_while(|(name, _)| name.database == database && name.collection == collection);
+            let own = own.take_while(|(name, _)| name.database == database && name.collection == collection);
             own.for_each(|(_, (shard, _))| shard.wake());
         }
 

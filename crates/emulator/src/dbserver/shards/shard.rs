@@ -38,8 +38,7 @@ pub(super) struct Placement {
 impl Placement {
     pub(super) fn read(tree: &Tree, name: &ShardName) -> Self {
         let planned = tree.strings(&name.planned_servers());
-        let planned: Vec<&str> =
-            planned.filter(|_| !tree.uses_replication2(&name.database)).collect();
+        let planned: Vec<&str> = planned.filter(|_| !tree.uses_replication2(&name.database)).collect();
         Self {
             is_resigning: planned.first().is_some_and(|leader| leader.starts_with('_')),
             servers: planned.into_iter().map(|server| server_id(server).into()).collect(),
@@ -83,7 +82,12 @@ pub(in crate::dbserver) struct Shard {
 
 impl Shard {
     pub(super) fn new(name: ShardName, context: Arc<Context>) -> Self {
-        Self { name, context, role: Mutex::default(), changed: Notify::new() }
+        Self {
+            name,
+            context,
+            role: Mutex::default(),
+            changed: Notify::new(),
+        }
     }
 
     pub(super) fn me(&self) -> &ServerId {
@@ -112,12 +116,18 @@ impl Shard {
     /// The copy, unless this server neither has one nor should have one.
     pub(in crate::dbserver) fn copy(&self) -> Option<Replica> {
         let is_planned = || self.placement(&self.tree()).has(self.me());
-        self.context.store.get(&self.name).or_else(|| is_planned().then(Replica::default))
+        self.context
+            .store
+            .get(&self.name)
+            .or_else(|| is_planned().then(Replica::default))
     }
 
     /// Changes the copy. The caller holds the role.
     pub(super) async fn store(&self, change: ReplicaChange, sync: bool) -> Result<(), Refusal> {
-        let record = ShardRecord { shard: self.name.clone(), change };
+        let record = ShardRecord {
+            shard: self.name.clone(),
+            change,
+        };
         self.context.store.write(vec![record], sync).await.map_err(|error| {
             let _ = self.context.failures.send(error);
             Refusal::NotLeader
@@ -141,10 +151,7 @@ impl Shard {
 
             for follower in self.check_followers().await {
                 if catching_up.insert(follower.clone()) {
-                    environment::spawn_in(
-                        &mut copies,
-                        Arc::clone(&self).attempt_catch_up(follower),
-                    );
+                    environment::spawn_in(&mut copies, Arc::clone(&self).attempt_catch_up(follower));
                 }
             }
 
@@ -169,8 +176,8 @@ impl Shard {
         let mut role = self.role.lock().await;
         let tree = self.tree();
         let is_listed = |list| self.listed(&tree, list).contains(self.me());
-        let is_promised = tree.has(&self.name.planned_collection())
-            && (is_listed("servers") || is_listed("failoverCandidates"));
+        let is_promised =
+            tree.has(&self.name.planned_collection()) && (is_listed("servers") || is_listed("failoverCandidates"));
         if is_promised || self.placement(&tree).has(self.me()) {
             return;
         }

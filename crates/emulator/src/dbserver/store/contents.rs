@@ -53,7 +53,10 @@ impl Stored for PersistentState {
     }
 
     fn record(&self, log: LogName) -> LogRecord {
-        LogRecord { log, changes: Some(self.changes()) }
+        LogRecord {
+            log,
+            changes: Some(self.changes()),
+        }
     }
 }
 
@@ -90,6 +93,9 @@ impl Stored for Replica {
 
     fn record(&self, shard: ShardName) -> ShardRecord {
         let all = Change::between(&Object::new(), &self.documents);
-        ShardRecord { shard, change: ReplicaChange::Replace(Arc::new(all)) }
+        ShardRecord {
+            shard,
+            change: ReplicaChange::Replace(Arc::new(all)),
+        }
     }
 }

@@ -26,9 +26,7 @@ struct Written<T: Stored> {
 impl<T: Stored> Written<T> {
     /// Syncs the records that are at least this old.
     fn sync(&mut self, age: Duration) {
-        while let Some((_, record)) =
-            self.cached.pop_front_if(|(written, _)| written.elapsed() >= age)
-        {
+        while let Some((_, record)) = self.cached.pop_front_if(|(written, _)| written.elapsed() >= age) {
             T::apply(&mut self.synced, record);
         }
     }
@@ -36,7 +34,10 @@ impl<T: Stored> Written<T> {
 
 impl<T: Stored> Default for Disk<T> {
     fn default() -> Self {
-        Self(Arc::new(Mutex::new(Written { synced: Contents::new(), cached: VecDeque::new() })))
+        Self(Arc::new(Mutex::new(Written {
+            synced: Contents::new(),
+            cached: VecDeque::new(),
+        })))
     }
 }
 

@@ -48,10 +48,18 @@ impl Journal {
         };
         let (contents, end) = replay::<T>(&path, &bytes)?;
         let mut options = OpenOptions::new();
-        let file =
-            options.append(true).create(true).open(&path).map_err(io_error("open", &path))?;
-        let mut journal =
-            Self { path, file, length: end, rewrite_at: rewrite_at(end), _lock: lock };
+        let file = options
+            .append(true)
+            .create(true)
+            .open(&path)
+            .map_err(io_error("open", &path))?;
+        let mut journal = Self {
+            path,
+            file,
+            length: end,
+            rewrite_at: rewrite_at(end),
+            _lock: lock,
+        };
         if (end as usize) < bytes.len() {
             tracing::warn!(
                 path = %journal.path.display(), offset = end,
@@ -147,7 +155,11 @@ pub(crate) enum StoreError {
     #[error(transparent)]
     Lock(#[from] LockError),
     #[error("cannot {action} {path}")]
-    Io { action: &'static str, path: PathBuf, source: io::Error },
+    Io {
+        action: &'static str,
+        path: PathBuf,
+        source: io::Error,
+    },
     /// The journal has content that no server has written.
     #[error(
         "{path} is damaged at byte {offset} ({reason}); restore the server's directory from a copy, \
@@ -207,13 +219,23 @@ pub(super) fn read<R: DeserializeOwned>(bytes: &[u8]) -> ReadRecord<R> {
     if read_u32(header, 8) != crc32fast::hash(&header[..8]) {
         // The file system extended the file, but did not write the data.
         let is_unwritten = bytes.iter().skip(HEADER_BYTES - 1).all(|byte| *byte == 0);
-        return if is_unwritten { ReadRecord::Torn } else { damaged("header checksum differs") };
+        return if is_unwritten {
+            ReadRecord::Torn
+        } else {
+            damaged("header checksum differs")
+        };
     }
     let length = read_u32(header, 0) as usize;
-    let Some(payload) = rest.get(..length) else { return ReadRecord::Torn };
+    let Some(payload) = rest.get(..length) else {
+        return ReadRecord::Torn;
+    };
     if read_u32(header, 4) != crc32fast::hash(payload) {
         let is_unwritten = rest.len() == length && payload.contains(&0);
-        return if is_unwritten { ReadRecord::Torn } else { damaged("checksum differs") };
+        return if is_unwritten {
+            ReadRecord::Torn
+        } else {
+            damaged("checksum differs")
+        };
     }
     let value = json::parse(payload).map_err(|error| error.to_string());
     match value.and_then(|value| from_value(&value).map_err(|error| error.to_string())) {

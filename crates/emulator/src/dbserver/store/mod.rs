@@ -45,7 +45,10 @@ enum Medium<T: Stored> {
 
 impl<T: Stored> Default for Store<T> {
     fn default() -> Self {
-        Self { contents: Arc::default(), medium: Medium::Memory }
+        Self {
+            contents: Arc::default(),
+            medium: Medium::Memory,
+        }
     }
 }
 
@@ -54,12 +57,18 @@ impl<T: Stored> Store<T> {
     pub(crate) fn on_disk(directory: &Path) -> Result<Self> {
         let (journal, contents) = Journal::open::<T>(directory)?;
         let medium = Medium::Journal(Arc::new(Mutex::new(journal)));
-        Ok(Self { contents: Arc::new(Mutex::new(contents)), medium })
+        Ok(Self {
+            contents: Arc::new(Mutex::new(contents)),
+            medium,
+        })
     }
 
     /// Continues with the contents of an emulated disk.
     pub(crate) fn emulated(disk: Disk<T>) -> Self {
-        Self { contents: Arc::new(Mutex::new(disk.open())), medium: Medium::Emulated(disk) }
+        Self {
+            contents: Arc::new(Mutex::new(disk.open())),
+            medium: Medium::Emulated(disk),
+        }
     }
 
     pub(crate) fn names(&self) -> Vec<T::Name> {
@@ -86,8 +95,7 @@ impl<T: Stored> Store<T> {
             }
             Medium::Journal(journal) => {
                 let (store, journal) = (self.clone(), Arc::clone(journal));
-                let writing =
-                    run_blocking(move || store.write_journal(&mut lock(&journal), records, sync));
+                let writing = run_blocking(move || store.write_journal(&mut lock(&journal), records, sync));
                 return writing.await.unwrap_or(Err(StoreError::WriterStopped));
             }
         }
@@ -95,12 +103,7 @@ impl<T: Stored> Store<T> {
         Ok(())
     }
 
-    fn write_journal(
-        &self,
-        journal: &mut Journal,
-        records: Vec<T::Record>,
-        sync: bool,
-    ) -> Result<()> {
+    fn write_journal(&self, journal: &mut Journal, records: Vec<T::Record>, sync: bool) -> Result<()> {
         journal.write(&records, sync)?;
         self.apply(records);
 

@@ -6,12 +6,18 @@ use crate::dbserver::log::persistent_state::tests::entry;
 use agencysh_model::LogName;
 
 fn name(log: u64) -> LogName {
-    LogName { database: "shop".into(), log }
+    LogName {
+        database: "shop".into(),
+        log,
+    }
 }
 
 fn append(log: u64, indices: std::ops::RangeInclusive<u64>) -> LogRecord {
     let changes = indices.map(|index| LogChange::Append(entry(1, index)));
-    LogRecord { log: name(log), changes: Some(changes.collect()) }
+    LogRecord {
+        log: name(log),
+        changes: Some(changes.collect()),
+    }
 }
 
 async fn written(directory: &Path, records: Vec<LogRecord>) {
@@ -30,9 +36,19 @@ async fn written_records_are_restored_after_a_restart() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
     written(path, vec![append(1, 1..=3), append(2, 1..=9), append(1, 4..=4)]).await;
-    let gone = LogRecord { log: name(1), changes: None };
-    let cut = vec![LogChange::Truncate(8), LogChange::Compact(5), LogChange::Snapshot(false)];
-    let cut = LogRecord { log: name(2), changes: Some(cut) };
+    let gone = LogRecord {
+        log: name(1),
+        changes: None,
+    };
+    let cut = vec![
+        LogChange::Truncate(8),
+        LogChange::Compact(5),
+        LogChange::Snapshot(false),
+    ];
+    let cut = LogRecord {
+        log: name(2),
+        changes: Some(cut),
+    };
     assert_eq!(last(&LogStore::on_disk(path).unwrap(), 1), Some(4));
     written(path, vec![gone, cut, append(3, 1..=1)]).await;
     let store = LogStore::on_disk(path).unwrap();
@@ -115,7 +131,10 @@ async fn a_journal_with_mostly_obsolete_records_is_rewritten() {
     store.write(vec![append(7, 1..=2)], false).await.unwrap();
     let mut longest = 0;
     for round in 0..40 {
-        let gone = LogRecord { log: name(1), changes: None };
+        let gone = LogRecord {
+            log: name(1),
+            changes: None,
+        };
         store.write(vec![gone, append(1, 1..=3000)], false).await.unwrap();
         longest = longest.max(fs::metadata(&path).unwrap().len());
         assert!(longest < 6 << 20, "round {round}: {longest}");

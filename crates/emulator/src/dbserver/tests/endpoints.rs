@@ -36,7 +36,9 @@ impl DbServerCluster {
 async fn with_log(environment: Environment) -> DbServerCluster {
     let cluster = DbServerCluster::start(environment, &ABC).await;
     cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-    cluster.wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC)).await;
+    cluster
+        .wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC))
+        .await;
     cluster
 }
 
@@ -58,14 +60,20 @@ fn s57_s58_entries_are_added_and_read() {
         let quorum = json!({"index": 2, "term": 1, "quorum": ["PRMR-a", "PRMR-c"]});
         assert_eq!(body["result"]["result"]["quorum"], quorum);
         cluster.resume("PRMR-b");
-        let (status, body) =
-            cluster.post("PRMR-a", "/_api/log/1/multi-insert", json!([3, null])).await;
-        assert_eq!((status, &body["result"]["indexes"]), (StatusCode::CREATED, &json!([3, 4])));
-        let (status, body) =
-            cluster.post("PRMR-a", "/_api/log/1/insert?dontWaitForCommit=true", json!("x")).await;
+        let (status, body) = cluster
+            .post("PRMR-a", "/_api/log/1/multi-insert", json!([3, null]))
+            .await;
+        assert_eq!(
+            (status, &body["result"]["indexes"]),
+            (StatusCode::CREATED, &json!([3, 4]))
+        );
+        let (status, body) = cluster
+            .post("PRMR-a", "/_api/log/1/insert?dontWaitForCommit=true", json!("x"))
+            .await;
         assert_eq!((status, &body["result"]), (StatusCode::ACCEPTED, &json!({"index": 5})));
-        let (status, body) =
-            cluster.post("PRMR-a", "/_api/log/1/ping", json!({"message": "hi"})).await;
+        let (status, body) = cluster
+            .post("PRMR-a", "/_api/log/1/ping", json!({"message": "hi"}))
+            .await;
         assert_eq!((status, &body["result"]["index"]), (StatusCode::CREATED, &json!(6)));
 
         let indices = |body: &Json| -> Vec<u64> {
@@ -103,7 +111,10 @@ fn c4_12_a_poll_waits_for_a_commit() {
             cluster.post("PRMR-a", "/_api/log/1/insert", json!("x")).await
         };
         let ((_, polled), (status, _)) = tokio::join!(polling, inserting);
-        assert_eq!((status, &polled["result"][0]["payload"]), (StatusCode::CREATED, &json!("x")));
+        assert_eq!(
+            (status, &polled["result"][0]["payload"]),
+            (StatusCode::CREATED, &json!("x"))
+        );
     });
 }
 
@@ -112,7 +123,11 @@ fn c4_12_a_poll_returns_the_requested_number_of_entries_from_its_first_index() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
         cluster
-            .post("PRMR-a", "/_api/log/1/multi-insert", json!([2, 3, 4, 5, 6, 7, 8, 9, 10]))
+            .post(
+                "PRMR-a",
+                "/_api/log/1/multi-insert",
+                json!([2, 3, 4, 5, 6, 7, 8, 9, 10]),
+            )
             .await;
         for (query, first, last) in [
             ("poll", 1, 9),
@@ -124,8 +139,7 @@ fn c4_12_a_poll_returns_the_requested_number_of_entries_from_its_first_index() {
         ] {
             let (status, body) = cluster.get("PRMR-a", &format!("/_api/log/1/{query}")).await;
             let entries = body["result"].as_array().unwrap().iter();
-            let indices: Vec<u64> =
-                entries.map(|entry| entry["logIndex"].as_u64().unwrap()).collect();
+            let indices: Vec<u64> = entries.map(|entry| entry["logIndex"].as_u64().unwrap()).collect();
             assert_eq!(status, StatusCode::OK, "{query}");
             assert_eq!(indices, (first..=last).collect::<Vec<u64>>(), "{query}");
         }
@@ -158,7 +172,9 @@ fn c4_12_waiting_for_a_commit_times_out() {
 fn c4_12_released_entries_are_compacted_on_all_servers() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
-        cluster.post("PRMR-a", "/_api/log/1/multi-insert", json!([1, 2, 3])).await;
+        cluster
+            .post("PRMR-a", "/_api/log/1/multi-insert", json!([1, 2, 3]))
+            .await;
         let (status, _) = cluster.post("PRMR-a", "/_api/log/1/release?index=3", json!({})).await;
         assert_eq!(status, StatusCode::ACCEPTED);
         let end = Instant::now() + super::TEST_TIMEOUT;
@@ -180,7 +196,9 @@ fn c4_12_released_entries_are_compacted_on_all_servers() {
         let mut cluster = cluster;
         cluster.launch("PRMR-d").await;
         cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 2, &four)).await;
-        cluster.wait_until("the newcomer", |t| is_operational(t, 1, 1, 2, &four)).await;
+        cluster
+            .wait_until("the newcomer", |t| is_operational(t, 1, 1, 2, &four))
+            .await;
         let (_, body) = cluster.get("PRMR-d", "/_api/log/1/local-status").await;
         assert_eq!(body["result"]["local"]["firstIndex"], 4);
         assert_eq!(body["result"]["snapshotAvailable"], true);
@@ -199,15 +217,26 @@ fn c5_2_local_status_of_leader_and_follower() {
         );
         assert_eq!(leader["leadershipEstablished"], true);
         assert_eq!(leader["lastCommitStatus"], json!({"reason": "NothingToCommit"}));
-        assert_eq!(leader["activeParticipantsConfig"], leader["committedParticipantsConfig"]);
+        assert_eq!(
+            leader["activeParticipantsConfig"],
+            leader["committedParticipantsConfig"]
+        );
         assert_eq!(leader["safeRebootIds"], json!({"PRMR-a": 1, "PRMR-b": 1, "PRMR-c": 1}));
         let mut followers: Vec<_> = leader["follower"].as_object().unwrap().keys().collect();
         followers.sort();
         assert_eq!(followers, ABC);
-        assert_eq!(leader["follower"]["PRMR-a"]["spearhead"], json!({"term": 1, "index": 1}));
-        for key in
-            ["spearhead", "commitIndex", "firstIndex", "releaseIndex", "syncIndex", "appliedIndex"]
-        {
+        assert_eq!(
+            leader["follower"]["PRMR-a"]["spearhead"],
+            json!({"term": 1, "index": 1})
+        );
+        for key in [
+            "spearhead",
+            "commitIndex",
+            "firstIndex",
+            "releaseIndex",
+            "syncIndex",
+            "appliedIndex",
+        ] {
             assert!(leader["local"].get(key).is_some(), "{key}");
         }
         let (_, all) = cluster.get("PRMR-b", "/_api/log").await;
@@ -229,11 +258,16 @@ fn s39_with_wait_for_sync_all_is_on_disk() {
         let mut synced = plan(1, 1, Some(("PRMR-a", 1)), 2, &ABC);
         synced["participantsConfig"]["config"]["waitForSync"] = json!(true);
         cluster.plan(1, synced).await;
-        cluster.wait_until("generation 2", |t| is_operational(t, 1, 1, 2, &ABC)).await;
+        cluster
+            .wait_until("generation 2", |t| is_operational(t, 1, 1, 2, &ABC))
+            .await;
         cluster.post("PRMR-a", "/_api/log/1/insert", json!(1)).await;
         let (_, body) = cluster.get("PRMR-a", "/_api/log/1").await;
         let local = &body["result"]["local"];
-        assert_eq!((&local["syncIndex"], &local["spearhead"]["index"]), (&json!(3), &json!(3)));
+        assert_eq!(
+            (&local["syncIndex"], &local["spearhead"]["index"]),
+            (&json!(3), &json!(3))
+        );
         assert_eq!(body["result"]["syncCommitIndex"], 3);
     });
 }
@@ -256,10 +290,12 @@ fn s59_inserts_fail_without_a_leader() {
             }
         };
         let ((status, body), ()) = tokio::join!(waiting, ending);
-        assert_eq!((status, &body["errorNum"]), (StatusCode::SERVICE_UNAVAILABLE, &json!(1422)));
+        assert_eq!(
+            (status, &body["errorNum"]),
+            (StatusCode::SERVICE_UNAVAILABLE, &json!(1422))
+        );
         for path in ["insert", "ping", "release?index=1"] {
-            let (status, body) =
-                cluster.post("PRMR-a", &format!("/_api/log/1/{path}"), json!(1)).await;
+            let (status, body) = cluster.post("PRMR-a", &format!("/_api/log/1/{path}"), json!(1)).await;
             assert_eq!(
                 (status, &body["errorNum"]),
                 (StatusCode::SERVICE_UNAVAILABLE, &json!(1422))
@@ -270,7 +306,9 @@ fn s59_inserts_fail_without_a_leader() {
         cluster.resume("PRMR-b");
         cluster.resume("PRMR-c");
         cluster.plan(1, plan(1, 3, Some(("PRMR-a", 1)), 2, &ABC)).await;
-        cluster.wait_until("leadership", |t| is_operational(t, 1, 3, 2, &ABC)).await;
+        cluster
+            .wait_until("leadership", |t| is_operational(t, 1, 3, 2, &ABC))
+            .await;
         let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/2").await;
         assert_eq!(body["result"]["payload"], "kept");
     });
@@ -283,7 +321,9 @@ fn c4_12_rejected_requests() {
         let mut other = plan(2, 1, Some(("PRMR-a", 1)), 1, &ABC);
         other["properties"]["implementation"]["type"] = json!("document");
         cluster.plan(2, other).await;
-        cluster.wait_until("leadership", |t| is_operational(t, 2, 1, 1, &ABC)).await;
+        cluster
+            .wait_until("leadership", |t| is_operational(t, 2, 1, 1, &ABC))
+            .await;
         let deep = (0..190).fold(json!(1), |inside, _| json!([inside]));
         let big = Json::String("x".repeat(9 << 20));
         for (server, method, path, body, status, number) in [
@@ -325,8 +365,9 @@ fn c4_12_rejected_requests() {
         ] {
             let method = Method::from_bytes(method.as_bytes()).unwrap();
             let description = format!("{method} {path}");
-            let (actual, response) =
-                cluster.send(server, method, &format!("/_api/log/{path}"), Some(&body)).await;
+            let (actual, response) = cluster
+                .send(server, method, &format!("/_api/log/{path}"), Some(&body))
+                .await;
             assert_eq!(
                 (actual.as_u16(), &response["errorNum"]),
                 (status, &json!(number)),

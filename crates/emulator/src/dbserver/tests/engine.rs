@@ -18,7 +18,9 @@ fn s10_a_log_that_only_the_plan_has_is_led_and_forgotten() {
     simulate(async |environment| {
         let cluster = DbServerCluster::start(environment, &ABC).await;
         cluster.plan(1, plan(1, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
-        let tree = cluster.wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC)).await;
+        let tree = cluster
+            .wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC))
+            .await;
         let current = current(&tree, 1);
         assert_eq!(current["leader"]["serverId"], "PRMR-b");
         assert_eq!(current["safeRebootIds"], json!({"PRMR-a": 1, "PRMR-b": 1, "PRMR-c": 1}));
@@ -30,11 +32,15 @@ fn s10_a_log_that_only_the_plan_has_is_led_and_forgotten() {
         );
         // A new generation, then a term with another leader.
         cluster.plan(1, plan(1, 1, Some(("PRMR-b", 1)), 2, &ABC)).await;
-        cluster.wait_until("generation 2", |t| is_operational(t, 1, 1, 2, &ABC)).await;
+        cluster
+            .wait_until("generation 2", |t| is_operational(t, 1, 1, 2, &ABC))
+            .await;
         cluster.plan(1, plan(1, 5, Some(("PRMR-c", 1)), 2, &ABC)).await;
         cluster.wait_until("term 5", |t| is_operational(t, 1, 5, 2, &ABC)).await;
         let path = paths::plan_log(DATABASE, "1");
-        cluster.write(Transaction::new().delete(path).increment(paths::PLAN_VERSION)).await;
+        cluster
+            .write(Transaction::new().delete(path).increment(paths::PLAN_VERSION))
+            .await;
         for server in ABC {
             cluster.wait_until_dropped(server, 1).await;
         }
@@ -50,12 +56,15 @@ fn s10_a_log_without_a_leader_stays_connecting_until_it_gets_one_in_another_term
         cluster
             .wait_until("confirmation", |tree| {
                 let current = current(tree, 1);
-                ABC.iter().all(|id| current["localStatus"][*id]["state"] == "Connecting")
+                ABC.iter()
+                    .all(|id| current["localStatus"][*id]["state"] == "Connecting")
             })
             .await;
         assert!(current(&cluster.tree().await, 1).get("leader").is_none());
         cluster.plan(1, plan(1, 2, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster.wait_until("leadership", |t| is_operational(t, 1, 2, 1, &ABC)).await;
+        cluster
+            .wait_until("leadership", |t| is_operational(t, 1, 2, 1, &ABC))
+            .await;
     });
 }
 
@@ -64,7 +73,9 @@ fn s22_a_follower_that_restarts_becomes_safe_again() {
     simulate(async |environment| {
         let mut cluster = DbServerCluster::start(environment, &ABC).await;
         cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster.wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC)).await;
+        cluster
+            .wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC))
+            .await;
         cluster.kill("PRMR-c").await;
         cluster.launch("PRMR-c").await;
         let is_safe = |tree: &agencysh_model::Tree| {
@@ -74,7 +85,10 @@ fn s22_a_follower_that_restarts_becomes_safe_again() {
                 && is_operational(tree, 1, 1, 1, &ABC)
         };
         let tree = cluster.wait_until("safety", is_safe).await;
-        assert_eq!(current(&tree, 1)["leader"]["committedParticipantsConfig"]["generation"], 1);
+        assert_eq!(
+            current(&tree, 1)["leader"]["committedParticipantsConfig"]["generation"],
+            1
+        );
         // The supervision may increment the reboot id of a running server.
         let bump = Transaction::new().increment(paths::reboot_id("PRMR-b"));
         cluster.write(bump).await;
@@ -94,21 +108,24 @@ fn s24_a_suspended_server_sends_nothing_until_it_is_resumed() {
     simulate(async |environment| {
         let cluster = DbServerCluster::start(environment, &ABC).await;
         cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster.wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC)).await;
+        cluster
+            .wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC))
+            .await;
         cluster.suspend("PRMR-c");
         let mut forced = plan(1, 1, Some(("PRMR-a", 1)), 2, &ABC);
         forced["participantsConfig"]["participants"]["PRMR-c"]["forced"] = json!(true);
         cluster.plan(1, forced).await;
         let status = json!({"reason": "ForcedParticipantNotInQuorum", "who": "PRMR-c"});
         let tree = cluster
-            .wait_until("the reason", |tree| current(tree, 1)["leader"]["commitStatus"] == status)
+            .wait_until("the reason", |tree| {
+                current(tree, 1)["leader"]["commitStatus"] == status
+            })
             .await;
         assert!(is_operational(&tree, 1, 1, 1, &ABC), "generation 2 is not committed");
         cluster.resume("PRMR-c");
         cluster
             .wait_until("generation 2", |tree| {
-                is_operational(tree, 1, 1, 2, &ABC)
-                    && current(tree, 1)["leader"].get("commitStatus").is_none()
+                is_operational(tree, 1, 1, 2, &ABC) && current(tree, 1)["leader"].get("commitStatus").is_none()
             })
             .await;
     });
@@ -119,14 +136,20 @@ fn a_restarted_server_reports_the_spearheads_of_its_stored_logs() {
     simulate(async |environment| {
         let directory = tempfile::tempdir().unwrap();
         let mut cluster = DbServerCluster::start(environment, &[]).await;
-        cluster.stores.insert("PRMR-a".into(), LogStore::on_disk(directory.path()).unwrap());
+        cluster
+            .stores
+            .insert("PRMR-a".into(), LogStore::on_disk(directory.path()).unwrap());
         for id in ABC {
             cluster.launch(id).await;
         }
         cluster.plan(1, plan(1, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
         cluster.plan(2, plan(2, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
-        cluster.wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC)).await;
-        cluster.wait_until("leadership", |t| is_operational(t, 2, 1, 1, &ABC)).await;
+        cluster
+            .wait_until("leadership", |t| is_operational(t, 1, 1, 1, &ABC))
+            .await;
+        cluster
+            .wait_until("leadership", |t| is_operational(t, 2, 1, 1, &ABC))
+            .await;
         for id in ABC {
             cluster.kill(id).await;
         }
@@ -135,11 +158,15 @@ fn a_restarted_server_reports_the_spearheads_of_its_stored_logs() {
         cluster.write(gone).await;
         cluster.plan(1, plan(1, 2, None, 1, &ABC)).await;
         cluster.stores.remove("PRMR-a");
-        cluster.stores.insert("PRMR-a".into(), LogStore::on_disk(directory.path()).unwrap());
+        cluster
+            .stores
+            .insert("PRMR-a".into(), LogStore::on_disk(directory.path()).unwrap());
         assert_eq!(cluster.stores["PRMR-a"].names().len(), 2);
         cluster.launch("PRMR-a").await;
         let tree = cluster
-            .wait_until("a report", |tree| current(tree, 1)["localStatus"]["PRMR-a"]["term"] == 2)
+            .wait_until("a report", |tree| {
+                current(tree, 1)["localStatus"]["PRMR-a"]["term"] == 2
+            })
             .await;
         assert_eq!(
             current(&tree, 1)["localStatus"]["PRMR-a"],
@@ -165,7 +192,10 @@ fn invalid_values_in_the_tree_do_not_affect_other_logs() {
         let write = Transaction::new()
             .set(format!("/arango/Plan/ReplicatedLogs/{DATABASE}"), logs)
             .set("/arango/Plan/ReplicatedLogs/other", json!([1]))
-            .set("/arango/Plan/Databases/garbage", json!({"id": {}, "replicationVersion": 2}))
+            .set(
+                "/arango/Plan/Databases/garbage",
+                json!({"id": {}, "replicationVersion": 2}),
+            )
             .set("/arango/Plan/Databases/text", "x")
             .set(
                 "/arango/Plan/Collections",
@@ -186,7 +216,9 @@ fn invalid_values_in_the_tree_do_not_affect_other_logs() {
             .set("/arango/Current/Databases", json!({DATABASE: 1, "gone": "x"}));
         cluster.write(write).await;
         cluster.plan(7, plan(7, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster.wait_until("leadership", |t| is_operational(t, 7, 1, 1, &ABC)).await;
+        cluster
+            .wait_until("leadership", |t| is_operational(t, 7, 1, 1, &ABC))
+            .await;
     });
 }
 
@@ -203,16 +235,21 @@ fn c5_1_absurd_numbers_are_numbers_like_others() {
         cluster.plan(MAX, with(MAX, MAX, MAX, 3)).await;
         cluster.plan(1, with(1, 0, 0, 0)).await;
         cluster.plan(2, with(2, 1, 1, MAX)).await;
-        cluster.wait_until("the largest", |t| is_operational(t, MAX, MAX, MAX, &ABC)).await;
-        cluster.wait_until("the smallest", |t| is_operational(t, 1, 0, 0, &ABC)).await;
+        cluster
+            .wait_until("the largest", |t| is_operational(t, MAX, MAX, MAX, &ABC))
+            .await;
+        cluster
+            .wait_until("the smallest", |t| is_operational(t, 1, 0, 0, &ABC))
+            .await;
         let reason = json!({"reason": "FewerParticipantsThanWriteConcern",
         "effectiveWriteConcern": MAX, "numParticipants": 3});
-        let is_reported =
-            |t: &agencysh_model::Tree| current(t, 2)["leader"]["commitStatus"] == reason;
+        let is_reported = |t: &agencysh_model::Tree| current(t, 2)["leader"]["commitStatus"] == reason;
         cluster.wait_until("the reason", is_reported).await;
         cluster.plan(3, plan(3, 1, Some(("PRMR-b", 1)), 1, &[])).await;
         cluster.plan(3, plan(3, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
-        cluster.wait_until("another one", |t| is_operational(t, 3, 1, 1, &ABC)).await;
+        cluster
+            .wait_until("another one", |t| is_operational(t, 3, 1, 1, &ABC))
+            .await;
 
         // No report is repeated: after the last one, the version stays for several refreshes.
         tokio::time::sleep(Duration::from_secs(1)).await;
@@ -233,14 +270,18 @@ fn an_unresponsive_server_does_not_delay_others() {
             cluster.plan(id, plan(id, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
         }
         for id in 1..=20 {
-            cluster.wait_until("leadership", |t| is_operational(t, id, 1, 1, &ABC[..2])).await;
+            cluster
+                .wait_until("leadership", |t| is_operational(t, id, 1, 1, &ABC[..2]))
+                .await;
         }
         // only the latencies of messages, and no timeout
         assert!(begun.elapsed() < Duration::from_millis(500), "{:?}", begun.elapsed());
 
         cluster.resume("PRMR-c");
         for id in 1..=20 {
-            cluster.wait_until("the third one", |t| is_operational(t, id, 1, 1, &ABC)).await;
+            cluster
+                .wait_until("the third one", |t| is_operational(t, id, 1, 1, &ABC))
+                .await;
         }
     });
 }

@@ -111,7 +111,12 @@ impl DbServerCluster {
     }
 
     async fn write(&self, transaction: Transaction) {
-        let outcome = self.client.write(&[transaction.clone().into()]).await.unwrap().outcome(0);
+        let outcome = self
+            .client
+            .write(&[transaction.clone().into()])
+            .await
+            .unwrap()
+            .outcome(0);
         assert!(matches!(outcome, Outcome::Applied { .. }), "{transaction:?}");
     }
 
@@ -136,19 +141,17 @@ impl DbServerCluster {
     /// Writes a log to the Plan.
     async fn plan(&self, id: u64, plan: Json) {
         let path = paths::plan_log(DATABASE, id);
-        self.write(Transaction::new().set(path, plan).increment(paths::PLAN_VERSION)).await;
+        self.write(Transaction::new().set(path, plan).increment(paths::PLAN_VERSION))
+            .await;
     }
 
-    async fn send(
-        &self,
-        server: &str,
-        method: Method,
-        path: &str,
-        body: Option<&Json>,
-    ) -> (StatusCode, Json) {
+    async fn send(&self, server: &str, method: Method, path: &str, body: Option<&Json>) -> (StatusCode, Json) {
         let endpoint = &self.servers[server].endpoint;
         let target = format!("/_db/{DATABASE}{path}");
-        self.peers.send_json(endpoint, method, &target, body, TEST_TIMEOUT).await.unwrap()
+        self.peers
+            .send_json(endpoint, method, &target, body, TEST_TIMEOUT)
+            .await
+            .unwrap()
     }
 
     async fn get(&self, server: &str, path: &str) -> (StatusCode, Json) {
@@ -157,15 +160,8 @@ impl DbServerCluster {
 }
 
 /// An entry of `Plan/ReplicatedLogs`.
-fn plan(
-    id: u64,
-    term: u64,
-    leader: Option<(&str, u64)>,
-    generation: u64,
-    servers: &[&str],
-) -> Json {
-    let participants: serde_json::Map<String, Json> =
-        servers.iter().map(|id| ((*id).to_owned(), json!({}))).collect();
+fn plan(id: u64, term: u64, leader: Option<(&str, u64)>, generation: u64, servers: &[&str]) -> Json {
+    let participants: serde_json::Map<String, Json> = servers.iter().map(|id| ((*id).to_owned(), json!({}))).collect();
     let mut plan = json!({
         "id": id, "currentTerm": {"term": term},
         "participantsConfig": {"generation": generation, "participants": participants,
@@ -180,7 +176,9 @@ fn plan(
 
 /// The entry of a log in Current.
 fn current(tree: &Tree, id: u64) -> Json {
-    tree.get(&paths::current_log(DATABASE, id)).map(Json::from).unwrap_or_default()
+    tree.get(&paths::current_log(DATABASE, id))
+        .map(Json::from)
+        .unwrap_or_default()
 }
 
 /// Returns whether the leader is established in this term and generation, and all servers are operational.

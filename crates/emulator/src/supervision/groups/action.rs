@@ -23,7 +23,10 @@ pub(super) enum GroupAction {
     /// The Targets of logs before and after the change.
     ChangeLogs(Vec<[LogTarget; 2]>),
     /// Adds a collection to the Plan.
-    AddCollection { id: CollectionId, collection: CollectionEntry },
+    AddCollection {
+        id: CollectionId,
+        collection: CollectionEntry,
+    },
     /// Removes a collection from the Plan and, if reported there, from Current.
     DropCollection { id: CollectionId, is_reported: bool },
     /// Collections in the Plan before and after the change.
@@ -48,7 +51,11 @@ impl GroupAction {
                 let deleted = logs.iter().fold(transaction, |it, log| it.delete(target_log(*log)));
                 return deleted.delete(target_group).delete(plan_group).delete(current_group);
             }
-            Self::CreateGroup { plan: group, logs, collections } => {
+            Self::CreateGroup {
+                plan: group,
+                logs,
+                collections,
+            } => {
                 let created = transaction.set(plan_group, group);
                 let created = logs.iter().fold(created, |it, log| it.set(target_log(log.id), log));
                 return collections.iter().fold(created, |it, (id, new)| it.set(plan(id), new));
@@ -62,15 +69,14 @@ impl GroupAction {
                 let current = json!({ "supervision": { "targetVersion": version } });
                 return transaction.set(current_group, current);
             }
-            Self::SetAttributes(attributes) => {
-                transaction.set(format!("{plan_group}/attributes/mutable"), attributes)
-            }
+            Self::SetAttributes(attributes) => transaction.set(format!("{plan_group}/attributes/mutable"), attributes),
             Self::AddCollection { id, collection } => transaction
                 .set(plan(id), collection)
                 .set(format!("{plan_group}/collections/{id}"), json!({})),
             Self::DropCollection { id, is_reported } => {
-                let dropped =
-                    transaction.delete(plan(id)).delete(format!("{plan_group}/collections/{id}"));
+                let dropped = transaction
+                    .delete(plan(id))
+                    .delete(format!("{plan_group}/collections/{id}"));
                 match is_reported {
                     true => dropped
                         .delete(paths::current_collection(database, id))
@@ -78,11 +84,9 @@ impl GroupAction {
                     false => dropped,
                 }
             }
-            Self::ChangeCollections(changes) => {
-                changes.iter().fold(transaction, |it, (id, [before, after])| {
-                    it.when_exists(plan(id)).update(&plan(id), before, after)
-                })
-            }
+            Self::ChangeCollections(changes) => changes.iter().fold(transaction, |it, (id, [before, after])| {
+                it.when_exists(plan(id)).update(&plan(id), before, after)
+            }),
         };
         changed_plan.increment(paths::PLAN_VERSION)
     }

@@ -11,37 +11,38 @@ use serde_json::json;
 use super::{ClusterServers, Group, GroupAction, GroupCollection, log_config, replica_count};
 use crate::supervision::IdPool;
 use agencysh_agency::Value;
-use agencysh_model::collection::{
-    CollectionEntry, ShardId, Shards, distribute, has_index, index_id, is_true,
-};
+use agencysh_model::collection::{CollectionEntry, ShardId, Shards, distribute, has_index, index_id, is_true};
 use agencysh_model::{
-    GroupPlan, LogImplementation, LogPlan, LogProperties, LogTarget, ParticipantFlags, ServerId,
-    ShardSheaf,
+    GroupPlan, LogImplementation, LogPlan, LogProperties, LogTarget, ParticipantFlags, ServerId, ShardSheaf,
 };
 
 /// Properties that can be changed, besides the indexes.
 const MUTABLE_PROPERTIES: [&str; 3] = ["cacheEnabled", "computedValues", "schema"];
 
 /// Adds a collection that is not in the Plan, or drops one that is no longer in the Target.
-pub(super) fn add_or_drop(
-    group: &Group,
-    plan: &GroupPlan,
-    ids: &mut IdPool,
-) -> Option<GroupAction> {
+pub(super) fn add_or_drop(group: &Group, plan: &GroupPlan, ids: &mut IdPool) -> Option<GroupAction> {
     let mut missing = group.collections.iter().filter(|(id, _)| !group.is_planned(id));
     if let Some((id, target)) = missing.find_map(|(id, it)| Some((id, it.target.as_ref()?))) {
         let servers = group.logs.iter().map(|log| {
             let planned = log.plan.as_ref().map(servers_in_plan);
-            planned.or_else(|| log.target.as_ref().map(servers_in_target)).unwrap_or_default()
+            planned
+                .or_else(|| log.target.as_ref().map(servers_in_target))
+                .unwrap_or_default()
         });
         let collection = plan_collection(target, &servers.collect::<Vec<_>>(), ids)?;
-        return Some(GroupAction::AddCollection { id: id.clone(), collection });
+        return Some(GroupAction::AddCollection {
+            id: id.clone(),
+            collection,
+        });
     }
     // An empty id cannot be dropped, as no path can name it.
     let mut planned = plan.collections.keys().filter(|id| !id.is_empty());
     let dropped = planned.find(|id| !group.target.collections.contains_key(*id))?;
     let is_reported = group.collections.get(dropped).is_some_and(|it| it.current.is_some());
-    Some(GroupAction::DropCollection { id: dropped.clone(), is_reported })
+    Some(GroupAction::DropCollection {
+        id: dropped.clone(),
+        is_reported,
+    })
 }
 
 /// Copies changed properties and indexes of a collection.
@@ -49,23 +50,23 @@ pub(super) fn update_properties(group: &Group) -> Option<GroupAction> {
     group.collections.iter().find_map(|(id, collection)| {
         let (target, plan) = (collection.target.as_ref()?, collection.plan.as_ref()?);
         let indexes = next_indexes(target, plan, collection);
-        let mut changed = CollectionEntry { indexes, ..plan.clone() };
+        let mut changed = CollectionEntry {
+            indexes,
+            ..plan.clone()
+        };
         for name in MUTABLE_PROPERTIES {
             changed.rest.remove(name);
-            changed.rest.extend(target.rest.get(name).map(|value| (name.into(), value.clone())));
+            changed
+                .rest
+                .extend(target.rest.get(name).map(|value| (name.into(), value.clone())));
         }
-        (changed != *plan).then(|| {
-            GroupAction::ChangeCollections(BTreeMap::from([(id.clone(), [plan.clone(), changed])]))
-        })
+        (changed != *plan)
+            .then(|| GroupAction::ChangeCollections(BTreeMap::from([(id.clone(), [plan.clone(), changed])])))
     })
 }
 
 /// Returns the indexes to be planned. A new index has `isBuilding` until all shards have it.
-fn next_indexes(
-    target: &CollectionEntry,
-    plan: &CollectionEntry,
-    collection: &GroupCollection,
-) -> Vec<Value> {
+fn next_indexes(target: &CollectionEntry, plan: &CollectionEntry, collection: &GroupCollection) -> Vec<Value> {
     let contains = |indexes: &[Value], index: &Value| {
         index_id(index).is_some_and(|id| indexes.iter().any(|other| index_id(other) == Some(id)))
     };
@@ -75,13 +76,17 @@ fn next_indexes(
             shards.all(|shard| shard.is_some_and(|shard| has_index(shard, id)))
         })
     };
-    let kept = plan.indexes.iter().filter(|index| contains(&target.indexes, index)).map(|index| {
-        let mut index = index.clone();
-        if is_true(&index, "isBuilding") && is_complete(&index) {
-            index.ensure_object().remove("isBuilding");
-        }
-        index
-    });
+    let kept = plan
+        .indexes
+        .iter()
+        .filter(|index| contains(&target.indexes, index))
+        .map(|index| {
+            let mut index = index.clone();
+            if is_true(&index, "isBuilding") && is_complete(&index) {
+                index.ensure_object().remove("isBuilding");
+            }
+            index
+        });
     let is_new = |index: &&Value| index_id(index).is_some() && !contains(&plan.indexes, index);
     let new = target.indexes.iter().filter(is_new).map(|index| {
         let mut index = index.clone();
@@ -93,8 +98,11 @@ fn next_indexes(
 
 /// Copies the servers of logs to `shards` of the collections.
 pub(super) fn update_shards(group: &Group) -> Option<GroupAction> {
-    let servers: Vec<_> =
-        group.logs.iter().map(|log| log.plan.as_ref().map(servers_in_plan)).collect();
+    let servers: Vec<_> = group
+        .logs
+        .iter()
+        .map(|log| log.plan.as_ref().map(servers_in_plan))
+        .collect();
     let changed = group.collections.iter().filter_map(|(id, collection)| {
         let plan = collection.plan.as_ref()?;
         let shards = collection.shards().iter().zip(&servers).filter_map(|(shard, servers)| {
@@ -102,7 +110,10 @@ pub(super) fn update_shards(group: &Group) -> Option<GroupAction> {
             let servers = servers.as_ref().or_else(|| plan.shards.as_ref()?.get(shard));
             Some((shard.clone(), servers?.clone()))
         });
-        let changed = CollectionEntry { shards: Some(shards.collect()), ..plan.clone() };
+        let changed = CollectionEntry {
+            shards: Some(shards.collect()),
+            ..plan.clone()
+        };
         (changed != *plan).then(|| (id.clone(), [plan.clone(), changed]))
     });
     let changed: BTreeMap<_, _> = changed.collect();
@@ -119,10 +130,7 @@ fn servers_in_target(log: &LogTarget) -> Vec<ServerId> {
 }
 
 /// Lists the participants with the leader first and the others in the order of their ids.
-fn leader_first<'a>(
-    leader: Option<&ServerId>,
-    participants: impl Iterator<Item = &'a ServerId>,
-) -> Vec<ServerId> {
+fn leader_first<'a>(leader: Option<&ServerId>, participants: impl Iterator<Item = &'a ServerId>) -> Vec<ServerId> {
     let mut servers: Vec<_> = participants.cloned().collect();
     // The sort is stable, and the participants are ordered already.
     servers.sort_by_key(|server| Some(server) != leader);
@@ -158,8 +166,7 @@ pub(super) fn create_group(
     }
     let placement = distribute(&candidates, shards, replica_count(attributes, servers));
     let logs = placement.iter().enumerate().map(|(index, servers_of_log)| {
-        let parameters =
-            json!({ "databaseName": database, "groupId": target.id, "shardSheafIndex": index });
+        let parameters = json!({ "databaseName": database, "groupId": target.id, "shardSheafIndex": index });
         let flags = ParticipantFlags::default();
         Some(LogTarget {
             id: ids.next_id()?,
@@ -190,7 +197,11 @@ pub(super) fn create_group(
         attributes: target.attributes.clone(),
         shard_sheaves: logs.iter().map(|log| ShardSheaf { replicated_log: log.id }).collect(),
     };
-    Some(GroupAction::CreateGroup { plan, logs, collections })
+    Some(GroupAction::CreateGroup {
+        plan,
+        logs,
+        collections,
+    })
 }
 
 /// Adds shards with these servers to a collection, unless it is virtual. `None` if there are too few ids.
@@ -211,5 +222,9 @@ pub(super) fn plan_collection(
         shards.insert(shard.clone(), servers);
         shard_order.push(shard);
     }
-    Some(CollectionEntry { shard_order: Some(shard_order), shards: Some(shards), ..target.clone() })
+    Some(CollectionEntry {
+        shard_order: Some(shard_order),
+        shards: Some(shards),
+        ..target.clone()
+    })
 }

@@ -25,7 +25,11 @@ impl ClusterServers {
 
     /// Servers that have not failed.
     pub(super) fn healthy(&self) -> impl Iterator<Item = &ServerId> {
-        self.health.0.iter().filter(|(_, health)| health.ok).map(|(server, _)| server)
+        self.health
+            .0
+            .iter()
+            .filter(|(_, health)| health.ok)
+            .map(|(server, _)| server)
     }
 }
 
@@ -57,11 +61,7 @@ pub(super) fn decide(
 }
 
 /// Takes one step for each log that differs from the attributes of its group.
-fn change_logs(
-    group: &Group,
-    servers: &ClusterServers,
-    random: &mut StdRng,
-) -> Option<GroupAction> {
+fn change_logs(group: &Group, servers: &ClusterServers, random: &mut StdRng) -> Option<GroupAction> {
     let attributes = &group.target.attributes.mutable;
     let changes = group.logs.iter().filter_map(|log| {
         let target = log.target.as_ref()?;
@@ -76,23 +76,28 @@ fn change_logs(
 
 /// Reports the version of the Target once all logs have converged and all shards are in Current.
 fn converge(group: &Group, plan: &GroupPlan) -> Option<GroupAction> {
-    let version = group.target.version.filter(|version| group.target_version != Some(*version))?;
+    let version = group
+        .target
+        .version
+        .filter(|version| group.target_version != Some(*version))?;
     let has_converged = group.target.collections.keys().all(|id| group.is_planned(id))
         && group.collections.values().all(|collection| {
-            collection.shards().iter().all(|shard| collection.current_shard(shard).is_some())
+            collection
+                .shards()
+                .iter()
+                .all(|shard| collection.current_shard(shard).is_some())
         })
         && group.logs.len() == plan.shard_sheaves.len()
         && group.logs.iter().all(|log| {
-            log.target.as_ref().is_some_and(|target| target.version == log.target_version)
+            log.target
+                .as_ref()
+                .is_some_and(|target| target.version == log.target_version)
         });
     has_converged.then_some(GroupAction::Converge { version })
 }
 
 /// Returns the configuration of the logs of a group.
-pub(super) fn log_config(
-    attributes: &MutableAttributes,
-    servers: &ClusterServers,
-) -> LogTargetConfig {
+pub(super) fn log_config(attributes: &MutableAttributes, servers: &ClusterServers) -> LogTargetConfig {
     let (write_concern, soft_write_concern) = if attributes.is_satellite() {
         let known = servers.known().count() as u64;
         (known / 2 + 1, known)
@@ -135,7 +140,8 @@ fn next_target(
     if let Some(unknown) = participants().find(is_unknown) {
         next.remove_participant(unknown);
     } else if log.participants.len() < replicas {
-        next.participants.insert(new_participant(log, servers, random)?, Default::default());
+        next.participants
+            .insert(new_participant(log, servers, random)?, Default::default());
     } else if log.participants.len() > replicas {
         let rank = |server: &ServerId| match server {
             _ if !servers.health.is_ok(server) => 0,
@@ -152,12 +158,14 @@ fn next_target(
 }
 
 /// Chooses a server for a log, preferably one that is not cleaned out.
-fn new_participant(
-    log: &LogTarget,
-    servers: &ClusterServers,
-    random: &mut StdRng,
-) -> Option<ServerId> {
-    let others = || servers.healthy().filter(|server| !log.participants.contains_key(*server));
-    let preferred = others().filter(|server| !servers.cleaned.contains(*server)).choose(random);
+fn new_participant(log: &LogTarget, servers: &ClusterServers, random: &mut StdRng) -> Option<ServerId> {
+    let others = || {
+        servers
+            .healthy()
+            .filter(|server| !log.participants.contains_key(*server))
+    };
+    let preferred = others()
+        .filter(|server| !servers.cleaned.contains(*server))
+        .choose(random);
     preferred.or_else(|| others().choose(random)).cloned()
 }

@@ -45,15 +45,12 @@ pub(super) struct GroupLog {
 
 impl Group {
     /// Reads a group; `None` if it has no valid Target, or an invalid Plan. Adds a message to `errors` for each invalid entry.
-    pub(super) fn read(
-        tree: &Tree,
-        database: &str,
-        id: &str,
-        errors: &mut Vec<String>,
-    ) -> Option<Self> {
+    pub(super) fn read(tree: &Tree, database: &str, id: &str, errors: &mut Vec<String>) -> Option<Self> {
         let path = paths::target_group(database, id);
         let read = || -> Result<Option<(GroupTarget, Option<GroupPlan>)>, String> {
-            let Some(target) = tree.read::<GroupTarget>(&path)? else { return Ok(None) };
+            let Some(target) = tree.read::<GroupTarget>(&path)? else {
+                return Ok(None);
+            };
             if target.id.to_string() != id {
                 return Err(format!("{path} has the id {}", target.id));
             }
@@ -74,7 +71,13 @@ impl Group {
         });
         let collections = collections.collect();
         let target_version = tree.target_version(&paths::current_group(database, id));
-        let group = Self { target, plan, target_version, collections, logs };
+        let group = Self {
+            target,
+            plan,
+            target_version,
+            collections,
+            logs,
+        };
         if group.max_new_ids() > MAX_NEW_IDS {
             errors.push(format!("{path} would have too many shards"));
             return None;
@@ -84,9 +87,8 @@ impl Group {
 
     /// Returns the maximum number of ids that the next action needs.
     pub(super) fn max_new_ids(&self) -> u64 {
-        let is_new = |(id, collection): &(&CollectionId, &GroupCollection)| {
-            collection.target.is_some() && !self.is_planned(id)
-        };
+        let is_new =
+            |(id, collection): &(&CollectionId, &GroupCollection)| collection.target.is_some() && !self.is_planned(id);
         let new = self.collections.iter().filter(is_new).count() as u64;
         match &self.plan {
             Some(plan) => new.saturating_mul(plan.shard_sheaves.len() as u64),
@@ -97,7 +99,10 @@ impl Group {
     /// Returns whether a collection is in the Plan.
     pub(super) fn is_planned(&self, id: &CollectionId) -> bool {
         self.plan.as_ref().is_some_and(|plan| plan.collections.contains_key(id))
-            && self.collections.get(id).is_some_and(|collection| collection.plan.is_some())
+            && self
+                .collections
+                .get(id)
+                .is_some_and(|collection| collection.plan.is_some())
     }
 }
 
@@ -106,10 +111,15 @@ impl GroupCollection {
     fn read(tree: &Tree, database: &str, id: &str, group: Option<u64>) -> Result<Self, String> {
         let current = tree.get(&paths::current_collection(database, id)).cloned();
         if group.is_none() {
-            return Ok(Self { current, ..Self::default() });
+            return Ok(Self {
+                current,
+                ..Self::default()
+            });
         }
         let path = paths::target_collection(database, id);
-        let target = tree.read(&path)?.filter(|target: &CollectionEntry| target.group_id == group);
+        let target = tree
+            .read(&path)?
+            .filter(|target: &CollectionEntry| target.group_id == group);
         if target.is_none() {
             return Err(format!("{path} is missing or belongs to another group"));
         }
@@ -125,12 +135,18 @@ impl GroupCollection {
 
     /// The planned shards.
     pub(super) fn shards(&self) -> &[ShardId] {
-        self.plan.as_ref().and_then(|plan| plan.shard_order.as_deref()).unwrap_or_default()
+        self.plan
+            .as_ref()
+            .and_then(|plan| plan.shard_order.as_deref())
+            .unwrap_or_default()
     }
 
     /// Returns the report about a shard.
     pub(super) fn current_shard(&self, shard: &str) -> Option<&Value> {
-        self.current.as_ref()?.get(shard).filter(|report| report.as_object().is_some())
+        self.current
+            .as_ref()?
+            .get(shard)
+            .filter(|report| report.as_object().is_some())
     }
 }
 

@@ -32,9 +32,16 @@ impl GroupSupervisor {
             .into_iter()
             .flat_map(|path| tree.strings(path).map(ServerId::from))
             .collect();
-        let servers = ClusterServers { health: HealthMap::read(&tree), cleaned };
+        let servers = ClusterServers {
+            health: HealthMap::read(&tree),
+            cleaned,
+        };
         // All groups may depend on the health of the servers.
-        let before = if servers.health == self.health { &self.tree } else { &Tree::default() };
+        let before = if servers.health == self.health {
+            &self.tree
+        } else {
+            &Tree::default()
+        };
         let mut groups = changed_groups(before, &tree);
         groups.append(&mut self.waiting);
         let mut transactions = Vec::new();
@@ -81,21 +88,19 @@ const MEMBERS: [(&str, &str); 2] = [
 pub(super) fn changed_groups(old: &Tree, new: &Tree) -> BTreeSet<GroupName> {
     let mut groups = BTreeSet::new();
     for part in ["Target", "Plan", "Current"] {
-        let changed =
-            |kind: &str| changed_database_entries(old, new, &format!("/arango/{part}/{kind}"));
+        let changed = |kind: &str| changed_database_entries(old, new, &format!("/arango/{part}/{kind}"));
         groups.extend(changed("CollectionGroups"));
         for (kind, attribute) in MEMBERS {
             for (database, id) in changed(kind) {
-                let version =
-                    |tree: &Tree| tree.target_version(&paths::current_log(&database, &id));
+                let version = |tree: &Tree| tree.target_version(&paths::current_log(&database, &id));
                 // Reports of DB-servers about logs do not matter for groups.
                 if kind == "ReplicatedLogs" && part == "Current" && version(old) == version(new) {
                     continue;
                 }
                 let path = format!("{kind}/{database}/{id}/{attribute}");
-                let numbers = [old, new].into_iter().flat_map(|tree| {
-                    ["Target", "Plan"].map(|part| tree.number(&format!("/arango/{part}/{path}")))
-                });
+                let numbers = [old, new]
+                    .into_iter()
+                    .flat_map(|tree| ["Target", "Plan"].map(|part| tree.number(&format!("/arango/{part}/{path}"))));
                 let names = numbers.flatten().map(|id| (database.clone(), id.to_string().into()));
                 groups.extend(names);
             }

@@ -5,9 +5,7 @@ use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
-use super::eligibility::{
-    CLEANED_SERVERS, TO_BE_CLEANED_SERVERS, choose_random, eligible_servers, prototype_shards,
-};
+use super::eligibility::{CLEANED_SERVERS, TO_BE_CLEANED_SERVERS, choose_random, eligible_servers, prototype_shards};
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, StepResult, read_target};
 use crate::supervision::{IdPool, Round, RoundResult};
@@ -36,8 +34,7 @@ pub(super) fn step(context: &JobContext<'_>, random: &mut StdRng) -> StepResult 
     if job.state == JobState::ToDo {
         let tree = context.tree;
         check_start(tree, &server)?;
-        if is_cleanout && max_replication_factor(tree) > other_servers(tree, &server).count() as u64
-        {
+        if is_cleanout && max_replication_factor(tree) > other_servers(tree, &server).count() as u64 {
             return Err("too few servers would remain for a replication factor".into());
         }
         let mut start = JobStart::new(context);
@@ -73,7 +70,11 @@ fn create_subjobs(
     for (database, log) in logs(tree) {
         let is_leader = log.leader.as_deref() == Some(server)
             || (!is_cleanout && tree.planned_leader(database, log.id) == Some(server));
-        let moves = if is_cleanout { log.participants.contains_key(server) } else { is_leader };
+        let moves = if is_cleanout {
+            log.participants.contains_key(server)
+        } else {
+            is_leader
+        };
         let new = moves.then(|| other_participant(tree, &log, server, random)).flatten();
         let Some(new) = new else { continue };
         let removal = is_cleanout.then(|| log_operation("remove-participant", server));
@@ -118,12 +119,7 @@ fn create_subjobs(
 }
 
 /// Returns the servers that can take over a shard from a server; `None` if it can stay or is not there.
-fn replacements<'a>(
-    tree: &'a Tree,
-    shard: &Shard<'a>,
-    server: &str,
-    is_cleanout: bool,
-) -> Option<Vec<&'a str>> {
+fn replacements<'a>(tree: &'a Tree, shard: &Shard<'a>, server: &str, is_cleanout: bool) -> Option<Vec<&'a str>> {
     let index = shard.servers.iter().position(|id| server_id(id) == server)?;
     // Each server has a replica of a satellite collection, so only the leadership moves.
     if !is_cleanout || shard.collection.is_satellite() {
@@ -162,37 +158,35 @@ fn other_servers<'a>(tree: &'a Tree, server: &str) -> impl Iterator<Item = &'a s
 
 /// The planned servers that have neither failed nor been cleaned out.
 fn available_servers(tree: &Tree) -> impl Iterator<Item = &str> {
-    tree.planned_servers(Role::DbServer).filter(Server::is_available).map(|server| server.id)
+    tree.planned_servers(Role::DbServer)
+        .filter(Server::is_available)
+        .map(|server| server.id)
 }
 
 /// Returns the largest replication factor of all collections with replication version 1.
 fn max_replication_factor(tree: &Tree) -> u64 {
     let collections = tree.collections().filter(|collection| !collection.has_logs());
-    collections.filter_map(|collection| collection.replication_factor()).max().unwrap_or(0)
+    collections
+        .filter_map(|collection| collection.replication_factor())
+        .max()
+        .unwrap_or(0)
 }
 
 /// Returns all readable log Targets of databases that have collections.
 fn logs(tree: &Tree) -> impl Iterator<Item = (&str, LogTarget)> {
     let logs = tree.database_entries("/arango/Target/ReplicatedLogs");
-    let logs =
-        logs.filter(|(database, ..)| tree.has(&format!("/arango/Plan/Collections/{database}")));
+    let logs = logs.filter(|(database, ..)| tree.has(&format!("/arango/Plan/Collections/{database}")));
     logs.filter_map(|(database, id, _)| Some((database, read_target(tree, database, id).ok()?)))
 }
 
 /// Chooses a healthy participant other than `server`, preferably one that may become the leader.
-fn other_participant<'a>(
-    tree: &Tree,
-    log: &'a LogTarget,
-    server: &str,
-    random: &mut StdRng,
-) -> Option<&'a str> {
+fn other_participant<'a>(tree: &Tree, log: &'a LogTarget, server: &str, random: &mut StdRng) -> Option<&'a str> {
     let others = || {
         let others = log.participants.iter().map(|(id, flags)| (&**id, flags));
         others.filter(|(id, _)| *id != server && tree.server(id).can_take_over())
     };
     let eligible = others().filter(|(_, flags)| flags.allowed_as_leader);
-    choose_random(eligible.map(|(id, _)| id), random)
-        .or_else(|| choose_random(others().map(|(id, _)| id), random))
+    choose_random(eligible.map(|(id, _)| id), random).or_else(|| choose_random(others().map(|(id, _)| id), random))
 }
 
 /// An element of `operations` of `reconfigureReplicatedLog`.
@@ -238,7 +232,10 @@ fn server_to_remove(tree: &Tree) -> Option<&str> {
         && has_no_jobs(JobState::Pending)
         && exceeds(max_replication_factor(tree).max(max_group_replication_factor(tree)));
     // A job that is bound to fail would be created again in each round.
-    available.last().copied().filter(|server| is_needed && can_be_cleaned(tree, server))
+    available
+        .last()
+        .copied()
+        .filter(|server| is_needed && can_be_cleaned(tree, server))
 }
 
 /// Returns the largest replication factor of all collection groups.

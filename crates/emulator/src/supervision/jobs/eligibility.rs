@@ -13,17 +13,14 @@ pub(super) const TO_BE_CLEANED_SERVERS: &str = "/arango/Target/ToBeCleanedServer
 
 /// The shards with replication version 1 of all collections without `distributeShardsLike`. The others move along.
 pub(super) fn prototype_shards(tree: &Tree) -> impl Iterator<Item = Shard<'_>> {
-    let prototypes = tree.collections().filter(|collection| {
-        collection.distribute_shards_like().is_none() && !collection.has_logs()
-    });
+    let prototypes = tree
+        .collections()
+        .filter(|collection| collection.distribute_shards_like().is_none() && !collection.has_logs());
     prototypes.flat_map(|collection| collection.shards())
 }
 
 /// The servers that may get a new shard, except those for which `excluded` is true.
-pub(super) fn eligible_servers(
-    tree: &Tree,
-    excluded: impl Fn(&str) -> bool,
-) -> impl Iterator<Item = &str> {
+pub(super) fn eligible_servers(tree: &Tree, excluded: impl Fn(&str) -> bool) -> impl Iterator<Item = &str> {
     let servers = tree.planned_servers(Role::DbServer);
     servers
         .filter(move |server| !excluded(server.id) && server.accepts_shards())
@@ -31,9 +28,6 @@ pub(super) fn eligible_servers(
 }
 
 /// Chooses a server at random.
-pub(super) fn choose_random<'a>(
-    servers: impl Iterator<Item = &'a str>,
-    random: &mut StdRng,
-) -> Option<&'a str> {
+pub(super) fn choose_random<'a>(servers: impl Iterator<Item = &'a str>, random: &mut StdRng) -> Option<&'a str> {
     servers.collect::<Vec<_>>().choose(random).copied()
 }

@@ -37,8 +37,7 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
     let lock = tree.server(server).lock();
     if lock != Lock::Free {
         let holders = lock.holders().iter().filter_map(|id| Job::find_open(tree, id));
-        let can_be_aborted =
-            |job: &Job| matches!(job.kind(), "moveShard" | "cleanOutServer" | "resignLeadership");
+        let can_be_aborted = |job: &Job| matches!(job.kind(), "moveShard" | "cleanOutServer" | "resignLeadership");
         let aborted = holders.filter(can_be_aborted);
         let reason = "the server has failed";
         return Ok(aborted.flat_map(|job| context.abort_other(&job, reason)).collect());
@@ -48,9 +47,11 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
     for shard in prototype_shards(tree) {
         let index = shard.servers.iter().position(|id| server_id(id) == server);
         let (kind, key, value) = match (index, shard.collection.replication_factor()) {
-            (Some(0), Some(0 | 2..)) => {
-                ("failedLeader", "addsFollower", json!(parameters.failed_leader_adds_follower))
-            }
+            (Some(0), Some(0 | 2..)) => (
+                "failedLeader",
+                "addsFollower",
+                json!(parameters.failed_leader_adds_follower),
+            ),
             (Some(1..), Some(2..)) => ("failedFollower", "notBefore", json!(parameters.not_before)),
             _ => continue,
         };
@@ -93,9 +94,15 @@ pub(super) fn replace_leader(context: &JobContext<'_>, rng: &mut StdRng) -> Step
     if context.job.state == JobState::ToDo {
         return start_replacement(context, &parameters, &shard, rng);
     }
-    let new = parameters.to_server.as_deref().ok_or("unreadable: missing field `toServer`")?;
-    let is_leader =
-        shard.group().shards().iter().all(|shard| shard.reported().first() == Some(&new));
+    let new = parameters
+        .to_server
+        .as_deref()
+        .ok_or("unreadable: missing field `toServer`")?;
+    let is_leader = shard
+        .group()
+        .shards()
+        .iter()
+        .all(|shard| shard.reported().first() == Some(&new));
     if is_leader {
         Ok(vec![context.finish()])
     } else if context.tree.server(new).is_failed() {
@@ -138,7 +145,12 @@ fn start_replacement(
     }
 
     // A leader that is only cut off from the agency's supervision may still drop followers.
-    tracing::info!(shard = shard.name, job = job.id, leader = new, "replacing a failed leader");
+    tracing::info!(
+        shard = shard.name,
+        job = job.id,
+        leader = new,
+        "replacing a failed leader"
+    );
     let started = job
         .start(now, json!({ "toServer": new }))
         .lock_shard(shard.name, &job.id)
@@ -178,7 +190,17 @@ pub(super) fn replace_follower(context: &JobContext<'_>, rng: &mut StdRng) -> St
 
     let group = shard.group();
     let new = choose_random(group.new_followers(), rng).ok_or(EarlyExit::Wait)?;
-    tracing::info!(shard = shard.name, job = job.id, follower = new, "replacing a failed follower");
+    tracing::info!(
+        shard = shard.name,
+        job = job.id,
+        follower = new,
+        "replacing a failed follower"
+    );
     shard.servers[index] = new;
-    Ok(vec![context.finish().when_reported_as_now(&group).plan_servers(&group, &shard.servers)])
+    Ok(vec![
+        context
+            .finish()
+            .when_reported_as_now(&group)
+            .plan_servers(&group, &shard.servers),
+    ])
 }

@@ -92,9 +92,10 @@ fn change<'a>(
     decide: impl FnOnce(&Shard<'a>, u64) -> Option<Vec<&'a str>>,
 ) -> StepResult {
     let shard = parameters.find(context.tree)?;
-    let (Some(replication_factor @ 1..), None) =
-        (shard.collection.replication_factor(), shard.collection.distribute_shards_like())
-    else {
+    let (Some(replication_factor @ 1..), None) = (
+        shard.collection.replication_factor(),
+        shard.collection.distribute_shards_like(),
+    ) else {
         return Err(EarlyExit::Finish("the collection has no replication factor of its own"));
     };
     context.wait_for_shard(&shard)?;
@@ -104,7 +105,12 @@ fn change<'a>(
     }
 
     let group = shard.group();
-    Ok(vec![context.finish().when_reported_as_now(&group).plan_servers(&group, &servers)])
+    Ok(vec![
+        context
+            .finish()
+            .when_reported_as_now(&group)
+            .plan_servers(&group, &servers),
+    ])
 }
 
 /// Maximum number of these jobs in `ToDo`.
@@ -125,12 +131,10 @@ const WATCHED_PATHS: [&str; 10] = [
 ];
 
 /// Creates jobs for all shards whose number of replicas is not the replication factor. `checked` is the last tree without such shards.
-pub(crate) fn enforce_replication_factor(
-    round: &mut Round<'_>,
-    ids: &mut IdPool,
-    checked: &mut Tree,
-) -> RoundResult {
-    let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else { return Ok(()) };
+pub(crate) fn enforce_replication_factor(round: &mut Round<'_>, ids: &mut IdPool, checked: &mut Tree) -> RoundResult {
+    let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
+        return Ok(());
+    };
     let needed = needed_jobs(&tree);
     if needed.is_empty() {
         *checked = tree.clone();

@@ -10,16 +10,18 @@ use agencysh_model::{JobState, Transaction, Tree, paths};
 const CURRENT: &str = "/arango/Current/Collections";
 
 /// Paths that decide whether there are lost shards.
-const WATCHED_PATHS: [&str; 4] =
-    [CURRENT, "/arango/Plan/Collections", "/arango/Plan/DBServers", "/arango/Supervision/Health"];
+const WATCHED_PATHS: [&str; 4] = [
+    CURRENT,
+    "/arango/Plan/Collections",
+    "/arango/Plan/DBServers",
+    "/arango/Supervision/Health",
+];
 
 /// Removes reports about lost shards. `checked` is the last tree without any.
-pub(crate) fn remove_lost_shards(
-    round: &mut Round<'_>,
-    ids: &mut IdPool,
-    checked: &mut Tree,
-) -> RoundResult {
-    let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else { return Ok(()) };
+pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, checked: &mut Tree) -> RoundResult {
+    let Some(tree) = round.changed_tree(checked, &WATCHED_PATHS)? else {
+        return Ok(());
+    };
     let lost = lost_shards(&tree);
     if lost.is_empty() {
         *checked = tree.clone();
@@ -43,13 +45,10 @@ pub(crate) fn remove_lost_shards(
 
 /// Returns database, collection and name of each lost shard.
 fn lost_shards(tree: &Tree) -> Vec<[&str; 3]> {
-    let is_gone =
-        |server: &str| !tree.server(server).is_planned() || tree.server(server).is_failed();
+    let is_gone = |server: &str| !tree.server(server).is_planned() || tree.server(server).is_failed();
     let mut lost = Vec::new();
     for (database, collection, _) in tree.database_entries(CURRENT) {
-        if tree.uses_replication2(database)
-            || tree.has(&paths::plan_collection(database, collection))
-        {
+        if tree.uses_replication2(database) || tree.has(&paths::plan_collection(database, collection)) {
             continue;
         }
         let path = paths::current_collection(database, collection);
@@ -77,14 +76,19 @@ mod tests {
                 json!({"servers": [server]}),
             );
         }
-        cluster.agency.set("/arango/Plan/Collections/_system/7", json!({"id": "7", "shards": {}}));
+        cluster
+            .agency
+            .set("/arango/Plan/Collections/_system/7", json!({"id": "7", "shards": {}}));
         cluster.run(3.0);
         assert!(cluster.jobs("cleanUpLostCollection").is_empty());
         cluster.suspend("PRMR-b");
         cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
         cluster.run(1.0);
         let jobs = cluster.jobs("cleanUpLostCollection");
-        assert_eq!((jobs.len(), jobs[0].0, &jobs[0].1["server"]), (1, "Finished", &json!("s6")));
+        assert_eq!(
+            (jobs.len(), jobs[0].0, &jobs[0].1["server"]),
+            (1, "Finished", &json!("s6"))
+        );
         let has = |path: &str| cluster.agency.tree().has(&format!("{CURRENT}/_system/{path}"));
         assert!(has("5/s5") && !has("6/s6") && has("7/s7"));
     }

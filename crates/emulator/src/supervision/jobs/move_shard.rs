@@ -4,8 +4,8 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{
-    EarlyExit, JobContext, Lock, ShardParameters, StepResult, finish_and_return_leadership,
-    move_shard_replication1, read_target, wait_for_convergence,
+    EarlyExit, JobContext, Lock, ShardParameters, StepResult, finish_and_return_leadership, move_shard_replication1,
+    read_target, wait_for_convergence,
 };
 use agencysh_model::{HealthStatus, JobState, LogTarget, ParticipantFlags, Transaction, Tree};
 
@@ -73,7 +73,11 @@ pub(super) fn finish_move(
     if !(parameters.try_undo && parameters.is_leader && from_server_has_replica) {
         return context.finish();
     }
-    let ShardParameters { database, collection, shard } = &parameters.shard;
+    let ShardParameters {
+        database,
+        collection,
+        shard,
+    } = &parameters.shard;
     let from = &parameters.from_server;
     let reverse = json!({
         "database": database, "collection": collection, "shard": shard,
@@ -101,8 +105,7 @@ fn check_start(tree: &Tree, parameters: &MoveShard) -> Result<(), EarlyExit> {
         Err("both servers are the same".into())
     } else if !tree.server(to).is_planned() {
         Err("the new server is not in the Plan".into())
-    } else if Lock::read(&tree.node("Supervision/Shards").child(&*parameters.shard.shard))
-        != Lock::Free
+    } else if Lock::read(&tree.node("Supervision/Shards").child(&*parameters.shard.shard)) != Lock::Free
         || matches!(tree.server(to).lock(), Lock::Exclusive(_))
     {
         Err(EarlyExit::Wait)

@@ -25,7 +25,9 @@ pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepRes
     }
 
     let start = |added| {
-        job.start(now, added).lock_shard(shard.name, &job.id).lock_server_shared(to, &job.id)
+        job.start(now, added)
+            .lock_shard(shard.name, &job.id)
+            .lock_server_shared(to, &job.id)
     };
     if shard.servers.contains(&to) {
         if !parameters.is_leader {
@@ -59,9 +61,9 @@ pub(super) fn advance(context: &JobContext<'_>, parameters: &MoveShard) -> StepR
     let next = next_servers(&shard.servers, &current, has_failed, parameters, &resigned)?;
     Ok(vec![match next {
         // the leader may drop a follower at any time
-        Some(servers) => {
-            Transaction::new().when_reported_as_now(&group).plan_servers(&group, &servers)
-        }
+        Some(servers) => Transaction::new()
+            .when_reported_as_now(&group)
+            .plan_servers(&group, &servers),
         None => {
             let from_server_has_replica = shard.servers.contains(&&*parameters.from_server);
             finish_move(context, parameters, from_server_has_replica)
@@ -116,20 +118,17 @@ fn next_servers<'a>(
 }
 
 /// Restores the planned servers from before the job, unless the new server is the leader already.
-pub(super) fn revert(
-    transaction: Transaction,
-    context: &JobContext<'_>,
-    parameters: &MoveShard,
-) -> Transaction {
+pub(super) fn revert(transaction: Transaction, context: &JobContext<'_>, parameters: &MoveShard) -> Transaction {
     let (from, to) = (&*parameters.from_server, &*parameters.to_server);
-    let Ok(shard) = parameters.shard.find(context.tree) else { return transaction };
+    let Ok(shard) = parameters.shard.find(context.tree) else {
+        return transaction;
+    };
     let servers = &shard.servers;
     let has_old_leader = servers.first().is_some_and(|leader| server_id(leader) != to);
     let group = shard.group();
 
     // The job adds its server at the end. It stays if the failover of the leader may need it.
-    let is_added =
-        !parameters.to_server_is_follower && servers.len() > 1 && servers.last() == Some(&to);
+    let is_added = !parameters.to_server_is_follower && servers.len() > 1 && servers.last() == Some(&to);
     let has_failed_leader = shard.leader().is_some_and(|id| context.tree.server(id).is_failed());
     let is_removed = is_added && !(has_failed_leader && group.complete_copies().contains(&to));
     let before: Vec<&str> = servers
@@ -184,13 +183,11 @@ mod tests {
             (vec![], vec![], changed()),
         ] {
             let parameters = parameters(true, false);
-            let next =
-                next_servers(&plan, std::slice::from_ref(&current), |_| false, &parameters, "_A");
+            let next = next_servers(&plan, std::slice::from_ref(&current), |_| false, &parameters, "_A");
             assert_eq!(next, step, "{plan:?}");
         }
         let parameters = parameters(true, true);
-        let done =
-            next_servers(&["D", "B", "A"], &[vec!["D", "A", "B"]], |_| false, &parameters, "_A");
+        let done = next_servers(&["D", "B", "A"], &[vec!["D", "A", "B"]], |_| false, &parameters, "_A");
         assert_eq!(done, FINISH);
     }
 

@@ -56,7 +56,9 @@ pub(super) fn step(context: &JobContext<'_>) -> StepResult {
         Some(UndoSetLeader::FormerLeader(true)) => parameters.former_leader,
         _ => None,
     };
-    let Some(leader) = leader else { return Ok(vec![context.finish()]) };
+    let Some(leader) = leader else {
+        return Ok(vec![context.finish()]);
+    };
     let reverse = json!({ "database": database, "server": leader });
     let kind = "reconfigureReplicatedLog";
     Ok(vec![finish_and_return_leadership(context, &id, &leader, kind, reverse)])
@@ -94,7 +96,9 @@ pub(super) fn read_target(tree: &Tree, database: &str, id: &str) -> Result<LogTa
         return Err("the log does not exist".into());
     }
     let target = tree.read(&path).ok().flatten();
-    target.filter(|target: &LogTarget| target.id.to_string() == id).ok_or(EarlyExit::Wait)
+    target
+        .filter(|target: &LogTarget| target.id.to_string() == id)
+        .ok_or(EarlyExit::Wait)
 }
 
 /// Waits until a log has converged to a version of its Target, or to a newer one.
@@ -106,5 +110,9 @@ pub(super) fn wait_for_convergence(
 ) -> Result<(), EarlyExit> {
     let expected = expected_version.ok_or("unreadable: the expected version is missing")?;
     let converged = tree.target_version(&paths::current_log(database, id));
-    if converged >= Some(expected) { Ok(()) } else { Err(EarlyExit::Wait) }
+    if converged >= Some(expected) {
+        Ok(())
+    } else {
+        Err(EarlyExit::Wait)
+    }
 }

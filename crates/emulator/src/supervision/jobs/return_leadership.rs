@@ -110,8 +110,7 @@ fn next_job(key: &str, entry: &Value, tree: &Tree, now: SystemTime) -> Result<Js
         _ => return Err(OBSOLETE),
     };
     let has_expired = parse_timestamp(&entry.remove_if_not_started_by).is_none_or(|end| end < now);
-    let job =
-        job.filter(|_| !has_expired && is_valid_key(server) && tree.server(server).is_planned());
+    let job = job.filter(|_| !has_expired && is_valid_key(server) && tree.server(server).is_planned());
     let job = job.ok_or(OBSOLETE)?;
     let has_restarted = tree.number(&paths::reboot_id(server)) > Some(entry.reboot_id);
     match has_restarted && tree.server(server).is_good() {
@@ -126,8 +125,8 @@ impl LogReturn {
         let Self { database, server } = self;
         let log = LogName::parse(&database.as_str().into(), id)?;
         let requested = tree.string(&format!("{}/leader", log.target()));
-        let has_returned = tree.planned_leader(database, id) == Some(server)
-            && requested.is_none_or(|requested| requested == server);
+        let has_returned =
+            tree.planned_leader(database, id) == Some(server) && requested.is_none_or(|requested| requested == server);
         let is_participant = tree.has(&format!("{}/participants/{server}", log.target()));
         (is_valid_key(database) && is_participant && !has_returned).then(|| {
             json!({
@@ -141,14 +140,16 @@ impl LogReturn {
 impl ShardReturn {
     /// The job that makes the server the leader again; `None` if it is, or if it has no replica.
     fn job(&self, tree: &Tree) -> Option<Json> {
-        let ShardParameters { database, collection, shard } = &self.shard;
+        let ShardParameters {
+            database,
+            collection,
+            shard,
+        } = &self.shard;
         let mut keys = [database, collection, shard, &self.from_server].into_iter();
         if !keys.all(|key| is_valid_key(key)) {
             return None;
         }
-        if let Some(collection) =
-            tree.collection(database, collection).filter(|found| !found.has_logs())
-        {
+        if let Some(collection) = tree.collection(database, collection).filter(|found| !found.has_logs()) {
             let servers = collection.shard(shard)?.servers;
             let is_follower = servers.iter().skip(1).any(|server| *server == self.to_server);
             if !is_follower || server_id(servers[0]) == self.to_server {

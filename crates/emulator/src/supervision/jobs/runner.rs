@@ -39,15 +39,18 @@ impl JobRunner {
             execute(round, JobState::ToDo, |kind| !is_failover(kind))?;
         }
         execute(round, JobState::Pending, |_| true)?;
-        let since = self.last_retention.map(|last| round.leadership_age.saturating_sub(last));
+        let since = self
+            .last_retention
+            .map(|last| round.leadership_age.saturating_sub(last));
         if since.is_some_and(|since| since < RETENTION_INTERVAL) {
             return Ok(());
         }
         self.last_retention = Some(round.leadership_age);
         let tree = round.tree()?;
         let removals = [JobState::Finished, JobState::Failed].into_iter();
-        let removals: Vec<_> =
-            removals.filter_map(|state| remove_old(&tree, state, round.now)).collect();
+        let removals: Vec<_> = removals
+            .filter_map(|state| remove_old(&tree, state, round.now))
+            .collect();
         round.apply_all(&removals)
     }
 }
@@ -69,11 +72,7 @@ fn discard_invalid(round: &mut Round<'_>) -> RoundResult {
 }
 
 /// Executes a step of the jobs in a state whose type matches; returns whether any has written something.
-fn execute(
-    round: &mut Round<'_>,
-    state: JobState,
-    matches: impl Fn(&str) -> bool,
-) -> RoundResult<bool> {
+fn execute(round: &mut Round<'_>, state: JobState, matches: impl Fn(&str) -> bool) -> RoundResult<bool> {
     let tree = round.tree()?;
     let matches = |entry: &Value| matches(child_str(entry, "type").unwrap_or_default());
     let all = || tree.children(&state.path()).filter(|(_, entry)| matches(entry));
@@ -86,9 +85,15 @@ fn execute(
     for id in ids {
         // Each job sees the writes of those before it.
         let tree = round.tree()?;
-        let Some(entry) = tree.get(&paths::job(state, id)) else { continue };
+        let Some(entry) = tree.get(&paths::job(state, id)) else {
+            continue;
+        };
         let job = Job::read(state, id, entry);
-        let context = JobContext { job: &job, tree: &tree, now: round.now };
+        let context = JobContext {
+            job: &job,
+            tree: &tree,
+            now: round.now,
+        };
         let transactions = match step(&context, round.random) {
             Ok(transactions) => transactions,
             Err(EarlyExit::Wait) => continue,
@@ -120,9 +125,7 @@ fn step(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
 fn validate(job: &Job) -> Result<(), String> {
     let required: &[&str] = match job.kind() {
         "addFollower" | "failedLeader" | "failedFollower" => &["creator", "timeCreated"],
-        "cleanOutServer" | "failedServer" | "moveShard" | "removeFollower" | "resignLeadership" => {
-            &["creator"]
-        }
+        "cleanOutServer" | "failedServer" | "moveShard" | "removeFollower" | "resignLeadership" => &["creator"],
         "reconfigureReplicatedLog" => &[],
         _ => return Ok(()),
     };
@@ -130,7 +133,10 @@ fn validate(job: &Job) -> Result<(), String> {
         return Err(format!("unreadable: missing field `{key}`"));
     }
     let keys = ["database", "collection", "shard", "server", "fromServer", "toServer"];
-    match keys.into_iter().find(|key| job.string(key).is_some_and(|value| !is_valid_key(value))) {
+    match keys
+        .into_iter()
+        .find(|key| job.string(key).is_some_and(|value| !is_valid_key(value)))
+    {
         Some(key) => Err(format!("`{key}` is empty or has a slash")),
         None => Ok(()),
     }
@@ -157,14 +163,10 @@ fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transacti
     if jobs.len() <= MAX_OLD_JOBS {
         return None;
     }
-    let pending: HashSet<&str> =
-        tree.children(&JobState::Pending.path()).map(|(id, _)| id).collect();
-    let has_pending_parent =
-        |id: &str| id.rsplit_once('-').is_some_and(|(parent, _)| pending.contains(parent));
+    let pending: HashSet<&str> = tree.children(&JobState::Pending.path()).map(|(id, _)| id).collect();
+    let has_pending_parent = |id: &str| id.rsplit_once('-').is_some_and(|(parent, _)| pending.contains(parent));
     let is_old = |job: &Value| match child_str(job, "timeFinished") {
-        Some(finished) => {
-            timestamp_age(finished, now).is_some_and(|age| age > MIN_FINISHED_JOB_AGE)
-        }
+        Some(finished) => timestamp_age(finished, now).is_some_and(|age| age > MIN_FINISHED_JOB_AGE),
         None => true,
     };
     let mut old: Vec<_> = jobs
@@ -174,9 +176,9 @@ fn remove_old(tree: &Tree, state: JobState, now: SystemTime) -> Option<Transacti
         .collect();
     old.sort();
     old.truncate(old.len().saturating_sub(MAX_OLD_JOBS));
-    let removal = old
-        .into_iter()
-        .fold(Transaction::new(), |transaction, (_, id)| transaction.delete(paths::job(state, id)));
+    let removal = old.into_iter().fold(Transaction::new(), |transaction, (_, id)| {
+        transaction.delete(paths::job(state, id))
+    });
     (!removal.is_empty()).then_some(removal)
 }
 
@@ -222,8 +224,9 @@ impl ShardParameters {
     /// Finds a shard with replication version 1; without it a job has nothing to do.
     pub(super) fn find<'a>(&'a self, tree: &'a Tree) -> Result<Shard<'a>, EarlyExit> {
         let collection = tree.collection(&self.database, &self.collection);
-        let shard =
-            collection.filter(|found| !found.has_logs()).and_then(|found| found.shard(&self.shard));
+        let shard = collection
+            .filter(|found| !found.has_logs())
+            .and_then(|found| found.shard(&self.shard));
         shard.ok_or(EarlyExit::Finish("the shard no longer exists"))
     }
 }
@@ -231,7 +234,9 @@ impl ShardParameters {
 impl JobContext<'_> {
     /// Moves the job to `Finished` or `Failed`, and releases its locks.
     pub(super) fn end(&self, state: JobState, reason: Option<&str>) -> Transaction {
-        self.job.end(state, self.now, reason).release_locks(self.tree, &self.job.id)
+        self.job
+            .end(state, self.now, reason)
+            .release_locks(self.tree, &self.job.id)
     }
 
     /// Moves the job to `Finished`.
@@ -251,7 +256,10 @@ impl JobContext<'_> {
 
     /// Returns whether a timestamp of the job has at least this age in seconds.
     pub(super) fn is_older_than(&self, key: &str, seconds: u64) -> bool {
-        let age = self.job.string(key).and_then(|timestamp| timestamp_age(timestamp, self.now));
+        let age = self
+            .job
+            .string(key)
+            .and_then(|timestamp| timestamp_age(timestamp, self.now));
         age.is_some_and(|age| age.as_secs() >= seconds)
     }
 
@@ -284,7 +292,9 @@ impl JobContext<'_> {
 
     /// Aborts all running subjobs.
     pub(super) fn abort_subjobs(&self, reason: &str) -> Vec<Transaction> {
-        let jobs = self.subjobs(&OPEN_STATES).filter_map(|id| Job::find_open(self.tree, id));
+        let jobs = self
+            .subjobs(&OPEN_STATES)
+            .filter_map(|id| Job::find_open(self.tree, id));
         jobs.flat_map(|job| self.abort_other(&job, reason)).collect()
     }
 }
@@ -301,7 +311,12 @@ pub(super) struct JobStart<'a> {
 impl<'a> JobStart<'a> {
     /// Starts a job without subjobs.
     pub(super) fn new(JobContext { job, now, .. }: &JobContext<'a>) -> Self {
-        Self { transaction: job.start(*now, json!({})), parent: &job.id, now: *now, subjobs: 0 }
+        Self {
+            transaction: job.start(*now, json!({})),
+            parent: &job.id,
+            now: *now,
+            subjobs: 0,
+        }
     }
 
     /// Adds a subjob with its type and parameters.
@@ -346,9 +361,15 @@ mod tests {
         let run = |state: JobState, count: u64, ended: u64, pending: Json| -> Vec<String> {
             let jobs: Map<String, Json> = (0..count)
                 .map(|n| {
-                    let job =
-                        json!({"timeCreated": at(now, 90_000 - n), "timeFinished": at(now, ended)});
-                    (if n == 0 { "7-0".to_owned() } else { format!("{}", 10_000 + n) }, job)
+                    let job = json!({"timeCreated": at(now, 90_000 - n), "timeFinished": at(now, ended)});
+                    (
+                        if n == 0 {
+                            "7-0".to_owned()
+                        } else {
+                            format!("{}", 10_000 + n)
+                        },
+                        job,
+                    )
                 })
                 .collect();
             let mut tree = json!({"arango": {"Target": {"Pending": pending}}});

@@ -6,9 +6,8 @@ use serde_json::{Value as Json, json};
 use super::election::Election;
 use super::{Decision, ReplicatedLog};
 use agencysh_model::{
-    CurrentSupervision, LogName, LogPlan, LogPlanConfig, LogProperties, LogTerm, ParticipantFlags,
-    Participants, ParticipantsConfig, ServerId, ServerInstance, StatusReportEntry, Transaction,
-    paths,
+    CurrentSupervision, LogName, LogPlan, LogPlanConfig, LogProperties, LogTerm, ParticipantFlags, Participants,
+    ParticipantsConfig, ServerId, ServerInstance, StatusReportEntry, Transaction, paths,
 };
 
 /// The owner of logs that were created from a Target.
@@ -87,11 +86,21 @@ impl LogAction {
 
     /// Returns the Plan after the action; `None` if it does not change.
     pub(super) fn apply_to_plan(&self, plan: Option<&LogPlan>) -> Option<LogPlan> {
-        if let Self::AddLogToPlan { id, participants, leader, config, properties } = self {
+        if let Self::AddLogToPlan {
+            id,
+            participants,
+            leader,
+            config,
+            properties,
+        } = self
+        {
             return Some(LogPlan {
                 id: *id,
                 owner: Some(TARGET_OWNER.to_owned()),
-                current_term: Some(LogTerm { term: 1, leader: leader.clone() }),
+                current_term: Some(LogTerm {
+                    term: 1,
+                    leader: leader.clone(),
+                }),
                 participants_config: ParticipantsConfig {
                     generation: 1,
                     config: *config,
@@ -101,9 +110,18 @@ impl LogAction {
             });
         }
         let mut plan = plan?.clone();
-        let next_term = |term: u64, leader| Some(LogTerm { term: term.saturating_add(1), leader });
+        let next_term = |term: u64, leader| {
+            Some(LogTerm {
+                term: term.saturating_add(1),
+                leader,
+            })
+        };
         let term = plan.term().unwrap_or(0);
-        let ParticipantsConfig { generation, config, participants } = &mut plan.participants_config;
+        let ParticipantsConfig {
+            generation,
+            config,
+            participants,
+        } = &mut plan.participants_config;
         match self {
             // These two do not change the configuration.
             Self::WriteEmptyTerm { min_term } => {
@@ -114,18 +132,24 @@ impl LogAction {
                 plan.current_term = next_term(term, Some(leader.clone()));
                 return Some(plan);
             }
-            Self::LeaderElection { elected_leader, effective_write_concern, .. } => {
+            Self::LeaderElection {
+                elected_leader,
+                effective_write_concern,
+                ..
+            } => {
                 plan.current_term = next_term(term, Some(elected_leader.clone()));
                 config.effective_write_concern = *effective_write_concern;
             }
-            Self::UpdateParticipantFlags { participant, flags }
-            | Self::AddParticipantToPlan { participant, flags } => {
+            Self::UpdateParticipantFlags { participant, flags } | Self::AddParticipantToPlan { participant, flags } => {
                 participants.insert(participant.clone(), *flags);
             }
             Self::RemoveParticipantFromPlan { participant } => {
                 participants.remove(participant);
             }
-            Self::UpdateEffectiveAndAssumedWriteConcern { new_effective_write_concern, .. } => {
+            Self::UpdateEffectiveAndAssumedWriteConcern {
+                new_effective_write_concern,
+                ..
+            } => {
                 config.effective_write_concern = *new_effective_write_concern;
             }
             Self::UpdateWaitForSync { new_wait_for_sync, .. } => {
@@ -144,16 +168,26 @@ impl LogAction {
                 supervision.assumed_write_concern = config.effective_write_concern;
                 supervision.assumed_wait_for_sync = config.wait_for_sync;
             }
-            Self::LeaderElection { assumed_write_concern: assumed, .. }
+            Self::LeaderElection {
+                assumed_write_concern: assumed,
+                ..
+            }
             | Self::UpdateEffectiveAndAssumedWriteConcern {
                 new_assumed_write_concern: assumed,
                 ..
             }
-            | Self::SetAssumedWriteConcern { new_assumed_write_concern: assumed } => {
+            | Self::SetAssumedWriteConcern {
+                new_assumed_write_concern: assumed,
+            } => {
                 supervision.assumed_write_concern = *assumed;
             }
-            Self::UpdateWaitForSync { new_assumed_wait_for_sync: assumed, .. }
-            | Self::SetAssumedWaitForSync { new_assumed_wait_for_sync: assumed } => {
+            Self::UpdateWaitForSync {
+                new_assumed_wait_for_sync: assumed,
+                ..
+            }
+            | Self::SetAssumedWaitForSync {
+                new_assumed_wait_for_sync: assumed,
+            } => {
                 supervision.assumed_wait_for_sync = *assumed;
             }
             Self::ConvergedToTarget { version } => supervision.target_version = Some(*version),
@@ -202,11 +236,7 @@ impl StatusReport {
 }
 
 /// Returns the transactions for a decision in their order: the entry in the trace, then the changes. Empty if nothing changes.
-pub(super) fn transactions(
-    log: &ReplicatedLog,
-    decision: &Decision,
-    now: &str,
-) -> Vec<Transaction> {
+pub(super) fn transactions(log: &ReplicatedLog, decision: &Decision, now: &str) -> Vec<Transaction> {
     let action = decision.action.as_ref();
     let mut change = guarded(log, action);
     if let Some(plan) = action.and_then(|action| action.apply_to_plan(log.plan.as_ref())) {
@@ -243,25 +273,21 @@ fn guarded(log: &ReplicatedLog, action: Option<&LogAction>) -> Transaction {
     let Some(plan) = &log.raw_plan else {
         return guarded.when_missing(name.plan());
     };
-    let guarded = ["currentTerm", "participantsConfig"].iter().fold(guarded, |guarded, part| {
-        guarded.when_unchanged(format!("{}/{part}", name.plan()), plan.get(part))
-    });
+    let guarded = ["currentTerm", "participantsConfig"]
+        .iter()
+        .fold(guarded, |guarded, part| {
+            guarded.when_unchanged(format!("{}/{part}", name.plan()), plan.get(part))
+        });
     let supervision = log.current.as_ref().and_then(|current| current.supervision.as_ref());
     match supervision.map_or(1, |supervision| supervision.assumed_write_concern) {
         // also the value of a missing attribute
         1 => guarded,
-        assumed => guarded
-            .when_equal(format!("{}/supervision/assumedWriteConcern", name.current()), assumed),
+        assumed => guarded.when_equal(format!("{}/supervision/assumedWriteConcern", name.current()), assumed),
     }
 }
 
 /// Writes the attributes of `supervision` in Current that differ.
-fn write_supervision(
-    change: Transaction,
-    log: &ReplicatedLog,
-    decision: &Decision,
-    now: &str,
-) -> Transaction {
+fn write_supervision(change: Transaction, log: &ReplicatedLog, decision: &Decision, now: &str) -> Transaction {
     let before = log.current.as_ref().and_then(|current| current.supervision.as_ref());
     if decision.action.is_none() && decision.reports.is_empty() && before.is_none() {
         return change;

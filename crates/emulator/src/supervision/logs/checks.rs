@@ -5,8 +5,8 @@ use rand::rngs::StdRng;
 use super::{LogAction, ReplicatedLog, StatusReport, election};
 use crate::supervision::HealthMap;
 use agencysh_model::{
-    CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogPlan, LogPlanConfig, LogTarget,
-    LogTargetConfig, ParticipantFlags, ParticipantState, ServerId, ServerInstance,
+    CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogPlan, LogPlanConfig, LogTarget, LogTargetConfig,
+    ParticipantFlags, ParticipantState, ServerId, ServerInstance,
 };
 
 /// Inputs of the checks of a log that has Target and Plan, and their reports.
@@ -42,21 +42,27 @@ impl<'a> LogContext<'a> {
     }
 
     /// The participants in the Plan, ordered by id.
-    pub(super) fn participants(
-        &self,
-    ) -> impl Iterator<Item = (&'a ServerId, ParticipantFlags)> + use<'a> {
-        self.plan.participants_config.participants.iter().map(|(id, flags)| (id, *flags))
+    pub(super) fn participants(&self) -> impl Iterator<Item = (&'a ServerId, ParticipantFlags)> + use<'a> {
+        self.plan
+            .participants_config
+            .participants
+            .iter()
+            .map(|(id, flags)| (id, *flags))
     }
 
     /// The report of a participant, if it is in the planned term or there is none.
     pub(super) fn status_in_term(&self, server: &str) -> Option<&'a LocalStatus> {
         let status = self.current?.local_status.get(server)?;
-        self.plan.term().is_none_or(|term| status.term == term).then_some(status)
+        self.plan
+            .term()
+            .is_none_or(|term| status.term == term)
+            .then_some(status)
     }
 
     /// Returns whether a participant has reported in the planned term that its snapshot is available.
     pub(super) fn has_snapshot(&self, server: &str) -> bool {
-        self.status_in_term(server).is_some_and(|status| status.snapshot_available)
+        self.status_in_term(server)
+            .is_some_and(|status| status.snapshot_available)
     }
 
     /// Returns whether a participant can take part in commits.
@@ -72,12 +78,14 @@ impl<'a> LogContext<'a> {
 
     /// Lower bound of the write concern with which all committed entries were written.
     pub(super) fn assumed_write_concern(&self) -> u64 {
-        self.supervision().map_or(1, |supervision| supervision.assumed_write_concern)
+        self.supervision()
+            .map_or(1, |supervision| supervision.assumed_write_concern)
     }
 
     /// Returns whether all committed entries were written with waitForSync.
     pub(super) fn assumed_wait_for_sync(&self) -> bool {
-        self.supervision().is_some_and(|supervision| supervision.assumed_wait_for_sync)
+        self.supervision()
+            .is_some_and(|supervision| supervision.assumed_wait_for_sync)
     }
 
     /// Returns whether a participant with this reboot id still has all entries that it acknowledged: they were written with waitForSync,
@@ -89,8 +97,9 @@ impl<'a> LogContext<'a> {
 
     /// Returns whether the planned generation of the configuration is committed.
     pub(super) fn is_committed(&self) -> bool {
-        let committed =
-            self.reported_leader().and_then(|it| it.committed_participants_config.as_ref());
+        let committed = self
+            .reported_leader()
+            .and_then(|it| it.committed_participants_config.as_ref());
         committed.is_some_and(|it| it.generation == self.plan.participants_config.generation)
     }
 }
@@ -105,10 +114,21 @@ pub(super) struct Decision {
 
 /// Decides about a log. The first action counts; `NoAction` suppresses the remaining checks.
 pub(super) fn decide(log: &ReplicatedLog, health: &HealthMap, random: &mut StdRng) -> Decision {
-    let ReplicatedLog { target, plan, current, .. } = log;
-    let Some(plan) = plan else { return create_log(target, health) };
+    let ReplicatedLog {
+        target, plan, current, ..
+    } = log;
+    let Some(plan) = plan else {
+        return create_log(target, health);
+    };
     let (current, reports) = (current.as_ref(), Vec::new());
-    let mut log = LogContext { target, plan, current, health, random, reports };
+    let mut log = LogContext {
+        target,
+        plan,
+        current,
+        health,
+        random,
+        reports,
+    };
     let action = election::elect_leader(&mut log)
         .or_else(|| election::end_term_of_failed_leader(&log))
         .or_else(|| update_planned_config(&log))
@@ -120,7 +140,10 @@ pub(super) fn decide(log: &ReplicatedLog, health: &HealthMap, random: &mut StdRn
         .or_else(|| update_flags(&log))
         .or_else(|| converge(&log));
     let action = action.filter(|action| *action != LogAction::NoAction);
-    Decision { action, reports: log.reports }
+    Decision {
+        action,
+        reports: log.reports,
+    }
 }
 
 /// Adds a log to the Plan, unless it could never commit an entry.
@@ -140,7 +163,10 @@ fn create_log(target: &LogTarget, health: &HealthMap) -> Decision {
         },
         properties: target.properties.clone(),
     };
-    Decision { action: Some(action), reports: Vec::new() }
+    Decision {
+        action: Some(action),
+        reports: Vec::new(),
+    }
 }
 
 /// Returns the leader of the first term: the requested one, or else one that is allowed as leader. Its health does not matter,
@@ -148,7 +174,10 @@ fn create_log(target: &LogTarget, health: &HealthMap) -> Decision {
 fn first_leader(target: &LogTarget, health: &HealthMap) -> Option<ServerInstance> {
     let instance = |server_id: &ServerId| {
         let reboot_id = health.reboot_id(server_id)?;
-        Some(ServerInstance { server_id: server_id.clone(), reboot_id })
+        Some(ServerInstance {
+            server_id: server_id.clone(),
+            reboot_id,
+        })
     };
     if let Some(requested) = &target.leader {
         return instance(requested);
@@ -163,23 +192,28 @@ fn first_leader(target: &LogTarget, health: &HealthMap) -> Option<ServerInstance
 fn add_participant(log: &LogContext<'_>) -> Option<LogAction> {
     let mut participants = log.target.participants.iter();
     let (participant, flags) = participants.find(|(id, _)| log.planned_flags(id).is_none())?;
-    Some(LogAction::AddParticipantToPlan { participant: participant.clone(), flags: *flags })
+    Some(LogAction::AddParticipantToPlan {
+        participant: participant.clone(),
+        flags: *flags,
+    })
 }
 
 /// Plans the flags of the Target.
 fn update_flags(log: &LogContext<'_>) -> Option<LogAction> {
     let mut participants = log.target.participants.iter();
-    let (participant, flags) = participants
-        .find(|(id, flags)| log.planned_flags(id).is_some_and(|planned| planned != **flags))?;
-    Some(LogAction::UpdateParticipantFlags { participant: participant.clone(), flags: *flags })
+    let (participant, flags) =
+        participants.find(|(id, flags)| log.planned_flags(id).is_some_and(|planned| planned != **flags))?;
+    Some(LogAction::UpdateParticipantFlags {
+        participant: participant.clone(),
+        flags: *flags,
+    })
 }
 
 /// Reports the version of the Target. Any remaining work would have caused an action in an earlier check.
 fn converge(log: &LogContext<'_>) -> Option<LogAction> {
     let version = log.target.version?;
     let reported = log.supervision().and_then(|supervision| supervision.target_version);
-    (reported != Some(version) && is_settled(log))
-        .then_some(LogAction::ConvergedToTarget { version })
+    (reported != Some(version) && is_settled(log)).then_some(LogAction::ConvergedToTarget { version })
 }
 
 /// Returns whether the configuration is committed and all participants are operational. Participants without a report do not count,
@@ -195,8 +229,7 @@ fn is_settled(log: &LogContext<'_>) -> bool {
         && log.participants().all(|(id, _)| {
             let status = log.current.and_then(|current| current.local_status.get(id));
             status.map_or(requested != Some(id), |status| {
-                log.status_in_term(id).is_some()
-                    && status.state == ParticipantState::ServiceOperational
+                log.status_in_term(id).is_some() && status.state == ParticipantState::ServiceOperational
             })
         })
 }
@@ -210,8 +243,7 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
     if log.plan.participants_config.participants.len() == target.len() {
         return None;
     }
-    let (staying, mut leaving): (Vec<_>, Vec<_>) =
-        log.participants().partition(|(id, _)| target.contains_key(*id));
+    let (staying, mut leaving): (Vec<_>, Vec<_>) = log.participants().partition(|(id, _)| target.contains_key(*id));
     let needed = log.plan.participants_config.config.effective_write_concern;
     let mut usable = staying.iter().filter(|(id, _)| log.is_usable(id)).count() as u64;
     leaving.retain(|(id, flags)| {
@@ -243,26 +275,35 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
     let (participant, flags) = leaving.into_iter().find(|(id, _)| **id != reported.server_id)?;
     Some(match flags.allowed_in_quorum {
         true => set_allowed_in_quorum(participant, flags, false),
-        false => LogAction::RemoveParticipantFromPlan { participant: participant.clone() },
+        false => LogAction::RemoveParticipantFromPlan {
+            participant: participant.clone(),
+        },
     })
 }
 
 /// Allows a participant in the quorum again, unless the Target excludes it.
 fn readmit_to_quorum(log: &LogContext<'_>) -> Option<LogAction> {
-    let is_excluded =
-        |id| log.target.participants.get(id).is_some_and(|flags| !flags.allowed_in_quorum);
-    let (participant, flags) =
-        log.participants().find(|(id, flags)| !flags.allowed_in_quorum && !is_excluded(*id))?;
+    let is_excluded = |id| {
+        log.target
+            .participants
+            .get(id)
+            .is_some_and(|flags| !flags.allowed_in_quorum)
+    };
+    let (participant, flags) = log
+        .participants()
+        .find(|(id, flags)| !flags.allowed_in_quorum && !is_excluded(*id))?;
     Some(set_allowed_in_quorum(participant, flags, true))
 }
 
-fn set_allowed_in_quorum(
-    participant: &ServerId,
-    flags: ParticipantFlags,
-    allowed_in_quorum: bool,
-) -> LogAction {
-    let flags = ParticipantFlags { allowed_in_quorum, ..flags };
-    LogAction::UpdateParticipantFlags { participant: participant.clone(), flags }
+fn set_allowed_in_quorum(participant: &ServerId, flags: ParticipantFlags, allowed_in_quorum: bool) -> LogAction {
+    let flags = ParticipantFlags {
+        allowed_in_quorum,
+        ..flags
+    };
+    LogAction::UpdateParticipantFlags {
+        participant: participant.clone(),
+        flags,
+    }
 }
 
 /// Returns the soft write concern, limited by the number of servers, but at least the write concern.
@@ -301,6 +342,7 @@ fn update_assumed_config(log: &LogContext<'_>) -> Option<LogAction> {
         });
     }
     let wait_for_sync = planned.wait_for_sync;
-    (wait_for_sync != log.assumed_wait_for_sync())
-        .then_some(LogAction::SetAssumedWaitForSync { new_assumed_wait_for_sync: wait_for_sync })
+    (wait_for_sync != log.assumed_wait_for_sync()).then_some(LogAction::SetAssumedWaitForSync {
+        new_assumed_wait_for_sync: wait_for_sync,
+    })
 }

@@ -7,9 +7,7 @@ use rand::seq::IndexedRandom;
 use serde::Serialize;
 
 use super::{LogAction, LogContext, StatusReport};
-use agencysh_model::{
-    LocalStatus, ParticipantFlags, ServerId, ServerInstance, TermIndex, required_votes,
-};
+use agencysh_model::{LocalStatus, ParticipantFlags, ServerId, ServerInstance, TermIndex, required_votes};
 
 /// Details of an election, as part of the report and the action.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -56,7 +54,12 @@ impl ElectionVerdict {
 
 /// Elects a leader if the term has none. A log without a leader takes no other action.
 pub(super) fn elect_leader(log: &mut LogContext<'_>) -> Option<LogAction> {
-    let term = log.plan.current_term.as_ref().filter(|term| term.leader.is_none())?.term;
+    let term = log
+        .plan
+        .current_term
+        .as_ref()
+        .filter(|term| term.leader.is_none())?
+        .term;
     log.supervision()?;
     let participants = log.participants().count() as u64;
     let required = required_votes(participants, log.assumed_write_concern());
@@ -70,7 +73,9 @@ pub(super) fn elect_leader(log: &mut LogContext<'_>) -> Option<LogAction> {
     if election.participants_voting < required {
         return log.wait(StatusReport::LeaderElectionQuorumNotReached { election });
     }
-    log.reports.push(StatusReport::LeaderElectionSuccess { election: election.clone() });
+    log.reports.push(StatusReport::LeaderElectionSuccess {
+        election: election.clone(),
+    });
     let effective_write_concern = log.effective_write_concern();
     Some(LogAction::LeaderElection {
         election,
@@ -115,20 +120,23 @@ fn hold_election(log: &LogContext<'_>, term: u64, participants_required: u64) ->
                 reboot_id: status.reboot_id,
             })
             .collect(),
-        details: candidates.into_iter().map(|(id, _, verdict)| (id.clone(), verdict)).collect(),
+        details: candidates
+            .into_iter()
+            .map(|(id, _, verdict)| (id.clone(), verdict))
+            .collect(),
     }
 }
 
 /// Begins a term without a leader if the planned one has failed or restarted.
 pub(super) fn end_term_of_failed_leader(log: &LogContext<'_>) -> Option<LogAction> {
     let (current, term, leader) = (log.current?, log.plan.term()?, log.plan.leader()?);
-    if log.health.is_ok(&leader.server_id)
-        && log.health.reboot_id(&leader.server_id) == Some(leader.reboot_id)
-    {
+    if log.health.is_ok(&leader.server_id) && log.health.reboot_id(&leader.server_id) == Some(leader.reboot_id) {
         return None;
     }
     let terms = current.local_status.values().map(|status| status.spearhead.term);
-    Some(LogAction::WriteEmptyTerm { min_term: terms.fold(term, u64::max) })
+    Some(LogAction::WriteEmptyTerm {
+        min_term: terms.fold(term, u64::max),
+    })
 }
 
 /// Replaces a leader that is no longer in the Target.
@@ -144,7 +152,9 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
     };
     if log.target.leader.as_ref().is_some_and(|requested| {
         log.health.is_ok(requested)
-            && log.planned_flags(requested).is_some_and(|flags| flags.allowed_as_leader)
+            && log
+                .planned_flags(requested)
+                .is_some_and(|flags| flags.allowed_as_leader)
     }) {
         // The next check switches to the requested leader.
         return None;
@@ -196,12 +206,18 @@ fn switch(log: &mut LogContext<'_>, server: &ServerId, reboot_id: u64) -> Option
     if log.health.is_ok(server) && !log.has_acknowledged_entries(server, reboot_id) {
         return log.wait(StatusReport::WaitingForConfigCommitted);
     }
-    let leader = ServerInstance { server_id: server.clone(), reboot_id };
+    let leader = ServerInstance {
+        server_id: server.clone(),
+        reboot_id,
+    };
     Some(LogAction::SwitchLeader { leader })
 }
 
 /// Forces a participant into each commit; it has all entries once this is committed.
 fn force(participant: &ServerId, flags: ParticipantFlags) -> LogAction {
     let flags = ParticipantFlags { forced: true, ..flags };
-    LogAction::UpdateParticipantFlags { participant: participant.clone(), flags }
+    LogAction::UpdateParticipantFlags {
+        participant: participant.clone(),
+        flags,
+    }
 }

@@ -53,13 +53,7 @@ impl LogSupervisor {
     }
 
     /// Returns the transactions for a log.
-    fn check(
-        &mut self,
-        tree: &Tree,
-        name: &LogName,
-        health: &HealthMap,
-        round: &mut Round<'_>,
-    ) -> Vec<Transaction> {
+    fn check(&mut self, tree: &Tree, name: &LogName, health: &HealthMap, round: &mut Round<'_>) -> Vec<Transaction> {
         let log = match ReplicatedLog::read(tree, name) {
             Ok(log) => log,
             Err(error) => {
@@ -111,13 +105,21 @@ impl ReplicatedLog {
     /// # Errors
     /// Target, Plan or Current is unreadable; the message says which.
     pub(super) fn read(tree: &Tree, name: &LogName) -> Result<Option<Self>, String> {
-        let Some(target) = tree.read::<LogTarget>(&name.target())? else { return Ok(None) };
+        let Some(target) = tree.read::<LogTarget>(&name.target())? else {
+            return Ok(None);
+        };
         if target.id != name.log {
             return Err(format!("{} has the id {}", name.target(), target.id));
         }
         let raw_plan = tree.get(&name.plan()).cloned();
         let (plan, current) = (tree.read(&name.plan())?, tree.read(&name.current())?);
-        Ok(Some(Self { name: name.clone(), target, plan, current, raw_plan }))
+        Ok(Some(Self {
+            name: name.clone(),
+            target,
+            plan,
+            current,
+            raw_plan,
+        }))
     }
 }
 
@@ -125,5 +127,7 @@ impl ReplicatedLog {
 pub(super) fn changed_logs(old: &Tree, new: &Tree) -> BTreeSet<LogName> {
     let paths = ["Target", "Plan", "Current"].map(|part| format!("/arango/{part}/ReplicatedLogs"));
     let changed = paths.iter().flat_map(|path| changed_database_entries(old, new, path));
-    changed.filter_map(|(database, id)| LogName::parse(&database, &id)).collect()
+    changed
+        .filter_map(|(database, id)| LogName::parse(&database, &id))
+        .collect()
 }

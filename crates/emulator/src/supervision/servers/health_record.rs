@@ -57,7 +57,10 @@ pub(super) fn health_record(
 /// Returns whether a record differs from the persisted one at most in its times and short name.
 pub(super) fn is_persisted(record: &Json, persisted: Option<&Value>) -> bool {
     let persisted = |key: &str| persisted?.get(key)?.as_str();
-    let mut keys = COPIED_ATTRIBUTES.iter().map(|(key, _)| *key).chain(["Status", "SyncStatus"]);
+    let mut keys = COPIED_ATTRIBUTES
+        .iter()
+        .map(|(key, _)| *key)
+        .chain(["Status", "SyncStatus"]);
     keys.all(|key| record[key].as_str().unwrap_or_default() == persisted(key).unwrap_or_default())
 }
 
@@ -77,9 +80,7 @@ pub(super) fn clamped_status(
     now: HealthStatus,
 ) -> HealthStatus {
     match (role, before, now) {
-        (Some(MemberRole::DbServer), Some(HealthStatus::Good), HealthStatus::Failed) => {
-            HealthStatus::Bad
-        }
+        (Some(MemberRole::DbServer), Some(HealthStatus::Good), HealthStatus::Failed) => HealthStatus::Bad,
         _ => now,
     }
 }
@@ -109,12 +110,8 @@ pub(super) fn status_effect(
         {
             StatusEffect::CreateFailedServerJob
         }
-        (Some(MemberRole::DbServer), _, HealthStatus::Good) if is_listed => {
-            StatusEffect::DeleteFailedServerEntry
-        }
-        (Some(MemberRole::Coordinator), Some(_), HealthStatus::Failed) => {
-            StatusEffect::EndCoordinatorInstance
-        }
+        (Some(MemberRole::DbServer), _, HealthStatus::Good) if is_listed => StatusEffect::DeleteFailedServerEntry,
+        (Some(MemberRole::Coordinator), Some(_), HealthStatus::Failed) => StatusEffect::EndCoordinatorInstance,
         _ => StatusEffect::None,
     }
 }
@@ -176,7 +173,14 @@ mod tests {
             is_persisted(&record, Some(&persisted.into()))
         };
         assert!(matches(good.clone()));
-        for key in ["Status", "SyncStatus", "AdvertisedEndpoint", "Version", "Engine", "Host"] {
+        for key in [
+            "Status",
+            "SyncStatus",
+            "AdvertisedEndpoint",
+            "Version",
+            "Engine",
+            "Host",
+        ] {
             let mut other = good.clone();
             other[key] = json!("other");
             assert!(!matches(other), "{key}");
@@ -189,9 +193,14 @@ mod tests {
     #[test]
     fn c3_2_the_raw_status_depends_on_the_age() {
         let settings = SupervisionConfig::default();
-        for (age, status) in
-            [(0.0, Good), (5.0, Good), (5.1, Bad), (10.0, Bad), (10.1, Failed), (1e9, Failed)]
-        {
+        for (age, status) in [
+            (0.0, Good),
+            (5.0, Good),
+            (5.1, Bad),
+            (10.0, Bad),
+            (10.1, Failed),
+            (1e9, Failed),
+        ] {
             let age = Some(Duration::from_secs_f64(age));
             assert_eq!(status_by_age(age, &settings), status, "{age:?}");
         }
@@ -217,7 +226,11 @@ mod tests {
             (crdn, Some(Good), Failed, Failed),
             (None, Some(Good), Failed, Failed),
         ] {
-            assert_eq!(clamped_status(role, before, raw), expected, "{role:?} {before:?} {raw:?}");
+            assert_eq!(
+                clamped_status(role, before, raw),
+                expected,
+                "{role:?} {before:?} {raw:?}"
+            );
         }
     }
 
@@ -243,17 +256,41 @@ mod tests {
             (db, Some(Good), Bad, false, false, StatusEffect::None),
             (db, Some(Failed), Failed, false, false, StatusEffect::None),
             (db, Some(Failed), Bad, true, false, StatusEffect::None),
-            (db, Some(Failed), Good, true, false, StatusEffect::DeleteFailedServerEntry),
+            (
+                db,
+                Some(Failed),
+                Good,
+                true,
+                false,
+                StatusEffect::DeleteFailedServerEntry,
+            ),
             (db, Some(Bad), Good, true, false, StatusEffect::DeleteFailedServerEntry),
             (db, Some(Bad), Good, false, false, StatusEffect::None),
-            (crdn, Some(Good), Failed, false, false, StatusEffect::EndCoordinatorInstance),
-            (crdn, Some(Bad), Failed, false, false, StatusEffect::EndCoordinatorInstance),
+            (
+                crdn,
+                Some(Good),
+                Failed,
+                false,
+                false,
+                StatusEffect::EndCoordinatorInstance,
+            ),
+            (
+                crdn,
+                Some(Bad),
+                Failed,
+                false,
+                false,
+                StatusEffect::EndCoordinatorInstance,
+            ),
             (crdn, Some(Failed), Failed, false, false, StatusEffect::None),
             (crdn, None, Failed, false, false, StatusEffect::None),
             (None, Some(Bad), Failed, false, false, StatusEffect::None),
         ] {
             let effect = status_effect(&tree(listed, in_maintenance), "X", role, before, now);
-            assert_eq!(effect, expected, "{role:?} {before:?} {now:?} {listed} {in_maintenance}");
+            assert_eq!(
+                effect, expected,
+                "{role:?} {before:?} {now:?} {listed} {in_maintenance}"
+            );
         }
     }
 }

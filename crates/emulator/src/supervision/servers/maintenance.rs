@@ -22,9 +22,7 @@ impl ClusterMaintenance {
     /// Returns whether the cluster is in maintenance.
     pub(crate) fn is_on(&mut self, round: &mut Round<'_>) -> RoundResult<bool> {
         let tree = round.tree()?;
-        if !std::mem::replace(&mut self.is_converted, true)
-            && tree.string(MAINTENANCE) == Some("on")
-        {
+        if !std::mem::replace(&mut self.is_converted, true) && tree.string(MAINTENANCE) == Some("on") {
             let end = timestamp(round.now + DEFAULT_DURATION);
             round.apply(Transaction::new().set(MAINTENANCE, end).when_equal(MAINTENANCE, "on"))?;
         }
@@ -48,7 +46,8 @@ fn copied(tree: &Tree, now: SystemTime) -> Option<Transaction> {
     const TARGET: &str = "/arango/Target/MaintenanceDBServers";
     const CURRENT: &str = "/arango/Current/MaintenanceDBServers";
     let end = |id: &str| {
-        tree.string(&format!("{TARGET}/{id}/Until")).filter(|until| is_future(until, now))
+        tree.string(&format!("{TARGET}/{id}/Until"))
+            .filter(|until| is_future(until, now))
     };
     let mut transaction = Transaction::new();
     for (id, until) in tree.children(TARGET).filter_map(|(id, _)| Some((id, end(id)?))) {

@@ -5,9 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::{Value as Json, json};
 
-use super::health_record::{
-    StatusEffect, clamped_status, health_record, is_persisted, status_by_age, status_effect,
-};
+use super::health_record::{StatusEffect, clamped_status, health_record, is_persisted, status_by_age, status_effect};
 use crate::member::MemberRole;
 use crate::supervision::{IdPool, Round, RoundResult};
 use agencysh_agency::Value;
@@ -53,8 +51,7 @@ const ROLES: [MemberRole; 2] = [MemberRole::DbServer, MemberRole::Coordinator];
 
 /// All servers in the Plan: DB-servers, then coordinators.
 fn planned_servers(tree: &Tree) -> impl Iterator<Item = &str> {
-    let servers =
-        move |role: MemberRole| tree.children(&format!("/arango/Plan/{}", role.agency_list_key()));
+    let servers = move |role: MemberRole| tree.children(&format!("/arango/Plan/{}", role.agency_list_key()));
     ROLES.into_iter().flat_map(servers).map(|(id, _)| id)
 }
 
@@ -70,7 +67,10 @@ impl HealthMonitor {
         if !self.update_ready(round, &tree, &transient) {
             return Ok(());
         }
-        let now = Acknowledgement { leadership_age: round.leadership_age, time: round.now };
+        let now = Acknowledgement {
+            leadership_age: round.leadership_age,
+            time: round.now,
+        };
         let mut records = Transaction::new();
         let mut persisted = Vec::new();
         for id in planned_servers(&tree) {
@@ -114,8 +114,7 @@ impl HealthMonitor {
         if self.is_ready {
             return true;
         }
-        let timeout = HEARTBEAT_TIMEOUT_SECONDS
-            .min(HEARTBEAT_TIMEOUT_GRACE_PERIODS * round.settings.grace_period);
+        let timeout = HEARTBEAT_TIMEOUT_SECONDS.min(HEARTBEAT_TIMEOUT_GRACE_PERIODS * round.settings.grace_period);
         self.is_ready = round.leadership_age.as_secs_f64() > timeout
             || planned_servers(tree).all(|id| heartbeat(transient, id).is_some());
         if !self.is_ready && !std::mem::replace(&mut self.waiting_logged, true) {
@@ -170,12 +169,7 @@ impl HealthMonitor {
     }
 
     /// Removes the records of servers that are no longer in the Plan.
-    fn remove_stale_records(
-        &mut self,
-        tree: &Tree,
-        transient: &Tree,
-        records: &mut Transaction,
-    ) -> Vec<Transaction> {
+    fn remove_stale_records(&mut self, tree: &Tree, transient: &Tree, records: &mut Transaction) -> Vec<Transaction> {
         const HEALTH: &str = "/arango/Supervision/Health";
         let is_planned = |id: &str| planned_role(tree, id).is_some();
         self.heartbeats.retain(|id, _| is_planned(id));
@@ -185,7 +179,9 @@ impl HealthMonitor {
         let stale = tree.children(HEALTH).map(|(id, _)| id).filter(|id| !is_planned(id));
         let delete = |id| {
             let transaction = Transaction::new().delete(paths::health(id));
-            ROLES.iter().fold(transaction, |it, role| it.when_missing(role.plan_path(id)))
+            ROLES
+                .iter()
+                .fold(transaction, |it, role| it.when_missing(role.plan_path(id)))
         };
         stale.map(delete).collect()
     }
@@ -218,12 +214,12 @@ fn persist(
         }
         StatusEffect::EndCoordinatorInstance => {
             if tree.has(&paths::reboot_id(id)) {
-                transaction =
-                    transaction.increment(paths::reboot_id(id)).increment(paths::CURRENT_VERSION);
+                transaction = transaction
+                    .increment(paths::reboot_id(id))
+                    .increment(paths::CURRENT_VERSION);
             }
             if tree.string(paths::FOXXMASTER) == Some(id) {
-                transaction =
-                    transaction.set(paths::FOXXMASTER, "").when_equal(paths::FOXXMASTER, id);
+                transaction = transaction.set(paths::FOXXMASTER, "").when_equal(paths::FOXXMASTER, id);
             }
         }
     }
@@ -268,14 +264,18 @@ fn removal(tree: &Tree, id: &str) -> Option<Transaction> {
         .delete_server(id)
         .when_unchanged(timestamp.as_str(), tree.get(&timestamp));
     let databases = tree.children("/arango/Current/Databases");
-    let reports =
-        databases.map(|(database, _)| format!("/arango/Current/Databases/{database}/{id}"));
-    Some(reports.filter(|path| tree.has(path)).fold(transaction, Transaction::delete))
+    let reports = databases.map(|(database, _)| format!("/arango/Current/Databases/{database}/{id}"));
+    Some(
+        reports
+            .filter(|path| tree.has(path))
+            .fold(transaction, Transaction::delete),
+    )
 }
 
 /// Returns whether the Plan has a shard with replication version 1 on a server.
 fn has_shards(tree: &Tree, id: &str) -> bool {
-    tree.shards().any(|shard| shard.planned().contains(&id) && !shard.collection.has_logs())
+    tree.shards()
+        .any(|shard| shard.planned().contains(&id) && !shard.collection.has_logs())
 }
 
 #[cfg(test)]
@@ -285,7 +285,10 @@ mod tests {
 
     fn at(seconds: u64) -> Acknowledgement {
         let leadership_age = Duration::from_secs(seconds);
-        Acknowledgement { leadership_age, time: SystemTime::UNIX_EPOCH + leadership_age }
+        Acknowledgement {
+            leadership_age,
+            time: SystemTime::UNIX_EPOCH + leadership_age,
+        }
     }
 
     #[test]
@@ -307,8 +310,7 @@ mod tests {
     #[test]
     fn a_heartbeat_without_a_time_is_ignored() {
         for invalid in [json!("x"), json!({}), json!({"time": 5}), json!([])] {
-            let transient =
-                Tree::from(json!({"arango": {"Sync": {"ServerStates": {"PRMR-a": invalid}}}}));
+            let transient = Tree::from(json!({"arango": {"Sync": {"ServerStates": {"PRMR-a": invalid}}}}));
             assert_eq!(heartbeat(&transient, "PRMR-a"), None);
         }
     }
@@ -316,7 +318,9 @@ mod tests {
     #[test]
     fn c3_6_a_server_is_forgotten_after_an_hour_unless_it_holds_shards() {
         let mut cluster = SimulatedCluster::with_servers(3, 2);
-        cluster.agency.set("/arango/Current/Databases/_system/PRMR-a", json!({"id": "1"}));
+        cluster
+            .agency
+            .set("/arango/Current/Databases/_system/PRMR-a", json!({"id": "1"}));
         cluster.agency.set(
             "/arango/Plan/Collections/_system/7",
             json!({"id": "7", "replicationFactor": 1, "shards": {"s8": ["PRMR-b"]}}),

@@ -32,7 +32,10 @@ impl TestAgency {
         let now = SystemTime::UNIX_EPOCH + Duration::from_secs(1_800_000_000);
         Self {
             memory: InMemoryAgency::default(),
-            settings: SupervisionConfig { enabled: true, ..SupervisionConfig::default() },
+            settings: SupervisionConfig {
+                enabled: true,
+                ..SupervisionConfig::default()
+            },
             now,
             leader_since: now,
             supervisor: Supervisor::default(),
@@ -50,7 +53,8 @@ impl TestAgency {
     /// Runs a round.
     pub(in crate::supervision) fn round(&mut self) {
         let mut supervisor = std::mem::take(&mut self.supervisor);
-        self.stage(|round| supervisor.round(round)).expect("an agency in memory stays the leader");
+        self.stage(|round| supervisor.round(round))
+            .expect("an agency in memory stays the leader");
         self.supervisor = supervisor;
     }
 
@@ -94,7 +98,10 @@ impl TestAgency {
 
     /// Runs a transaction whose preconditions must hold.
     pub(in crate::supervision) fn apply(&mut self, transaction: Transaction) {
-        assert!(apply_transaction(&mut self.memory.persisted, &transaction), "{transaction:?}");
+        assert!(
+            apply_transaction(&mut self.memory.persisted, &transaction),
+            "{transaction:?}"
+        );
     }
 
     /// Runs a transaction whose preconditions may fail.

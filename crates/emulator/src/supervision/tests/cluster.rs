@@ -31,9 +31,8 @@ impl SimulatedCluster {
             suspended: BTreeSet::new(),
             logs_converge: true,
         };
-        let names = |prefix: &'static str, count| {
-            ('a'..='z').take(count).map(move |letter| format!("{prefix}-{letter}"))
-        };
+        let names =
+            |prefix: &'static str, count| ('a'..='z').take(count).map(move |letter| format!("{prefix}-{letter}"));
         for id in names("PRMR", db_servers).chain(names("CRDN", coordinators)) {
             cluster.register(&id);
         }
@@ -128,18 +127,15 @@ impl SimulatedCluster {
     fn converge(&mut self) {
         let tree = self.agency.tree();
         for (database, _) in tree.children("/arango/Target/ReplicatedLogs") {
-            for (id, target) in tree.children(&format!("/arango/Target/ReplicatedLogs/{database}"))
-            {
+            for (id, target) in tree.children(&format!("/arango/Target/ReplicatedLogs/{database}")) {
                 let target = Json::from(target);
                 let participants = target["participants"].as_object().cloned().unwrap_or_default();
                 let leader = target["leader"].as_str();
-                let can_lead =
-                    |leader| participants.contains_key(leader) && self.status(leader) == "GOOD";
+                let can_lead = |leader| participants.contains_key(leader) && self.status(leader) == "GOOD";
                 if !leader.is_none_or(can_lead) {
                     continue;
                 }
-                let target_version =
-                    format!("{}/supervision/targetVersion", paths::current_log(database, id));
+                let target_version = format!("{}/supervision/targetVersion", paths::current_log(database, id));
                 let mut converged = Transaction::new().set(target_version, &target["version"]);
                 if let Some(leader) = leader {
                     converged = converged.set(
@@ -178,7 +174,9 @@ impl SimulatedCluster {
 
     /// Returns the persisted status of a server.
     pub(in crate::supervision) fn status(&self, id: &str) -> String {
-        self.agency.string(&format!("{}/Status", paths::health(id))).unwrap_or_default()
+        self.agency
+            .string(&format!("{}/Status", paths::health(id)))
+            .unwrap_or_default()
     }
 
     /// Returns the reboot id of a server.

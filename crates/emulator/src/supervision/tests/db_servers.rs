@@ -8,8 +8,8 @@ use serde_json::json;
 use super::agency::TestAgency;
 use agencysh_agency::from_value;
 use agencysh_model::{
-    CurrentLeader, LocalStatus, LogCurrent, LogPlan, ParticipantState, ParticipantsConfig,
-    ServerId, ServerInstance, TermIndex, Transaction, Tree, paths,
+    CurrentLeader, LocalStatus, LogCurrent, LogPlan, ParticipantState, ParticipantsConfig, ServerId, ServerInstance,
+    TermIndex, Transaction, Tree, paths,
 };
 
 type DatabaseAndId = (String, String);
@@ -109,15 +109,10 @@ impl DbServers {
     }
 
     /// Starts a participant in a term; returns false if it is running in this term with the same reboot id.
-    fn start(
-        &mut self,
-        tree: &Tree,
-        log: &DatabaseAndId,
-        term: u64,
-        server: &str,
-        leads: bool,
-    ) -> bool {
-        let Some(reboot_id) = tree.number(&paths::reboot_id(server)) else { return false };
+    fn start(&mut self, tree: &Tree, log: &DatabaseAndId, term: u64, server: &str, leads: bool) -> bool {
+        let Some(reboot_id) = tree.number(&paths::reboot_id(server)) else {
+            return false;
+        };
         let logs = self.servers.get_mut(server).expect("it runs");
         let before = logs.get(log);
         if before.is_some_and(|it| it.term == term && it.reboot_id == reboot_id) {
@@ -125,29 +120,34 @@ impl DbServers {
         }
         let mut spearhead = before.map_or(TermIndex::default(), |it| it.spearhead);
         if leads {
-            spearhead = TermIndex { term, index: spearhead.index + 1 };
+            spearhead = TermIndex {
+                term,
+                index: spearhead.index + 1,
+            };
         }
         logs.insert(
             log.clone(),
-            SimulatedParticipant { term, reboot_id, spearhead, last_configuration: None },
+            SimulatedParticipant {
+                term,
+                reboot_id,
+                spearhead,
+                last_configuration: None,
+            },
         );
         true
     }
 
     /// Replicates the entries of the leader, and commits them if the quorum is reached.
-    fn lead(
-        &mut self,
-        agency: &mut TestAgency,
-        log: &DatabaseAndId,
-        plan: &LogPlan,
-        leader: &ServerId,
-    ) {
+    fn lead(&mut self, agency: &mut TestAgency, log: &DatabaseAndId, plan: &LogPlan, leader: &ServerId) {
         let tree = agency.tree();
         let Some(term) = plan.term() else { return };
         let config = &plan.participants_config;
         let known = |id: &ServerId| tree.number(&paths::reboot_id(id));
-        let reboot_ids: BTreeMap<ServerId, u64> =
-            config.participants.keys().map(|id| (id.clone(), known(id).unwrap_or(0))).collect();
+        let reboot_ids: BTreeMap<ServerId, u64> = config
+            .participants
+            .keys()
+            .map(|id| (id.clone(), known(id).unwrap_or(0)))
+            .collect();
         let own = self.participant(leader, log);
         let configuration = Some((config.generation, reboot_ids.clone()));
         if own.last_configuration != configuration {
@@ -174,7 +174,10 @@ impl DbServers {
         let counted = counted.filter(|(id, _)| acknowledged.contains(*id)).count() as u64;
         let current = self.current(agency, log);
         if !all_forced || counted < config.config.effective_write_concern {
-            if current.leader.is_none_or(|it| it.term != term || it.server_id != *leader) {
+            if current
+                .leader
+                .is_none_or(|it| it.term != term || it.server_id != *leader)
+            {
                 report_leader(agency, log, leader, term, None);
             }
             return;
@@ -184,9 +187,7 @@ impl DbServers {
             report(agency, log, term, Transaction::new().set(path, &reboot_ids));
         }
         if current.leader.is_none_or(|it| {
-            it.term != term
-                || it.server_id != *leader
-                || it.committed_participants_config.as_ref() != Some(config)
+            it.term != term || it.server_id != *leader || it.committed_participants_config.as_ref() != Some(config)
         }) {
             report_leader(agency, log, leader, term, Some(config.clone()));
         }
@@ -206,21 +207,24 @@ impl DbServers {
     }
 
     /// Reports the state of a participant if it has changed.
-    fn report_status(
-        &mut self,
-        agency: &mut TestAgency,
-        log: &DatabaseAndId,
-        server: &str,
-        state: ParticipantState,
-    ) {
+    fn report_status(&mut self, agency: &mut TestAgency, log: &DatabaseAndId, server: &str, state: ParticipantState) {
         let reported = self.current(agency, log).local_status.remove(server);
-        let SimulatedParticipant { term, reboot_id, spearhead, .. } =
-            *self.participant(server, log);
-        if reported.is_some_and(|it| (it.term, it.state, it.reboot_id) == (term, state, reboot_id))
-        {
+        let SimulatedParticipant {
+            term,
+            reboot_id,
+            spearhead,
+            ..
+        } = *self.participant(server, log);
+        if reported.is_some_and(|it| (it.term, it.state, it.reboot_id) == (term, state, reboot_id)) {
             return;
         }
-        let status = LocalStatus { term, spearhead, state, snapshot_available: true, reboot_id };
+        let status = LocalStatus {
+            term,
+            spearhead,
+            state,
+            snapshot_available: true,
+            reboot_id,
+        };
         let path = format!("{}/localStatus/{server}", paths::current_log(&log.0, &log.1));
         report(agency, log, term, Transaction::new().set(path, &status));
     }
@@ -228,8 +232,14 @@ impl DbServers {
 
 /// Returns whether a server with its current reboot id is the planned leader.
 fn is_leader(tree: &Tree, plan: &LogPlan, server: &str) -> bool {
-    let Some(reboot_id) = tree.number(&paths::reboot_id(server)) else { return false };
-    plan.leader() == Some(&ServerInstance { server_id: server.into(), reboot_id })
+    let Some(reboot_id) = tree.number(&paths::reboot_id(server)) else {
+        return false;
+    };
+    plan.leader()
+        == Some(&ServerInstance {
+            server_id: server.into(),
+            reboot_id,
+        })
 }
 
 fn report_leader(

@@ -67,7 +67,10 @@ fn c3_2_a_server_that_never_sends_a_heartbeat_is_failed_at_once_and_without_a_jo
         let record = cluster.agency.get(&paths::health(id)).unwrap();
         assert_eq!(record["Status"], "FAILED");
         assert_eq!(record["SyncStatus"], "UNKNOWN");
-        assert_eq!((&record["SyncTime"], &record["LastAckedTime"]), (&json!(EPOCH), &json!(EPOCH)));
+        assert_eq!(
+            (&record["SyncTime"], &record["LastAckedTime"]),
+            (&json!(EPOCH), &json!(EPOCH))
+        );
     }
     cluster.run(20.0);
     assert!(cluster.jobs("failedServer").is_empty());
@@ -100,14 +103,23 @@ fn s24_a_suspended_server_becomes_bad_then_failed_and_is_failed_over() {
     let seen = statuses(&mut cluster, "PRMR-b", 15.0);
     let names: Vec<_> = seen.iter().map(|(status, _)| &**status).collect();
     assert_eq!(names, ["GOOD", "BAD", "FAILED"]);
-    assert!((5.0..=6.0).contains(&seen[1].1) && (10.0..=11.0).contains(&seen[2].1), "{seen:?}");
-    assert_eq!(cluster.agency.get("/arango/Target/FailedServers"), Some(json!({"PRMR-b": []})));
+    assert!(
+        (5.0..=6.0).contains(&seen[1].1) && (10.0..=11.0).contains(&seen[2].1),
+        "{seen:?}"
+    );
+    assert_eq!(
+        cluster.agency.get("/arango/Target/FailedServers"),
+        Some(json!({"PRMR-b": []}))
+    );
     assert_eq!(cluster.reboot_id("PRMR-b"), 2);
     assert_eq!(cluster.agency.tree().number(paths::CURRENT_VERSION), Some(versions + 1));
     let jobs = cluster.jobs("failedServer");
     let (state, job) = &jobs[0];
     assert_eq!((jobs.len(), *state), (1, "Finished"));
-    assert_eq!((&job["server"], &job["creator"]), (&json!("PRMR-b"), &json!("supervision")));
+    assert_eq!(
+        (&job["server"], &job["creator"]),
+        (&json!("PRMR-b"), &json!("supervision"))
+    );
     for key in ["timeCreated", "timeStarted", "timeFinished", "failedLeaderAddsFollower"] {
         assert!(job.get(key).is_some(), "{key}");
     }
@@ -195,7 +207,10 @@ fn c3_2_thresholds_below_a_second_work_with_timestamps_in_whole_seconds() {
     cluster.step(0.05, 0.3);
     assert_eq!(cluster.status("PRMR-b"), "BAD");
     cluster.step(0.05, 0.3);
-    assert_eq!((&*cluster.status("PRMR-b"), &*cluster.status("PRMR-a")), ("FAILED", "GOOD"));
+    assert_eq!(
+        (&*cluster.status("PRMR-b"), &*cluster.status("PRMR-a")),
+        ("FAILED", "GOOD")
+    );
 }
 
 #[test]
@@ -214,7 +229,10 @@ fn c3_3_a_failed_coordinator_loses_its_incarnation_and_the_foxxmaster() {
     cluster.suspend("CRDN-b");
     cluster.agency.set("/arango/Current/Foxxmaster", json!("CRDN-a"));
     cluster.until(|cluster| cluster.status("CRDN-b") == "FAILED");
-    assert_eq!(cluster.agency.string("/arango/Current/Foxxmaster").as_deref(), Some("CRDN-a"));
+    assert_eq!(
+        cluster.agency.string("/arango/Current/Foxxmaster").as_deref(),
+        Some("CRDN-a")
+    );
 }
 
 #[test]
@@ -223,7 +241,9 @@ fn c3_5_a_server_in_maintenance_fails_without_a_job() {
     cluster.run(3.0);
     let until = timestamp(cluster.agency.now + Duration::from_secs(60));
     let entry = json!({"Mode": "maintenance", "Until": until});
-    cluster.agency.set("/arango/Target/MaintenanceDBServers/PRMR-b", entry.clone());
+    cluster
+        .agency
+        .set("/arango/Target/MaintenanceDBServers/PRMR-b", entry.clone());
     cluster.run(0.5);
     let current = "/arango/Current/MaintenanceDBServers/PRMR-b";
     assert_eq!(cluster.agency.get(current), Some(entry));
@@ -234,9 +254,17 @@ fn c3_5_a_server_in_maintenance_fails_without_a_job() {
     assert_eq!(cluster.agency.get("/arango/Target/FailedServers"), Some(json!({})));
     assert_eq!(cluster.reboot_id("PRMR-b"), 1);
     cluster.until(|cluster| {
-        cluster.agency.get("/arango/Current/MaintenanceDBServers/PRMR-b").is_none()
+        cluster
+            .agency
+            .get("/arango/Current/MaintenanceDBServers/PRMR-b")
+            .is_none()
     });
-    assert!(cluster.agency.get("/arango/Target/MaintenanceDBServers/PRMR-b").is_some());
+    assert!(
+        cluster
+            .agency
+            .get("/arango/Target/MaintenanceDBServers/PRMR-b")
+            .is_some()
+    );
 }
 
 #[test]
@@ -262,7 +290,10 @@ fn c9_a_new_leader_waits_for_heartbeats_for_55_seconds() {
     assert_eq!(cluster.status("PRMR-b"), "GOOD");
     assert!(cluster.agency.get_transient(&paths::health("PRMR-a")).is_none());
     cluster.run(5.0);
-    assert_eq!((&*cluster.status("PRMR-a"), &*cluster.status("PRMR-b")), ("GOOD", "FAILED"));
+    assert_eq!(
+        (&*cluster.status("PRMR-a"), &*cluster.status("PRMR-b")),
+        ("GOOD", "FAILED")
+    );
     assert_eq!(cluster.jobs("failedServer").len(), 1);
 }
 
@@ -301,7 +332,13 @@ fn c9_jobs_do_not_wait_for_heartbeats() {
 
 #[test]
 fn invalid_entries_are_ignored() {
-    let invalid = [json!(null), json!(-1), json!("x"), json!([1]), json!({"": {"": 1}, "x": 5})];
+    let invalid = [
+        json!(null),
+        json!(-1),
+        json!("x"),
+        json!([1]),
+        json!({"": {"": 1}, "x": 5}),
+    ];
     for path in [
         "Plan/DBServers",
         "Plan/Coordinators",
@@ -360,9 +397,7 @@ fn invalid_entries_are_ignored() {
         for _ in 0..3 {
             agency.round();
         }
-        let status = |agency: &TestAgency, id| {
-            agency.get(&paths::health(id)).map(|r: Json| r["Status"].clone())
-        };
+        let status = |agency: &TestAgency, id| agency.get(&paths::health(id)).map(|r: Json| r["Status"].clone());
         assert_eq!(status(&agency, "PRMR-a"), Some(json!("FAILED")));
         assert_eq!(status(&agency, "odd"), Some(json!("FAILED")));
     }

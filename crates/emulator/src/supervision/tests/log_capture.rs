@@ -25,5 +25,8 @@ pub(in crate::supervision) fn logged_lines(text: &str, run: impl FnOnce()) -> us
     let subscriber = tracing_subscriber::fmt().with_writer(move || writer.clone()).finish();
     tracing::subscriber::with_default(subscriber, run);
     let lines = captured.0.lock().unwrap();
-    String::from_utf8_lossy(&lines).lines().filter(|line| line.contains(text)).count()
+    String::from_utf8_lossy(&lines)
+        .lines()
+        .filter(|line| line.contains(text))
+        .count()
 }

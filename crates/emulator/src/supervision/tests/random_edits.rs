@@ -68,7 +68,10 @@ impl Walk {
             json!({"id": "7", "name": "c7", "replicationFactor": 2, "distributeShardsLike": "5",
                 "shards": {"s71": ["PRMR-a", "PRMR-b"], "s72": ["PRMR-b", "PRMR-c"]}}),
         );
-        agency.set("/arango/Plan/Analyzers/d", json!({"revision": 0, "buildingRevision": 0}));
+        agency.set(
+            "/arango/Plan/Analyzers/d",
+            json!({"revision": 0, "buildingRevision": 0}),
+        );
         let mut walk = Self {
             cluster,
             servers,
@@ -117,8 +120,7 @@ impl Walk {
                 for (shard, servers) in plan["shards"].as_object().into_iter().flatten() {
                     let servers = servers.as_array().cloned().unwrap_or_default();
                     let servers: Vec<&str> = servers.iter().filter_map(Json::as_str).collect();
-                    if shard.is_empty() || servers.first().is_none_or(|leader| !is_running(leader))
-                    {
+                    if shard.is_empty() || servers.first().is_none_or(|leader| !is_running(leader)) {
                         continue;
                     }
                     let servers: Vec<_> = servers.into_iter().filter(|id| is_running(id)).collect();
@@ -158,9 +160,10 @@ impl Walk {
             let mut path = format!("/arango/{}", roots.choose(&mut self.random).unwrap());
             let mut depth = 1;
             loop {
-                let children: Vec<String> =
-                    tree.children(&path).map(|(k, _)| k.to_owned()).collect();
-                let Some(child) = children.choose(&mut self.random) else { break };
+                let children: Vec<String> = tree.children(&path).map(|(k, _)| k.to_owned()).collect();
+                let Some(child) = children.choose(&mut self.random) else {
+                    break;
+                };
                 path = format!("{path}/{child}");
                 depth += 1;
                 if depth > min_depth && self.random.random_range(0..6) == 0 {
@@ -287,7 +290,9 @@ impl Walk {
         job["jobId"] = json!(self.next_job.to_string());
         job["creator"] = json!("x");
         self.history.push(job.to_string());
-        self.cluster.agency.set(&format!("/arango/Target/ToDo/{}", self.next_job), job);
+        self.cluster
+            .agency
+            .set(&format!("/arango/Target/ToDo/{}", self.next_job), job);
     }
 
     fn write_entry(&mut self) {
@@ -305,9 +310,18 @@ impl Walk {
         let mut index = gone.clone();
         index["id"] = json!("77");
         let (path, value) = match self.random.random_range(0..11) {
-            0 => ("/arango/Target/NumberOfDBServers", json!(self.random.random_range(1..5))),
-            1 => ("/arango/Plan/Collections/_system/5", with("/arango/Plan/Collections/_system/5")),
-            2 => ("/arango/Target/Collections/d/20", with("/arango/Target/Collections/d/20")),
+            0 => (
+                "/arango/Target/NumberOfDBServers",
+                json!(self.random.random_range(1..5)),
+            ),
+            1 => (
+                "/arango/Plan/Collections/_system/5",
+                with("/arango/Plan/Collections/_system/5"),
+            ),
+            2 => (
+                "/arango/Target/Collections/d/20",
+                with("/arango/Target/Collections/d/20"),
+            ),
             3 => ("/arango/Target/Collections/d/21/indexes", json!([index])),
             4 => ("/arango/Plan/Collections/_system/6/indexes", json!([index])),
             5 => ("/arango/Plan/Databases/e", gone.clone()),
@@ -333,7 +347,10 @@ impl Walk {
                 json!({"revision": 1, "buildingRevision": 2,
                 "coordinator": "CRDN-a", "coordinatorRebootId": reboot_id}),
             ),
-            _ => ("/arango/Current/Collections/_system/99/s991", json!({"servers": ["PRMR-z"]})),
+            _ => (
+                "/arango/Current/Collections/_system/99/s991",
+                json!({"servers": ["PRMR-z"]}),
+            ),
         };
         self.history.push(format!("{path} = {value}"));
         self.cluster.agency.set(path, value);

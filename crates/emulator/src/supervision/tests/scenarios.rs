@@ -53,7 +53,10 @@ impl Cluster {
             }
             self.run(0.5);
         }
-        panic!("{description}: {:#}", self.base.agency.get("/arango").unwrap_or_default());
+        panic!(
+            "{description}: {:#}",
+            self.base.agency.get("/arango").unwrap_or_default()
+        );
     }
 
     fn suspend(&mut self, id: &str) {
@@ -72,7 +75,9 @@ impl Cluster {
     }
 
     fn term(&self, log: u64) -> u64 {
-        self.get("Plan", log)["currentTerm"]["term"].as_u64().unwrap_or_default()
+        self.get("Plan", log)["currentTerm"]["term"]
+            .as_u64()
+            .unwrap_or_default()
     }
 
     fn leader(&self, log: u64) -> String {
@@ -94,7 +99,9 @@ impl Cluster {
             "Plan" => &log["participantsConfig"]["participants"],
             _ => &log["participants"],
         };
-        map.as_object().map(|map| map.keys().cloned().collect()).unwrap_or_default()
+        map.as_object()
+            .map(|map| map.keys().cloned().collect())
+            .unwrap_or_default()
     }
 
     fn create_job(&mut self, id: &str, job: Json) {
@@ -140,9 +147,15 @@ fn s25_a_suspended_leader_is_replaced_in_the_round_that_detects_the_failure() {
     // S27
     cluster.resume(&leader);
     cluster.run(5.0);
-    assert_eq!((cluster.base.status(&leader), cluster.term(7)), ("GOOD".to_owned(), term + 2));
+    assert_eq!(
+        (cluster.base.status(&leader), cluster.term(7)),
+        ("GOOD".to_owned(), term + 2)
+    );
     let status = &cluster.get("Current", 7)["localStatus"][&leader];
-    assert_eq!((&status["state"], &status["rebootId"]), (&json!("ServiceOperational"), &json!(2)));
+    assert_eq!(
+        (&status["state"], &status["rebootId"]),
+        (&json!("ServiceOperational"), &json!(2))
+    );
 }
 
 #[test]
@@ -219,7 +232,10 @@ fn s46_a_server_is_cleaned_out_of_all_logs() {
     assert_eq!(cluster.participants("Target", 7), ["PRMR-b", "PRMR-c"]);
     assert_eq!(cluster.participants("Plan", 7), ["PRMR-b", "PRMR-c"]);
     assert_ne!(cluster.leader(7), "PRMR-a");
-    assert_eq!(cluster.base.agency.get("/arango/Target/CleanedServers"), Some(json!(["PRMR-a"])));
+    assert_eq!(
+        cluster.base.agency.get("/arango/Target/CleanedServers"),
+        Some(json!(["PRMR-a"]))
+    );
 }
 
 #[test]

@@ -45,7 +45,10 @@ struct ConnectionMap(BTreeMap<u64, ConnectionState>);
 
 impl ConnectionMap {
     fn count(&self, kind: ConnectionKind) -> usize {
-        self.0.values().filter(|c| c.kind == kind && !c.closing.is_cancelled()).count()
+        self.0
+            .values()
+            .filter(|c| c.kind == kind && !c.closing.is_cancelled())
+            .count()
     }
 
     /// Closes the matching connection with the longest inactivity; false if there is none.
@@ -67,7 +70,11 @@ pub(super) struct ConnectionLimiter {
 
 impl ConnectionLimiter {
     pub(super) fn new(limits: ServerLimits, shutdown: CancellationToken) -> Arc<Self> {
-        Arc::new(Self { limits, shutdown, connections: Mutex::default() })
+        Arc::new(Self {
+            limits,
+            shutdown,
+            connections: Mutex::default(),
+        })
     }
 
     /// Registers a new connection; closes another one if necessary.
@@ -93,12 +100,15 @@ impl ConnectionLimiter {
             closing: closing.clone(),
         };
         connections.0.insert(id, state);
-        Arc::new(TrackedConnection { id, closing, limiter: self.clone() })
+        Arc::new(TrackedConnection {
+            id,
+            closing,
+            limiter: self.clone(),
+        })
     }
 
     fn has_room_for_client(&self, connections: &ConnectionMap) -> bool {
-        connections.count(ConnectionKind::Client) < self.limits.max_clients
-            || self.close_client(connections)
+        connections.count(ConnectionKind::Client) < self.limits.max_clients || self.close_client(connections)
     }
 
     /// Idle connections may be those of an agent whose machine crashed: they stay open.
@@ -111,13 +121,11 @@ impl ConnectionLimiter {
     fn close_client(&self, connections: &ConnectionMap) -> bool {
         // a new connection has a moment to send its first request
         let is_unauthenticated = |c: &ConnectionState| {
-            !c.is_authenticated
-                && (!c.is_idle() || c.last_activity.elapsed() > super::UNAUTHENTICATED_TIMEOUT)
+            !c.is_authenticated && (!c.is_idle() || c.last_activity.elapsed() > super::UNAUTHENTICATED_TIMEOUT)
         };
         // a body may take its time, but not while others wait for the connection
         let is_stalled = |c: &ConnectionState| {
-            c.active_requests == c.incomplete_bodies
-                && c.last_activity.elapsed() > self.limits.stall_timeout
+            c.active_requests == c.incomplete_bodies && c.last_activity.elapsed() > self.limits.stall_timeout
         };
         connections.close_one(ConnectionKind::Client, is_unauthenticated)
             || connections.close_one(ConnectionKind::Client, ConnectionState::is_idle)
@@ -149,9 +157,7 @@ impl TrackedConnection {
         let kind = match current {
             ConnectionKind::Peer => current,
             _ if is_peer && limiter.has_room_for_peer(&connections) => ConnectionKind::Peer,
-            ConnectionKind::Pending if limiter.has_room_for_client(&connections) => {
-                ConnectionKind::Client
-            }
+            ConnectionKind::Pending if limiter.has_room_for_client(&connections) => ConnectionKind::Client,
             _ => current,
         };
         let is_rejected = kind == ConnectionKind::Pending;
@@ -165,7 +171,10 @@ impl TrackedConnection {
                 state.closing.cancel();
             }
         }
-        ActiveRequest { is_rejected, connection: self.clone() }
+        ActiveRequest {
+            is_rejected,
+            connection: self.clone(),
+        }
     }
 
     /// Requests begun so far, and whether one is active.
@@ -201,7 +210,11 @@ impl TrackedConnection {
     }
 
     fn with<T: Default>(&self, access: impl FnOnce(&mut ConnectionState) -> T) -> T {
-        lock(&self.limiter.connections).0.get_mut(&self.id).map(access).unwrap_or_default()
+        lock(&self.limiter.connections)
+            .0
+            .get_mut(&self.id)
+            .map(access)
+            .unwrap_or_default()
     }
 }
 

@@ -23,9 +23,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::async_jobs::ASYNC_HEADER;
 use super::statistics::ServerStatistics;
-use super::{
-    ApiError, BoxFuture, ServerCertificate, ServerLimits, TlsHandshakes, response, to_url,
-};
+use super::{ApiError, BoxFuture, ServerCertificate, ServerLimits, TlsHandshakes, response, to_url};
 use crate::environment::{Delivery, Executor, deliver};
 use crate::tasks::BackgroundTasks;
 use connection_limits::ConnectionLimiter;
@@ -54,8 +52,7 @@ const UNAUTHENTICATED_TIMEOUT: Duration = Duration::from_secs(1);
 const MAX_HEAD_BYTES: usize = 64 << 10;
 
 /// Handles all requests of a listener.
-pub(crate) type RequestHandler =
-    Box<dyn Fn(Request<Body>) -> BoxFuture<'static, Response> + Send + Sync>;
+pub(crate) type RequestHandler = Box<dyn Fn(Request<Body>) -> BoxFuture<'static, Response> + Send + Sync>;
 
 /// Creates a [`RequestHandler`] that calls `respond` with `server`.
 pub(crate) fn handler<S: Send + Sync + 'static, F: Future<Output = Response> + Send + 'static>(
@@ -115,7 +112,10 @@ impl Drop for OwnedListener {
 
 /// Serves `listener` until the shutdown, then ends all connections.
 pub(crate) async fn run(listener: Listener, config: ListenerConfig, shutdown: CancellationToken) {
-    let connections = BackgroundTasks { shutdown, ..BackgroundTasks::default() };
+    let connections = BackgroundTasks {
+        shutdown,
+        ..BackgroundTasks::default()
+    };
     match listener {
         Listener::Tcp(listener) => accept(&OwnedListener(listener).0, config, &connections).await,
         Listener::Simulated(requests) => receive(requests, config, &connections).await,
@@ -124,20 +124,15 @@ pub(crate) async fn run(listener: Listener, config: ListenerConfig, shutdown: Ca
 }
 
 /// Serves the requests of a simulation until the shutdown.
-async fn receive(
-    mut requests: mpsc::Receiver<Delivery>,
-    config: ListenerConfig,
-    tasks: &BackgroundTasks,
-) {
+async fn receive(mut requests: mpsc::Receiver<Delivery>, config: ListenerConfig, tasks: &BackgroundTasks) {
     let config = Arc::new(config);
-    while let Some(Some((request, client))) =
-        tasks.shutdown.run_until_cancelled(requests.recv()).await
-    {
+    while let Some(Some((request, client))) = tasks.shutdown.run_until_cancelled(requests.recv()).await {
         let config = Arc::clone(&config);
         tasks.spawn_graceful(async move {
-            let responding =
-                respond(&config, request.map(Body::from), |request| (config.handler)(request));
-            let Some(response) = deliver(responding).await else { return };
+            let responding = respond(&config, request.map(Body::from), |request| (config.handler)(request));
+            let Some(response) = deliver(responding).await else {
+                return;
+            };
             let (head, body) = response.into_parts();
             if let Ok(body) = axum::body::to_bytes(body, usize::MAX).await {
                 // the client may have given up
@@ -148,11 +143,7 @@ async fn receive(
 }
 
 /// Serves `listener` until the shutdown.
-pub(crate) async fn accept(
-    listener: &TcpListener,
-    config: ListenerConfig,
-    connections: &BackgroundTasks,
-) {
+pub(crate) async fn accept(listener: &TcpListener, config: ListenerConfig, connections: &BackgroundTasks) {
     let limiter = ConnectionLimiter::new(config.limits.clone(), connections.shutdown.clone());
     let mut handshakes = config.certificate.as_ref().map(TlsHandshakes::new);
     let config = Arc::new(config);
@@ -222,11 +213,7 @@ fn http_protocol() -> auto::Builder<Executor> {
     protocol
 }
 
-async fn serve(
-    stream: impl ClientStream,
-    connection: Arc<TrackedConnection>,
-    config: Arc<ListenerConfig>,
-) {
+async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, config: Arc<ListenerConfig>) {
     let _open = config.statistics.open_connection();
     let transport = TokioIo::new(TimeoutStream::new(stream, connection.clone(), &config.limits));
     let protocol = http_protocol();
@@ -275,17 +262,16 @@ async fn respond_on_connection(
 
     let handle = |request| -> BoxFuture<'static, Response> {
         if active.is_rejected {
-            return Box::pin(std::future::ready(response::reject(
-                request,
-                ApiError::TooManyClients,
-            )));
+            return Box::pin(std::future::ready(response::reject(request, ApiError::TooManyClients)));
         }
         (config.handler)(request)
     };
     let mut response = respond(config, Request::from_parts(head, body), handle).await;
 
     if version < Version::HTTP_2 && connection.has_unread_body() {
-        response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+        response
+            .headers_mut()
+            .insert(header::CONNECTION, HeaderValue::from_static("close"));
     }
     response
 }

@@ -44,16 +44,16 @@ pub(super) struct LimitedBody {
 }
 
 impl LimitedBody {
-    pub(super) fn new(
-        body: Incoming,
-        connection: &Arc<TrackedConnection>,
-        limits: &ServerLimits,
-    ) -> Self {
+    pub(super) fn new(body: Incoming, connection: &Arc<TrackedConnection>, limits: &ServerLimits) -> Self {
         let connection = (!body.is_end_stream()).then(|| Arc::clone(connection));
         if let Some(connection) = &connection {
             connection.begin_body();
         }
-        Self { body, timeout: StallTimeout::new(limits), connection }
+        Self {
+            body,
+            timeout: StallTimeout::new(limits),
+            connection,
+        }
     }
 
     fn end(&mut self, is_complete: bool) {
@@ -73,10 +73,7 @@ impl Body for LimitedBody {
     type Data = Bytes;
     type Error = BodyError;
 
-    fn poll_frame(
-        self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
+    fn poll_frame(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
         let this = self.get_mut();
         let Poll::Ready(frame) = Pin::new(&mut this.body).poll_frame(context) else {
             ready!(this.timeout.poll_expired(context));
@@ -85,7 +82,10 @@ impl Body for LimitedBody {
         if let Some(Ok(frame)) = &frame {
             this.timeout.transferred(frame.data_ref().map_or(0, Bytes::len));
         }
-        if frame.as_ref().is_none_or(|frame| frame.is_ok() && this.body.is_end_stream()) {
+        if frame
+            .as_ref()
+            .is_none_or(|frame| frame.is_ok() && this.body.is_end_stream())
+        {
             this.end(true);
         }
         Poll::Ready(frame.map(|frame| frame.map_err(BodyError::Connection)))
@@ -143,7 +143,10 @@ impl StallTimeout {
     /// Called while no byte can be transferred; ready after the deadline.
     pub(super) fn poll_expired(&mut self, context: &mut Context<'_>) -> Poll<()> {
         let deadline = self.deadline(Instant::now());
-        self.timer.get_or_insert_with(|| Box::pin(sleep_until(deadline))).as_mut().poll(context)
+        self.timer
+            .get_or_insert_with(|| Box::pin(sleep_until(deadline)))
+            .as_mut()
+            .poll(context)
     }
 }
 
@@ -195,11 +198,7 @@ impl<S: ClientStream> Drop for TimeoutStream<S> {
 }
 
 impl<S: ClientStream> TimeoutStream<S> {
-    pub(super) fn new(
-        stream: S,
-        connection: Arc<TrackedConnection>,
-        limits: &ServerLimits,
-    ) -> Self {
+    pub(super) fn new(stream: S, connection: Arc<TrackedConnection>, limits: &ServerLimits) -> Self {
         Self {
             stream,
             connection,
@@ -239,11 +238,7 @@ impl<S: ClientStream> TimeoutStream<S> {
     }
 
     /// Applies the write timeout to the result of a write.
-    fn written(
-        &mut self,
-        context: &mut Context<'_>,
-        written: Poll<io::Result<usize>>,
-    ) -> Poll<io::Result<usize>> {
+    fn written(&mut self, context: &mut Context<'_>, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
         if let Poll::Ready(Ok(bytes)) = written {
             self.write_timeout.transferred(bytes);
         }
@@ -280,11 +275,7 @@ fn timeout(message: &'static str) -> io::Error {
 }
 
 impl<S: ClientStream> AsyncRead for TimeoutStream<S> {
-    fn poll_read(
-        self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
+    fn poll_read(self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
         let before = buffer.filled().len();
         if Pin::new(&mut this.stream).poll_read(context, buffer)?.is_ready() {
@@ -299,11 +290,7 @@ impl<S: ClientStream> AsyncRead for TimeoutStream<S> {
 }
 
 impl<S: ClientStream> AsyncWrite for TimeoutStream<S> {
-    fn poll_write(
-        self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
+    fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
         let written = Pin::new(&mut this.stream).poll_write(context, bytes);
         this.written(context, written)

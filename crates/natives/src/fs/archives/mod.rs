@@ -14,9 +14,7 @@ pub(crate) mod unpack;
 fn zip_error(action: &str, path: &Path, error: ZipError) -> NativeError {
     match error {
         ZipError::Io(error) => bad_content(action, path, error),
-        ZipError::InvalidPassword => {
-            fs_error("wrong_password", 4, action, path, "the password is wrong")
-        }
+        ZipError::InvalidPassword => fs_error("wrong_password", 4, action, path, "the password is wrong"),
         other => fs_error("bad_archive", 4, action, path, &other.to_string()),
     }
 }

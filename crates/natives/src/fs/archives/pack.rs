@@ -37,15 +37,15 @@ fn add(
         .unix_permissions(metadata.permissions().mode() & 0o777)
         .large_file(metadata.len() >= ZIP64_THRESHOLD);
     if metadata.is_dir() {
-        return writer.add_directory(name, options).map_err(|error| write_error(archive, error));
+        return writer
+            .add_directory(name, options)
+            .map_err(|error| write_error(archive, error));
     }
     if !metadata.is_file() {
         return Err(fs_error("not_file", 10, PACKING, path, "not a regular file"));
     }
     match password {
-        Some(password) => {
-            writer.start_file(name, options.with_aes_encryption(AesMode::Aes256, password))
-        }
+        Some(password) => writer.start_file(name, options.with_aes_encryption(AesMode::Aes256, password)),
         None => writer.start_file(name, options),
     }
     .map_err(|error| write_error(archive, error))?;
@@ -71,7 +71,10 @@ struct ArchiveOutput<'f> {
 
 impl<'f> ArchiveOutput<'f> {
     fn new(file: &'f mut File) -> Self {
-        Self { file: BufWriter::with_capacity(64 * 1024, file), has_failed: false }
+        Self {
+            file: BufWriter::with_capacity(64 * 1024, file),
+            has_failed: false,
+        }
     }
 
     fn unless_failed<T>(
@@ -83,8 +86,9 @@ impl<'f> ArchiveOutput<'f> {
             return Ok(default);
         }
         let result = operation(&mut self.file);
-        self.has_failed =
-            result.as_ref().is_err_and(|error| error.kind() != ErrorKind::Interrupted);
+        self.has_failed = result
+            .as_ref()
+            .is_err_and(|error| error.kind() != ErrorKind::Interrupted);
         result
     }
 
@@ -130,13 +134,7 @@ pub(crate) mod natives {
     /// fs::unzip(fixture_dir + "/a.zip", fixture_dir + "/out", #{ password: "secret" });
     /// assert_eq(fs::read(fixture_dir + "/out/e/x"), "1");
     /// ```
-    fn zip(
-        run: &Run,
-        archive: &str,
-        base_dir: &str,
-        names: Array,
-        password: Option<&str>,
-    ) -> Result<()> {
+    fn zip(run: &Run, archive: &str, base_dir: &str, names: Array, password: Option<&str>) -> Result<()> {
         ensure!(
             !archive.is_empty() && password != Some(""),
             "neither archive nor password may be empty"
@@ -155,7 +153,10 @@ pub(crate) mod natives {
             let name = string(&name, "a name")?;
             let relative = paths::natives::safe_join("", &name)?;
             let relative = relative.trim_end_matches('/');
-            ensure!(!matches!(relative, "" | "."), "'{name}' is not a path below the directory");
+            ensure!(
+                !matches!(relative, "" | "."),
+                "'{name}' is not a path below the directory"
+            );
             let path = resolve(run, &format!("{base_dir}/{relative}"))?;
             add(run, &mut writer, target, relative, &path, password)?;
         }

@@ -37,12 +37,7 @@ struct ArchiveMember {
 ///
 /// # Errors
 /// A member may not be unpacked.
-fn members(
-    run: &Run,
-    archive: &mut Archive<'_>,
-    source: &Path,
-    flatten: bool,
-) -> Result<Vec<ArchiveMember>> {
+fn members(run: &Run, archive: &mut Archive<'_>, source: &Path, flatten: bool) -> Result<Vec<ArchiveMember>> {
     let failed = |error| zip_error(UNPACKING, source, error);
     if archive.has_overlapping_entries().map_err(failed)? {
         return Err(fs_error("bad_archive", 4, UNPACKING, source, "files in it overlap"));
@@ -54,8 +49,7 @@ fn members(
         let name = entry.name().map_err(failed)?.into_owned();
         let rejected = |reason: &str| {
             let message = format!("'{name}' in it {reason}");
-            fs_error("outside_base", 10, UNPACKING, source, &message)
-                .with_context("member", name.clone())
+            fs_error("outside_base", 10, UNPACKING, source, &message).with_context("member", name.clone())
         };
         let file_type = entry.unix_mode().unwrap_or(0) & FILE_TYPE_MASK;
         if entry.is_symlink() || !ALLOWED_FILE_TYPES.contains(&file_type) {
@@ -70,7 +64,11 @@ fn members(
         if path == "." || (flatten && is_directory) {
             continue;
         }
-        let path = if flatten { path.rsplit('/').next().unwrap_or(path) } else { path };
+        let path = if flatten {
+            path.rsplit('/').next().unwrap_or(path)
+        } else {
+            path
+        };
         members.push(ArchiveMember {
             index,
             path: path.to_owned(),
@@ -185,8 +183,7 @@ pub(crate) mod natives {
     /// ```
     #[options("flatten", "overwrite", "password")]
     fn unzip(run: &Run, archive: &str, out_dir: &str, options: CallOptions) -> Result<()> {
-        let (flatten, overwrite) =
-            (options.bool("flatten", false)?, options.bool("overwrite", false)?);
+        let (flatten, overwrite) = (options.bool("flatten", false)?, options.bool("overwrite", false)?);
         let password = options.string("password")?;
         if out_dir.is_empty() {
             // joined with a member it would become the root directory
@@ -199,11 +196,16 @@ pub(crate) mod natives {
             return Err(fs_error("not_file", 10, UNPACKING, source, "not a regular file"));
         }
         let reader = BufReader::with_capacity(64 * 1024, DeadlineReader::new(file, &run.deadline));
-        let mut archive =
-            ZipArchive::new(reader).map_err(|error| zip_error(UNPACKING, source, error))?;
+        let mut archive = ZipArchive::new(reader).map_err(|error| zip_error(UNPACKING, source, error))?;
         let members = members(run, &mut archive, source, flatten)?;
         if password.is_none() && members.iter().any(|member| member.is_encrypted) {
-            return Err(fs_error("wrong_password", 4, UNPACKING, source, "a password is required"));
+            return Err(fs_error(
+                "wrong_password",
+                4,
+                UNPACKING,
+                source,
+                "a password is required",
+            ));
         }
         check_free_space(&members, target)?;
         let mut paths = HashSet::new();
@@ -214,7 +216,9 @@ pub(crate) mod natives {
                 return Err(exists(UNPACKING, &path));
             }
         }
-        target.create_dir_all().map_err(io_error("creating directory", target))?;
+        target
+            .create_dir_all()
+            .map_err(io_error("creating directory", target))?;
         for member in &members {
             run.deadline.check_run()?;
             let path = &resolve(run, &format!("{out_dir}/{}", member.path))?;

@@ -8,7 +8,10 @@ use crate::syntax::{DeclKind, Name, Pattern, Span, Stmt, StmtKind};
 
 impl<'a> Walker<'a> {
     pub(super) fn open(&mut self, span: Span) {
-        self.blocks.push(Block { names: HashMap::new(), span });
+        self.blocks.push(Block {
+            names: HashMap::new(),
+            span,
+        });
         self.block = span;
     }
 
@@ -81,21 +84,31 @@ impl<'a> Walker<'a> {
                 }
                 self.hoist_var(body, body.span);
             }
-            StmtKind::While { body, .. } | StmtKind::DoWhile { body, .. } => {
-                self.hoist_var(body, body.span)
-            }
+            StmtKind::While { body, .. } | StmtKind::DoWhile { body, .. } => self.hoist_var(body, body.span),
             StmtKind::Labeled(_, body) => self.hoist_var(body, block),
             StmtKind::Switch { cases, .. } => {
                 for inner in cases.iter().flat_map(|case| &case.body) {
                     self.hoist_var(inner, stmt.span);
                 }
             }
-            StmtKind::Try { body, handler, finalizer, body_span, finalizer_span } => {
+            StmtKind::Try {
+                body,
+                handler,
+                finalizer,
+                body_span,
+                finalizer_span,
+            } => {
                 body.iter().for_each(|inner| self.hoist_var(inner, *body_span));
                 if let Some(handler) = handler {
-                    handler.body.iter().for_each(|inner| self.hoist_var(inner, handler.span));
+                    handler
+                        .body
+                        .iter()
+                        .for_each(|inner| self.hoist_var(inner, handler.span));
                 }
-                finalizer.iter().flatten().for_each(|inner| self.hoist_var(inner, *finalizer_span));
+                finalizer
+                    .iter()
+                    .flatten()
+                    .for_each(|inner| self.hoist_var(inner, *finalizer_span));
             }
             StmtKind::Block(body) => body.iter().for_each(|inner| self.hoist_var(inner, stmt.span)),
             _ => {}

@@ -4,13 +4,10 @@ mod declarations;
 
 use std::collections::HashMap;
 
-use super::{
-    BindingId, BindingKind, FILE, FunctionId, FunctionInfo, Parent, Reference, Scopes, Source,
-    address,
-};
+use super::{BindingId, BindingKind, FILE, FunctionId, FunctionInfo, Parent, Reference, Scopes, Source, address};
 use crate::syntax::{
-    Body, Class, DeclKind, Declarator, Expr, ExprKind, Function, Key, MemberKind, Part, Pattern,
-    Program, Property, Span, Stmt, StmtKind,
+    Body, Class, DeclKind, Declarator, Expr, ExprKind, Function, Key, MemberKind, Part, Pattern, Program, Property,
+    Span, Stmt, StmtKind,
 };
 
 pub(super) fn build(program: &Program) -> Scopes<'_> {
@@ -36,8 +33,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
         let binding = &mut scopes.bindings[id];
         // a `var` is undefined until its declaration has run
         let is_early = |reference: &Reference<'_>| {
-            !binding.block.contains(reference.at)
-                || reference.function == binding.function && reference.at < binding.at
+            !binding.block.contains(reference.at) || reference.function == binding.function && reference.at < binding.at
         };
         if binding.kind == BindingKind::Var && binding.references.iter().any(is_early) {
             binding.sources.push(Source::Uninitialized);
@@ -64,16 +60,27 @@ struct Walker<'a> {
 
 impl<'a> Walker<'a> {
     fn reference(&mut self, name: &str, at: usize, expr: Option<&'a Expr>) -> Option<BindingId> {
-        let found = self.blocks.iter().rev().find_map(|block| block.names.get(name)).copied();
+        let found = self
+            .blocks
+            .iter()
+            .rev()
+            .find_map(|block| block.names.get(name))
+            .copied();
         let Some(id) = found else {
-            let reference = Reference { at, function: self.function, expr };
+            let reference = Reference {
+                at,
+                function: self.function,
+                expr,
+            };
             self.scopes.globals.entry(name.to_owned()).or_default().push(reference);
             return None;
         };
         self.scopes.by_offset.insert(at, id);
         let function = self.function;
         let owner = self.scopes.bindings[id].function;
-        self.scopes.bindings[id].references.push(Reference { at, function, expr });
+        self.scopes.bindings[id]
+            .references
+            .push(Reference { at, function, expr });
         let mut inner = function;
         while inner != owner && inner != FILE {
             self.scopes.functions[inner].free.insert(id);
@@ -92,13 +99,7 @@ impl<'a> Walker<'a> {
     }
 
     /// `keys` lead to the value in the destructured one; `None` if they are unknown.
-    fn bind_part(
-        &mut self,
-        pattern: &'a Pattern,
-        source: Source<'a>,
-        keys: Option<&[String]>,
-        declares: bool,
-    ) {
+    fn bind_part(&mut self, pattern: &'a Pattern, source: Source<'a>, keys: Option<&[String]>, declares: bool) {
         match pattern {
             Pattern::Name(name) => {
                 let id = match declares {
@@ -118,8 +119,7 @@ impl<'a> Walker<'a> {
             Pattern::Default(inner, default) => {
                 self.expr(default, Parent::Other);
                 // the types know the default of a parameter, but no other
-                let keys =
-                    keys.filter(|keys| keys.is_empty() && matches!(source, Source::Argument(..)));
+                let keys = keys.filter(|keys| keys.is_empty() && matches!(source, Source::Argument(..)));
                 self.bind_part(inner, source, keys, declares);
             }
             Pattern::Object { entries, rest, .. } => {
@@ -133,7 +133,8 @@ impl<'a> Walker<'a> {
                     };
                     self.bind_part(&entry.value, source, keys.as_deref(), declares);
                 }
-                rest.iter().for_each(|rest| self.bind_part(rest, source, None, declares));
+                rest.iter()
+                    .for_each(|rest| self.bind_part(rest, source, None, declares));
             }
             Pattern::Array { items, rest, .. } => {
                 for (at, item) in items.iter().enumerate() {
@@ -141,7 +142,8 @@ impl<'a> Walker<'a> {
                     item.iter()
                         .for_each(|item| self.bind_part(item, source, keys.as_deref(), declares));
                 }
-                rest.iter().for_each(|rest| self.bind_part(rest, source, None, declares));
+                rest.iter()
+                    .for_each(|rest| self.bind_part(rest, source, None, declares));
             }
             Pattern::Target(target) => self.expr(target, Parent::Target),
         }
@@ -191,7 +193,12 @@ impl<'a> Walker<'a> {
                     self.stmt(otherwise);
                 }
             }
-            StmtKind::For { init, test, update, body } => {
+            StmtKind::For {
+                init,
+                test,
+                update,
+                body,
+            } => {
                 self.open(stmt.span);
                 if let Some(init) = init {
                     self.hoist_block(std::slice::from_ref(init));
@@ -203,7 +210,13 @@ impl<'a> Walker<'a> {
                 self.stmt(body);
                 self.close();
             }
-            StmtKind::ForEach { of, kind, left, right, body } => {
+            StmtKind::ForEach {
+                of,
+                kind,
+                left,
+                right,
+                body,
+            } => {
                 self.expr(right, here);
                 self.open(stmt.span);
                 if kind.is_some_and(|kind| kind != DeclKind::Var) {
@@ -234,7 +247,13 @@ impl<'a> Walker<'a> {
                 }
                 self.close();
             }
-            StmtKind::Try { body, handler, finalizer, body_span, finalizer_span } => {
+            StmtKind::Try {
+                body,
+                handler,
+                finalizer,
+                body_span,
+                finalizer_span,
+            } => {
                 self.block_of(body, *body_span);
                 if let Some(handler) = handler {
                     self.open(handler.span);
@@ -254,10 +273,7 @@ impl<'a> Walker<'a> {
             }
             StmtKind::Labeled(_, body) => self.stmt(body),
             StmtKind::Block(body) => self.block_of(body, stmt.span),
-            StmtKind::Break(_)
-            | StmtKind::Continue(_)
-            | StmtKind::Empty
-            | StmtKind::Unsupported(_) => {}
+            StmtKind::Break(_) | StmtKind::Continue(_) | StmtKind::Empty | StmtKind::Unsupported(_) => {}
         }
     }
 
@@ -348,7 +364,10 @@ impl<'a> Walker<'a> {
     fn this(&mut self) {
         let mut id = self.function;
         self.scopes.functions[id].uses_this = true;
-        while self.scopes.functions[id].function.is_some_and(|function| function.arrow) {
+        while self.scopes.functions[id]
+            .function
+            .is_some_and(|function| function.arrow)
+        {
             id = self.scopes.functions[id].parent;
             self.scopes.functions[id].uses_this = true;
         }
@@ -365,7 +384,9 @@ impl<'a> Walker<'a> {
             ExprKind::Name(name) => {
                 if name == "arguments" {
                     let mut id = self.function;
-                    while self.scopes.functions[id].function.is_some_and(|function| function.arrow)
+                    while self.scopes.functions[id]
+                        .function
+                        .is_some_and(|function| function.arrow)
                     {
                         id = self.scopes.functions[id].parent;
                     }
@@ -401,9 +422,10 @@ impl<'a> Walker<'a> {
             ExprKind::Function(function) => {
                 let id = self.scopes.functions.len();
                 let variable = match parent {
-                    Parent::Declarator(Declarator { pattern: Pattern::Name(name), .. }) => {
-                        self.scopes.binding_at(name.span.start)
-                    }
+                    Parent::Declarator(Declarator {
+                        pattern: Pattern::Name(name),
+                        ..
+                    }) => self.scopes.binding_at(name.span.start),
                     _ => None,
                 };
                 self.function(function, variable);
@@ -427,7 +449,11 @@ impl<'a> Walker<'a> {
                     self.source(id, Source::Compound("-", None));
                 }
             }
-            ExprKind::Compound { operator, target, value } => {
+            ExprKind::Compound {
+                operator,
+                target,
+                value,
+            } => {
                 self.expr(target, here);
                 self.expr(value, here);
                 if let Some(id) = self.scopes.binding_of(target) {

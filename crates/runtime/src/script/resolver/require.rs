@@ -15,9 +15,7 @@ use crate::{EngineResult, NativeContext, NativeError, lock};
 pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Arc<File>> {
     let position = call.call_position();
     let at_call = |error: NativeError| error.into_engine_error(position);
-    let (Some(resolver), Some(caller)) =
-        (NativeContext::resolver_of(call), link::calling_file(call))
-    else {
+    let (Some(resolver), Some(caller)) = (NativeContext::resolver_of(call), link::calling_file(call)) else {
         return Err(at_call(NativeContext::missing()));
     };
     let source = resolver.locate_required(caller.name(), path).map_err(at_call)?;
@@ -47,19 +45,14 @@ impl Resolver {
     ///
     /// # Errors
     /// It is not found, or cannot be read.
-    pub fn read_required(
-        &self,
-        importer: &str,
-        path: &str,
-    ) -> Result<(String, String), NativeError> {
+    pub fn read_required(&self, importer: &str, path: &str) -> Result<(String, String), NativeError> {
         let module = self.locate_required(importer, path)?;
         let text = self.read(&module)?;
         Ok((module.name, text))
     }
 
     fn locate_required(&self, importer: &str, path: &str) -> Result<ModuleSource, NativeError> {
-        let is_missing =
-            |error: &NativeError| matches!(error.kind(), "import.not_found" | "import.not_needed");
+        let is_missing = |error: &NativeError| matches!(error.kind(), "import.not_found" | "import.not_needed");
         let error = match self.locate(Some(importer), path.strip_suffix(".js").unwrap_or(path)) {
             Err(error) if is_missing(&error) && !path.is_empty() => error,
             result => return result,

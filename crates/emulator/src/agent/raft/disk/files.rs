@@ -21,7 +21,11 @@ pub enum DataDirectoryError {
     Lock(#[from] LockError),
     /// A system call failed.
     #[error("cannot {action} {path}")]
-    Io { action: &'static str, path: PathBuf, source: io::Error },
+    Io {
+        action: &'static str,
+        path: PathBuf,
+        source: io::Error,
+    },
     /// A file has invalid contents.
     #[error(
         "{path} is damaged at byte {offset} ({reason}); restore the data directory from a backup, or \
@@ -39,7 +43,11 @@ pub enum DataDirectoryError {
     Format { path: PathBuf, found: u64, known: u64 },
     /// The directory belongs to another agent.
     #[error("{path} belongs to agent {found}, not to {expected}; choose another directory")]
-    OtherAgent { path: PathBuf, found: String, expected: String },
+    OtherAgent {
+        path: PathBuf,
+        found: String,
+        expected: String,
+    },
 }
 
 impl DataDirectoryError {
@@ -56,15 +64,16 @@ impl DataDirectoryError {
     }
 
     pub(super) fn damaged(path: &Path, offset: usize, reason: impl Into<String>) -> Self {
-        Self::Damaged { path: path.to_owned(), offset: offset as u64, reason: reason.into() }
+        Self::Damaged {
+            path: path.to_owned(),
+            offset: offset as u64,
+            reason: reason.into(),
+        }
     }
 }
 
 /// Converts an error of the operating system, for `map_err`.
-pub(super) fn io_error(
-    action: &'static str,
-    path: &Path,
-) -> impl FnOnce(io::Error) -> DataDirectoryError {
+pub(super) fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> DataDirectoryError {
     let path = path.to_owned();
     move |source| DataDirectoryError::Io { action, path, source }
 }
@@ -124,12 +133,17 @@ pub(super) fn read_checksummed<T: DeserializeOwned>(path: &Path) -> Result<Optio
         Err(e) => return Err(io_error("read", path)(e)),
     };
     let damaged = |reason: &str| DataDirectoryError::damaged(path, 0, reason);
-    let end = text.iter().position(|b| *b == b'\n').ok_or_else(|| damaged("too short"))?;
+    let end = text
+        .iter()
+        .position(|b| *b == b'\n')
+        .ok_or_else(|| damaged("too short"))?;
     let checksum = format!("\n{:08x}\n", crc32fast::hash(&text[..end]));
     if text[end..] != *checksum.as_bytes() {
         return Err(damaged("wrong checksum"));
     }
-    serde_json::from_slice(&text[..end]).map(Some).map_err(|e| damaged(&e.to_string()))
+    serde_json::from_slice(&text[..end])
+        .map(Some)
+        .map_err(|e| damaged(&e.to_string()))
 }
 
 /// As [`read_checksummed`], for a file that has to exist.
@@ -163,12 +177,7 @@ pub(super) fn file_header(magic: [u8; 8], fields: &[u8]) -> Vec<u8> {
 }
 
 /// Checks a header of [`file_header`] with `length` bytes, and returns its fields.
-pub(super) fn check_file_header<'a>(
-    path: &Path,
-    bytes: &'a [u8],
-    magic: [u8; 8],
-    length: usize,
-) -> Result<&'a [u8]> {
+pub(super) fn check_file_header<'a>(path: &Path, bytes: &'a [u8], magic: [u8; 8], length: usize) -> Result<&'a [u8]> {
     let damaged = |reason: &str| DataDirectoryError::damaged(path, 0, reason);
     let header = bytes.get(..length).ok_or_else(|| damaged("too short"))?;
     let (content, checksum) = header.split_at(length - 4);

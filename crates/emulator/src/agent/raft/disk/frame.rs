@@ -82,7 +82,10 @@ pub(super) fn read(bytes: &[u8]) -> FrameRead<'_> {
     if let Some(header) = header
         && let Some(payload) = header.payload(bytes)
     {
-        return FrameRead::Frame { number: header.number, payload };
+        return FrameRead::Frame {
+            number: header.number,
+            payload,
+        };
     }
     if bytes.chunks(ZEROS.len()).all(|block| ZEROS.starts_with(block)) {
         return FrameRead::End;
@@ -105,7 +108,9 @@ fn is_torn(bytes: &[u8], header: Option<FrameHeader>) -> bool {
     };
     // `None` if the segment ends within the frame
     written <= length
-        && bytes.get(..length).is_none_or(|frame| written < length || has_unwritten_sector(frame))
+        && bytes
+            .get(..length)
+            .is_none_or(|frame| written < length || has_unwritten_sector(frame))
 }
 
 /// Returns whether there are as many zeros in a row as in an unwritten sector.
@@ -155,10 +160,11 @@ pub(super) fn encode_record(frame: &mut Vec<u8>, record: &RaftLogRecord) -> serd
 }
 
 /// The records of a payload.
-pub(super) fn decode_records(
-    payload: &[u8],
-) -> impl Iterator<Item = serde_json::Result<RaftLogRecord>> {
-    payload.split(|b| *b == b'\n').filter(|line| !line.is_empty()).map(decode_any_depth)
+pub(super) fn decode_records(payload: &[u8]) -> impl Iterator<Item = serde_json::Result<RaftLogRecord>> {
+    payload
+        .split(|b| *b == b'\n')
+        .filter(|line| !line.is_empty())
+        .map(decode_any_depth)
 }
 
 #[cfg(test)]
@@ -180,7 +186,13 @@ mod tests {
     #[test]
     fn frames_come_back_and_zeros_end_them() {
         let bytes = zeros(frame(7, b"payload"));
-        assert_eq!(read(&bytes), FrameRead::Frame { number: 7, payload: b"payload" });
+        assert_eq!(
+            read(&bytes),
+            FrameRead::Frame {
+                number: 7,
+                payload: b"payload"
+            }
+        );
         assert_eq!(read(&bytes[HEADER_BYTES + 7..]), FrameRead::End);
         assert_eq!(read(&[]), FrameRead::End);
     }
@@ -190,7 +202,11 @@ mod tests {
         let whole = frame(7, &[b'x'; 1200]);
         for end in 1..whole.len() {
             assert_eq!(read(&whole[..end]), FrameRead::Torn, "file ends after {end}");
-            assert_eq!(read(&zeros(whole[..end].to_vec())), FrameRead::Torn, "zeros after {end}");
+            assert_eq!(
+                read(&zeros(whole[..end].to_vec())),
+                FrameRead::Torn,
+                "zeros after {end}"
+            );
         }
     }
 

@@ -87,31 +87,35 @@ pub(crate) fn agent_id_or_create(directory: &Path, new_id: &str) -> Result<Strin
 fn read_identity(directory: &Path) -> Result<Option<AgentIdentity>> {
     let path = directory.join(IDENTITY_FILE);
     match files::read_checksummed(&path)? {
-        Some(AgentIdentity { format: found, .. }) if found != FORMAT_VERSION => {
-            Err(DataDirectoryError::Format { path, found, known: FORMAT_VERSION })
-        }
+        Some(AgentIdentity { format: found, .. }) if found != FORMAT_VERSION => Err(DataDirectoryError::Format {
+            path,
+            found,
+            known: FORMAT_VERSION,
+        }),
         identity => Ok(identity),
     }
 }
 
 fn create_identity(directory: &Path, id: &str) -> Result<AgentIdentity> {
     let path = directory.join(IDENTITY_FILE);
-    if [VOTE_FILE, LOG_FOLDER, SNAPSHOT_FOLDER].iter().any(|name| directory.join(name).exists()) {
+    if [VOTE_FILE, LOG_FOLDER, SNAPSHOT_FOLDER]
+        .iter()
+        .any(|name| directory.join(name).exists())
+    {
         return Err(DataDirectoryError::Missing { path });
     }
-    let identity = AgentIdentity { format: FORMAT_VERSION, id: id.to_owned(), complete: false };
+    let identity = AgentIdentity {
+        format: FORMAT_VERSION,
+        id: id.to_owned(),
+        complete: false,
+    };
     files::write_checksummed(&path, &identity)?;
     Ok(identity)
 }
 
 /// Opens the data directory of the agent `id`, which is created if necessary. Without `sync`, log entries
 /// survive a crash of the process, but not of the machine.
-pub(super) fn open(
-    directory: &Path,
-    id: &str,
-    rule: CompactionRule,
-    sync: bool,
-) -> Result<OpenedStorage> {
+pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool) -> Result<OpenedStorage> {
     files::create_directory(directory)?;
     let lock = Arc::new(DirectoryLock::acquire(directory, LOCK_FILE)?);
     let mut identity = match read_identity(directory)? {
@@ -146,7 +150,9 @@ pub(super) fn open(
     let snapshot = snapshots.read(log.purged)?;
     let in_snapshot = snapshot.as_ref().and_then(|(d, _)| d.meta.last_log_id);
     if log.purged > in_snapshot {
-        return Err(DataDirectoryError::Missing { path: snapshots_path.join("*.snapshot") });
+        return Err(DataDirectoryError::Missing {
+            path: snapshots_path.join("*.snapshot"),
+        });
     }
     let newest_term = log.last().max(in_snapshot).map_or(0, |l| l.leader_id.term);
     if vote.map_or(0, |v| v.leader_id.term) < newest_term {
@@ -162,5 +168,9 @@ pub(super) fn open(
     let writer = writer::start(writer, lock).map_err(files::io_error("write", directory))?;
     let log = RaftLog::on_disk(vote, node_id(id), log, writer);
     let machine = StateMachine::on_disk(rule, snapshot, SnapshotTarget::Files(snapshots), &log);
-    Ok(OpenedStorage { log, machine, restarted })
+    Ok(OpenedStorage {
+        log,
+        machine,
+        restarted,
+    })
 }

@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 use super::files::{self, io_error};
 use super::frame::{self, FrameRead, RaftLogRecord, SegmentBase};
 use super::segments::{
-    self, ActiveSegment, ClosedSegment, SEGMENT_HEADER_BYTES, align, newest_segment_path,
-    segment_path,
+    self, ActiveSegment, ClosedSegment, SEGMENT_HEADER_BYTES, align, newest_segment_path, segment_path,
 };
 use super::{DataDirectoryError, Result, Segments};
 use crate::agent::raft::{Entry, LogId};
@@ -40,7 +39,9 @@ impl LogContents {
 /// irregularity is an error. New segments will have `size` bytes.
 pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments, LogContents)> {
     let files = list_segments(directory)?;
-    let missing = |number| DataDirectoryError::Missing { path: segment_path(directory, number) };
+    let missing = |number| DataDirectoryError::Missing {
+        path: segment_path(directory, number),
+    };
     let first = files.first().map_or(1, |(number, _)| *number);
     let mut replay = LogReplay::default();
     let mut closed = VecDeque::new();
@@ -51,11 +52,18 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
         if is_last {
             active = Some(reopen(*number, path.clone(), &segment)?);
         } else {
-            closed.push_back(ClosedSegment { number: *number, highest: segment.highest });
+            closed.push_back(ClosedSegment {
+                number: *number,
+                highest: segment.highest,
+            });
         }
     }
     let active = active.ok_or_else(|| missing(1))?;
-    let LogReplay { mut log, next_frame, gap } = replay;
+    let LogReplay {
+        mut log,
+        next_frame,
+        gap,
+    } = replay;
     if let Some(purged) = log.purged {
         log.purge(purged);
     }
@@ -63,7 +71,11 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
         return Err(missing(first.saturating_sub(1)));
     }
     if log.committed > log.last() {
-        return Err(DataDirectoryError::damaged(&active.path, 0, "committed entries are missing"));
+        return Err(DataDirectoryError::damaged(
+            &active.path,
+            0,
+            "committed entries are missing",
+        ));
     }
     let segments = Segments {
         directory: directory.to_owned(),
@@ -72,7 +84,10 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
         closed,
         active,
         next_frame: next_frame.unwrap_or(1),
-        base: SegmentBase { purged: log.purged, committed: log.committed },
+        base: SegmentBase {
+            purged: log.purged,
+            committed: log.committed,
+        },
     };
     Ok((segments, log))
 }
@@ -81,7 +96,9 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
 fn list_segments(directory: &Path) -> Result<Vec<(u64, PathBuf)>> {
     let newest: u64 = files::read_required(&newest_segment_path(directory))?;
     let files = files::numbered_files(directory, "segment")?;
-    let missing = |number| DataDirectoryError::Missing { path: segment_path(directory, number) };
+    let missing = |number| DataDirectoryError::Missing {
+        path: segment_path(directory, number),
+    };
     if let Some(pair) = files.windows(2).find(|pair| pair[0].0 + 1 != pair[1].0) {
         return Err(missing(pair[0].0 + 1));
     }
@@ -116,8 +133,12 @@ impl LogReplay {
         let bytes = fs::read(path).map_err(io_error("read", path))?;
         segments::check_segment_header(path, &bytes)?;
         let size = bytes.len() as u64;
-        let mut segment =
-            SegmentScan { highest: None, end: SEGMENT_HEADER_BYTES, size, is_torn: false };
+        let mut segment = SegmentScan {
+            highest: None,
+            end: SEGMENT_HEADER_BYTES,
+            size,
+            is_torn: false,
+        };
         loop {
             let position = segment.end;
             let is_first = position == SEGMENT_HEADER_BYTES;
@@ -202,5 +223,12 @@ fn reopen(number: u64, path: PathBuf, segment: &SegmentScan) -> Result<ActiveSeg
     };
     let file = open().map_err(io_error("open", &path))?;
     let (end, size) = (segment.end as u64, segment.size);
-    Ok(ActiveSegment { number, path, file, end, size, highest: segment.highest })
+    Ok(ActiveSegment {
+        number,
+        path,
+        file,
+        end,
+        size,
+        highest: segment.highest,
+    })
 }

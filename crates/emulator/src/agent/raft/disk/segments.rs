@@ -96,7 +96,10 @@ impl Segments {
         }
         frame::write_header(frame, self.next_frame);
         let active = &mut self.active;
-        active.file.write_all_at(frame, active.end).map_err(io_error("write", &active.path))?;
+        active
+            .file
+            .write_all_at(frame, active.end)
+            .map_err(io_error("write", &active.path))?;
         if self.sync {
             active.file.sync_data().map_err(io_error("sync", &active.path))?;
         }
@@ -111,11 +114,17 @@ impl Segments {
         // with room for the first frame, which is small
         let size = self.size.max(align(frame_length) + 4096);
         // the new segment begins with a summary of the old ones, so these have to be durable
-        self.active.file.sync_data().map_err(io_error("sync", &self.active.path))?;
+        self.active
+            .file
+            .sync_data()
+            .map_err(io_error("sync", &self.active.path))?;
         let next = new_segment(&self.directory, number, self.next_frame, &self.base, size)?;
         files::write_checksummed(&newest_segment_path(&self.directory), &number)?;
         let old = std::mem::replace(&mut self.active, next);
-        self.closed.push_back(ClosedSegment { number: old.number, highest: old.highest });
+        self.closed.push_back(ClosedSegment {
+            number: old.number,
+            highest: old.highest,
+        });
         self.next_frame += 1;
         Ok(())
     }
@@ -147,8 +156,7 @@ fn new_segment(
     let path = segment_path(directory, number);
     let incomplete = temporary_path(&path);
     let mut first = vec![0; HEADER_BYTES];
-    frame::encode_record(&mut first, &RaftLogRecord::Base(*base))
-        .map_err(|e| io_error("encode", &path)(e.into()))?;
+    frame::encode_record(&mut first, &RaftLogRecord::Base(*base)).map_err(|e| io_error("encode", &path)(e.into()))?;
     frame::write_header(&mut first, first_frame);
     let create = || {
         let file = File::create(&incomplete)?;
@@ -163,5 +171,12 @@ fn new_segment(
     let file = create().map_err(io_error("write", &incomplete))?;
     rename_into_place(&path)?;
     let end = align((SEGMENT_HEADER_BYTES + first.len()) as u64);
-    Ok(ActiveSegment { number, path, file, end, size, highest: None })
+    Ok(ActiveSegment {
+        number,
+        path,
+        file,
+        end,
+        size,
+        highest: None,
+    })
 }

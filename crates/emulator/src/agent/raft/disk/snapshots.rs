@@ -6,13 +6,10 @@ use std::{fs, io};
 
 use serde::{Deserialize, Serialize};
 
-use super::super::{
-    CommittedState, CompactionPosition, LogId, SnapshotMeta, decode_state, encode_state,
-};
+use super::super::{CommittedState, CompactionPosition, LogId, SnapshotMeta, decode_state, encode_state};
 use super::Result;
 use super::files::{
-    DataDirectoryError, check_file_header, create_directory, file_header, io_error, numbered_files,
-    read_u32, read_u64,
+    DataDirectoryError, check_file_header, create_directory, file_header, io_error, numbered_files, read_u32, read_u64,
 };
 use crate::directory_lock::DirectoryLock;
 use crate::{atomic_file, lock};
@@ -46,23 +43,21 @@ fn last_index(meta: &SnapshotMeta) -> u64 {
 impl SnapshotFiles {
     pub(super) fn new(directory: &Path, lock: Arc<DirectoryLock>) -> Result<Self> {
         create_directory(directory)?;
-        Ok(Self { directory: directory.to_owned(), lock: Arc::new(Mutex::new(Some(lock))) })
+        Ok(Self {
+            directory: directory.to_owned(),
+            lock: Arc::new(Mutex::new(Some(lock))),
+        })
     }
 
     /// Writes a durable snapshot and removes older ones except the last. Blocks.
-    pub(crate) fn write(
-        &self,
-        description: &SnapshotDescription,
-        state: &CommittedState,
-    ) -> Result<()> {
+    pub(crate) fn write(&self, description: &SnapshotDescription, state: &CommittedState) -> Result<()> {
         let directory_lock = lock(&self.lock);
         let index = last_index(&description.meta);
         let path = self.directory.join(format!("{index:020}.snapshot"));
         if directory_lock.is_none() {
             return Err(io_error("write", &path)(io::ErrorKind::NotConnected.into()));
         }
-        let written =
-            encode(description, state).and_then(|bytes| atomic_file::write(&path, &bytes, 0o644));
+        let written = encode(description, state).and_then(|bytes| atomic_file::write(&path, &bytes, 0o644));
         written.map_err(io_error("write", &path))?;
         let mut older = numbered_files(&self.directory, "snapshot")?;
         older.retain(|(other, _)| *other < index);
@@ -81,10 +76,7 @@ impl SnapshotFiles {
 
     /// Reads the newest snapshot. A damaged one is replaced by an older one, or by none, if the log has the
     /// entries after that; it has been purged up to `purged`.
-    pub(super) fn read(
-        &self,
-        purged: Option<LogId>,
-    ) -> Result<Option<(SnapshotDescription, CommittedState)>> {
+    pub(super) fn read(&self, purged: Option<LogId>) -> Result<Option<(SnapshotDescription, CommittedState)>> {
         let mut damage = None;
         for (index, path) in numbered_files(&self.directory, "snapshot")?.into_iter().rev() {
             match read_file(&path, index) {

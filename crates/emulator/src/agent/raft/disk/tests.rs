@@ -28,10 +28,20 @@ fn log_id(index: u64) -> LogId {
 
 fn entry(index: u64) -> Entry {
     let request = Value::from(json!({ "key": index, "text": "x".repeat(50) }));
-    let entry = LogEntry { request, client_id: Some("id".into()), epoch_millis: 1 };
-    let command =
-        RaftCommand::Write { term: 1, first_index: index, entries: vec![Arc::new(entry)] };
-    Entry { log_id: log_id(index), payload: EntryPayload::Normal(command) }
+    let entry = LogEntry {
+        request,
+        client_id: Some("id".into()),
+        epoch_millis: 1,
+    };
+    let command = RaftCommand::Write {
+        term: 1,
+        first_index: index,
+        entries: vec![Arc::new(entry)],
+    };
+    Entry {
+        log_id: log_id(index),
+        payload: EntryPayload::Normal(command),
+    }
 }
 
 /// A raft log with small segments.
@@ -47,7 +57,11 @@ impl Log {
         let path = directory.path().join("raft-log");
         Segments::create(&path, SIZE).unwrap();
         let (segments, _) = recovery::open(&path, SIZE, false).unwrap();
-        Self { _directory: directory, path, segments }
+        Self {
+            _directory: directory,
+            path,
+            segments,
+        }
     }
 
     /// Writes records as one frame; returns its position and length.
@@ -141,7 +155,11 @@ fn f4_a_truncated_file_is_rejected() {
     let path = log.segment(1);
     let good = fs::read(&path).unwrap();
     for end in 0..good.len() {
-        assert_eq!(log.open_error(&path, &good[..end]).kind(), "disk.damaged", "{end} bytes");
+        assert_eq!(
+            log.open_error(&path, &good[..end]).kind(),
+            "disk.damaged",
+            "{end} bytes"
+        );
     }
 }
 
@@ -293,8 +311,7 @@ fn f4_log_vote_and_snapshot_are_there_again() {
         assert_eq!(stored.log.read_committed().await.unwrap(), Some(log_id(3)));
         let state = stored.log.get_log_state().await.unwrap();
         assert_eq!(state.last_log_id, Some(log_id(4)));
-        let snapshot =
-            openraft::storage::RaftStateMachine::get_current_snapshot(&mut stored.machine).await;
+        let snapshot = openraft::storage::RaftStateMachine::get_current_snapshot(&mut stored.machine).await;
         assert_eq!(snapshot.unwrap().unwrap().meta.last_log_id, Some(log_id(4)));
         stop(stored).await;
     });
@@ -506,7 +523,10 @@ fn f4_a_damaged_snapshot_is_made_good_by_the_one_before_it() {
         let error = start(directory.path()).unwrap_err();
         assert_eq!(error.kind(), "disk.damaged");
         let text = error.to_string();
-        assert!(text.starts_with(&*newest.to_string_lossy()) && text.contains("restore"), "{text}");
+        assert!(
+            text.starts_with(&*newest.to_string_lossy()) && text.contains("restore"),
+            "{text}"
+        );
     });
 }
 

@@ -51,12 +51,11 @@ pub(super) struct Writer {
 }
 
 /// Starts the thread. It ends with [`WriteJob::Close`], or when all senders are dropped.
-pub(super) fn start(
-    writer: Writer,
-    lock: Arc<DirectoryLock>,
-) -> io::Result<UnboundedSender<WriteJob>> {
+pub(super) fn start(writer: Writer, lock: Arc<DirectoryLock>) -> io::Result<UnboundedSender<WriteJob>> {
     let (sender, jobs) = unbounded_channel();
-    let thread = thread::Builder::new().name("raft-log".to_owned()).stack_size(STACK_BYTES);
+    let thread = thread::Builder::new()
+        .name("raft-log".to_owned())
+        .stack_size(STACK_BYTES);
     thread.spawn(move || {
         let mut thread = WriterThread {
             writer,
@@ -176,9 +175,7 @@ impl WriterThread {
     /// useless.
     fn wait_for_snapshot_before(&mut self, first: u64) {
         let mut later = VecDeque::new();
-        while !self.has_failed
-            && self.requested_purge.is_some()
-            && self.writer.last.map_or(0, |last| last + 1) < first
+        while !self.has_failed && self.requested_purge.is_some() && self.writer.last.map_or(0, |last| last + 1) < first
         {
             match self.jobs.blocking_recv() {
                 Some(job @ WriteJob::Snapshot(_)) => self.process(job),
@@ -217,18 +214,15 @@ impl WriterThread {
     }
 
     /// Adds all records to the frame; after an error none of them.
-    fn add(
-        &mut self,
-        records: impl IntoIterator<Item = RaftLogRecord>,
-        done: Option<WriteCallback>,
-    ) -> bool {
+    fn add(&mut self, records: impl IntoIterator<Item = RaftLogRecord>, done: Option<WriteCallback>) -> bool {
         let frame = &mut self.frame;
         if frame.bytes.is_empty() {
             frame.bytes.resize(HEADER_BYTES, 0);
         }
         let begin = frame.bytes.len();
-        let encoded =
-            records.into_iter().try_for_each(|r| frame::encode_record(&mut frame.bytes, &r));
+        let encoded = records
+            .into_iter()
+            .try_for_each(|r| frame::encode_record(&mut frame.bytes, &r));
         let result = match encoded {
             Ok(()) if frame.bytes.len() - HEADER_BYTES <= MAX_PAYLOAD_BYTES => Ok(()),
             Ok(()) => Err(io::Error::from(io::ErrorKind::FileTooLarge)),

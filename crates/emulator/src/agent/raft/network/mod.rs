@@ -17,8 +17,8 @@ use tokio::task::JoinHandle;
 
 use super::super::{AgentConfig, Pool};
 use super::{
-    AgentNode, AppendRequest, CommittedState, LogId, NodeId, PeerContacts, RaftTrace, Snapshot,
-    SnapshotMeta, TypeConfig, Vote, decode_any_depth, encode_state,
+    AgentNode, AppendRequest, CommittedState, LogId, NodeId, PeerContacts, RaftTrace, Snapshot, SnapshotMeta,
+    TypeConfig, Vote, decode_any_depth, encode_state,
 };
 use crate::environment;
 use crate::tasks::run_blocking;
@@ -81,7 +81,14 @@ impl AgentNetwork {
         config: &AgentConfig,
     ) -> Self {
         let client = PeerClient::new(config.authentication.as_ref());
-        Self { client, heartbeat_interval: config.heartbeat(), peers, pool, outboxes, trace }
+        Self {
+            client,
+            heartbeat_interval: config.heartbeat(),
+            peers,
+            pool,
+            outboxes,
+            trace,
+        }
     }
 }
 
@@ -98,7 +105,11 @@ impl RaftNetworkFactory<TypeConfig> for AgentNetwork {
             endpoint: node.endpoint.clone(),
             address: raft_address(&self.pool.members(), target),
         });
-        RaftPeer { outbox, heartbeat: None, trace: self.trace.clone() }
+        RaftPeer {
+            outbox,
+            heartbeat: None,
+            trace: self.trace.clone(),
+        }
     }
 }
 
@@ -140,8 +151,7 @@ impl RaftPeer {
         if self.outbox.can_skip_heartbeat(&message) {
             return Ok(AppendEntriesResponse::Success);
         }
-        let is_same =
-            |h: &PendingHeartbeat| h.vote == message.vote && h.prev_log_id == message.prev_log_id;
+        let is_same = |h: &PendingHeartbeat| h.vote == message.vote && h.prev_log_id == message.prev_log_id;
         let response = match self.heartbeat.take().filter(is_same) {
             Some(finished) if finished.response.is_finished() => {
                 self.heartbeat = Some(self.start_heartbeat(message));
@@ -163,7 +173,11 @@ impl RaftPeer {
         let connection = Arc::clone(&self.outbox.connection);
         let (vote, prev_log_id) = (message.vote, message.prev_log_id);
         let response = environment::spawn(async move { connection.send_heartbeat(&message).await });
-        PendingHeartbeat { vote, prev_log_id, response }
+        PendingHeartbeat {
+            vote,
+            prev_log_id,
+            response,
+        }
     }
 }
 
@@ -194,8 +208,7 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         message: AppendRequest,
         _option: RPCOption,
     ) -> Result<AppendEntriesResponse<NodeId>, RaftPeerError> {
-        let (previous, last) =
-            (message.prev_log_id, message.entries.last().map(|entry| entry.log_id));
+        let (previous, last) = (message.prev_log_id, message.entries.last().map(|entry| entry.log_id));
         let response = if last.is_none() {
             self.send_heartbeat(message).await
         } else {
@@ -203,7 +216,8 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         };
 
         if let Ok(response) = &response {
-            self.trace.append_answered(self.outbox.connection.target, previous, last, response);
+            self.trace
+                .append_answered(self.outbox.connection.target, previous, last, response);
         }
         if matches!(response, Ok(AppendEntriesResponse::Conflict)) {
             self.outbox.reset_match_position();
@@ -219,7 +233,10 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         _option: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
         let last = snapshot.meta.last_log_id;
-        let header = SnapshotHeader { vote, meta: snapshot.meta };
+        let header = SnapshotHeader {
+            vote,
+            meta: snapshot.meta,
+        };
         let connection = &self.outbox.connection;
         let sent = Instant::now();
         let post = async {
@@ -322,7 +339,10 @@ impl PeerConnection {
     }
 
     fn codec_error(&self, source: serde_json::Error) -> PeerError {
-        PeerError::Codec { endpoint: self.url(), source: source.into() }
+        PeerError::Codec {
+            endpoint: self.url(),
+            source: source.into(),
+        }
     }
 
     fn timeout_error(&self) -> PeerError {

@@ -77,7 +77,12 @@ impl ReplicationState {
     fn reset_for(&mut self, vote: Vote) {
         if self.vote != Some(vote) {
             let (has_commit_task, append_count) = (self.has_commit_task, self.append_count);
-            *self = Self { vote: Some(vote), has_commit_task, append_count, ..Self::default() };
+            *self = Self {
+                vote: Some(vote),
+                has_commit_task,
+                append_count,
+                ..Self::default()
+            };
         }
     }
 
@@ -278,7 +283,9 @@ impl Outbox {
         let message = {
             let mut state = lock(&self.state);
             state.has_commit_task = false;
-            let (Some(vote), Some(last)) = (state.vote, state.match_log_id) else { return };
+            let (Some(vote), Some(last)) = (state.vote, state.match_log_id) else {
+                return;
+            };
             if state.known_commit >= state.commit {
                 return;
             }

@@ -24,18 +24,18 @@ impl Coordinator {
     pub(super) async fn create_collection(&self, request: &ApiRequest) -> ApiResult {
         let body = JsonBody::read(request).await?;
         let tree = self.view().tree();
-        let defaults =
-            DatabaseDefaults::from_plan(database(&tree, &request.database), &self.policy);
+        let defaults = DatabaseDefaults::from_plan(database(&tree, &request.database), &self.policy);
         let mut create = CreateCollection::parse(&body, defaults, &self.policy)?;
         create.enforce_replication_factor = request.flag("enforceReplicationFactor", true);
-        create.wait_for_sync_replication =
-            request.flag("waitForSyncReplication", create.wait_for_sync_replication);
+        create.wait_for_sync_replication = request.flag("waitForSyncReplication", create.wait_for_sync_replication);
 
         if defaults.one_shard
             && create.replication_factor != ReplicationFactor::SATELLITE
             && find_collection(&tree, &request.database, FIRST_SYSTEM_COLLECTION).is_ok()
         {
-            create.distribute_shards_like.get_or_insert_with(|| FIRST_SYSTEM_COLLECTION.to_owned());
+            create
+                .distribute_shards_like
+                .get_or_insert_with(|| FIRST_SYSTEM_COLLECTION.to_owned());
         }
         if create.enforce_replication_factor && create.distribute_shards_like.is_none() {
             create.replication_factor.check_limits(&self.policy)?;
@@ -74,8 +74,7 @@ impl Coordinator {
             check_names(tree, database, collections)?;
             let Some(like) = prototype(tree, database, create)? else {
                 check_servers(tree, create)?;
-                let transaction =
-                    replication2::create_group(database, new_group, create, collections);
+                let transaction = replication2::create_group(database, new_group, create, collections);
                 return Ok((transaction, (new_group, 1)));
             };
             let group = like.group(tree).ok_or_else(|| invalid_prototype(&like.name))?;
@@ -86,8 +85,7 @@ impl Coordinator {
         let message = "timeout: the supervision has not created the collection";
         let is_created = |tree: &Tree| {
             let exists = |new: &NewCollection| find_collection(tree, database, &new.id).is_ok();
-            replication2::has_reached_version(tree, database, group, version)
-                && collections.iter().all(exists)
+            replication2::has_reached_version(tree, database, group, version) && collections.iter().all(exists)
         };
         self.wait_until(message, is_created).await?;
 
@@ -102,9 +100,9 @@ impl Coordinator {
         collections: &[NewCollection],
     ) -> ApiResult<()> {
         let ids: Vec<&str> = collections.iter().map(|collection| &*collection.id).collect();
-        let result =
-            |tree: &Tree| creation_result(tree, database, &ids, create.wait_for_sync_replication);
-        self.wait_for_result("timeout: the DB-servers have not created all shards", result).await
+        let result = |tree: &Tree| creation_result(tree, database, &ids, create.wait_for_sync_replication);
+        self.wait_for_result("timeout: the DB-servers have not created all shards", result)
+            .await
     }
 
     /// Writes collections to the Plan, waits until the DB-servers have created the shards, and marks
@@ -127,8 +125,7 @@ impl Coordinator {
             let mut create = create.clone();
             let shard_servers = match &like {
                 None => {
-                    let (servers, factor) =
-                        (check_servers(tree, &create)?, create.replication_factor);
+                    let (servers, factor) = (check_servers(tree, &create)?, create.replication_factor);
                     replication1::distribute_shards(create.number_of_shards, factor, &servers)
                 }
                 Some(like) => {
@@ -145,10 +142,12 @@ impl Coordinator {
             }
 
             let like = like.as_ref().map(|like| &*like.id);
-            let entries =
-                replication1::plan_entries(&create, collections, like, &shard_servers, first_shard);
+            let entries = replication1::plan_entries(&create, collections, like, &shard_servers, first_shard);
             let version = tree.get(paths::PLAN_VERSION).ok_or(ApiError::LeadershipLost)?;
-            Ok((replication1::begin_creation(database, &entries, &building, version), entries))
+            Ok((
+                replication1::begin_creation(database, &entries, &building, version),
+                entries,
+            ))
         };
         let entries = self.read_and_write(prepare).await?;
 
@@ -194,14 +193,11 @@ fn invalid_prototype(name: &str) -> ApiError {
 }
 
 /// Resolves `distributeShardsLike` to the collection that determines the distribution of shards.
-fn prototype(
-    tree: &Tree,
-    database: &str,
-    create: &CreateCollection,
-) -> ApiResult<Option<PlannedCollection>> {
-    let Some(name) = &create.distribute_shards_like else { return Ok(None) };
-    let find =
-        |name: &str| find_collection(tree, database, name).map_err(|_| invalid_prototype(name));
+fn prototype(tree: &Tree, database: &str, create: &CreateCollection) -> ApiResult<Option<PlannedCollection>> {
+    let Some(name) = &create.distribute_shards_like else {
+        return Ok(None);
+    };
+    let find = |name: &str| find_collection(tree, database, name).map_err(|_| invalid_prototype(name));
     let like = find(name)?;
     let shadow = like.shadow_collections().first().map(|&id| id.to_owned());
     match like.distribute_shards_like(tree).or(shadow) {

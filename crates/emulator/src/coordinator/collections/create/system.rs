@@ -43,21 +43,20 @@ impl Coordinator {
 
     /// Returns the transaction that adds the missing system collections of `_system` to the Plan, with a replica on
     /// each of `servers`. The caller has to make sure that the Plan is still that of `tree`.
-    pub(crate) async fn plan_system_database(
-        &self,
-        tree: &Tree,
-        servers: Vec<ServerId>,
-    ) -> ApiResult<Transaction> {
+    pub(crate) async fn plan_system_database(&self, tree: &Tree, servers: Vec<ServerId>) -> ApiResult<Transaction> {
         let replication_factor = ReplicationFactor(servers.len() as u64);
-        let defaults = DatabaseDefaults { replication_factor, write_concern: 1, one_shard: false };
+        let defaults = DatabaseDefaults {
+            replication_factor,
+            write_concern: 1,
+            one_shard: false,
+        };
         let create = parse(FIRST_SYSTEM_COLLECTION, defaults)?;
 
-        let missing = system_collection_names(SYSTEM_DATABASE)
-            .filter(|name| !is_name_taken(tree, SYSTEM_DATABASE, name));
+        let missing =
+            system_collection_names(SYSTEM_DATABASE).filter(|name| !is_name_taken(tree, SYSTEM_DATABASE, name));
         let collections = self.new_collections(missing.collect(), defaults).await?;
         let first_shard = self.unique_ids(collections.len() as u64).await?;
-        let entries =
-            replication1::plan_entries(&create, &collections, None, &[servers], first_shard);
+        let entries = replication1::plan_entries(&create, &collections, None, &[servers], first_shard);
 
         let mut transaction = Transaction::new().increment(paths::PLAN_VERSION);
         for (id, entry) in entries {
@@ -66,11 +65,7 @@ impl Coordinator {
         Ok(transaction)
     }
 
-    async fn new_collections(
-        &self,
-        names: Vec<&str>,
-        defaults: DatabaseDefaults,
-    ) -> ApiResult<Vec<NewCollection>> {
+    async fn new_collections(&self, names: Vec<&str>, defaults: DatabaseDefaults) -> ApiResult<Vec<NewCollection>> {
         let mut collections = Vec::new();
         for name in names {
             collections.extend(parse(name, defaults)?.collections(self.unique_id().await?));

@@ -17,7 +17,10 @@ async fn s52_a_collection_is_created_in_target_with_its_group_and_awaited() {
         "waitForSync": true});
     let creating = coordinator.send(CREATE, Some(body));
     let (status, response) = cluster.simulating(supervision, creating).await;
-    assert_eq!((status, &response["name"], &response["error"]), (200, &json!("c"), &json!(false)));
+    assert_eq!(
+        (status, &response["name"], &response["error"]),
+        (200, &json!("c"), &json!(false))
+    );
     let id = response["id"].as_str().unwrap();
     let groups = cluster.json("/arango/Target/CollectionGroups/d");
     let (group, target) = groups.as_object().unwrap().iter().next().unwrap();
@@ -52,7 +55,9 @@ async fn s55_a_collection_that_is_distributed_like_another_joins_its_group() {
     let cluster = cluster("2");
     let coordinator = cluster.coordinator("CRDN-1");
     let create = async |body: Json| {
-        cluster.simulating(supervision, coordinator.send(CREATE, Some(body))).await
+        cluster
+            .simulating(supervision, coordinator.send(CREATE, Some(body)))
+            .await
     };
     let (_, first) = create(json!({"name": "a", "numberOfShards": 3})).await;
     let (_, second) = create(json!({"name": "b", "distributeShardsLike": "a"})).await;
@@ -118,8 +123,7 @@ async fn c6_2_a_collection_with_leaders_is_planned_and_awaited() {
     }
     assert!(entry.get("isBuilding").is_none() && entry.get("coordinator").is_none());
     let shards = entry["shards"].as_object().unwrap();
-    let leaders: std::collections::BTreeSet<_> =
-        shards.values().map(|servers| servers[0].as_str().unwrap()).collect();
+    let leaders: std::collections::BTreeSet<_> = shards.values().map(|servers| servers[0].as_str().unwrap()).collect();
     assert_eq!((shards.len(), leaders.len()), (3, 3));
     assert!(shards.values().all(|servers| servers.as_array().unwrap().len() == 2));
     assert!(!cluster.has("/arango/Target/Collections"));
@@ -130,17 +134,21 @@ async fn c6_2_shards_are_on_the_servers_of_those_that_they_go_with() {
     let cluster = cluster("1");
     let coordinator = cluster.coordinator("CRDN-1");
     let create = async |body: Json| {
-        cluster.simulating(db_servers, coordinator.send(CREATE, Some(body))).await
+        cluster
+            .simulating(db_servers, coordinator.send(CREATE, Some(body)))
+            .await
     };
     create(json!({"name": "a", "numberOfShards": 3, "replicationFactor": 2})).await;
     let (_, like) = create(json!({"name": "b", "distributeShardsLike": "a"})).await;
-    let (_, edges) =
-        create(json!({"name": "e", "type": 3, "isSmart": true, "distributeShardsLike": "a"})).await;
+    let (_, edges) = create(json!({"name": "e", "type": 3, "isSmart": true, "distributeShardsLike": "a"})).await;
     assert_eq!(
         (like["numberOfShards"].clone(), like["replicationFactor"].clone()),
         (json!(3), json!(2))
     );
-    assert_eq!((&like["distributeShardsLike"], &edges["numberOfShards"]), (&json!("a"), &json!(0)));
+    assert_eq!(
+        (&like["distributeShardsLike"], &edges["numberOfShards"]),
+        (&json!("a"), &json!(0))
+    );
     let tree = cluster.tree();
     let servers = |name: &str| -> Vec<_> {
         let shards = find_collection(&tree, "d", name).unwrap().shards();
@@ -196,7 +204,10 @@ async fn c6_invalid_and_existing_collections_are_not_created() {
         assert_eq!(create("?enforceReplicationFactor=false", many).await, (200, 0));
         let satellite = json!({"name": "s", "replicationFactor": "satellite"});
         assert_eq!(create("", satellite).await, (200, 0));
-        let shown = coordinator.send("GET /_db/d/_api/collection/s/properties", None).await.1;
+        let shown = coordinator
+            .send("GET /_db/d/_api/collection/s/properties", None)
+            .await
+            .1;
         assert_eq!(shown["replicationFactor"], "satellite");
         assert_eq!(coordinator.status("POST /_db/nope/_api/collection", None).await, 404);
     }
@@ -225,9 +236,13 @@ async fn ds4_a_creation_waits_for_the_followers_unless_they_have_failed() {
         Some(Transaction::new().set(shard.current().path(), json!({"servers": servers})))
     };
     let create = async |name: &str, query: &str| {
-        let (request, body) =
-            (format!("{CREATE}{query}"), json!({"name": name, "replicationFactor": 3}));
-        cluster.simulating(never_in_sync, coordinator.status(&request, Some(body))).await
+        let (request, body) = (
+            format!("{CREATE}{query}"),
+            json!({"name": name, "replicationFactor": 3}),
+        );
+        cluster
+            .simulating(never_in_sync, coordinator.status(&request, Some(body)))
+            .await
     };
 
     assert_eq!(create("a", "").await, 408);
@@ -251,17 +266,26 @@ async fn options_of_the_coordinator_are_defaults_and_limits_for_collections() {
     let coordinator = cluster.coordinator_with_policy("CRDN-1", policy);
     let create = async |query: &str, body: Json| {
         let request = format!("POST /_api/collection{query}");
-        cluster.simulating(db_servers, coordinator.send(&request, Some(body))).await.1
+        cluster
+            .simulating(db_servers, coordinator.send(&request, Some(body)))
+            .await
+            .1
     };
 
     let created = create("", json!({"name": "a", "numberOfShards": 3})).await;
     let properties = ["replicationFactor", "writeConcern", "waitForSync"].map(|key| &created[key]);
     assert_eq!(json!(properties), json!([2, 2, true]));
 
-    assert_eq!(create("", json!({"name": "b", "numberOfShards": 4})).await["errorNum"], 1450);
+    assert_eq!(
+        create("", json!({"name": "b", "numberOfShards": 4})).await["errorNum"],
+        1450
+    );
     for factor in [1, 3] {
         let body = json!({"name": format!("c{factor}"), "replicationFactor": factor});
         assert_eq!(create("", body.clone()).await["errorNum"], 10);
-        assert_eq!(create("?enforceReplicationFactor=0", body).await["replicationFactor"], factor);
+        assert_eq!(
+            create("?enforceReplicationFactor=0", body).await["replicationFactor"],
+            factor
+        );
     }
 }

@@ -35,16 +35,22 @@ fn commit_rule(write_concern: u64, voters: &[(&str, TestVoter)]) -> CommitRule {
             TestVoter::OfTerm(term, index) => (flags(false, true), TermIndex { term, index }, true),
             TestVoter::Excluded(index) => (flags(false, false), at(index), true),
             TestVoter::Forced(index) => (flags(true, true), at(index), true),
-            TestVoter::ForcedOfTerm(term, index) => {
-                (flags(true, true), TermIndex { term, index }, true)
-            }
+            TestVoter::ForcedOfTerm(term, index) => (flags(true, true), TermIndex { term, index }, true),
             TestVoter::ForcedExcluded(index) => (flags(true, false), at(index), true),
             TestVoter::WithoutSnapshot(index) => (flags(false, true), at(index), false),
         };
-        Voter { flags, acknowledged, snapshot_available }
+        Voter {
+            flags,
+            acknowledged,
+            snapshot_available,
+        }
     };
     let voters = voters.iter().map(|(id, is)| ((*id).into(), voter(*is))).collect();
-    CommitRule { term: TERM, write_concern, voters }
+    CommitRule {
+        term: TERM,
+        write_concern,
+        voters,
+    }
 }
 
 #[test]
@@ -61,17 +67,32 @@ fn c5_3_commit_rule() {
         // Not allowed in the quorum, wrong term, or without a snapshot.
         (2, vec![("a", Good(9)), ("b", Excluded(8)), ("c", Good(5))], Some(5)),
         (2, vec![("a", Good(9)), ("b", OfTerm(2, 8)), ("c", Good(5))], Some(5)),
-        (2, vec![("a", Good(9)), ("b", WithoutSnapshot(8)), ("c", Good(5))], Some(5)),
-        (2, vec![("a", Good(9)), ("b", OfTerm(2, 8)), ("c", WithoutSnapshot(9))], None),
+        (
+            2,
+            vec![("a", Good(9)), ("b", WithoutSnapshot(8)), ("c", Good(5))],
+            Some(5),
+        ),
+        (
+            2,
+            vec![("a", Good(9)), ("b", OfTerm(2, 8)), ("c", WithoutSnapshot(9))],
+            None,
+        ),
         // The leader counts only if it is allowed in the quorum.
         (2, vec![("a", Excluded(9)), ("b", Good(7)), ("c", Good(5))], Some(5)),
         // Forced participants limit the commit index, even outside the quorum.
         (2, vec![("a", Good(9)), ("b", Good(7)), ("c", Forced(5))], Some(5)),
-        (2, vec![("a", Good(9)), ("b", Good(7)), ("c", ForcedExcluded(4))], Some(4)),
+        (
+            2,
+            vec![("a", Good(9)), ("b", Good(7)), ("c", ForcedExcluded(4))],
+            Some(4),
+        ),
         (2, vec![("a", Good(9)), ("b", Good(7)), ("c", Forced(8))], Some(8)),
         (2, vec![("a", Good(9)), ("b", Good(7)), ("c", ForcedOfTerm(2, 7))], None),
     ] {
-        assert_eq!(commit_rule(write_concern, &voters).committable_index(), committable_index);
+        assert_eq!(
+            commit_rule(write_concern, &voters).committable_index(),
+            committable_index
+        );
     }
 }
 
@@ -79,8 +100,7 @@ fn c5_3_commit_rule() {
 fn s58_the_quorum_has_as_many_servers_as_the_write_concern_and_all_of_them_have_the_entry() {
     use TestVoter::*;
     let voters = [("a", Good(9)), ("b", Good(9)), ("c", Good(5)), ("d", Good(9))];
-    let quorum =
-        |write_concern, index| commit_rule(write_concern, &voters).quorum(index, &"d".into());
+    let quorum = |write_concern, index| commit_rule(write_concern, &voters).quorum(index, &"d".into());
     assert_eq!(quorum(2, 9), ["a".into(), "d".into()]);
     assert_eq!(quorum(3, 9), ["a".into(), "b".into(), "d".into()]);
     let forced = commit_rule(2, &[("a", Good(9)), ("b", Good(9)), ("c", Forced(9))]);
@@ -92,10 +112,10 @@ fn c5_3_choice_of_the_commit_status() {
     use TestVoter::*;
     let missing = |allowed: bool, snapshot: bool, last: TermIndex| json!({"isAllowedInQuorum": allowed, "snapshotAvailable": snapshot, "lastAcknowledged": last});
     let zero = TermIndex::default();
-    let non_eligible = |candidates: Json| json!({"reason": "NonEligibleServerRequiredForQuorum", "candidates": candidates});
+    let non_eligible =
+        |candidates: Json| json!({"reason": "NonEligibleServerRequiredForQuorum", "candidates": candidates});
     let forced = |who: &str| json!({"reason": "ForcedParticipantNotInQuorum", "who": who});
-    let quorum =
-        |who: Json| json!({"reason": "QuorumSizeNotReached", "who": who, "spearhead": at(9)});
+    let quorum = |who: Json| json!({"reason": "QuorumSizeNotReached", "who": who, "spearhead": at(9)});
     for (statement, write_concern, voters, status) in [
         (
             "S29: a suspended server that never acknowledged in this term",

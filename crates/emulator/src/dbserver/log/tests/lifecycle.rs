@@ -41,7 +41,9 @@ impl Agency {
     }
 
     fn current(&self) -> Option<Value> {
-        Tree::new(self.0.root().clone()).get(&paths::current_log("db", "1")).cloned()
+        Tree::new(self.0.root().clone())
+            .get(&paths::current_log("db", "1"))
+            .cloned()
     }
 
     fn at(&self, pointer: &str) -> Json {
@@ -57,7 +59,10 @@ impl Agency {
     fn report(&mut self, group: &Group, id: &str) -> bool {
         let participant = &group.servers[id];
         let current = self.current();
-        let log = LogName { database: "db".into(), log: 1 };
+        let log = LogName {
+            database: "db".into(),
+            log: 1,
+        };
         let report = participant.report(&log, current.as_ref(), COMMIT_TIMEOUT, group.now);
         report.is_some_and(|report| self.run(report))
     }
@@ -115,7 +120,11 @@ fn s57_entries_of_a_new_log_and_of_a_changed_flag() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
     let entries = |group: &Group| -> Json {
-        group.servers["b"].persisted.from(0).map(|e| serde_json::to_value(e).unwrap()).collect()
+        group.servers["b"]
+            .persisted
+            .from(0)
+            .map(|e| serde_json::to_value(e).unwrap())
+            .collect()
     };
     let first = json!({"logIndex": 1, "logTerm": 1, "meta":
         {"type": "FirstEntryOfTerm", "leader": "a", "participants": group.config}});
@@ -159,12 +168,18 @@ fn c5_2_reports_of_a_leader() {
     );
     // A new spearhead alone is not reported.
     let now = group.now;
-    group.at("a").insert(vec![EntryContent::Payload(Value::Null)], false, now).unwrap();
+    group
+        .at("a")
+        .insert(vec![EntryContent::Payload(Value::Null)], false, now)
+        .unwrap();
     group.exchange_messages();
     assert!(!agency.report(&group, "a") && agency.report(&group, "b"));
     // A missing or invalid entry in the agency is written again.
     let garbage = agencysh_model::Transaction::new()
-        .set(format!("{}/localStatus", paths::current_log("db", "1")), json!({"a": 7}))
+        .set(
+            format!("{}/localStatus", paths::current_log("db", "1")),
+            json!({"a": 7}),
+        )
         .set(format!("{}/safeRebootIds", paths::current_log("db", "1")), "x");
     assert!(agency.run(garbage) && agency.report(&group, "a") && agency.report(&group, "b"));
     assert_eq!(agency.at("/localStatus/a/spearhead"), json!({"term": 1, "index": 2}));
@@ -231,7 +246,10 @@ fn c5_3_acknowledgements_of_a_failed_follower_keep_counting() {
     group.converge();
     let index = insert(&mut group);
     group.exchange_messages();
-    assert_eq!(group.at("a").status()["lastCommitStatus"]["reason"], "QuorumSizeNotReached");
+    assert_eq!(
+        group.at("a").status()["lastCommitStatus"]["reason"],
+        "QuorumSizeNotReached"
+    );
     assert_eq!(group.at("a").in_sync().unwrap().len(), 3);
     assert_eq!(group.at("a").lowest_index_to_keep(), 1, "b may have lost everything");
     group.suspended = vec!["c"];
@@ -249,7 +267,10 @@ fn c5_3_a_restarted_follower_does_not_count_for_entries_that_it_lost() {
     group.converge();
     let now = group.now;
     group.suspended = vec!["c"];
-    group.at("a").insert(vec![EntryContent::Payload(Value::Null)], false, now).unwrap();
+    group
+        .at("a")
+        .insert(vec![EntryContent::Payload(Value::Null)], false, now)
+        .unwrap();
     group.exchange_messages();
     assert_eq!(group.at("a").status()["follower"]["b"]["spearhead"]["index"], 2);
     group.servers.remove("b");
@@ -283,9 +304,15 @@ fn s29_s30_the_commit_status_comes_when_an_entry_gets_old_and_goes_when_it_is_co
     agency.report(&group, "a");
     group.suspended = vec!["c"];
     let now = group.now;
-    group.at("a").insert(vec![EntryContent::Payload(Value::Null)], false, now).unwrap();
+    group
+        .at("a")
+        .insert(vec![EntryContent::Payload(Value::Null)], false, now)
+        .unwrap();
     group.exchange_messages();
-    assert_eq!(group.at("a").status()["lastCommitStatus"]["reason"], "QuorumSizeNotReached");
+    assert_eq!(
+        group.at("a").status()["lastCommitStatus"]["reason"],
+        "QuorumSizeNotReached"
+    );
     assert_eq!(
         group.at("a").next_deadline(COMMIT_TIMEOUT, now + COMMIT_TIMEOUT / 2),
         Some(now + COMMIT_TIMEOUT)
@@ -318,7 +345,10 @@ fn s38_a_write_concern_beyond_the_participants_is_not_committed_until_it_is_lowe
         let committed = agency.at("/leader/committedParticipantsConfig/generation");
         let reason = agency.at("/leader/commitStatus/reason");
         if write_concern == 4 {
-            assert_eq!((committed, reason), (json!(1), json!("FewerParticipantsThanWriteConcern")));
+            assert_eq!(
+                (committed, reason),
+                (json!(1), json!("FewerParticipantsThanWriteConcern"))
+            );
         } else {
             assert_eq!((committed, reason), (json!(3), Json::Null));
         }

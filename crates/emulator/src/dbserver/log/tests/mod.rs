@@ -11,23 +11,29 @@ use tokio::time::Instant;
 
 use super::message::AppendEntries;
 use super::participant::{Participant, PlannedConfig};
-use agencysh_model::{
-    LogPlanConfig, LogTerm, ParticipantFlags, ParticipantsConfig, ServerId, ServerInstance,
-};
+use agencysh_model::{LogPlanConfig, LogTerm, ParticipantFlags, ParticipantsConfig, ServerId, ServerInstance};
 
 /// A configuration of servers with default flags.
 pub(super) fn config(generation: u64, write_concern: u64, servers: &[&str]) -> ParticipantsConfig {
-    let participants = servers.iter().map(|id| (ServerId::from(*id), ParticipantFlags::default()));
+    let participants = servers
+        .iter()
+        .map(|id| (ServerId::from(*id), ParticipantFlags::default()));
     ParticipantsConfig {
         generation,
-        config: LogPlanConfig { effective_write_concern: write_concern, wait_for_sync: false },
+        config: LogPlanConfig {
+            effective_write_concern: write_concern,
+            wait_for_sync: false,
+        },
         participants: participants.collect(),
     }
 }
 
 /// A term; the leader is given by id and reboot id.
 pub(super) fn term(term: u64, leader: Option<(&str, u64)>) -> LogTerm {
-    let leader = leader.map(|(id, reboot_id)| ServerInstance { server_id: id.into(), reboot_id });
+    let leader = leader.map(|(id, reboot_id)| ServerInstance {
+        server_id: id.into(),
+        reboot_id,
+    });
     LogTerm { term, leader }
 }
 
@@ -59,20 +65,25 @@ impl Group {
 
     /// Lets all running servers follow the Plan.
     pub(super) fn follow_plan(&mut self) {
-        let plan =
-            PlannedConfig { term: &self.term, config: &self.config, reboot_ids: &self.reboot_ids };
+        let plan = PlannedConfig {
+            term: &self.term,
+            config: &self.config,
+            reboot_ids: &self.reboot_ids,
+        };
         for id in self.config.participants.keys() {
             if self.suspended.iter().any(|suspended| **suspended == **id) {
                 continue;
             }
-            let me = ServerInstance { server_id: id.clone(), reboot_id: self.reboot_ids[id] };
+            let me = ServerInstance {
+                server_id: id.clone(),
+                reboot_id: self.reboot_ids[id],
+            };
             match self.servers.get_mut(id) {
                 Some(running) if !running.must_restart(&me, plan) => {
                     running.configure(plan, self.now);
                 }
                 old => {
-                    let (persisted, commit) =
-                        old.map(|p| (p.persisted.clone(), p.commit_index)).unwrap_or_default();
+                    let (persisted, commit) = old.map(|p| (p.persisted.clone(), p.commit_index)).unwrap_or_default();
                     let started = Participant::start(me, plan, persisted, commit, self.now);
                     self.servers.insert(id.clone(), started);
                 }
@@ -105,14 +116,22 @@ impl Group {
         let mut has_sent = false;
         for to in self.servers[from].followers_due(self.now) {
             let sender = self.servers.get_mut(from).unwrap();
-            let Some(message) = sender.next_append_entries(&to, self.now) else { continue };
+            let Some(message) = sender.next_append_entries(&to, self.now) else {
+                continue;
+            };
             if self.is_running(&to) {
                 has_sent = true;
                 let response = self.servers.get_mut(&to).unwrap().append(&message);
-                self.servers.get_mut(from).unwrap().handle_response(&to, response, self.now);
+                self.servers
+                    .get_mut(from)
+                    .unwrap()
+                    .handle_response(&to, response, self.now);
             } else {
                 let AppendEntries { term, sequence, .. } = message;
-                self.servers.get_mut(from).unwrap().request_failed(&to, term, sequence, self.now);
+                self.servers
+                    .get_mut(from)
+                    .unwrap()
+                    .request_failed(&to, term, sequence, self.now);
             }
         }
         let leader = self.servers.get_mut(from).unwrap();

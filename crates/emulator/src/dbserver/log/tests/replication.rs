@@ -120,7 +120,10 @@ fn c5_3_a_newcomer_gets_a_snapshot_only_if_entries_were_dropped_that_it_needs() 
         assert_eq!(states.contains(&(AcquiringSnapshot, false)), drops, "{states:?}");
         assert_eq!(states.last(), Some(&(ServiceOperational, true)));
         assert_eq!(group.at("d").persisted.last(), group.servers["a"].persisted.last());
-        assert_eq!(group.at("d").persisted.last_compacted().index, if drops { 4 } else { 0 });
+        assert_eq!(
+            group.at("d").persisted.last_compacted().index,
+            if drops { 4 } else { 0 }
+        );
     }
 }
 
@@ -208,10 +211,16 @@ fn only_the_leader_of_the_term_is_followed_and_rejected_requests_are_retried() {
     let message = group.at("a").next_append_entries("b", now).unwrap();
     // b does not know the term yet, or knows a later one.
     for wrong in [0, 2] {
-        let other = AppendEntries { term: wrong, ..message.clone() };
+        let other = AppendEntries {
+            term: wrong,
+            ..message.clone()
+        };
         assert_eq!(group.at("b").append(&other).result, AppendResult::NotFollowing);
     }
-    let other_leader = AppendEntries { leader: "c".into(), ..message.clone() };
+    let other_leader = AppendEntries {
+        leader: "c".into(),
+        ..message.clone()
+    };
     let rejection = group.at("b").append(&other_leader);
     assert_eq!(rejection.result, AppendResult::NotFollowing);
     assert_eq!(
@@ -220,8 +229,14 @@ fn only_the_leader_of_the_term_is_followed_and_rejected_requests_are_retried() {
         "a is the leader"
     );
     group.at("a").handle_response("b", rejection, now);
-    assert!(group.at("a").next_append_entries("b", now).is_none(), "the retry is delayed");
-    let retry = group.at("a").next_deadline(std::time::Duration::from_secs(20), now).unwrap();
+    assert!(
+        group.at("a").next_append_entries("b", now).is_none(),
+        "the retry is delayed"
+    );
+    let retry = group
+        .at("a")
+        .next_deadline(std::time::Duration::from_secs(20), now)
+        .unwrap();
     assert!(group.at("a").next_append_entries("b", retry).is_some());
 }
 
@@ -254,5 +269,8 @@ fn s22_a_follower_becomes_operational_also_if_the_leader_learns_of_its_incarnati
     assert_eq!(group.servers["b"].me.reboot_id, 1);
     group.advance_seconds(1);
     group.converge();
-    assert_eq!((group.at("b").me.reboot_id, group.at("b").state()), (2, ServiceOperational));
+    assert_eq!(
+        (group.at("b").me.reboot_id, group.at("b").state()),
+        (2, ServiceOperational)
+    );
 }

@@ -29,8 +29,8 @@ use agencysh_agency::store::transaction;
 use agencysh_agency::{Store, Value};
 use agencysh_model::tree::reboot_ids;
 use agencysh_model::{
-    CurrentSupervision, LogName, LogPlan, LogTarget, ParticipantFlags, ServerId, ServerInstance,
-    Transaction, Tree, paths,
+    CurrentSupervision, LogName, LogPlan, LogTarget, ParticipantFlags, ServerId, ServerInstance, Transaction, Tree,
+    paths,
 };
 
 const SERVERS: [&str; 4] = ["a", "b", "c", "d"];
@@ -43,10 +43,27 @@ const COMMIT_TIMEOUT: Duration = Duration::from_secs(20);
 /// A message in the network, or a timer.
 #[derive(Clone, Debug)]
 enum Packet {
-    Request { from: ServerId, to: ServerId, message: Box<AppendEntries> },
-    Response { from: ServerId, to: ServerId, response: AppendResponse },
-    Timeout { at: ServerId, to: ServerId, term: u64, sequence: u64 },
-    Report { from: ServerId, number: u64, report: Transaction },
+    Request {
+        from: ServerId,
+        to: ServerId,
+        message: Box<AppendEntries>,
+    },
+    Response {
+        from: ServerId,
+        to: ServerId,
+        response: AppendResponse,
+    },
+    Timeout {
+        at: ServerId,
+        to: ServerId,
+        term: u64,
+        sequence: u64,
+    },
+    Report {
+        from: ServerId,
+        number: u64,
+        report: Transaction,
+    },
 }
 
 /// The disk of a server. A restart loses nothing; a crash of the machine may lose unsynced records.
@@ -248,8 +265,15 @@ impl Simulation {
             return;
         }
         let term = plan.current_term.as_ref().unwrap();
-        let plan = PlannedConfig { term, config, reboot_ids: &reboot_ids };
-        let me = ServerInstance { server_id: id.clone(), reboot_id: reboot_ids[id] };
+        let plan = PlannedConfig {
+            term,
+            config,
+            reboot_ids: &reboot_ids,
+        };
+        let me = ServerInstance {
+            server_id: id.clone(),
+            reboot_id: reboot_ids[id],
+        };
         match &mut server.participant {
             Some(running) if !running.must_restart(&me, plan) => running.configure(plan, now),
             old => {
@@ -267,13 +291,23 @@ impl Simulation {
         let server = self.server(id);
         let participant = server.participant.as_ref().unwrap();
         let current = tree.get(&paths::current_log(DATABASE, LOG));
-        let log = LogName { database: DATABASE.into(), log: 1 };
+        let log = LogName {
+            database: DATABASE.into(),
+            log: 1,
+        };
         if server.pending_report.is_none()
             && let Some(report) = participant.report(&log, current, COMMIT_TIMEOUT, now)
         {
             server.pending_report = Some(number);
             let delay = self.delay_ms();
-            self.schedule(delay, Packet::Report { from: id.clone(), number, report });
+            self.schedule(
+                delay,
+                Packet::Report {
+                    from: id.clone(),
+                    number,
+                    report,
+                },
+            );
         }
     }
 
@@ -281,7 +315,9 @@ impl Simulation {
     fn store_and_send(&mut self, id: &ServerId) {
         let now = self.now();
         let server = self.servers.get_mut(id).unwrap();
-        let Some(participant) = &mut server.participant else { return };
+        let Some(participant) = &mut server.participant else {
+            return;
+        };
         let (changes, sync) = participant.take_changes();
         let copies = |disk: &Disk| self.committed.values().filter(|it| disk.has(it)).count();
         let before = copies(&server.disk);
@@ -303,9 +339,18 @@ impl Simulation {
         self.check(id);
         for (to, message) in messages {
             let (term, sequence) = (message.term, message.sequence);
-            let timeout = Packet::Timeout { at: id.clone(), to: to.clone(), term, sequence };
+            let timeout = Packet::Timeout {
+                at: id.clone(),
+                to: to.clone(),
+                term,
+                sequence,
+            };
             self.schedule(REQUEST_TIMEOUT_MS, timeout);
-            self.send(Packet::Request { from: id.clone(), to, message });
+            self.send(Packet::Request {
+                from: id.clone(),
+                to,
+                message,
+            });
         }
     }
 
@@ -317,24 +362,31 @@ impl Simulation {
         let term = participant.term;
         let known = self.leaders.entry(term).or_insert_with(|| participant.me.clone());
         assert_eq!(*known, participant.me, "two leaders in term {term}");
-        let Some(committed) = participant.commit_state() else { return };
+        let Some(committed) = participant.commit_state() else {
+            return;
+        };
         let index = committed.commit_index;
         if server.checked == (term, index) {
             return;
         }
 
         let config = &leader.active.config;
-        let is_synced = config.config.wait_for_sync
-            && leader.committed.as_ref().is_some_and(|it| it.config == *config);
+        let is_synced = config.config.wait_for_sync && leader.committed.as_ref().is_some_and(|it| it.config == *config);
         let has_stored = |id: &ServerId| {
             let (written, synced) = self.servers[id].stored.get(&term).copied().unwrap_or_default();
             index <= if is_synced { synced } else { written }
         };
         let mut counted = config.participants.iter().filter(|(_, flags)| flags.allowed_in_quorum);
         let quorum = counted.by_ref().filter(|(id, _)| has_stored(id)).count() as u64;
-        assert!(quorum >= config.config.effective_write_concern, "{index} lacks its quorum");
+        assert!(
+            quorum >= config.config.effective_write_concern,
+            "{index} lacks its quorum"
+        );
         let mut forced = config.participants.iter().filter(|(_, flags)| flags.forced);
-        assert!(forced.all(|(id, _)| has_stored(id)), "{index} is not on forced participants");
+        assert!(
+            forced.all(|(id, _)| has_stored(id)),
+            "{index} is not on forced participants"
+        );
 
         let log = &participant.persisted;
         for index in log.last_compacted().index + 1..=index {
@@ -344,7 +396,10 @@ impl Simulation {
         }
         let is_newest = self.leaders.last_key_value().is_some_and(|(newest, _)| *newest == term);
         let last = self.committed.last_key_value().map_or(0, |(last, _)| *last);
-        assert!(!is_newest || last <= index, "the leader lacks committed entries up to {last}");
+        assert!(
+            !is_newest || last <= index,
+            "the leader lacks committed entries up to {last}"
+        );
         self.server(id).checked = (term, index);
     }
 
@@ -365,12 +420,18 @@ impl Simulation {
             server.backlog.push(packet);
             return;
         }
-        let Some(participant) = &mut server.participant else { return };
+        let Some(participant) = &mut server.participant else {
+            return;
+        };
         match packet {
             Packet::Request { from, to, message } => {
                 let response = participant.append(&message);
                 self.store_and_send(&to);
-                self.send(Packet::Response { from: to, to: from, response });
+                self.send(Packet::Response {
+                    from: to,
+                    to: from,
+                    response,
+                });
                 return;
             }
             Packet::Response { from, response, .. } => {
@@ -398,7 +459,11 @@ impl Simulation {
     fn restart(&mut self, id: &ServerId) {
         let server = self.server(id);
         let (disk, stored) = (std::mem::take(&mut server.disk), std::mem::take(&mut server.stored));
-        *server = Server { disk, stored, ..Server::default() };
+        *server = Server {
+            disk,
+            stored,
+            ..Server::default()
+        };
         let registration = Transaction::new().increment(paths::reboot_id(id));
         self.write(&registration.set(status_path(id), "GOOD"));
     }
@@ -418,7 +483,10 @@ impl Simulation {
             last.remove();
             lost += 1;
         }
-        assert!(lost == 0 || !self.is_synced(), "a crash removes {lost} committed, synced entries");
+        assert!(
+            lost == 0 || !self.is_synced(),
+            "a crash removes {lost} committed, synced entries"
+        );
         self.total_losses += lost;
     }
 
@@ -458,8 +526,11 @@ impl Simulation {
             4 => {
                 let forced = self.random.random();
                 let allowed_as_leader = !self.always_syncs || self.random.random();
-                let flags =
-                    ParticipantFlags { forced, allowed_as_leader, ..ParticipantFlags::default() };
+                let flags = ParticipantFlags {
+                    forced,
+                    allowed_as_leader,
+                    ..ParticipantFlags::default()
+                };
                 target.participants.insert(id, flags);
             }
             _ if target.participants.len() > 2 => drop(target.participants.remove(&id)),
@@ -536,7 +607,11 @@ impl Simulation {
             self.step();
             let id = self.any_server();
             self.insert(&id);
-            if self.committed.last_key_value().is_some_and(|(last, _)| *last > before + 5) {
+            if self
+                .committed
+                .last_key_value()
+                .is_some_and(|(last, _)| *last > before + 5)
+            {
                 return;
             }
         }
@@ -546,8 +621,7 @@ impl Simulation {
         let running = running.filter(|(_, flags)| flags.allowed_in_quorum).count() as u64;
         let has_leader = plan.leader().is_some_and(|leader| leader.server_id != absent);
         let is_forced = config.participants.get(&absent).is_some_and(|flags| flags.forced);
-        let can_commit =
-            has_leader && !is_forced && running >= config.config.effective_write_concern;
+        let can_commit = has_leader && !is_forced && running >= config.config.effective_write_concern;
         assert!(!can_commit, "nothing is committed without {absent}: {plan:?}");
     }
 
@@ -567,9 +641,9 @@ impl Simulation {
         let path = format!("{}/supervision", paths::current_log(DATABASE, LOG));
         let supervision: CurrentSupervision = self.tree().read(&path).unwrap().unwrap();
         let participants = &plan.participants_config.participants;
-        let voters = participants.iter().filter(|(id, flags)| {
-            flags.allowed_as_leader && self.servers[*id].disk.written.snapshot_available()
-        });
+        let voters = participants
+            .iter()
+            .filter(|(id, flags)| flags.allowed_as_leader && self.servers[*id].disk.written.snapshot_available());
         let voters = voters.count() as u64;
         let write_concern = supervision.assumed_write_concern;
         let required = (participants.len() as u64 + 1).saturating_sub(write_concern);
@@ -581,15 +655,25 @@ impl Simulation {
         let plan = self.plan().unwrap();
         let ids = plan.participants_config.participants.keys();
         let participants = ids.map(|id| self.servers[id].participant.as_ref());
-        let Some(participants) = participants.collect::<Option<Vec<_>>>() else { return false };
+        let Some(participants) = participants.collect::<Option<Vec<_>>>() else {
+            return false;
+        };
         let has_leader = participants.iter().any(|it| it.commit_state().is_some());
-        let dropped =
-            participants.iter().map(|it| it.persisted.last_compacted().index).max().unwrap_or(0);
+        let dropped = participants
+            .iter()
+            .map(|it| it.persisted.last_compacted().index)
+            .max()
+            .unwrap_or(0);
         let logs: BTreeSet<_> = participants
             .iter()
             .map(|it| {
                 let entries = it.persisted.from(dropped + 1).map(|entry| entry.term_index());
-                (it.term, it.commit_index, it.persisted.last(), entries.collect::<Vec<_>>())
+                (
+                    it.term,
+                    it.commit_index,
+                    it.persisted.last(),
+                    entries.collect::<Vec<_>>(),
+                )
             })
             .collect();
         has_leader && logs.len() == 1 && logs.iter().all(|log| log.1 == log.2.index)

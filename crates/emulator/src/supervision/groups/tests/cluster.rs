@@ -23,28 +23,33 @@ impl Cluster {
         let mut agency = TestAgency::bootstrapped();
         for server in servers {
             agency.set(&format!("/arango/Plan/DBServers/{server}"), json!("none"));
-            agency.set(&format!("/arango/Current/ServersKnown/{server}"), json!({"rebootId": 1}));
-            agency.set(&format!("/arango/Supervision/Health/{server}"), json!({"Status": "GOOD"}));
+            agency.set(
+                &format!("/arango/Current/ServersKnown/{server}"),
+                json!({"rebootId": 1}),
+            );
+            agency.set(
+                &format!("/arango/Supervision/Health/{server}"),
+                json!({"Status": "GOOD"}),
+            );
         }
         let shop = json!({"id": "7", "name": "shop", "replicationVersion": "2"});
         agency.set("/arango/Plan/Databases/shop", shop);
-        Self { agency, state: GroupSupervisor::default(), ids: IdPool::default() }
+        Self {
+            agency,
+            state: GroupSupervisor::default(),
+            ids: IdPool::default(),
+        }
     }
 
     /// Creates or changes a group in the Target.
-    pub(super) fn request_group(
-        &mut self,
-        id: u64,
-        version: u64,
-        collections: &[&str],
-        mutable: Json,
-    ) {
+    pub(super) fn request_group(&mut self, id: u64, version: u64, collections: &[&str], mutable: Json) {
         let members: BTreeMap<_, _> = collections.iter().map(|id| (*id, json!({}))).collect();
         let group = json!({
             "id": id, "leader": "", "version": version, "collections": members,
             "attributes": {"mutable": mutable, "immutable": {"numberOfShards": 3}},
         });
-        self.agency.set(&format!("/arango/Target/CollectionGroups/shop/{id}"), group);
+        self.agency
+            .set(&format!("/arango/Target/CollectionGroups/shop/{id}"), group);
     }
 
     /// Creates a collection in the Target, but not in its group.
@@ -53,14 +58,20 @@ impl Cluster {
             "groupId": group, "id": id, "name": format!("c{id}"), "type": 2, "schema": null,
             "indexes": [{"id": "0", "type": "primary", "fields": ["_key"]}], "shardKeys": ["_key"],
         });
-        collection.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
-        self.agency.set(&format!("/arango/Target/Collections/shop/{id}"), collection);
+        collection
+            .as_object_mut()
+            .unwrap()
+            .extend(more.as_object().unwrap().clone());
+        self.agency
+            .set(&format!("/arango/Target/Collections/shop/{id}"), collection);
     }
 
     /// Runs the stage once; returns the number of applied transactions.
     pub(super) fn round(&mut self) -> usize {
         let before = self.agency.memory.written.len();
-        self.agency.stage(|round| self.state.supervise(round, &mut self.ids)).unwrap();
+        self.agency
+            .stage(|round| self.state.supervise(round, &mut self.ids))
+            .unwrap();
         self.agency.memory.written.len() - before
     }
 
@@ -186,7 +197,10 @@ impl Cluster {
     pub(super) fn logs(&self, group: u64) -> Vec<u64> {
         let plan = self.get(&format!("/arango/Plan/CollectionGroups/shop/{group}"));
         let sheaves = plan["shardSheaves"].as_array().cloned().unwrap_or_default();
-        sheaves.iter().map(|sheaf| sheaf["replicatedLog"].as_u64().unwrap()).collect()
+        sheaves
+            .iter()
+            .map(|sheaf| sheaf["replicatedLog"].as_u64().unwrap())
+            .collect()
     }
 
     /// Returns the Target of a log.
@@ -196,7 +210,10 @@ impl Cluster {
 
     /// Returns the participants in the Target of a log.
     pub(super) fn participants(&self, id: u64) -> Vec<String> {
-        members(&self.log(id)["participants"]).into_iter().map(|(server, _)| server).collect()
+        members(&self.log(id)["participants"])
+            .into_iter()
+            .map(|(server, _)| server)
+            .collect()
     }
 
     /// Returns the version to which a group has converged.

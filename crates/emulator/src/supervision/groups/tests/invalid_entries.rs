@@ -90,9 +90,12 @@ fn an_invalid_collection_only_keeps_its_group_from_converging() {
 
 #[test]
 fn an_unreadable_log_is_skipped() {
-    for (branch, invalid) in
-        [("Target", json!(1)), ("Plan", json!(1)), ("Target", Json::Null), ("Plan", Json::Null)]
-    {
+    for (branch, invalid) in [
+        ("Target", json!(1)),
+        ("Plan", json!(1)),
+        ("Target", Json::Null),
+        ("Plan", Json::Null),
+    ] {
         let mut cluster = shop();
         let log = cluster.logs(10)[0];
         let path = format!("/arango/{branch}/ReplicatedLogs/shop/{log}");
@@ -111,7 +114,9 @@ fn c6_4_a_log_belongs_to_one_group() {
     cluster.request_group(11, 2, &["21"], mutable(3));
     cluster.settle();
     let sheaves = cluster.get("/arango/Plan/CollectionGroups/shop/10/shardSheaves");
-    cluster.agency.set("/arango/Plan/CollectionGroups/shop/11/shardSheaves", sheaves);
+    cluster
+        .agency
+        .set("/arango/Plan/CollectionGroups/shop/11/shardSheaves", sheaves);
     // Otherwise both groups would change the logs forever.
     cluster.settle();
     let logs = cluster.logs(10);
@@ -141,7 +146,9 @@ fn invalid_databases_and_empty_keys_are_ignored() {
     let planned = cluster.get("/arango/Plan/CollectionGroups/shop/10/collections");
     let mut odd = planned.clone();
     odd[""] = json!({});
-    cluster.agency.set("/arango/Plan/CollectionGroups/shop/10/collections", odd);
+    cluster
+        .agency
+        .set("/arango/Plan/CollectionGroups/shop/10/collections", odd);
     while cluster.round() > 0 {}
     let left = cluster.get("/arango/Plan/CollectionGroups/shop/10/collections");
     assert_eq!(members(&left).len(), 2);
@@ -153,11 +160,17 @@ fn invalid_databases_and_empty_keys_are_ignored() {
 fn an_unreadable_entry_is_logged_once() {
     let mut cluster = shop();
     let lines = logged_lines("surplus", || {
-        cluster.agency.set("/arango/Target/CollectionGroups/shop/10/surplus", json!(1));
+        cluster
+            .agency
+            .set("/arango/Target/CollectionGroups/shop/10/surplus", json!(1));
         for leader in ["a", "b", "c"] {
             // Other entries of the group and another group change.
-            cluster.agency.set("/arango/Plan/CollectionGroups/shop/10/leader", json!(leader));
-            cluster.agency.set("/arango/Target/CollectionGroups/shop/11/leader", json!(leader));
+            cluster
+                .agency
+                .set("/arango/Plan/CollectionGroups/shop/10/leader", json!(leader));
+            cluster
+                .agency
+                .set("/arango/Target/CollectionGroups/shop/11/leader", json!(leader));
             cluster.round();
         }
     });
@@ -165,7 +178,9 @@ fn an_unreadable_entry_is_logged_once() {
     let lines = logged_lines("surplus", || {
         cluster.agency.delete("/arango/Target/CollectionGroups/shop/10/surplus");
         cluster.round();
-        cluster.agency.set("/arango/Target/CollectionGroups/shop/10/surplus", json!(1));
+        cluster
+            .agency
+            .set("/arango/Target/CollectionGroups/shop/10/surplus", json!(1));
         cluster.round();
     });
     assert_eq!(lines, 1, "it was readable in between");

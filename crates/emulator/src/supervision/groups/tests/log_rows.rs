@@ -25,8 +25,10 @@ impl LogChange {
         }
         assert_eq!(after.version, before.version.map(|version| version + 1));
         let missing = |here: &LogTarget, there: &LogTarget| {
-            let mut missing =
-                here.participants.keys().filter(|id| !there.participants.contains_key(*id));
+            let mut missing = here
+                .participants
+                .keys()
+                .filter(|id| !there.participants.contains_key(*id));
             missing.next().cloned()
         };
         if let Some(added) = missing(&after, &before) {
@@ -43,15 +45,20 @@ impl LogChange {
 fn change(mutable: &Json, edits: &[(&str, Json)], names: &[&str], seed: u64) -> Option<LogChange> {
     let mut tree = converged();
     for branch in ["Target", "Plan"] {
-        edit(&mut tree, &format!("{branch}/{GROUP}/attributes/mutable"), mutable.clone());
+        edit(
+            &mut tree,
+            &format!("{branch}/{GROUP}/attributes/mutable"),
+            mutable.clone(),
+        );
     }
     for (path, value) in edits {
         edit(&mut tree, path, value.clone());
     }
     match seeded(&tree, names, seed) {
-        Some(GroupAction::ChangeLogs(changes)) => {
-            changes.into_iter().find(|[before, _]| before.id == 1).map(LogChange::between)
-        }
+        Some(GroupAction::ChangeLogs(changes)) => changes
+            .into_iter()
+            .find(|[before, _]| before.id == 1)
+            .map(LogChange::between),
         _ => None,
     }
 }
@@ -78,7 +85,11 @@ fn c6_4_row_4_logs_get_the_configuration_of_the_group() {
         (requested(1, 2, true), &ABC, Some(config(1, 2, true))),
         (requested(1, 3, false), &ABC, Some(config(1, 3, false))),
         (requested(1, 2, false), &ABC, None),
-        (requested(1, 0, false), &["a", "b", "c", "!d"], Some(config(3, 4, false))),
+        (
+            requested(1, 0, false),
+            &["a", "b", "c", "!d"],
+            Some(config(3, 4, false)),
+        ),
         (requested(9, 0, false), &ABC, Some(config(2, 3, false))),
     ] {
         let change = change(&mutable, &[], names, 1);
@@ -95,7 +106,10 @@ fn c6_4_row_4_logs_get_the_configuration_of_the_group() {
 fn c6_4_row_5_a_server_that_is_not_known_leaves_the_log() {
     let removed = |names: &[&str]| change(&mutable(2), &[], names, 1);
     let removal = |server: &str, is_leader| {
-        Some(LogChange::RemoveParticipant { server: server.into(), is_leader })
+        Some(LogChange::RemoveParticipant {
+            server: server.into(),
+            is_leader,
+        })
     };
     assert_eq!(removed(&["a", "c", "d"]), removal("b", false));
     assert_eq!(removed(&["b", "c", "d"]), removal("a", true));
@@ -117,8 +131,9 @@ fn c6_4_row_6_a_log_with_too_few_participants_gets_one_more() {
     ] {
         assert_eq!(added(names, 1), expected, "{names:?}");
     }
-    let chosen: BTreeSet<_> =
-        (0..50).map(|seed| format!("{:?}", added(&["a", "b", "c", "d"], seed))).collect();
+    let chosen: BTreeSet<_> = (0..50)
+        .map(|seed| format!("{:?}", added(&["a", "b", "c", "d"], seed)))
+        .collect();
     assert_eq!(chosen.len(), 2, "one by chance");
     let satellite = [(&*format!("{LOG}/config"), config(2, 3, false))];
     assert_eq!(change(&mutable(0), &satellite, &ABC, 1), one("c"));
@@ -135,7 +150,11 @@ fn c6_4_row_7_a_log_with_too_many_participants_loses_the_one_that_is_missed_leas
         (&["a", "b", "c"], "a", "", &[("b", false), ("c", false)]),
         (&["a", "!b", "!c"], "a", "a", &[("b", false), ("c", false)]),
     ] {
-        let leader = if requested.is_empty() { Json::Null } else { json!(requested) };
+        let leader = if requested.is_empty() {
+            Json::Null
+        } else {
+            json!(requested)
+        };
         let edits = [
             (&*format!("{LOG}/participants"), json!({"a": {}, "b": {}, "c": {}})),
             (&*format!("{LOG}/leader"), leader),
@@ -143,14 +162,13 @@ fn c6_4_row_7_a_log_with_too_many_participants_loses_the_one_that_is_missed_leas
         ];
         let removed: BTreeSet<_> = (0..50)
             .map(|seed| match change(&mutable(2), &edits, names, seed) {
-                Some(LogChange::RemoveParticipant { server, is_leader }) => {
-                    (server.to_string(), is_leader)
-                }
+                Some(LogChange::RemoveParticipant { server, is_leader }) => (server.to_string(), is_leader),
                 other => panic!("{names:?}: {other:?}"),
             })
             .collect();
-        let expected =
-            expected.iter().map(|(server, is_leader)| ((*server).to_owned(), *is_leader));
+        let expected = expected
+            .iter()
+            .map(|(server, is_leader)| ((*server).to_owned(), *is_leader));
         assert_eq!(
             removed,
             expected.collect(),
@@ -158,8 +176,13 @@ fn c6_4_row_7_a_log_with_too_many_participants_loses_the_one_that_is_missed_leas
         );
     }
     // Of two participants, the leader by Plan is removed, not the one that the Target requests.
-    let logs_want_1 =
-        [(&*format!("{LOG}/config"), config(1, 1, false)), (&*format!("{LOG}/leader"), json!("b"))];
-    let removal = LogChange::RemoveParticipant { server: "a".into(), is_leader: false };
+    let logs_want_1 = [
+        (&*format!("{LOG}/config"), config(1, 1, false)),
+        (&*format!("{LOG}/leader"), json!("b")),
+    ];
+    let removal = LogChange::RemoveParticipant {
+        server: "a".into(),
+        is_leader: false,
+    };
     assert_eq!(change(&mutable(1), &logs_want_1, &ABC, 1), Some(removal));
 }

@@ -45,7 +45,10 @@ fn contested_round(cluster: &mut Cluster, foreign_write: Transaction) -> bool {
     let now = cluster.agency.now;
     let (state, ids, agency) = cluster.parts();
     let mut round = Round {
-        agency: &mut ContestedAgency { agency, foreign_write: Some(foreign_write) },
+        agency: &mut ContestedAgency {
+            agency,
+            foreign_write: Some(foreign_write),
+        },
         now,
         leadership_age: Duration::ZERO,
         settings: &SupervisionConfig::default(),
@@ -77,12 +80,18 @@ fn a_group_that_changes_during_a_round_is_checked_again() {
             requested["waitForSync"] = json!(true);
             cluster.request_group(10, 2, &["20", "21"], requested);
         }),
-        ("a collection less", |cluster| cluster.request_group(10, 2, &["20"], mutable(2))),
+        ("a collection less", |cluster| {
+            cluster.request_group(10, 2, &["20"], mutable(2))
+        }),
         ("a property", |cluster| {
-            cluster.agency.set("/arango/Target/Collections/shop/20/schema", json!({"rule": {}}));
+            cluster
+                .agency
+                .set("/arango/Target/Collections/shop/20/schema", json!({"rule": {}}));
         }),
         ("no collections", |cluster| {
-            cluster.agency.set("/arango/Plan/CollectionGroups/shop/10/collections", json!({}));
+            cluster
+                .agency
+                .set("/arango/Plan/CollectionGroups/shop/10/collections", json!({}));
             cluster.request_group(10, 2, &[], mutable(2));
         }),
     ];
@@ -112,5 +121,8 @@ fn a_log_that_changes_during_a_round_takes_no_step() {
     assert!(!contested_round(&mut cluster, newer));
     assert_eq!(cluster.participants(log).len(), 2);
     assert_eq!(cluster.round(), 1);
-    assert_eq!((cluster.participants(log).len(), &cluster.log(log)["version"]), (3, &json!(8)));
+    assert_eq!(
+        (cluster.participants(log).len(), &cluster.log(log)["version"]),
+        (3, &json!(8))
+    );
 }

@@ -51,8 +51,16 @@ fn c6_4_row_2_a_new_group_gets_logs_and_shards_spread_evenly() {
         edit(&mut tree, &format!("Plan/{GROUP}"), Json::Null);
         let attributes = "Target/CollectionGroups/shop/19/attributes";
         edit(&mut tree, &format!("{attributes}/mutable"), mutable(replication_factor));
-        edit(&mut tree, &format!("{attributes}/immutable/numberOfShards"), json!(shards));
-        let Some(GroupAction::CreateGroup { plan, logs, collections }) = seeded(&tree, names, 5)
+        edit(
+            &mut tree,
+            &format!("{attributes}/immutable/numberOfShards"),
+            json!(shards),
+        );
+        let Some(GroupAction::CreateGroup {
+            plan,
+            logs,
+            collections,
+        }) = seeded(&tree, names, 5)
         else {
             panic!("{names:?}");
         };
@@ -107,7 +115,9 @@ fn c6_4_row_2_nothing_is_created_without_a_healthy_server() {
 fn c6_4_row_3_attributes_are_copied_before_anything_is_done_about_logs() {
     let attributes = "Target/CollectionGroups/shop/19/attributes";
     let edits = [(&*format!("{attributes}/mutable/writeConcern"), json!(2))];
-    let Some(GroupAction::SetAttributes(attributes)) = decided(&edits, &ABC) else { panic!() };
+    let Some(GroupAction::SetAttributes(attributes)) = decided(&edits, &ABC) else {
+        panic!()
+    };
     assert_eq!((attributes.write_concern, attributes.replication_factor), (2, 2));
 }
 
@@ -115,14 +125,22 @@ fn c6_4_row_3_attributes_are_copied_before_anything_is_done_about_logs() {
 fn c6_4_row_8_collections_are_added_and_dropped() {
     let new = [
         ("Target/CollectionGroups/shop/19/collections/22", json!({})),
-        ("Target/Collections/shop/22", json!({"groupId": 19, "id": "22", "name": "d", "type": 2})),
+        (
+            "Target/Collections/shop/22",
+            json!({"groupId": 19, "id": "22", "name": "d", "type": 2}),
+        ),
     ];
-    let Some(GroupAction::AddCollection { id, collection }) = decided(&new, &ABC) else { panic!() };
+    let Some(GroupAction::AddCollection { id, collection }) = decided(&new, &ABC) else {
+        panic!()
+    };
     assert_eq!(&*id, "22");
     let collection = serde_json::to_value(collection).unwrap();
     assert_eq!(
         (&collection["shardsR2"], &collection["shards"]),
-        (&json!(["s1000", "s1001"]), &json!({"s1000": ["a", "b"], "s1001": ["b", "c"]}))
+        (
+            &json!(["s1000", "s1001"]),
+            &json!({"s1000": ["a", "b"], "s1001": ["b", "c"]})
+        )
     );
     let gone = ("Target/CollectionGroups/shop/19/collections/21", Json::Null);
     for (edits, is_reported) in [
@@ -131,7 +149,10 @@ fn c6_4_row_8_collections_are_added_and_dropped() {
         (vec![gone, ("Current/Collections/shop/21", Json::Null)], false),
     ] {
         let id = "21".into();
-        assert_eq!(decided(&edits, &ABC), Some(GroupAction::DropCollection { id, is_reported }));
+        assert_eq!(
+            decided(&edits, &ABC),
+            Some(GroupAction::DropCollection { id, is_reported })
+        );
     }
     // A collection whose entry in the Plan was lost is created again.
     let lost = decided(&[("Plan/Collections/shop/21", Json::Null)], &ABC);
@@ -153,12 +174,16 @@ fn c6_4_row_9_properties_that_can_be_changed_are_copied() {
             assert_eq!(action, None, "{property}");
             continue;
         }
-        let Some(GroupAction::ChangeCollections(changes)) = action else { panic!("{property}") };
+        let Some(GroupAction::ChangeCollections(changes)) = action else {
+            panic!("{property}")
+        };
         let expected = json!({(format!("/{property}")): {"op": "set", "new": value}});
         assert_eq!((changes.len(), changed_attributes(&changes["20"])), (1, expected));
     }
     let removed = decided(&[(&format!("{target}/schema"), Json::Null)], &ABC);
-    let Some(GroupAction::ChangeCollections(changes)) = removed else { panic!() };
+    let Some(GroupAction::ChangeCollections(changes)) = removed else {
+        panic!()
+    };
     assert_eq!(changed_attributes(&changes["20"]), json!({"/schema": {"op": "delete"}}));
 }
 
@@ -172,9 +197,7 @@ fn c6_4_row_9_a_new_index_is_being_built_until_all_shards_have_it() {
     let requested = ("Target/Collections/shop/20/indexes", json!([{"id": "0"}, {"id": "7"}]));
     let building = json!([{"id": "0"}, {"id": "7", "isBuilding": true}]);
     let planned = ("Plan/Collections/shop/20/indexes", building.clone());
-    let has = |shard: &str, indexes: Json| {
-        (format!("Current/Collections/shop/20/{shard}/indexes"), indexes)
-    };
+    let has = |shard: &str, indexes: Json| (format!("Current/Collections/shop/20/{shard}/indexes"), indexes);
     let here = has("s1", json!([{"id": "0"}, {"id": "7"}]));
     let here = (&*here.0, here.1);
     let there = has("s2", json!([{"id": "7"}]));
@@ -184,13 +207,28 @@ fn c6_4_row_9_a_new_index_is_being_built_until_all_shards_have_it() {
     let dropped = ("Target/Collections/shop/20/indexes", json!([{"id": "0"}]));
     for (name, edits, expected) in [
         ("new", vec![requested.clone()], Some(building)),
-        ("half built", vec![requested.clone(), planned.clone(), here.clone()], None),
-        ("failed", vec![requested.clone(), planned.clone(), here.clone(), failed], None),
-        ("built", vec![requested.clone(), planned.clone(), here, there], Some(complete)),
+        (
+            "half built",
+            vec![requested.clone(), planned.clone(), here.clone()],
+            None,
+        ),
+        (
+            "failed",
+            vec![requested.clone(), planned.clone(), here.clone(), failed],
+            None,
+        ),
+        (
+            "built",
+            vec![requested.clone(), planned.clone(), here, there],
+            Some(complete),
+        ),
         ("dropped", vec![dropped, planned], Some(json!([{"id": "0"}]))),
         (
             "marked in Target",
-            vec![("Target/Collections/shop/20/indexes", json!([{"id": "0", "isBuilding": true}]))],
+            vec![(
+                "Target/Collections/shop/20/indexes",
+                json!([{"id": "0", "isBuilding": true}]),
+            )],
             None,
         ),
     ] {
@@ -222,7 +260,10 @@ fn c6_4_row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_i
         (vec![leader("b")], json!(["b", "a"])),
         (vec![all.clone()], json!(["a", "b", "d"])),
         (vec![all.clone(), leader("d")], json!(["d", "a", "b"])),
-        (vec![all, (&*format!("{log}/currentTerm"), json!({"term": 2}))], json!(["a", "b", "d"])),
+        (
+            vec![all, (&*format!("{log}/currentTerm"), json!({"term": 2}))],
+            json!(["a", "b", "d"]),
+        ),
     ] {
         let Some(GroupAction::ChangeCollections(changes)) = decided(&edits, &ABC) else {
             panic!("{edits:?}")
@@ -235,7 +276,11 @@ fn c6_4_row_10_shards_are_where_their_logs_are_the_leader_first_and_the_others_i
             json!({"20": {"s1": expected, "s2": other}, "21": {"s3": expected, "s4": other}})
         );
     }
-    assert_eq!(decided(&[(log, Json::Null)], &ABC), None, "what is not planned stays as it was");
+    assert_eq!(
+        decided(&[(log, Json::Null)], &ABC),
+        None,
+        "what is not planned stays as it was"
+    );
 }
 
 #[test]
@@ -244,17 +289,41 @@ fn c6_4_row_11_a_version_is_reached_once_all_logs_and_shards_are_there() {
     let converged = Some(GroupAction::Converge { version: 2 });
     for (name, edits, expected) in [
         ("all is well", vec![], converged.clone()),
-        ("no version", vec![("Target/CollectionGroups/shop/19/version", Json::Null)], None),
+        (
+            "no version",
+            vec![("Target/CollectionGroups/shop/19/version", Json::Null)],
+            None,
+        ),
         (
             "a version that is reached",
             vec![("Target/CollectionGroups/shop/19/version", json!(1))],
             None,
         ),
-        ("a log is behind", vec![("Target/ReplicatedLogs/shop/2/version", json!(2))], None),
-        ("a log has reached nothing", vec![("Current/ReplicatedLogs/shop/2", Json::Null)], None),
-        ("a log is missing", vec![("Target/ReplicatedLogs/shop/2", Json::Null)], None),
-        ("a shard is missing", vec![("Current/Collections/shop/21/s4", Json::Null)], None),
-        ("a collection is missing", vec![("Target/Collections/shop/21", Json::Null)], None),
+        (
+            "a log is behind",
+            vec![("Target/ReplicatedLogs/shop/2/version", json!(2))],
+            None,
+        ),
+        (
+            "a log has reached nothing",
+            vec![("Current/ReplicatedLogs/shop/2", Json::Null)],
+            None,
+        ),
+        (
+            "a log is missing",
+            vec![("Target/ReplicatedLogs/shop/2", Json::Null)],
+            None,
+        ),
+        (
+            "a shard is missing",
+            vec![("Current/Collections/shop/21/s4", Json::Null)],
+            None,
+        ),
+        (
+            "a collection is missing",
+            vec![("Target/Collections/shop/21", Json::Null)],
+            None,
+        ),
         (
             "nothing was reached before",
             vec![("Current/CollectionGroups/shop/19", Json::Null)],

@@ -100,9 +100,15 @@ pub(super) fn edit(tree: &mut Json, path: &str, value: Json) {
 /// Creates servers: `!` before a name marks a failed one, `-` one that was cleaned out.
 pub(super) fn servers(names: &[&str]) -> ClusterServers {
     let name = |name: &&str| ServerId::from(name.trim_start_matches(['!', '-']));
-    let members = names
-        .iter()
-        .map(|server| (name(server), ServerHealth { reboot_id: 1, ok: !server.starts_with('!') }));
+    let members = names.iter().map(|server| {
+        (
+            name(server),
+            ServerHealth {
+                reboot_id: 1,
+                ok: !server.starts_with('!'),
+            },
+        )
+    });
     let health = HealthMap(members.collect());
     let cleaned = names.iter().filter(|name| name.starts_with('-')).map(name).collect();
     ClusterServers { health, cleaned }
@@ -113,7 +119,13 @@ pub(super) fn seeded(tree: &Json, names: &[&str], seed: u64) -> Option<GroupActi
     let tree = Tree::from(json!({ "arango": tree }));
     let group = Group::read(&tree, "shop", "19", &mut Vec::new()).expect("it can be read");
     let mut ids = IdPool::between(1000, 1000 + group.max_new_ids());
-    decide("shop", &group, &servers(names), &mut ids, &mut StdRng::seed_from_u64(seed))
+    decide(
+        "shop",
+        &group,
+        &servers(names),
+        &mut ids,
+        &mut StdRng::seed_from_u64(seed),
+    )
 }
 
 /// Decides about the converged group after some edits.

@@ -27,8 +27,7 @@ fn s52_a_group_with_3_shards_gets_3_logs_and_converges() {
     let planned = cluster.get("/arango/Plan/Collections/shop/20/shards");
     for (shard, log) in shards.iter().zip(logs) {
         let target = cluster.log(log);
-        let reached =
-            format!("/arango/Current/ReplicatedLogs/shop/{log}/supervision/targetVersion");
+        let reached = format!("/arango/Current/ReplicatedLogs/shop/{log}/supervision/targetVersion");
         assert_eq!(cluster.get(&reached), target["version"]);
         assert_eq!(planned[shard][0], target["leader"]);
         assert_eq!(planned[shard].as_array().unwrap().len(), 2);
@@ -50,8 +49,7 @@ fn c1_7_making_and_removing_a_group_bumps_no_version() {
     let mut cluster = Cluster::new(&["a", "b"]);
     cluster.request_collection(10, "20", json!({}));
     cluster.request_group(10, 1, &["20"], mutable(2));
-    let versions =
-        |cluster: &Cluster| ["Plan", "Current", "Target"].map(|name| version(cluster, name));
+    let versions = |cluster: &Cluster| ["Plan", "Current", "Target"].map(|name| version(cluster, name));
     let before = versions(&cluster);
     cluster.settle();
     assert_eq!((versions(&cluster), cluster.target_version(10)), (before, json!(1)));
@@ -102,7 +100,9 @@ fn a_group_is_created_once_there_are_ids_for_it() {
 #[test]
 fn c6_4_a_change_of_the_health_of_servers_is_seen() {
     let mut cluster = Cluster::new(&["a"]);
-    cluster.agency.set("/arango/Supervision/Health/a/Status", json!("FAILED"));
+    cluster
+        .agency
+        .set("/arango/Supervision/Health/a/Status", json!("FAILED"));
     cluster.request_collection(10, "20", json!({}));
     cluster.request_group(10, 1, &["20"], mutable(1));
     cluster.settle();
@@ -115,7 +115,9 @@ fn c6_4_a_change_of_the_health_of_servers_is_seen() {
 #[test]
 fn c6_4_a_log_with_too_few_participants_waits_for_a_server_that_is_well() {
     let mut cluster = Cluster::new(&["a", "b", "c"]);
-    cluster.agency.set("/arango/Supervision/Health/c/Status", json!("FAILED"));
+    cluster
+        .agency
+        .set("/arango/Supervision/Health/c/Status", json!("FAILED"));
     cluster.request_collection(10, "20", json!({}));
     cluster.request_group(10, 1, &["20"], mutable(3));
     cluster.settle();
@@ -151,7 +153,11 @@ fn s53_the_shards_of_a_collection_follow_the_leader_of_their_log() {
     assert_eq!(cluster.participants(log).len(), 3, "one that failed is not replaced");
     cluster.agency.set(&health, json!("GOOD"));
     cluster.settle();
-    assert_eq!(servers(&cluster), json!([leader, others[0], others[1]]), "it is the leader again");
+    assert_eq!(
+        servers(&cluster),
+        json!([leader, others[0], others[1]]),
+        "it is the leader again"
+    );
 }
 
 #[test]
@@ -184,7 +190,10 @@ fn s54_the_version_of_a_log_moves_with_its_participants_and_not_with_its_configu
     cluster.request_group(10, 2, &["20"], safer);
     cluster.settle();
     let target = cluster.log(log);
-    assert_eq!((&target["version"], &target["config"]["waitForSync"]), (&json!(1), &json!(true)));
+    assert_eq!(
+        (&target["version"], &target["config"]["waitForSync"]),
+        (&json!(1), &json!(true))
+    );
     cluster.request_group(10, 3, &["20"], mutable(3));
     cluster.settle();
     assert_eq!(
@@ -208,7 +217,11 @@ fn s55_a_second_collection_has_the_same_logs_and_the_last_one_takes_them_along()
     assert!(first.iter().all(|shard| !second.contains(shard)));
     let servers = |cluster: &Cluster, id: &str| {
         let planned = cluster.get(&format!("/arango/Plan/Collections/shop/{id}/shards"));
-        cluster.shards(id).iter().map(|shard| planned[shard].clone()).collect::<Vec<_>>()
+        cluster
+            .shards(id)
+            .iter()
+            .map(|shard| planned[shard].clone())
+            .collect::<Vec<_>>()
     };
     assert_eq!(servers(&cluster, "20"), servers(&cluster, "21"));
 
@@ -302,7 +315,9 @@ fn s46_a_log_that_a_server_was_taken_out_of_is_refilled() {
 fn s49_a_server_that_was_removed_leaves_the_logs_of_groups_and_another_comes_if_there_is_one() {
     for (servers, copies) in [(&["a", "b", "c", "d"][..], 3), (&["a", "b", "c"], 2)] {
         let mut cluster = shop(servers, 3);
-        cluster.agency.set("/arango/Supervision/Health/a/Status", json!("FAILED"));
+        cluster
+            .agency
+            .set("/arango/Supervision/Health/a/Status", json!("FAILED"));
         cluster.settle();
         assert!(cluster.logs(10).iter().any(|log| cluster.participants(*log)[0] == "a"));
         cluster.remove_server("a");
@@ -332,7 +347,9 @@ fn c6_4_an_index_is_being_built_until_all_shards_have_it() {
     let mut cluster = shop(&["a", "b", "c"], 2);
     let index = json!({"id": "7", "type": "persistent", "fields": ["x"]});
     let primary = cluster.get("/arango/Target/Collections/shop/20/indexes/")[0].clone();
-    cluster.agency.set("/arango/Target/Collections/shop/20/indexes", json!([primary, index]));
+    cluster
+        .agency
+        .set("/arango/Target/Collections/shop/20/indexes", json!([primary, index]));
     assert_eq!(cluster.round(), 1);
     let planned = |cluster: &Cluster| cluster.get("/arango/Plan/Collections/shop/20/indexes");
     let building = json!({"id": "7", "type": "persistent", "fields": ["x"], "isBuilding": true});

@@ -31,10 +31,16 @@ fn c7_4_the_failover_of_a_locked_server_waits_for_the_lock() {
     cluster.suspend("PRMR-b");
     cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
     cluster.run(5.0);
-    assert_eq!((cluster.jobs("failedServer")[0].0, cluster.reboot_id("PRMR-b")), ("ToDo", 1));
+    assert_eq!(
+        (cluster.jobs("failedServer")[0].0, cluster.reboot_id("PRMR-b")),
+        ("ToDo", 1)
+    );
     cluster.agency.delete("/arango/Supervision/DBServers/PRMR-b");
     cluster.run(0.5);
-    assert_eq!((cluster.jobs("failedServer")[0].0, cluster.reboot_id("PRMR-b")), ("Finished", 2));
+    assert_eq!(
+        (cluster.jobs("failedServer")[0].0, cluster.reboot_id("PRMR-b")),
+        ("Finished", 2)
+    );
 }
 
 #[test]
@@ -96,7 +102,10 @@ fn s48_a_server_that_runs_is_never_failed() {
 }
 
 fn planned(cluster: &SimulatedCluster, shard: &str) -> Json {
-    cluster.agency.get(&format!("/arango/Plan/Collections/_system/5/shards/{shard}")).unwrap()
+    cluster
+        .agency
+        .get(&format!("/arango/Plan/Collections/_system/5/shards/{shard}"))
+        .unwrap()
 }
 
 /// Executes the Plan of a shard, like DB-servers.
@@ -131,7 +140,10 @@ fn c7_4_a_follower_in_sync_replaces_a_failed_leader() {
     cluster.run(0.5);
     let (state, job) = cluster.job(&part);
     assert_eq!((state, &job["toServer"]), ("Pending", &json!("PRMR-b")));
-    assert_eq!((&job["type"], &job["addsFollower"]), (&json!("failedLeader"), &json!(true)));
+    assert_eq!(
+        (&job["type"], &job["addsFollower"]),
+        (&json!("failedLeader"), &json!(true))
+    );
     assert_eq!(cluster.agency.get("/arango/Supervision/Shards/s6"), Some(json!(part)));
     let servers = planned(&cluster, "s6");
     assert_eq!((&servers[0], &servers[1]), (&json!("PRMR-b"), &json!("PRMR-a")));
@@ -149,7 +161,9 @@ fn c7_4_a_follower_in_sync_replaces_a_failed_leader() {
 #[test]
 fn c7_4_without_a_follower_in_sync_the_shard_waits_for_77_minutes() {
     let mut cluster = with_shards(json!(2), &["PRMR-a", "PRMR-b"]);
-    cluster.agency.set("/arango/Current/Collections/_system/5/s6/servers", json!(["PRMR-a"]));
+    cluster
+        .agency
+        .set("/arango/Current/Collections/_system/5/s6/servers", json!(["PRMR-a"]));
     cluster.suspend("PRMR-a");
     cluster.until(|cluster| cluster.status("PRMR-a") == "FAILED");
     cluster.step(30.0, 76.0 * 60.0);
@@ -188,16 +202,15 @@ fn c7_4_the_replacement_of_a_follower_can_be_delayed() {
 
 #[test]
 fn c7_4_shards_with_one_copy_and_copies_of_satellites_are_not_failed_over() {
-    for (replication_factor, servers) in
-        [(json!(1), ["PRMR-b"].as_slice()), (json!("satellite"), &["PRMR-a", "PRMR-b"])]
-    {
+    for (replication_factor, servers) in [
+        (json!(1), ["PRMR-b"].as_slice()),
+        (json!("satellite"), &["PRMR-a", "PRMR-b"]),
+    ] {
         let mut cluster = with_shards(replication_factor, servers);
         cluster.suspend("PRMR-b");
         cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
         assert_eq!(cluster.jobs("failedServer")[0].0, "Finished");
-        assert!(
-            cluster.jobs("failedLeader").is_empty() && cluster.jobs("failedFollower").is_empty()
-        );
+        assert!(cluster.jobs("failedLeader").is_empty() && cluster.jobs("failedFollower").is_empty());
         assert_eq!(planned(&cluster, "s6"), json!(servers));
     }
 }

@@ -22,7 +22,11 @@ fn c7_1_invalid_jobs_fail_and_do_not_block_others() {
         cluster.suspend("PRMR-b");
         cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
         assert_eq!(
-            cluster.jobs("failedServer").iter().filter(|(s, _)| *s == "Finished").count(),
+            cluster
+                .jobs("failedServer")
+                .iter()
+                .filter(|(s, _)| *s == "Finished")
+                .count(),
             1
         );
         for id in ["1", "2", "3", "4", "5", "7"] {
@@ -65,13 +69,15 @@ fn complete() -> Vec<Json> {
         }
     }
     jobs.push(json!({"type": "cleanOutServer", "jobId": "1", "creator": "x", "server": "PRMR-x"}));
+    jobs.push(json!({"type": "resignLeadership", "jobId": "1", "creator": "x", "server": "PRMR-x"}));
     jobs.push(
-        json!({"type": "resignLeadership", "jobId": "1", "creator": "x", "server": "PRMR-x"}),
+        json!({"type": "failedServer", "jobId": "1", "creator": "x", "server": "PRMR-x",
+        "failedLeaderAddsFollower": true}),
     );
-    jobs.push(json!({"type": "failedServer", "jobId": "1", "creator": "x", "server": "PRMR-x",
-        "failedLeaderAddsFollower": true}));
-    jobs.push(json!({"type": "reconfigureReplicatedLog", "jobId": "1", "database": "d",
-        "logId": 7, "operations": []}));
+    jobs.push(
+        json!({"type": "reconfigureReplicatedLog", "jobId": "1", "database": "d",
+        "logId": 7, "operations": []}),
+    );
     jobs
 }
 
@@ -121,8 +127,11 @@ fn invalid_values_in_jobs_and_locks_are_ignored() {
         json!(u64::MAX),
     ];
     for job in complete() {
-        for key in
-            job.as_object().unwrap().keys().filter(|key| !["type", "jobId"].contains(&&***key))
+        for key in job
+            .as_object()
+            .unwrap()
+            .keys()
+            .filter(|key| !["type", "jobId"].contains(&&***key))
         {
             let mut cluster = SimulatedCluster::with_servers(2, 1);
             cluster.create_log(7, "PRMR-a", &["PRMR-a", "PRMR-b"]);
@@ -167,7 +176,11 @@ fn c7_4_of_more_than_1000_jobs_some_are_drawn_until_all_had_their_turn() {
     cluster.agency.set("/arango/Target/ToDo", Json::Object(jobs));
     cluster.agency.round();
     let count = |cluster: &SimulatedCluster, state: &str| {
-        cluster.agency.tree().children(&format!("/arango/Target/{state}")).count()
+        cluster
+            .agency
+            .tree()
+            .children(&format!("/arango/Target/{state}"))
+            .count()
     };
     assert_eq!((count(&cluster, "ToDo"), count(&cluster, "Failed")), (500, 1000));
     cluster.agency.round();
@@ -178,9 +191,7 @@ fn c7_4_of_more_than_1000_jobs_some_are_drawn_until_all_had_their_turn() {
 fn c7_1_old_jobs_are_removed_above_a_maximum_number() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(1.0);
-    let finished = |cluster: &SimulatedCluster| {
-        cluster.agency.tree().children("/arango/Target/Finished").count()
-    };
+    let finished = |cluster: &SimulatedCluster| cluster.agency.tree().children("/arango/Target/Finished").count();
     let jobs: Map<String, Json> = (0..1100)
         .map(|n| {
             let time = agencysh_model::timestamp::timestamp(cluster.agency.now);

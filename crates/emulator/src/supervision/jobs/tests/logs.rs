@@ -51,7 +51,9 @@ fn s41_a_job_sets_the_target_leader_and_finishes_when_the_version_is_reached() {
 #[test]
 fn s41_a_target_without_a_version_counts_as_the_first() {
     let mut cluster = cluster();
-    cluster.agency.delete(&format!("{}/version", paths::target_log("d", "7")));
+    cluster
+        .agency
+        .delete(&format!("{}/version", paths::target_log("d", "7")));
     create_job(&mut cluster, reconfigure("1", &[("set-leader", "PRMR-b")]));
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
     assert_eq!(cluster.job("1").1["expectedVersion"], 2);
@@ -61,14 +63,20 @@ fn s41_a_target_without_a_version_counts_as_the_first() {
 fn s42_operations_are_applied_in_their_order_and_in_one_step() {
     let mut cluster = cluster();
     cluster.logs_converge = false;
-    let operations =
-        [("add-participant", "PRMR-d"), ("remove-participant", "PRMR-a"), ("set-leader", "PRMR-d")];
+    let operations = [
+        ("add-participant", "PRMR-d"),
+        ("remove-participant", "PRMR-a"),
+        ("set-leader", "PRMR-d"),
+    ];
     create_job(&mut cluster, reconfigure("1", &operations));
     let written = cluster.agency.memory.written.len();
     cluster.agency.round();
-    let steps = cluster.agency.memory.written[written..].iter().map(|step| step.operations());
-    let steps: Vec<_> =
-        steps.filter(|step| step.keys().any(|path| path.contains("Target"))).collect();
+    let steps = cluster.agency.memory.written[written..]
+        .iter()
+        .map(|step| step.operations());
+    let steps: Vec<_> = steps
+        .filter(|step| step.keys().any(|path| path.contains("Target")))
+        .collect();
     assert_eq!(steps.len(), 1, "{steps:?}");
     assert!(steps[0].contains_key("/arango/Target/Pending/1"));
     let target = cluster.target(7);
@@ -85,9 +93,10 @@ fn s42_operations_are_applied_in_their_order_and_in_one_step() {
 fn c7_4_removing_the_target_leader_leaves_none_and_added_participants_keep_their_flags() {
     let mut cluster = cluster();
     let flags = json!({"forced": true, "allowedInQuorum": true, "allowedAsLeader": true});
-    cluster
-        .agency
-        .set(&format!("{}/participants/PRMR-b", paths::target_log("d", "7")), flags.clone());
+    cluster.agency.set(
+        &format!("{}/participants/PRMR-b", paths::target_log("d", "7")),
+        flags.clone(),
+    );
     let operations = [("remove-participant", "PRMR-a"), ("add-participant", "PRMR-b")];
     create_job(&mut cluster, reconfigure("1", &operations));
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
@@ -152,13 +161,16 @@ fn s43_a_pending_job_fails_when_its_log_is_deleted() {
 #[test]
 fn s13_a_job_for_a_log_that_cannot_be_read_waits() {
     let mut cluster = cluster();
-    cluster
-        .agency
-        .set(&format!("{}/config/replicationFactor", paths::target_log("d", "7")), json!(3));
+    cluster.agency.set(
+        &format!("{}/config/replicationFactor", paths::target_log("d", "7")),
+        json!(3),
+    );
     create_job(&mut cluster, reconfigure("1", &[("set-leader", "PRMR-b")]));
     cluster.run(5.0);
     assert_eq!(cluster.job("1").0, "ToDo");
-    cluster.agency.delete(&format!("{}/config/replicationFactor", paths::target_log("d", "7")));
+    cluster
+        .agency
+        .delete(&format!("{}/config/replicationFactor", paths::target_log("d", "7")));
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
 }
 
@@ -170,7 +182,10 @@ fn s45_the_previous_leader_gets_the_leadership_back_if_requested() {
     create_job(&mut cluster, job);
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
     let entry = cluster.agency.get("/arango/Target/ReturnLeadership/7").unwrap();
-    assert_eq!(entry["reconfigureReplicatedLog"], json!({"database": "d", "server": "PRMR-a"}));
+    assert_eq!(
+        entry["reconfigureReplicatedLog"],
+        json!({"database": "d", "server": "PRMR-a"})
+    );
     assert_eq!(entry["rebootId"], 1);
     cluster.run(5.0);
     assert!(cluster.agency.tree().has("/arango/Target/ReturnLeadership/7"));
@@ -192,8 +207,7 @@ fn c7_4_an_undo_entry_goes_when_its_time_is_over_or_there_is_nothing_to_return()
         cluster.until(|cluster| cluster.job("1").0 == "Finished");
         cluster
     };
-    let noted =
-        |cluster: &SimulatedCluster| cluster.agency.tree().has("/arango/Target/ReturnLeadership/7");
+    let noted = |cluster: &SimulatedCluster| cluster.agency.tree().has("/arango/Target/ReturnLeadership/7");
     let mut cluster = ready();
     cluster.step(10.0, 1190.0);
     assert!(noted(&cluster));
@@ -245,7 +259,10 @@ fn c7_4_a_shard_with_a_log_moves_to_a_new_server() {
     let (state, job) = cluster.job("1");
     assert_eq!((state, &job["expectedTargetVersion"]), ("Pending", &json!(2)));
     assert_eq!(cluster.agency.get("/arango/Supervision/Shards/s22"), Some(json!("1")));
-    assert_eq!(cluster.agency.get("/arango/Supervision/DBServers/PRMR-d"), Some(json!(["1"])));
+    assert_eq!(
+        cluster.agency.get("/arango/Supervision/DBServers/PRMR-d"),
+        Some(json!(["1"]))
+    );
     let target = cluster.target(7);
     let servers: Vec<_> = target["participants"].as_object().unwrap().keys().collect();
     assert_eq!(servers, ["PRMR-b", "PRMR-c", "PRMR-d"]);
@@ -273,7 +290,12 @@ fn c7_4_leader_and_follower_of_a_log_change_places_and_change_back() {
         (&target["leader"], target["participants"].as_object().unwrap().len()),
         (&json!("PRMR-b"), 3)
     );
-    assert!(cluster.agency.tree().has("/arango/Target/ReturnLeadership/s22/moveShard"));
+    assert!(
+        cluster
+            .agency
+            .tree()
+            .has("/arango/Target/ReturnLeadership/s22/moveShard")
+    );
     cluster.register("PRMR-a");
     cluster.until(|cluster| cluster.target(7)["leader"] == "PRMR-a");
     cluster.until(|cluster| !cluster.agency.tree().has("/arango/Target/ReturnLeadership/s22"));
@@ -293,7 +315,12 @@ fn c7_4_a_move_that_makes_no_sense_fails_and_one_that_cannot_begin_waits() {
         cluster.run(2.0);
         create_job(&mut cluster, move_shard("1", from, to, is_leader));
         cluster.run(2.0);
-        assert_eq!(cluster.job("1").0, state, "{from} {to} {is_leader}: {}", cluster.job("1").1);
+        assert_eq!(
+            cluster.job("1").0,
+            state,
+            "{from} {to} {is_leader}: {}",
+            cluster.job("1").1
+        );
     }
     let mut cluster = with_collection(cluster());
     cluster.suspend("PRMR-d");

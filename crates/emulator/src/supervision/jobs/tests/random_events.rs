@@ -39,10 +39,10 @@ fn begin(random: &mut StdRng) -> SimulatedCluster {
 fn execute_plan(cluster: &mut SimulatedCluster, suspended: &BTreeSet<&str>) {
     for n in 0..3 {
         let path = format!("/arango/Plan/Collections/_system/5/shards/s{n}");
-        let Some(Json::Array(planned)) = cluster.agency.get(&path) else { continue };
-        let is_silent = |server: &Json| {
-            suspended.contains(server.as_str().unwrap_or_default().trim_start_matches('_'))
+        let Some(Json::Array(planned)) = cluster.agency.get(&path) else {
+            continue;
         };
+        let is_silent = |server: &Json| suspended.contains(server.as_str().unwrap_or_default().trim_start_matches('_'));
         // the leader reports
         if planned.first().is_some_and(|leader| !is_silent(leader)) {
             let servers: Vec<_> = planned.into_iter().filter(|server| !is_silent(server)).collect();
@@ -104,10 +104,14 @@ fn random_event(
         ),
         11 => {
             let pending = cluster.agency.tree();
-            let pending: Vec<_> =
-                pending.children("/arango/Target/Pending").map(|(id, _)| id.to_owned()).collect();
+            let pending: Vec<_> = pending
+                .children("/arango/Target/Pending")
+                .map(|(id, _)| id.to_owned())
+                .collect();
             if let Some(id) = pending.choose(random) {
-                cluster.agency.set(&format!("/arango/Target/Pending/{id}/abort"), json!(true));
+                cluster
+                    .agency
+                    .set(&format!("/arango/Target/Pending/{id}/abort"), json!(true));
             }
         }
         12 => cluster.agency.new_leader(),
@@ -153,7 +157,10 @@ fn check(cluster: &SimulatedCluster, reboot_ids: &mut BTreeMap<&str, u64>) {
         let planned = tree.strings(&format!("/arango/Plan/Collections/_system/5/shards/s{n}"));
         let planned: Vec<_> = planned.map(|server| server.trim_start_matches('_')).collect();
         let distinct: BTreeSet<_> = planned.iter().collect();
-        assert!(!planned.is_empty() && distinct.len() == planned.len(), "s{n}: {planned:?}");
+        assert!(
+            !planned.is_empty() && distinct.len() == planned.len(),
+            "s{n}: {planned:?}"
+        );
     }
 }
 
@@ -165,14 +172,13 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
         let mut cluster = begin(&mut random);
         let (mut suspended, mut next_job) = (BTreeSet::new(), 1_000_000);
         let mut reboot_ids = BTreeMap::new();
-        let mut rounds =
-            |cluster: &mut SimulatedCluster, suspended: &BTreeSet<&str>, count: usize| {
-                for _ in 0..count {
-                    execute_plan(cluster, suspended);
-                    cluster.run(0.5);
-                    check(cluster, &mut reboot_ids);
-                }
-            };
+        let mut rounds = |cluster: &mut SimulatedCluster, suspended: &BTreeSet<&str>, count: usize| {
+            for _ in 0..count {
+                execute_plan(cluster, suspended);
+                cluster.run(0.5);
+                check(cluster, &mut reboot_ids);
+            }
+        };
         for _ in 0..60 {
             random_event(&mut cluster, &mut suspended, &mut next_job, &mut random);
             let count = random.random_range(0..12);
@@ -186,7 +192,9 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
             let log = paths::target_log("d", id);
             let participants: serde_json::Map<String, Json> =
                 SERVERS.iter().map(|server| ((*server).to_owned(), json!({}))).collect();
-            cluster.agency.set(&format!("{log}/participants"), Json::Object(participants));
+            cluster
+                .agency
+                .set(&format!("{log}/participants"), Json::Object(participants));
         }
         cluster.agency.set("/arango/Target/CleanedServers", json!([]));
         rounds(&mut cluster, &BTreeSet::new(), 240);
@@ -208,7 +216,10 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
             let planned = get(&format!("Plan/Collections/_system/5/shards/s{n}")).unwrap();
             let planned = planned.as_array().unwrap().clone();
             assert_eq!(planned.len(), 2, "seed {seed}: s{n} {planned:?}");
-            assert!(!planned[0].as_str().unwrap().starts_with('_'), "seed {seed}: {planned:?}");
+            assert!(
+                !planned[0].as_str().unwrap().starts_with('_'),
+                "seed {seed}: {planned:?}"
+            );
         }
         let tree = cluster.agency.tree();
         for state in ["Finished", "Failed"] {
@@ -219,7 +230,12 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
         }
     }
     // each type has succeeded and failed
-    for kind in ["cleanOutServer", "moveShard", "reconfigureReplicatedLog", "resignLeadership"] {
+    for kind in [
+        "cleanOutServer",
+        "moveShard",
+        "reconfigureReplicatedLog",
+        "resignLeadership",
+    ] {
         for state in ["Finished", "Failed"] {
             assert!(ends.contains(&(kind.to_owned(), state)), "{kind} {state}: {ends:?}");
         }

@@ -36,7 +36,10 @@ fn s45_a_server_resigns_the_leadership_of_all_logs_and_gets_it_back_after_a_rest
     create_job(&mut cluster, "1", "resignLeadership", "PRMR-a");
     cluster.run(0.5);
     assert_eq!(cluster.job("1").0, "Pending");
-    assert_eq!(cluster.agency.get("/arango/Supervision/DBServers/PRMR-a"), Some(json!("1")));
+    assert_eq!(
+        cluster.agency.get("/arango/Supervision/DBServers/PRMR-a"),
+        Some(json!("1"))
+    );
     assert_eq!(list(&cluster, "ToBeCleanedServers"), json!(["PRMR-a"]));
     let (_, part) = cluster.job("1-0");
     assert_eq!(
@@ -49,7 +52,12 @@ fn s45_a_server_resigns_the_leadership_of_all_logs_and_gets_it_back_after_a_rest
     for id in [7, 9] {
         assert_ne!(cluster.target(id)["leader"], "PRMR-a");
         assert_eq!(participants(&cluster, id), ["PRMR-a", "PRMR-b", "PRMR-c"]);
-        assert!(cluster.agency.tree().has(&format!("/arango/Target/ReturnLeadership/{id}")));
+        assert!(
+            cluster
+                .agency
+                .tree()
+                .has(&format!("/arango/Target/ReturnLeadership/{id}"))
+        );
     }
     assert_eq!(cluster.target(8)["leader"], "PRMR-b");
     assert_eq!(
@@ -58,18 +66,17 @@ fn s45_a_server_resigns_the_leadership_of_all_logs_and_gets_it_back_after_a_rest
     );
     assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
     cluster.register("PRMR-a");
-    cluster.until(|cluster| {
-        cluster.target(7)["leader"] == "PRMR-a" && cluster.target(9)["leader"] == "PRMR-a"
-    });
+    cluster.until(|cluster| cluster.target(7)["leader"] == "PRMR-a" && cluster.target(9)["leader"] == "PRMR-a");
 }
 
 #[test]
 fn s45_without_undo_nothing_returns_and_leaders_by_plan_resign_too() {
     let mut cluster = cluster();
     cluster.agency.delete("/arango/Target/ReplicatedLogs/d/7/leader");
-    cluster
-        .agency
-        .set("/arango/Plan/ReplicatedLogs/d/7/currentTerm/leader/serverId", json!("PRMR-a"));
+    cluster.agency.set(
+        "/arango/Plan/ReplicatedLogs/d/7/currentTerm/leader/serverId",
+        json!("PRMR-a"),
+    );
     cluster.run(1.0);
     create_job(&mut cluster, "1", "resignLeadership", "PRMR-a");
     cluster.agency.set("/arango/Target/ToDo/1/undoMoves", json!(false));

@@ -21,7 +21,10 @@ fn cluster(replication_factor: u64, servers: &[&str]) -> SimulatedCluster {
 }
 
 fn planned(cluster: &SimulatedCluster, id: u64, shard: &str) -> Json {
-    cluster.agency.get(&format!("/arango/Plan/Collections/_system/{id}/shards/{shard}")).unwrap()
+    cluster
+        .agency
+        .get(&format!("/arango/Plan/Collections/_system/{id}/shards/{shard}"))
+        .unwrap()
 }
 
 /// Executes the Plan of all shards, like DB-servers.
@@ -138,8 +141,7 @@ fn c7_4_as_many_followers_are_removed_as_are_too_many() {
 #[test]
 fn c7_4_no_more_than_50_such_jobs_wait_and_collections_with_logs_have_none() {
     let mut cluster = SimulatedCluster::with_servers(3, 1);
-    let shards: serde_json::Map<String, Json> =
-        (0..80).map(|n| (format!("s{n}"), json!(["PRMR-a"]))).collect();
+    let shards: serde_json::Map<String, Json> = (0..80).map(|n| (format!("s{n}"), json!(["PRMR-a"]))).collect();
     cluster.agency.set(
         "/arango/Plan/Databases/two",
         json!({"id": "2", "name": "two", "replicationVersion": "2"}),
@@ -154,9 +156,16 @@ fn c7_4_no_more_than_50_such_jobs_wait_and_collections_with_logs_have_none() {
     cluster.run(3.0);
     let jobs = cluster.jobs("addFollower");
     assert_eq!(jobs.len(), 50);
-    assert!(jobs.iter().all(|(state, job)| *state == "ToDo" && job["database"] == "_system"));
+    assert!(
+        jobs.iter()
+            .all(|(state, job)| *state == "ToDo" && job["database"] == "_system")
+    );
     cluster.run(65.0);
-    let done = cluster.jobs("addFollower").iter().filter(|(state, _)| *state == "Finished").count();
+    let done = cluster
+        .jobs("addFollower")
+        .iter()
+        .filter(|(state, _)| *state == "Finished")
+        .count();
     assert!(done >= 50, "{done}");
 }
 
@@ -207,7 +216,9 @@ fn c7_4_a_failover_chooses_among_the_servers_that_hold_every_write_of_the_group(
         let mut cluster = cluster(3, &["PRMR-a", "PRMR-b", "PRMR-c"]);
         for (shard, candidates) in [("5/s6", candidates_of_s6), ("7/s8", candidates_of_s8)] {
             let report = json!({"servers": ["PRMR-a"], "failoverCandidates": candidates});
-            cluster.agency.set(&format!("/arango/Current/Collections/_system/{shard}"), report);
+            cluster
+                .agency
+                .set(&format!("/arango/Current/Collections/_system/{shard}"), report);
         }
         cluster.suspend("PRMR-a");
         cluster.until(|cluster| cluster.status("PRMR-a") == "FAILED");
@@ -217,13 +228,18 @@ fn c7_4_a_failover_chooses_among_the_servers_that_hold_every_write_of_the_group(
     let all = ["PRMR-a", "PRMR-b", "PRMR-c"];
     assert_eq!(leader_after_failover(&all, &["PRMR-a", "PRMR-c"]), "PRMR-c");
     assert_eq!(leader_after_failover(&["PRMR-a", "PRMR-b"], &all), "PRMR-b");
-    assert_eq!(leader_after_failover(&["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-c"]), "PRMR-a");
+    assert_eq!(
+        leader_after_failover(&["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-c"]),
+        "PRMR-a"
+    );
 }
 
 fn report(cluster: &mut SimulatedCluster, servers: &[&str], candidates: &[&str]) {
     for shard in ["5/s6", "7/s8"] {
         let report = json!({"servers": servers, "failoverCandidates": candidates});
-        cluster.agency.set(&format!("/arango/Current/Collections/_system/{shard}"), report);
+        cluster
+            .agency
+            .set(&format!("/arango/Current/Collections/_system/{shard}"), report);
     }
 }
 
@@ -231,7 +247,10 @@ fn report(cluster: &mut SimulatedCluster, servers: &[&str], candidates: &[&str])
 fn ds51_a_shard_does_not_move_to_a_candidate_that_is_not_planned() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
     let candidates = json!(["PRMR-a", "PRMR-b", "PRMR-c"]);
-    cluster.agency.set("/arango/Current/Collections/_system/7/s8/failoverCandidates", candidates);
+    cluster.agency.set(
+        "/arango/Current/Collections/_system/7/s8/failoverCandidates",
+        candidates,
+    );
 
     move_shard(&mut cluster, "PRMR-b", "PRMR-c", false);
     cluster.run(0.5);
@@ -243,8 +262,14 @@ fn ds51_a_shard_does_not_move_to_a_candidate_that_is_not_planned() {
 #[test]
 fn ds51_a_candidate_that_is_not_planned_is_not_added_as_a_follower() {
     let mut cluster = cluster(2, &["PRMR-a", "PRMR-b"]);
-    report(&mut cluster, &["PRMR-a", "PRMR-b"], &["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"]);
-    cluster.agency.set("/arango/Plan/Collections/_system/5/replicationFactor", json!(3));
+    report(
+        &mut cluster,
+        &["PRMR-a", "PRMR-b"],
+        &["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"],
+    );
+    cluster
+        .agency
+        .set("/arango/Plan/Collections/_system/5/replicationFactor", json!(3));
     cluster.run(5.0);
     assert_eq!(planned(&cluster, 5, "s6"), json!(["PRMR-a", "PRMR-b"]));
 

@@ -10,9 +10,8 @@ use crate::supervision::logs::stage::ReplicatedLog;
 use crate::supervision::round::{HealthMap, ServerHealth};
 use agencysh_agency::{Value, from_value};
 use agencysh_model::{
-    CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogName, LogPlan, LogPlanConfig,
-    LogTarget, LogTerm, ParticipantFlags, ParticipantState, Participants, ParticipantsConfig,
-    ServerId, ServerInstance, TermIndex,
+    CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogName, LogPlan, LogPlanConfig, LogTarget, LogTerm,
+    ParticipantFlags, ParticipantState, Participants, ParticipantsConfig, ServerId, ServerInstance, TermIndex,
 };
 
 /// All inputs of a decision.
@@ -27,12 +26,17 @@ pub(super) struct Case {
 
 /// Participants with default flags.
 pub(super) fn plain(ids: &[&str]) -> Participants {
-    ids.iter().map(|id| (ServerId::from(*id), ParticipantFlags::default())).collect()
+    ids.iter()
+        .map(|id| (ServerId::from(*id), ParticipantFlags::default()))
+        .collect()
 }
 
 /// A server with its reboot id.
 pub(super) fn leader(server_id: &str, reboot_id: u64) -> ServerInstance {
-    ServerInstance { server_id: server_id.into(), reboot_id }
+    ServerInstance {
+        server_id: server_id.into(),
+        reboot_id,
+    }
 }
 
 impl Case {
@@ -41,7 +45,10 @@ impl Case {
         let participants = plain(ids);
         let config = ParticipantsConfig {
             generation: 5,
-            config: LogPlanConfig { effective_write_concern: 2, wait_for_sync: false },
+            config: LogPlanConfig {
+                effective_write_concern: 2,
+                wait_for_sync: false,
+            },
             participants: participants.clone(),
         };
         let status = LocalStatus {
@@ -61,7 +68,10 @@ impl Case {
             plan: Some(LogPlan {
                 id: 7,
                 owner: Some("target".to_owned()),
-                current_term: Some(LogTerm { term: 3, leader: Some(leader(ids[0], 1)) }),
+                current_term: Some(LogTerm {
+                    term: 3,
+                    leader: Some(leader(ids[0], 1)),
+                }),
                 participants_config: config.clone(),
                 properties: target.properties.clone(),
             }),
@@ -82,14 +92,21 @@ impl Case {
                 }),
                 actions: None,
             }),
-            health: ids.iter().map(|id| (*id, ServerHealth { reboot_id: 1, ok: true })).collect(),
+            health: ids
+                .iter()
+                .map(|id| (*id, ServerHealth { reboot_id: 1, ok: true }))
+                .collect(),
             seed: 1,
         }
     }
 
     /// A log that is not in the Plan.
     pub(super) fn unplanned(ids: &[&'static str]) -> Self {
-        Self { plan: None, current: None, ..Self::settled(ids) }
+        Self {
+            plan: None,
+            current: None,
+            ..Self::settled(ids)
+        }
     }
 
     /// A log whose term 3 has no leader.
@@ -163,7 +180,10 @@ impl Case {
     /// The log as it is read from the tree.
     pub(super) fn log(&self) -> ReplicatedLog {
         ReplicatedLog {
-            name: LogName { database: "shop".into(), log: 7 },
+            name: LogName {
+                database: "shop".into(),
+                log: 7,
+            },
             target: self.target.clone(),
             plan: self.plan.clone(),
             current: self.current.clone(),
@@ -184,9 +204,10 @@ impl Case {
 
     /// Returns the state of the supervision after the action.
     pub(super) fn supervision_after(&self) -> CurrentSupervision {
-        let mut supervision =
-            self.current.clone().and_then(|it| it.supervision).unwrap_or_default();
-        self.action().expect("something is done").apply_to_supervision(&mut supervision);
+        let mut supervision = self.current.clone().and_then(|it| it.supervision).unwrap_or_default();
+        self.action()
+            .expect("something is done")
+            .apply_to_supervision(&mut supervision);
         supervision
     }
 
@@ -198,7 +219,13 @@ impl Case {
     /// Asserts that there is no action, and these reports.
     #[track_caller]
     pub(super) fn assert_reports(&self, reports: &[StatusReport]) {
-        assert_eq!(self.decide(), Decision { action: None, reports: reports.to_vec() });
+        assert_eq!(
+            self.decide(),
+            Decision {
+                action: None,
+                reports: reports.to_vec()
+            }
+        );
     }
 }
 

@@ -32,7 +32,11 @@ impl Cluster {
     pub(super) fn new(servers: &[&str]) -> Self {
         let mut agency = TestAgency::bootstrapped();
         let servers = DbServers::register(&mut agency, servers);
-        Self { agency, servers, logs: LogSupervisor::default() }
+        Self {
+            agency,
+            servers,
+            logs: LogSupervisor::default(),
+        }
     }
 
     /// A cluster with log 1, whose leader is `a`, and an empty trace.
@@ -83,7 +87,9 @@ impl Cluster {
 
     /// Returns the planned leader.
     pub(super) fn leader(&self) -> Option<String> {
-        self.get("Plan", "currentTerm/leader/serverId").as_str().map(str::to_owned)
+        self.get("Plan", "currentTerm/leader/serverId")
+            .as_str()
+            .map(str::to_owned)
     }
 
     /// Returns the planned participants.
@@ -98,16 +104,27 @@ impl Cluster {
     pub(super) fn trace(&self) -> Vec<String> {
         let actions = self.get("Current", "actions");
         let name = |action: &Json| {
-            action["desc"]["type"].as_str().unwrap().strip_suffix("Action").unwrap().to_owned()
+            action["desc"]["type"]
+                .as_str()
+                .unwrap()
+                .strip_suffix("Action")
+                .unwrap()
+                .to_owned()
         };
-        actions.as_array().map(|all| all.iter().map(name).collect()).unwrap_or_default()
+        actions
+            .as_array()
+            .map(|all| all.iter().map(name).collect())
+            .unwrap_or_default()
     }
 
     /// Returns the types of the reports.
     pub(super) fn reports(&self) -> Vec<String> {
         let reports = self.get("Current", "supervision/StatusReport");
         let name = |report: &Json| report["type"].as_str().unwrap().to_owned();
-        reports.as_array().map(|all| all.iter().map(name).collect()).unwrap_or_default()
+        reports
+            .as_array()
+            .map(|all| all.iter().map(name).collect())
+            .unwrap_or_default()
     }
 
     /// Runs the supervision once.
@@ -131,7 +148,8 @@ impl Cluster {
 
     /// Sets the status of a server.
     pub(super) fn status(&mut self, server: &str, status: &str) {
-        self.agency.set(&format!("{}/Status", paths::health(server)), json!(status));
+        self.agency
+            .set(&format!("{}/Status", paths::health(server)), json!(status));
     }
 
     /// Increments the reboot id of a server.

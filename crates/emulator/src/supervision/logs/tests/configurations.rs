@@ -75,8 +75,7 @@ fn s34_the_leader_is_removed_after_its_replacement_is_elected() {
     assert_eq!(rest, [REMOVE, FLAGS, FLAGS]);
     assert_eq!((cluster.term(), cluster.generation()), (term + 1, generation + 4));
     assert_eq!(cluster.participants(), ["b", "c"]);
-    let forced = ["b", "c"]
-        .map(|id| cluster.get("Plan", &format!("participantsConfig/participants/{id}/forced")));
+    let forced = ["b", "c"].map(|id| cluster.get("Plan", &format!("participantsConfig/participants/{id}/forced")));
     assert_eq!(forced, [json!(false), json!(false)]);
     cluster.assert_established(&["b", "c"]);
 }
@@ -109,7 +108,11 @@ fn s35_all_participants_are_replaced_while_enough_are_there() {
 fn s36_flags_are_planned_and_committed() {
     let mut cluster = cluster();
     let generation = cluster.generation();
-    cluster.set("Target", "participants/b", json!({"forced": true, "allowedAsLeader": false}));
+    cluster.set(
+        "Target",
+        "participants/b",
+        json!({"forced": true, "allowedAsLeader": false}),
+    );
     cluster.settle();
     assert_eq!(cluster.trace(), [FLAGS]);
     assert_eq!(cluster.generation(), generation + 1);
@@ -123,7 +126,11 @@ fn s36_flags_are_planned_and_committed() {
 fn s37_flags_that_a_script_plans_are_committed_and_taken_back() {
     let mut cluster = cluster();
     let generation = cluster.generation();
-    cluster.set("Plan", "participantsConfig/participants/b/allowedInQuorum", json!(false));
+    cluster.set(
+        "Plan",
+        "participantsConfig/participants/b/allowedInQuorum",
+        json!(false),
+    );
     cluster.set("Plan", "participantsConfig/generation", json!(generation + 1));
     cluster.servers.maintain(&mut cluster.agency);
     cluster.assert_established(&SERVERS);

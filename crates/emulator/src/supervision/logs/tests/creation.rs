@@ -46,7 +46,10 @@ fn s4_the_first_plan_has_term_1_generation_1_and_the_owner_target() {
     assert_eq!(plan.participants_config.participants, case.target.participants);
     assert_eq!(plan.properties, case.target.properties);
     let supervision = case.supervision_after();
-    assert_eq!((supervision.assumed_write_concern, supervision.assumed_wait_for_sync), (2, true));
+    assert_eq!(
+        (supervision.assumed_write_concern, supervision.assumed_wait_for_sync),
+        (2, true)
+    );
 }
 
 #[test]
@@ -66,7 +69,10 @@ fn c4_4_the_first_effective_write_concern_counts_healthy_participants() {
         case.target.config.write_concern = write_concern;
         case.target.config.soft_write_concern = soft;
         ["a", "b", "c"][..failed].iter().for_each(|id| case.fail(id));
-        let config = LogPlanConfig { effective_write_concern: effective, wait_for_sync: false };
+        let config = LogPlanConfig {
+            effective_write_concern: effective,
+            wait_for_sync: false,
+        };
         assert_eq!(case.plan_after().participants_config.config, config);
         assert_eq!(case.supervision_after().assumed_write_concern, effective);
     }

@@ -57,8 +57,11 @@ fn c4_6_impossible_when_the_assumed_write_concern_exceeds_the_participants() {
     for (assumed, impossible) in [(3, false), (4, true), (5, true), (u64::MAX, true)] {
         let mut case = Case::leaderless(&["a", "b", "c"]);
         case.supervision().assumed_write_concern = assumed;
-        let expected =
-            if impossible { "LeaderElectionImpossible" } else { "LeaderElectionSuccess" };
+        let expected = if impossible {
+            "LeaderElectionImpossible"
+        } else {
+            "LeaderElectionSuccess"
+        };
         assert_eq!(case.reports(), [expected], "{assumed}");
         assert_eq!(case.action().is_none(), impossible);
     }
@@ -85,7 +88,10 @@ fn s18_each_verdict_has_its_code_and_the_first_that_applies_counts() {
     for detail in election["details"].as_object().unwrap().values() {
         assert!(!detail["message"].as_str().unwrap().is_empty());
     }
-    assert_eq!(election["electibleLeaderSet"], json!([{"serverId": "f", "rebootId": 1}]));
+    assert_eq!(
+        election["electibleLeaderSet"],
+        json!([{"serverId": "f", "rebootId": 1}])
+    );
     // only `e` and `f` have confirmed the term
     assert_eq!(election["participantsAttending"], json!(2));
 }
@@ -148,7 +154,13 @@ fn s28_votes_need_a_clean_server_or_all_participants() {
         voting,
     };
     // Two votes are required: three participants, an assumed write concern of 2.
-    for Row { absent, rebooted, on_disk, success, voting } in [
+    for Row {
+        absent,
+        rebooted,
+        on_disk,
+        success,
+        voting,
+    } in [
         row(&[], &[], false, true, 3),
         row(&["a"], &[], false, true, 2),
         row(&["a"], &["b"], false, false, 1),
@@ -168,8 +180,11 @@ fn s28_votes_need_a_clean_server_or_all_participants() {
             case.status(id).reboot_id = 2;
             case.server(id).reboot_id = 2;
         }
-        let expected =
-            if success { "LeaderElectionSuccess" } else { "LeaderElectionQuorumNotReached" };
+        let expected = if success {
+            "LeaderElectionSuccess"
+        } else {
+            "LeaderElectionQuorumNotReached"
+        };
         assert_eq!(case.reports(), [expected], "{absent:?} {rebooted:?} {on_disk}");
         assert_eq!(case.action().is_some(), success);
         let election = election(&case);
@@ -252,7 +267,10 @@ fn s19_a_log_without_leader_is_not_changed_otherwise() {
     case.target.config.wait_for_sync = true;
     case.target.config.write_concern = 3;
     case.target.version = Some(2);
-    assert_eq!((case.action(), case.reports()), (None, vec!["LeaderElectionOutOfBounds".into()]));
+    assert_eq!(
+        (case.action(), case.reports()),
+        (None, vec!["LeaderElectionOutOfBounds".into()])
+    );
 }
 
 #[test]

@@ -8,9 +8,7 @@ use agencysh_model::{LogTerm, ParticipantFlags, TermIndex};
 
 fn forced(case: &Case) -> Option<String> {
     match case.action() {
-        Some(LogAction::UpdateParticipantFlags { participant, flags }) if flags.forced => {
-            Some(participant.to_string())
-        }
+        Some(LogAction::UpdateParticipantFlags { participant, flags }) if flags.forced => Some(participant.to_string()),
         _ => None,
     }
 }
@@ -80,13 +78,11 @@ fn s15_the_reason_why_a_target_leader_is_ineligible_is_reported() {
         change(&mut case);
         case
     };
-    case(|case| case.target.leader = Some("x".into()))
-        .assert_reports(&[StatusReport::TargetLeaderInvalid]);
+    case(|case| case.target.leader = Some("x".into())).assert_reports(&[StatusReport::TargetLeaderInvalid]);
     case(|case| case.fail("b")).assert_reports(&[StatusReport::TargetLeaderFailed]);
     case(|case| case.status("b").snapshot_available = false)
         .assert_reports(&[StatusReport::TargetLeaderSnapshotMissing]);
-    case(|case| case.status("b").term = 2)
-        .assert_reports(&[StatusReport::TargetLeaderSnapshotMissing]);
+    case(|case| case.status("b").term = 2).assert_reports(&[StatusReport::TargetLeaderSnapshotMissing]);
     case(|case| {
         case.current().local_status.remove("b");
     })
@@ -120,7 +116,10 @@ fn s14_a_target_leader_is_forced_only_until_it_is_leader() {
     let flags = ParticipantFlags::default();
     assert_eq!(
         case.action(),
-        Some(LogAction::UpdateParticipantFlags { participant: "b".into(), flags })
+        Some(LogAction::UpdateParticipantFlags {
+            participant: "b".into(),
+            flags
+        })
     );
 }
 
@@ -157,8 +156,9 @@ fn dropped() -> Case {
 
 /// Returns the servers that are forced with different random numbers.
 fn candidates(case: &Case) -> Vec<String> {
-    let forced: BTreeSet<String> =
-        (0..60).filter_map(|seed| forced(&Case { seed, ..case.clone() })).collect();
+    let forced: BTreeSet<String> = (0..60)
+        .filter_map(|seed| forced(&Case { seed, ..case.clone() }))
+        .collect();
     forced.into_iter().collect()
 }
 

@@ -72,7 +72,10 @@ fn s7_a_soft_write_concern_dips_until_the_servers_have_acknowledged() {
     assert_eq!((cluster.number("Plan", planned), cluster.generation()), (3, 3));
     assert_eq!(cluster.number("Current", "supervision/assumedWriteConcern"), 3);
     let update = "UpdateEffectiveAndAssumedWriteConcern";
-    assert_eq!(cluster.trace(), ["AddLogToPlan", update, update, "SetAssumedWriteConcern"]);
+    assert_eq!(
+        cluster.trace(),
+        ["AddLogToPlan", update, update, "SetAssumedWriteConcern"]
+    );
     cluster.assert_established(&SERVERS);
 }
 
@@ -223,8 +226,12 @@ fn c4_3_the_trace_drops_its_oldest_entries() {
         cluster.settle();
     }
     let actions = cluster.get("Current", "actions");
-    let versions: Vec<_> =
-        actions.as_array().unwrap().iter().map(|it| it["desc"]["version"].clone()).collect();
+    let versions: Vec<_> = actions
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| it["desc"]["version"].clone())
+        .collect();
     assert_eq!(versions, [json!(3), json!(4)]);
     assert!(actions[0]["time"].as_str().unwrap().ends_with('Z'));
 }

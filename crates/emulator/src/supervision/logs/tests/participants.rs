@@ -5,24 +5,41 @@ use crate::supervision::logs::action::{LogAction, StatusReport};
 use agencysh_model::ParticipantFlags;
 
 fn flags(participant: &str, flags: ParticipantFlags) -> Option<LogAction> {
-    Some(LogAction::UpdateParticipantFlags { participant: participant.into(), flags })
+    Some(LogAction::UpdateParticipantFlags {
+        participant: participant.into(),
+        flags,
+    })
 }
 
 fn uncounted(participant: &str) -> Option<LogAction> {
-    flags(participant, ParticipantFlags { allowed_in_quorum: false, ..ParticipantFlags::default() })
+    flags(
+        participant,
+        ParticipantFlags {
+            allowed_in_quorum: false,
+            ..ParticipantFlags::default()
+        },
+    )
 }
 
 fn removed(participant: &str) -> Option<LogAction> {
-    Some(LogAction::RemoveParticipantFromPlan { participant: participant.into() })
+    Some(LogAction::RemoveParticipantFromPlan {
+        participant: participant.into(),
+    })
 }
 
 #[test]
 fn s32_a_participant_is_added_with_its_flags_whether_or_not_anything_is_committed() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.begin_generation();
-    let requested = ParticipantFlags { allowed_as_leader: false, ..ParticipantFlags::default() };
+    let requested = ParticipantFlags {
+        allowed_as_leader: false,
+        ..ParticipantFlags::default()
+    };
     case.target.participants.insert("d".into(), requested);
-    let action = LogAction::AddParticipantToPlan { participant: "d".into(), flags: requested };
+    let action = LogAction::AddParticipantToPlan {
+        participant: "d".into(),
+        flags: requested,
+    };
     assert_eq!(case.action(), Some(action));
     let plan = case.plan_after();
     assert_eq!(plan.participants_config.generation, 7);
@@ -80,7 +97,10 @@ fn s33_a_participant_that_the_write_concern_needs_stays() {
 fn c4_7_a_participant_rejoins_the_quorum_when_too_few_remain() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.target.participants.remove("c");
-    let without = ParticipantFlags { allowed_in_quorum: false, ..ParticipantFlags::default() };
+    let without = ParticipantFlags {
+        allowed_in_quorum: false,
+        ..ParticipantFlags::default()
+    };
     *case.planned_flags("c") = without;
     case.commit();
     case.fail("b");
@@ -132,7 +152,10 @@ fn s35_those_that_leave_do_so_one_after_another() {
         case.plan = Some(case.plan_after());
         case.commit();
     }
-    let expected = ["c", "d", "e"].iter().flat_map(|id| [uncounted(id), removed(id)]).flatten();
+    let expected = ["c", "d", "e"]
+        .iter()
+        .flat_map(|id| [uncounted(id), removed(id)])
+        .flatten();
     assert_eq!(trace, expected.collect::<Vec<_>>());
 }
 
@@ -144,9 +167,7 @@ fn s35_the_leader_goes_when_another_one_has_reported() {
     case.plan().participants_config.participants.remove("d");
     case.commit();
     // the leader is replaced before it is removed
-    assert!(
-        matches!(case.action(), Some(LogAction::UpdateParticipantFlags { flags, .. }) if flags.forced)
-    );
+    assert!(matches!(case.action(), Some(LogAction::UpdateParticipantFlags { flags, .. }) if flags.forced));
     case.plan().current_term.as_mut().unwrap().leader = Some(super::case::leader("b", 1));
     case.assert_reports(&[]);
     case.current().leader.as_mut().unwrap().server_id = "b".into();
@@ -156,10 +177,23 @@ fn s35_the_leader_goes_when_another_one_has_reported() {
 #[test]
 fn s36_flags_that_differ_are_planned() {
     for requested in [
-        ParticipantFlags { forced: true, ..ParticipantFlags::default() },
-        ParticipantFlags { allowed_in_quorum: false, ..ParticipantFlags::default() },
-        ParticipantFlags { allowed_as_leader: false, ..ParticipantFlags::default() },
-        ParticipantFlags { forced: true, allowed_in_quorum: false, allowed_as_leader: false },
+        ParticipantFlags {
+            forced: true,
+            ..ParticipantFlags::default()
+        },
+        ParticipantFlags {
+            allowed_in_quorum: false,
+            ..ParticipantFlags::default()
+        },
+        ParticipantFlags {
+            allowed_as_leader: false,
+            ..ParticipantFlags::default()
+        },
+        ParticipantFlags {
+            forced: true,
+            allowed_in_quorum: false,
+            allowed_as_leader: false,
+        },
     ] {
         let mut case = Case::settled(&["a", "b", "c"]);
         *case.target_flags("b") = requested;

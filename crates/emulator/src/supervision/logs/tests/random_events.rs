@@ -35,7 +35,11 @@ impl Walk {
     fn new(seed: u64) -> Self {
         let mut cluster = Cluster::new(&SERVERS);
         cluster.set_target(target(&SERVERS[..3]));
-        Self { cluster, random: StdRng::seed_from_u64(seed), history: Vec::new() }
+        Self {
+            cluster,
+            random: StdRng::seed_from_u64(seed),
+            history: Vec::new(),
+        }
     }
 
     fn server(&mut self) -> &'static str {
@@ -113,13 +117,19 @@ impl Walk {
         let after = self.snapshot();
         let details = || format!("{:?} {:?}", self.history, self.cluster.trace());
         assert!(after.term >= before.term, "a term went back: {}", details());
-        assert!(after.generation >= before.generation, "a generation went back: {}", details());
-        assert!(after.actions - before.actions <= 1, "two actions in a round: {}", details());
+        assert!(
+            after.generation >= before.generation,
+            "a generation went back: {}",
+            details()
+        );
+        assert!(
+            after.actions - before.actions <= 1,
+            "two actions in a round: {}",
+            details()
+        );
         let last = self.cluster.get("Current", "actions");
         let last = last.as_array().and_then(|all| all.last()).cloned().unwrap_or_default();
-        if after.actions > before.actions
-            && last["desc"]["type"] == json!("RemoveParticipantFromPlanAction")
-        {
+        if after.actions > before.actions && last["desc"]["type"] == json!("RemoveParticipantFromPlanAction") {
             let gone = last["desc"]["participant"].as_str().unwrap();
             let remaining = before.usable.iter().filter(|id| *id != gone).count() as u64;
             assert!(
@@ -153,11 +163,17 @@ impl Walk {
         }
         let reports = self.cluster.reports();
         assert!(reports.iter().all(|it| it.starts_with("LeaderElection")), "{reports:?}");
-        let server = self.cluster.participants().first().expect("a planned log has some").clone();
+        let server = self
+            .cluster
+            .participants()
+            .first()
+            .expect("a planned log has some")
+            .clone();
         let reboot_id = self.cluster.agency.get(&paths::reboot_id(&server));
         let term = self.cluster.term() + 1;
         let leader = json!({"serverId": server, "rebootId": reboot_id});
-        self.cluster.set("Plan", "currentTerm", json!({"term": term, "leader": leader}));
+        self.cluster
+            .set("Plan", "currentTerm", json!({"term": term, "leader": leader}));
         self.cluster.settle();
     }
 
@@ -174,7 +190,8 @@ impl Walk {
             let generation = self.cluster.generation() + 1;
             let plain = plain["participants"].clone();
             self.cluster.set("Plan", "participantsConfig/participants", plain);
-            self.cluster.set("Plan", "participantsConfig/generation", json!(generation));
+            self.cluster
+                .set("Plan", "participantsConfig/generation", json!(generation));
             self.cluster.settle();
         }
     }

@@ -45,11 +45,15 @@ fn a_round_checks_only_logs_that_have_changed() {
         ("Target", "4/id"),
     ] {
         let id = path.split('/').next().unwrap();
-        cluster.agency.set(&format!("/arango/{tree}/ReplicatedLogs/{DATABASE}/{path}"), json!(9));
+        cluster
+            .agency
+            .set(&format!("/arango/{tree}/ReplicatedLogs/{DATABASE}/{path}"), json!(9));
         assert_eq!(due(&mut cluster), [id], "{tree} {path}");
         cluster.round();
     }
-    cluster.agency.delete(&format!("/arango/Target/ReplicatedLogs/{DATABASE}"));
+    cluster
+        .agency
+        .delete(&format!("/arango/Target/ReplicatedLogs/{DATABASE}"));
     assert_eq!(due(&mut cluster), ["1", "2", "3", "4"]);
 }
 
@@ -72,7 +76,9 @@ fn a_round_checks_the_logs_of_servers_whose_health_has_changed() {
     cluster.reboot("d");
     assert_eq!(due(&mut cluster), ["2"]);
     // the requested leader counts, too
-    cluster.agency.set(&format!("{}/leader", paths::target_log(DATABASE, "2")), json!("e"));
+    cluster
+        .agency
+        .set(&format!("{}/leader", paths::target_log(DATABASE, "2")), json!("e"));
     cluster.settle();
     cluster.reboot("e");
     assert_eq!(due(&mut cluster), ["2"]);
@@ -110,10 +116,26 @@ fn contested(cluster: &mut Cluster, script: Transaction) -> Tree {
     expected.set("/arango", agency.get("/arango").unwrap());
     expected.apply(script.clone());
     agency.stage(|round| {
-        let Round { now, leadership_age, settings, random, .. } = round;
+        let Round {
+            now,
+            leadership_age,
+            settings,
+            random,
+            ..
+        } = round;
         let (now, leadership_age) = (*now, *leadership_age);
-        let agency = &mut Contested { agency: &mut *round.agency, script };
-        logs.supervise(&mut Round { agency, now, leadership_age, settings, random }).unwrap();
+        let agency = &mut Contested {
+            agency: &mut *round.agency,
+            script,
+        };
+        logs.supervise(&mut Round {
+            agency,
+            now,
+            leadership_age,
+            settings,
+            random,
+        })
+        .unwrap();
     });
     expected.tree()
 }
@@ -178,10 +200,23 @@ fn a_log_is_checked_again_after_a_failed_write() {
     }
     let Cluster { agency, logs, .. } = &mut cluster;
     agency.stage(|round| {
-        let Round { now, leadership_age, settings, random, .. } = round;
+        let Round {
+            now,
+            leadership_age,
+            settings,
+            random,
+            ..
+        } = round;
         let (now, leadership_age) = (*now, *leadership_age);
         let agency = &mut Refusing(&mut *round.agency);
-        logs.supervise(&mut Round { agency, now, leadership_age, settings, random }).unwrap();
+        logs.supervise(&mut Round {
+            agency,
+            now,
+            leadership_age,
+            settings,
+            random,
+        })
+        .unwrap();
     });
     assert_eq!(due(&mut cluster), ["1", "3"]);
 }
@@ -223,7 +258,14 @@ fn s13_an_invalid_log_is_reported_once_and_skipped() {
 
 #[test]
 fn invalid_entries_are_ignored() {
-    for invalid in [json!(1), json!("x"), json!([1]), json!({}), json!({"term": {}}), json!(null)] {
+    for invalid in [
+        json!(1),
+        json!("x"),
+        json!([1]),
+        json!({}),
+        json!({"term": {}}),
+        json!(null),
+    ] {
         for tree in ["Target", "Plan", "Current"] {
             for path in ["", "/shop", "/shop/1", "/shop/x", "/shop/01", "/shop/1/participants"] {
                 let mut cluster = Cluster::with_log(&["a", "b", "c"], target(&["a", "b", "c"]));
@@ -234,7 +276,12 @@ fn invalid_entries_are_ignored() {
                 }
             }
         }
-        for path in ["Plan/DBServers", "Current/ServersKnown/a", "Supervision/Health/a", "Plan"] {
+        for path in [
+            "Plan/DBServers",
+            "Current/ServersKnown/a",
+            "Supervision/Health/a",
+            "Plan",
+        ] {
             let mut cluster = Cluster::with_log(&["a", "b", "c"], target(&["a", "b", "c"]));
             cluster.agency.set(&format!("/arango/{path}"), invalid.clone());
             for _ in 0..4 {
@@ -260,7 +307,11 @@ fn s11_only_logs_that_were_made_from_a_target_are_removed_without_one() {
     foreign.as_object_mut().unwrap().remove("owner");
     let logs = format!("/arango/Plan/ReplicatedLogs/{DATABASE}");
     // an empty key and unusual forms of numbers are no log ids
-    let strange = [("5", json!({"owner": "target"})), ("05", planned.clone()), ("x", planned)];
+    let strange = [
+        ("5", json!({"owner": "target"})),
+        ("05", planned.clone()),
+        ("x", planned),
+    ];
     for (id, plan) in &strange {
         cluster.agency.set(&format!("{logs}/{id}"), plan.clone());
     }

@@ -30,16 +30,26 @@ fn s14_a_follower_that_is_the_target_leader_becomes_leader() {
     cluster.set("Target", "version", json!(2));
     cluster.round();
     assert_eq!(cluster.generation(), generation + 1);
-    assert_eq!(cluster.get("Plan", "participantsConfig/participants/b/forced"), json!(true));
+    assert_eq!(
+        cluster.get("Plan", "participantsConfig/participants/b/forced"),
+        json!(true)
+    );
     cluster.round();
-    assert_eq!(cluster.leader().as_deref(), Some("a"), "the leader has not committed it yet");
+    assert_eq!(
+        cluster.leader().as_deref(),
+        Some("a"),
+        "the leader has not committed it yet"
+    );
     assert_eq!(cluster.reports(), ["WaitingForConfigCommitted"]);
     cluster.settle();
     let update = "UpdateParticipantFlags";
     assert_eq!(cluster.trace(), [update, "SwitchLeader", update, "ConvergedToTarget"]);
     assert_eq!((cluster.term(), cluster.generation()), (term + 1, generation + 2));
     assert_eq!(cluster.leader().as_deref(), Some("b"));
-    assert_eq!(cluster.get("Plan", "participantsConfig/participants/b/forced"), json!(false));
+    assert_eq!(
+        cluster.get("Plan", "participantsConfig/participants/b/forced"),
+        json!(false)
+    );
     assert!(cluster.reports().is_empty());
     cluster.assert_established(&SERVERS);
 }
@@ -53,8 +63,10 @@ fn s14_with_a_soft_write_concern_it_dips_in_between() {
     cluster.settle();
     let (update, dip) = ("UpdateParticipantFlags", "UpdateEffectiveAndAssumedWriteConcern");
     let trace: Vec<_> = cluster.trace();
-    let without: Vec<_> =
-        trace.iter().filter(|it| *it != dip && *it != "SetAssumedWriteConcern").collect();
+    let without: Vec<_> = trace
+        .iter()
+        .filter(|it| *it != dip && *it != "SetAssumedWriteConcern")
+        .collect();
     assert_eq!(without, [update, "SwitchLeader", update]);
     assert_eq!(cluster.number("Current", "supervision/assumedWriteConcern"), 3);
     cluster.assert_established(&SERVERS);
@@ -101,12 +113,18 @@ fn s16_a_term_that_a_script_empties_ends_with_an_election() {
     cluster.servers.maintain(&mut cluster.agency);
     for server in SERVERS {
         let status = cluster.get("Current", &format!("localStatus/{server}"));
-        assert_eq!((&status["term"], &status["state"]), (&json!(term + 1), &json!("Connecting")));
+        assert_eq!(
+            (&status["term"], &status["state"]),
+            (&json!(term + 1), &json!("Connecting"))
+        );
     }
     cluster.round();
     assert_eq!(cluster.reports(), ["LeaderElectionSuccess"]);
     let election = cluster.get("Current", "supervision/StatusReport/");
-    assert_eq!(election[0]["detail"]["election"]["allParticipantsAttending"], json!(true));
+    assert_eq!(
+        election[0]["detail"]["election"]["allParticipantsAttending"],
+        json!(true)
+    );
     cluster.settle();
     assert_eq!(cluster.trace(), ["LeaderElection"]);
     assert_eq!((cluster.term(), cluster.generation()), (term + 2, generation + 1));

@@ -3,9 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::case::{Case, leader};
-use crate::supervision::logs::action::{
-    LogAction, StatusReport, removal_transaction, transactions,
-};
+use crate::supervision::logs::action::{LogAction, StatusReport, removal_transaction, transactions};
 use crate::supervision::logs::checks::Decision;
 use crate::supervision::logs::election::Election;
 use agencysh_model::log::TargetSupervision;
@@ -47,8 +45,10 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
     let b = || ServerId::from("b");
     let term = ["set P/currentTerm"].as_slice();
     let config = ["set P/participantsConfig"].as_slice();
-    let (assumed, sync) =
-        ("set C/supervision/assumedWriteConcern", "set C/supervision/assumedWaitForSync");
+    let (assumed, sync) = (
+        "set C/supervision/assumedWriteConcern",
+        "set C/supervision/assumedWaitForSync",
+    );
     let none: &[&str] = &[];
     let rows: Vec<(LogAction, &[&str], Vec<&str>)> = vec![
         (
@@ -72,7 +72,11 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
             config,
             vec![],
         ),
-        (LogAction::RemoveParticipantFromPlan { participant: b() }, config, vec![]),
+        (
+            LogAction::RemoveParticipantFromPlan { participant: b() },
+            config,
+            vec![],
+        ),
         (
             LogAction::UpdateEffectiveAndAssumedWriteConcern {
                 new_effective_write_concern: 1,
@@ -89,8 +93,20 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
             config,
             vec![sync],
         ),
-        (LogAction::SetAssumedWriteConcern { new_assumed_write_concern: 3 }, none, vec![assumed]),
-        (LogAction::SetAssumedWaitForSync { new_assumed_wait_for_sync: true }, none, vec![sync]),
+        (
+            LogAction::SetAssumedWriteConcern {
+                new_assumed_write_concern: 3,
+            },
+            none,
+            vec![assumed],
+        ),
+        (
+            LogAction::SetAssumedWaitForSync {
+                new_assumed_wait_for_sync: true,
+            },
+            none,
+            vec![sync],
+        ),
         (
             LogAction::ConvergedToTarget { version: 3 },
             none,
@@ -124,7 +140,9 @@ fn c4_5_each_action_writes_what_it_changes_and_bumps_those_versions() {
 fn c4_5_a_new_log_is_written_in_one_transaction_if_there_is_none() {
     let mut case = Case::unplanned(&["a", "b", "c"]);
     case.target.leader = Some("b".into());
-    let [transaction] = &written(&case, case.action(), vec![])[..] else { panic!() };
+    let [transaction] = &written(&case, case.action(), vec![])[..] else {
+        panic!()
+    };
     let expected = [
         "increment Current/Version",
         "increment Plan/Version",
@@ -138,7 +156,10 @@ fn c4_5_a_new_log_is_written_in_one_transaction_if_there_is_none() {
     assert_eq!(conditions[TARGET], json!({"oldEmpty": false}));
     assert_eq!(conditions[PLAN], json!({"oldEmpty": true}));
     let plan = &transaction.operations()[PLAN]["new"];
-    assert_eq!(plan["currentTerm"], json!({"term": 1, "leader": {"serverId": "b", "rebootId": 1}}));
+    assert_eq!(
+        plan["currentTerm"],
+        json!({"term": 1, "leader": {"serverId": "b", "rebootId": 1}})
+    );
     assert_eq!(plan["owner"], json!("target"));
 }
 
@@ -154,14 +175,14 @@ fn c4_2_an_empty_term_has_no_leader_at_all() {
 fn c4_5_the_trace_is_written_before_under_the_same_conditions() {
     let mut case = Case::settled(&["a", "b", "c"]);
     for (length, traced) in [(None, false), (Some(0), false), (Some(3), true)] {
-        case.target.supervision =
-            length.map(|max_actions_trace_length| TargetSupervision { max_actions_trace_length });
+        case.target.supervision = length.map(|max_actions_trace_length| TargetSupervision {
+            max_actions_trace_length,
+        });
         let writes = written(&case, Some(some_action()), vec![]);
         assert_eq!(writes.len(), 1 + usize::from(traced));
         if let [trace, change] = &writes[..] {
             let flags = json!({"forced": false, "allowedInQuorum": true, "allowedAsLeader": true});
-            let desc =
-                json!({"type": "UpdateParticipantFlagsAction", "participant": "b", "flags": flags});
+            let desc = json!({"type": "UpdateParticipantFlagsAction", "participant": "b", "flags": flags});
             assert_eq!(
                 trace.operations()[&format!("{CURRENT}/actions")],
                 json!({"op": "push-queue", "len": 3, "new": {"time": STAMP, "desc": desc}})
@@ -176,7 +197,10 @@ fn c4_5_the_trace_is_written_before_under_the_same_conditions() {
 
 #[test]
 fn c4_5_descriptions_have_the_fields_of_the_protocol() {
-    let flags = || ParticipantFlags { forced: true, ..ParticipantFlags::default() };
+    let flags = || ParticipantFlags {
+        forced: true,
+        ..ParticipantFlags::default()
+    };
     let described = |action: LogAction| action.description();
     let mut case = Case::unplanned(&["a"]);
     case.target.leader = Some("a".into());
@@ -198,11 +222,16 @@ fn c4_5_descriptions_have_the_fields_of_the_protocol() {
             json!({"type": "SwitchLeaderAction", "leader": {"serverId": "b", "rebootId": 2}}),
         ),
         (
-            LogAction::AddParticipantToPlan { participant: "b".into(), flags: flags() },
+            LogAction::AddParticipantToPlan {
+                participant: "b".into(),
+                flags: flags(),
+            },
             json!({"type": "AddParticipantToPlanAction", "participant": "b", "flags": spelt}),
         ),
         (
-            LogAction::RemoveParticipantFromPlan { participant: "b".into() },
+            LogAction::RemoveParticipantFromPlan {
+                participant: "b".into(),
+            },
             json!({"type": "RemoveParticipantFromPlanAction", "participant": "b"}),
         ),
         (
@@ -222,11 +251,15 @@ fn c4_5_descriptions_have_the_fields_of_the_protocol() {
                 "newWaitForSync": true, "newAssumedWaitForSync": false}),
         ),
         (
-            LogAction::SetAssumedWriteConcern { new_assumed_write_concern: 3 },
+            LogAction::SetAssumedWriteConcern {
+                new_assumed_write_concern: 3,
+            },
             json!({"type": "SetAssumedWriteConcernAction", "newAssumedWriteConcern": 3}),
         ),
         (
-            LogAction::SetAssumedWaitForSync { new_assumed_wait_for_sync: true },
+            LogAction::SetAssumedWaitForSync {
+                new_assumed_wait_for_sync: true,
+            },
             json!({"type": "SetAssumedWaitForSyncAction", "newAssumedWriteConcern": true}),
         ),
         (
@@ -266,12 +299,19 @@ fn c4_10_reports_are_written_when_they_differ_and_removed_when_there_are_none() 
     );
     case.supervision().status_report = Some(vec![StatusReport::TargetLeaderFailed.entry()]);
     assert!(written(&case, None, vec![StatusReport::TargetLeaderFailed]).is_empty());
-    let both = vec![StatusReport::TargetLeaderFailed, StatusReport::WaitingForConfigCommitted];
+    let both = vec![
+        StatusReport::TargetLeaderFailed,
+        StatusReport::WaitingForConfigCommitted,
+    ];
     assert_eq!(written(&case, None, both).len(), 1);
-    let [transaction] = &written(&case, None, vec![])[..] else { panic!() };
+    let [transaction] = &written(&case, None, vec![])[..] else {
+        panic!()
+    };
     assert_eq!(transaction.operations()[&report], json!({"op": "delete"}));
     // an action removes old reports
-    let [transaction] = &written(&case, Some(some_action()), vec![])[..] else { panic!() };
+    let [transaction] = &written(&case, Some(some_action()), vec![])[..] else {
+        panic!()
+    };
     assert_eq!(transaction.operations()[&report], json!({"op": "delete"}));
     case.supervision().status_report = None;
     assert!(written(&case, None, vec![]).is_empty());
@@ -282,13 +322,10 @@ fn c4_10_the_first_report_on_a_log_has_the_weakest_assumptions() {
     let mut case = Case::settled(&["a", "b", "c"]);
     case.current = None;
     assert!(written(&case, None, vec![]).is_empty());
-    let [transaction] = &written(&case, None, vec![StatusReport::TargetNotEnoughParticipants])[..]
-    else {
+    let [transaction] = &written(&case, None, vec![StatusReport::TargetNotEnoughParticipants])[..] else {
         panic!()
     };
-    let new = |attribute: &str| {
-        transaction.operations()[&format!("{CURRENT}/supervision/{attribute}")]["new"].clone()
-    };
+    let new = |attribute: &str| transaction.operations()[&format!("{CURRENT}/supervision/{attribute}")]["new"].clone();
     assert_eq!(new("assumedWriteConcern"), json!(1));
     assert_eq!(new("assumedWaitForSync"), json!(false));
     assert_eq!(transaction.operations().len(), 4);
@@ -301,10 +338,15 @@ fn the_assumed_write_concern_must_not_have_changed() {
     let path = format!("{CURRENT}/supervision/assumedWriteConcern");
     assert_eq!(writes[0].preconditions()[&path], json!({"old": 2}));
     let mut case = case;
-    case.current().supervision =
-        Some(CurrentSupervision { assumed_write_concern: 1, ..CurrentSupervision::default() });
+    case.current().supervision = Some(CurrentSupervision {
+        assumed_write_concern: 1,
+        ..CurrentSupervision::default()
+    });
     let writes = written(&case, Some(some_action()), vec![]);
-    assert!(writes[0].preconditions().get(&path).is_none(), "it need not be written down");
+    assert!(
+        writes[0].preconditions().get(&path).is_none(),
+        "it need not be written down"
+    );
 }
 
 #[test]

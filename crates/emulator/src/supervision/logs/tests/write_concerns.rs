@@ -28,7 +28,11 @@ fn s38_the_effective_write_concern_depends_on_the_target_and_the_usable_servers(
         for id in &["c", "b"][..usize::min(unusable, 2)] {
             case.status(id).snapshot_available = false;
         }
-        assert_eq!(case.action(), planned(effective, effective.min(2)), "{write_concern} {soft:?}");
+        assert_eq!(
+            case.action(),
+            planned(effective, effective.min(2)),
+            "{write_concern} {soft:?}"
+        );
         let plan = case.plan_after();
         assert_eq!(plan.participants_config.config.effective_write_concern, effective);
         assert_eq!(plan.participants_config.generation, 6);
@@ -82,7 +86,9 @@ fn s38_what_is_committed_is_assumed() {
     case.plan = Some(case.plan_after());
     case.assert_reports(&[]);
     case.commit();
-    let action = LogAction::SetAssumedWriteConcern { new_assumed_write_concern: 3 };
+    let action = LogAction::SetAssumedWriteConcern {
+        new_assumed_write_concern: 3,
+    };
     assert_eq!(case.action(), Some(action.clone()));
     assert_eq!(action.apply_to_plan(case.plan.as_ref()), None);
     assert_eq!(case.supervision_after().assumed_write_concern, 3);
@@ -114,7 +120,9 @@ fn s39_wait_for_sync_is_assumed_when_committed_and_dropped_at_once() {
     case.plan = Some(plan);
     case.assert_reports(&[]);
     case.commit();
-    let assume = LogAction::SetAssumedWaitForSync { new_assumed_wait_for_sync: true };
+    let assume = LogAction::SetAssumedWaitForSync {
+        new_assumed_wait_for_sync: true,
+    };
     assert_eq!(case.action(), Some(assume));
     assert!(case.supervision_after().assumed_wait_for_sync);
     case.supervision().assumed_wait_for_sync = true;
