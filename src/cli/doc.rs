@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use super::{ExitCode, output};
 use agencysh_doctor::{explain, finding_ids};
 use agencysh_runtime::nearest;
 
+use super::{ExitCode, output};
 use crate::host::stdlib;
 use crate::natives::arangosh_names::{self, UnmappedName};
 use crate::natives::language_reference::{LANGUAGE_NAMESPACE, language_reference};

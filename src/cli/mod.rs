@@ -37,9 +37,8 @@ use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
-
 use argv::ScriptAction;
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use exit::ExitCode;
 use help::examples;
 use options::{GlobalOptions, OutputFormat, parse_seconds};

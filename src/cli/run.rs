@@ -3,6 +3,10 @@
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
+use agencysh_runtime::script::read_script_bytes;
+use agencysh_runtime::script::translation::is_javascript;
+use agencysh_syntax::index::ScriptIndex;
+
 use super::inspect::SourceOptions;
 use super::project::{Project, ProjectHosts};
 use super::script_files::scripts_below;
@@ -15,9 +19,6 @@ use crate::host::testing::{ClusterRequirements, LaunchOverrides, find_files, is_
 use crate::host::{Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from};
 use crate::natives::agency::AgencyTarget;
 use crate::natives::{from_json, open_source, with_causes};
-use agencysh_runtime::script::read_script_bytes;
-use agencysh_runtime::script::translation::is_javascript;
-use agencysh_syntax::index::ScriptIndex;
 
 const STDIN: &str = "<stdin>";
 

@@ -54,15 +54,13 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+pub use agencysh_client::deadline::Stop;
 use agencysh_client::{AgencyClient, OwnerProcess};
-
+pub use agencysh_cluster::Crash;
+pub use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
 use agencysh_natives::{Invocation, NativeContext};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
-
-pub use agencysh_client::deadline::Stop;
-pub use agencysh_cluster::Crash;
-pub use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
 pub use agencysh_runtime::script::{
     Cause, Frame, Location, ScriptError, ScriptFileError, read_script, read_script_from, stdlib,
 };

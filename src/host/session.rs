@@ -5,6 +5,12 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_client::lock;
+use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
+use agencysh_runtime::script::interpreter::Interpreter;
+use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
+use agencysh_syntax::index::ScriptIndex;
+use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, ASTNode, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
 use super::{Host, HostError, InterruptHandle, RunResult};
@@ -12,12 +18,6 @@ use crate::client::{AgencyClient, ClientOptions};
 use crate::deadline::Deadline;
 use crate::natives::NativeError;
 use crate::natives::agency::AgencyTarget;
-use agencysh_client::lock;
-use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
-use agencysh_runtime::script::interpreter::Interpreter;
-use agencysh_runtime::script::resolver::CLOSURE_PREFIX;
-use agencysh_syntax::index::ScriptIndex;
-use agencysh_syntax::tokens::tokenize;
 
 /// The variables that inputs can use without a declaration, and their values. They are declared on first use, which may
 /// start servers. `arango` and `db` are those of arangosh.

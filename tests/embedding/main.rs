@@ -30,7 +30,6 @@ mod wait;
 use std::sync::{Arc, Mutex};
 
 use agencysh::Host;
-
 use wait::{TIMEOUT, wait_until};
 
 /// Lines captured by a sink of a host.

@@ -8,9 +8,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::server::{FullBacklog, MockResponse, MockServer, json};
 use agencysh::deadline::Stop;
 use agencysh::host::{Host, HostError, Permissions};
+
+use crate::server::{FullBacklog, MockResponse, MockServer, json};
 
 /// Accepted delay after the deadline; calls that ignore it take much longer.
 const TOLERANCE: Duration = Duration::from_millis(500);

@@ -4,13 +4,14 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use agencysh::auth::{JwtSecret, verify};
+use agencysh::client::{AgencyRequest, ClientAuth};
+use serde_json::{Value, json as value};
+
 use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
 use crate::mock_network::{CLOSED_PORT, MockNetwork};
 use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect};
 use crate::wait::assert_eq_with_doubled_timeout;
-use agencysh::auth::{JwtSecret, verify};
-use agencysh::client::{AgencyRequest, ClientAuth};
-use serde_json::{Value, json as value};
 
 /// Timeout of an operation in virtual time.
 const TIMEOUT: Duration = Duration::from_secs(12);

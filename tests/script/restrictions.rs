@@ -1,7 +1,5 @@
 //! Permissions and limits of a host.
 
-use crate::server::{MockServer, json, redirect};
-use crate::wait::assert_eq_with_doubled_timeout;
 #[cfg(feature = "emulator")]
 use agencysh::Cluster;
 use agencysh::client::ClientAuth;
@@ -14,6 +12,9 @@ use agencysh::natives::{
     reference::{NativeDoc, reference},
     required_permissions,
 };
+
+use crate::server::{MockServer, json, redirect};
+use crate::wait::assert_eq_with_doubled_timeout;
 
 fn host(permissions: Permissions) -> HostBuilder {
     Host::builder().permissions(permissions)

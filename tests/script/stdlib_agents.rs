@@ -3,11 +3,12 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use crate::mock_network::{CLOSED_PORT, MockNetwork, VirtualServer};
-use crate::server::{MockResponse, ReceivedRequest, json, redirect};
 use agencysh::natives::log::LogLevel;
 use agencysh::natives::log::LogRecord;
 use serde_json::{Value, json as value};
+
+use crate::mock_network::{CLOSED_PORT, MockNetwork, VirtualServer};
+use crate::server::{MockResponse, ReceivedRequest, json, redirect};
 
 const IMPORTS: &str = "import \"agency_agents\" as agents; import \"agency_manager\" as am; import \"assert\" as assert; import \"coordinator\" as coordinator; \
                        import \"health\" as health; import \"log_edits\" as log_edits; ";

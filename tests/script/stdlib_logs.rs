@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use crate::mock_network::MockNetwork;
-use crate::server::{MockResponse, MockServer, ReceivedRequest, json, respond};
 use agencysh::Cluster;
 use agencysh::host::{Host, Permissions};
+
+use crate::mock_network::MockNetwork;
+use crate::server::{MockResponse, MockServer, ReceivedRequest, json, respond};
 
 fn host() -> Host {
     Host::builder().permissions(Permissions::all()).build().unwrap()

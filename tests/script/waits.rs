@@ -3,9 +3,10 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh::host::{Host, HostError};
+
 use crate::mock_network::{MockNetwork, VirtualServer};
 use crate::server::{MockResponse, json};
-use agencysh::host::{Host, HostError};
 
 const IMPORTS: &str = "import \"wait\" as wait; import \"agency_agents\" as agents; import \"agency_manager\" as am; import \"health\" as health; ";
 

@@ -6,14 +6,15 @@ mod responses;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::agents::{NO_LEADER, client_with};
-use crate::mocks::{LATENCY, MockAgent, Mocks, default_timeout};
-use crate::server::{FullBacklog, MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond};
-use crate::wait::TIMEOUT;
 use agencysh::client::{AgencyClient, ClientError, ClientOptions, Outcome, Transaction};
 use agencysh::deadline::{Deadline, Stop};
 use agencysh::http::Endpoint;
 use serde_json::{Value, json as value};
+
+use crate::agents::{NO_LEADER, client_with};
+use crate::mocks::{LATENCY, MockAgent, Mocks, default_timeout};
+use crate::server::{FullBacklog, MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond};
+use crate::wait::TIMEOUT;
 
 fn client_within(urls: &[&str], millis: u64) -> AgencyClient {
     client_with(urls, |options| options.timeout = Duration::from_millis(millis))

@@ -5,9 +5,6 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::mocks::{Clock, LATENCY, Mocks, default_timeout};
-use crate::server::{MockResponse, MockServer, ReceivedRequest, json as respond_json};
-use crate::wait::TIMEOUT;
 use agencysh::client::{AgencyClient, ClientError, ClientOptions};
 use agencysh::deadline::Deadline;
 use agencysh::http::Endpoint;
@@ -15,6 +12,10 @@ use agencysh::natives::agency::AgencyTarget;
 use agencysh::natives::{NativeContext, register};
 use rhai::{Dynamic, Engine};
 use serde_json::{Value, json};
+
+use crate::mocks::{Clock, LATENCY, Mocks, default_timeout};
+use crate::server::{MockResponse, MockServer, ReceivedRequest, json as respond_json};
+use crate::wait::TIMEOUT;
 
 /// Values by path, and the raft log. Supports only writes of leaves.
 #[derive(Default)]

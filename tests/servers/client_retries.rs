@@ -4,13 +4,14 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
-use crate::mocks::{CLOSED_PORT, LATENCY, Mocks, default_timeout};
-use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond};
 use agencysh::auth::{JwtSecret, verify};
 use agencysh::client::{ClientAuth, ClientError, Outcome, Transaction};
 use agencysh::deadline::Stop;
 use serde_json::json as value;
+
+use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
+use crate::mocks::{CLOSED_PORT, LATENCY, Mocks, default_timeout};
+use crate::server::{MockResponse, MockServer, ReceivedRequest, closed_port, json, redirect, respond};
 
 fn id_of(request: &ReceivedRequest) -> String {
     let body: serde_json::Value = serde_json::from_str(&request.body).unwrap();

@@ -2,10 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
-use crate::wait::{TIMEOUT, wait_until, with_doubled_timeout};
 use agencysh::deadline::{Deadline, Stop};
 use agencysh::http::{Auth, HttpClient, HttpError, HttpOptions, HttpPhase, Request, Response};
+
+use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
+use crate::wait::{TIMEOUT, wait_until, with_doubled_timeout};
 
 fn client() -> HttpClient {
     HttpClient::new(HttpOptions {

@@ -10,7 +10,6 @@ use serde::de::{DeserializeSeed, Error, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::json::CancelCheck;
-
 pub use super::object::Object;
 
 /// A JSON value. Clones are O(1) and share their memory.
@@ -351,8 +350,9 @@ pub(crate) fn intern(text: &str) -> Arc<str> {
 mod tests {
     use std::ops::ControlFlow;
 
-    use super::*;
     use serde_json::json;
+
+    use super::*;
 
     #[test]
     fn values_round_trip_through_serde() {

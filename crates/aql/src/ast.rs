@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use agencysh_agency::Value;
+use serde::{Deserialize, Serialize};
 
 /// A query with the values of its bind parameters.
 #[derive(Debug, Default)]

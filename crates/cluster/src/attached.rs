@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_client::{ClientAuth, Deadline, JwtSecret};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::backend::agent_urls;
 use crate::processes::{ControlRequest, ServerStatus, Topology, log_tail, send_request};
 use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess};
-use agencysh_client::http::{Endpoint, TlsOptions};
-use agencysh_client::{ClientAuth, Deadline, JwtSecret};
 
 /// Running servers and the way to them. No file that it names has been read yet, so that a caller can check them.
 #[derive(Debug, Clone)]

@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use std::sync::Weak;
 use std::time::Duration;
 
+use agencysh_client::http::TlsOptions;
+use agencysh_client::server_log::ServerLog;
+use agencysh_client::{ClientAuth, Deadline};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::{Action, ClusterError, Crash, Fault, Result, Role, Server};
-use agencysh_client::http::TlsOptions;
-use agencysh_client::server_log::ServerLog;
-use agencysh_client::{ClientAuth, Deadline};
 
 /// The place where the servers of a cluster run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,12 +4,12 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, Request, Response};
+use agencysh_client::{AgencyClient, ClientOptions, Deadline, OwnerProcess, lock};
 use serde_json::Value;
 
 use crate::backend::no_faults;
 use crate::{Action, Backend, BackendKind, ClusterError, Crash, Fault, Result, Role, Server, State};
-use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, Request, Response};
-use agencysh_client::{AgencyClient, ClientOptions, Deadline, OwnerProcess, lock};
 
 /// Number of the newest cluster in this process. Names of dumps contain it, so that they are unique.
 static LAST_NUMBER: AtomicI64 = AtomicI64::new(0);

@@ -2,10 +2,11 @@
 
 use std::path::PathBuf;
 
-use crate::{Cluster, Result, Role, Server, State};
 use agencysh_client::dump::{
     AgentProcessState, DumpDestination, DumpOptions, DumpTarget, cluster_dump_stem, dump_agency,
 };
+
+use crate::{Cluster, Result, Role, Server, State};
 
 impl Cluster {
     /// Writes a dump of all reachable agents to a zip archive in `folder` and returns its path.

@@ -4,14 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
-use serde_json::{Map, Value};
-
-use crate::readiness::member_problem;
-use crate::server::FIRST_PSEUDO_PID;
-use crate::{
-    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, Fault, LaunchOptions, Result, Role, Server,
-    ServerAccess, State,
-};
 use agencysh_client::http::Endpoint;
 use agencysh_client::server_log::ServerLog;
 use agencysh_client::{AgencyClient, ClientOptions, Deadline, lock};
@@ -20,6 +12,14 @@ use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment,
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig};
 use agencysh_emulator::web::to_url;
 use agencysh_emulator::{BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor};
+use serde_json::{Map, Value};
+
+use crate::readiness::member_problem;
+use crate::server::FIRST_PSEUDO_PID;
+use crate::{
+    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, Fault, LaunchOptions, Result, Role, Server,
+    ServerAccess, State,
+};
 
 /// Election timeouts: short, but long enough to prevent elections on a busy machine.
 const MIN_PING: Duration = Duration::from_millis(400);

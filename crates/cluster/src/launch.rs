@@ -3,12 +3,13 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::in_process::InProcess;
-use crate::processes::Processes;
-use crate::{Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Result};
 use agencysh_client::environment::random_seed;
 use agencysh_client::{Deadline, Environment};
 use agencysh_emulator::environment::Simulation;
+
+use crate::in_process::InProcess;
+use crate::processes::Processes;
+use crate::{Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Result};
 
 impl LaunchOptions {
     /// Creates the environment of a run with this cluster: a new simulation, or that of the system.

@@ -5,14 +5,14 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use agencysh_emulator::agent::SupervisionConfig;
+use agencysh_emulator::{initial_tree, temporary_folder};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::BackendKind;
 use crate::processes::import::has_files;
 use crate::processes::{ClusterOptions, ProcessClusterError, file_error};
-use agencysh_emulator::agent::SupervisionConfig;
-use agencysh_emulator::{initial_tree, temporary_folder};
 
 /// Reaction of a script to a crashed server.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,10 +1,10 @@
 //! The condition under which every backend hands a cluster over.
 
+use agencysh_client::AgencyClient;
+use agencysh_model::MAINTENANCE;
 use serde_json::Value;
 
 use crate::Role;
-use agencysh_client::AgencyClient;
-use agencysh_model::MAINTENANCE;
 
 /// Reason why a DB-server or coordinator is not registered and, if the cluster is `supervised`, GOOD; or `None`.
 pub(crate) fn member_problem(agency: &AgencyClient, role: Role, id: &str, supervised: bool) -> Option<String> {

@@ -4,6 +4,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use agencysh_client::foreign_process::ForeignProcess;
+use agencysh_client::http::TlsOptions;
+use agencysh_client::{ClientAuth, Deadline, JwtSecret};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::Deserialize;
@@ -12,9 +15,6 @@ use serde_json::{Map, Value};
 use crate::backend::no_faults;
 use crate::processes::parse_signal;
 use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Result, Role, Server, ServerAccess, State};
-use agencysh_client::foreign_process::ForeignProcess;
-use agencysh_client::http::TlsOptions;
-use agencysh_client::{ClientAuth, Deadline, JwtSecret};
 
 /// Time limit for the end of a server after a signal.
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);

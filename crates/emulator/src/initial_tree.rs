@@ -1,11 +1,11 @@
 //! Initial contents of the agency of a new cluster.
 
+use agencysh_model::Transaction;
 use serde_json::{Value as Json, json};
 
 use super::agent::Leadership;
 use super::supervision::AgencyAccess;
 use crate::environment;
-use agencysh_model::Transaction;
 
 /// Writes the initial tree, unless the agency has one. `None` if the leadership has ended.
 pub(super) async fn write(leadership: &Leadership, tree: &Json) -> Option<()> {

@@ -19,13 +19,12 @@ mod tasks;
 pub mod temporary_folder;
 pub mod web;
 
+use agencysh_client::lock;
 pub use coordinator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor};
 pub use initial_tree::initial_tree;
 pub use member::{CreationPolicy, MemberConfig, MemberError, MemberRole, MemberTiming, UnknownMemberRole};
 #[doc(hidden)]
 pub use supervision::InMemoryLogSupervision;
-
-use agencysh_client::lock;
 
 /// The version of ArangoDB that servers report by default.
 pub const ARANGODB_VERSION: &str = "3.12.7";

@@ -4,9 +4,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Once;
 use std::{fs, io};
 
-use tempfile::TempDir;
-
 use agencysh_client::process_identity::{has_ended, own_identity};
+use tempfile::TempDir;
 
 /// Beginning of the names of all folders.
 const FOLDER_PREFIX: &str = "agencysh-";

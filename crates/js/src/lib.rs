@@ -63,9 +63,6 @@ use std::any::TypeId;
 use std::sync::Arc;
 
 use agencysh_runtime::{EngineResult, ErrorName, NativeContext, NativeError, dispatch};
-use rhai::plugin::ModuleManifest;
-use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
-
 pub use builtins::{Builtin, builtin};
 pub use error::thrown_to_error_map;
 pub use modules::member_name;
@@ -73,6 +70,8 @@ use native::Native;
 use object::JsObject;
 pub use object_registry::ObjectRegistry;
 pub use prototypes::is_missing_method;
+use rhai::plugin::ModuleManifest;
+use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
 
 /// Maximum length of arrays that are created at once.
 const MAX_ARRAY_LENGTH: usize = 1 << 26;

@@ -2,11 +2,11 @@
 
 use std::time::{Duration, Instant};
 
+use agencysh_client::deadline::Deadline;
 use agencysh_runtime::{Limits, NativeContextBuilder, compact, to_plain};
 use rhai::{Dynamic, Engine, EvalAltResult};
 
 use crate::{builtins, error, function};
-use agencysh_client::deadline::Deadline;
 
 /// The results are in JSON, in which `()` and NaN are null.
 const EXPRESSIONS: &[(&str, &str)] = &[

@@ -22,7 +22,6 @@ mod workspace;
 use std::path::Path;
 
 use agencysh_lint::Diagnostic;
-
 pub use server::serve;
 
 /// Checks scripts and finds their modules for the server.

@@ -2,11 +2,10 @@
 
 mod options;
 
+use options::Options;
 use proc_macro::TokenStream;
 use quote::{format_ident, quote};
 use syn::{FnArg, Item, ItemFn, ItemMod, LitStr, Pat, PathSegment, ReturnType, Type, parse_macro_input, parse_quote};
-
-use options::Options;
 
 /// Exports the functions and constants of a module to scripts, in a namespace.
 ///

@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use agencysh_agency::Value;
 use serde::{Deserialize, Serialize};
 
 use super::ServerId;
-use agencysh_agency::Value;
 
 /// The id of a collection: a decimal number.
 pub type CollectionId = Arc<str>;
@@ -213,10 +213,10 @@ pub struct ImmutableAttributes {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_agency::from_value;
     use serde_json::{Value as Json, json};
 
     use super::*;
-    use agencysh_agency::from_value;
 
     fn collection(json: Json) -> CollectionEntry {
         from_value(&Value::from(json)).unwrap()
@@ -260,10 +260,10 @@ mod tests {
 
 #[cfg(test)]
 mod group_tests {
+    use agencysh_agency::{DeserializeError, from_value};
     use serde_json::json;
 
     use super::*;
-    use agencysh_agency::{DeserializeError, from_value};
 
     fn target(json: serde_json::Value) -> Result<GroupTarget, DeserializeError> {
         from_value(&Value::from(json))

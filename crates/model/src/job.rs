@@ -2,13 +2,13 @@
 
 use std::time::SystemTime;
 
+use agencysh_agency::{Value, from_value};
 use serde::Deserialize;
 use serde_json::{Map, Value as Json, json};
 
 use super::collection::is_true;
 use super::timestamp::timestamp;
 use super::{Transaction, Tree, child_str, paths};
-use agencysh_agency::{Value, from_value};
 
 /// The state of a job, named like its key below `Target`.
 #[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq)]

@@ -1,9 +1,9 @@
 //! Locks of servers and shards, which jobs hold.
 
+use agencysh_agency::Value;
 use serde_json::json;
 
 use super::{Node, Transaction, Tree};
-use agencysh_agency::Value;
 
 const SERVER_LOCKS: &str = "/arango/Supervision/DBServers";
 const SHARD_LOCKS: &str = "/arango/Supervision/Shards";

@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use agencysh_agency::Value;
 use serde::{Deserialize, Serialize};
 
 use super::{ServerId, Transaction, paths};
-use agencysh_agency::Value;
 
 /// Maximum size of an insert request; as log entries it still fits into a message between servers.
 pub const MAX_INSERT_BYTES: usize = 8 << 20;
@@ -366,10 +366,10 @@ pub struct StatusReportEntry {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_agency::{DeserializeError, from_value};
     use serde_json::json;
 
     use super::*;
-    use agencysh_agency::{DeserializeError, from_value};
 
     fn target(json: serde_json::Value) -> Result<LogTarget, DeserializeError> {
         from_value(&Value::from(json))

@@ -2,10 +2,9 @@
 
 use std::time::{Duration, SystemTime};
 
+use agencysh_agency::timestamp::parse_millis;
 use time::OffsetDateTime;
 use time::macros::format_description;
-
-use agencysh_agency::timestamp::parse_millis;
 
 /// Timestamp of the Unix epoch, written for unknown times.
 pub const EPOCH: &str = "1970-01-01T00:00:00Z";

@@ -1,10 +1,10 @@
 //! Builder for write transactions of the agency.
 
+use agencysh_agency::Value;
 use serde::Serialize;
 use serde_json::{Map, Value as Json, json};
 
 use super::paths::PLAN_VERSION;
-use agencysh_agency::Value;
 
 /// Operations that are applied together if all preconditions hold; paths are absolute.
 #[derive(Clone, Debug, Default, PartialEq)]

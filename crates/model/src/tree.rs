@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, HashMap};
 use std::fmt::Display;
 use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError};
 
+use agencysh_agency::{Object, OperationError, Store, Value, absolute_path, from_value, segments};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
 use crate::parts::MissingParts;
 use crate::{Node, ServerId, Transaction, paths};
-use agencysh_agency::{Object, OperationError, Store, Value, absolute_path, from_value, segments};
 
 /// Snapshot of the whole tree, in which `arango` is a child of the root. Clones share the data.
 #[derive(Clone, Debug, Default)]

@@ -1,8 +1,9 @@
 //! `arango`: requests with the content of files.
 
+use agencysh_runtime::prelude::*;
+
 use super::fs;
 use crate::arango::requests::natives::post;
-use agencysh_runtime::prelude::*;
 
 #[natives("arango")]
 pub(super) mod natives {

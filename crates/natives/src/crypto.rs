@@ -2,13 +2,13 @@
 
 use std::time::SystemTime;
 
+use agencysh_runtime::argument::{bytes, integer_in_range};
+use agencysh_runtime::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use subtle::ConstantTimeEq;
 
 use super::digest::HashAlgorithm;
-use agencysh_runtime::argument::{bytes, integer_in_range};
-use agencysh_runtime::prelude::*;
 
 /// Maximum number of PBKDF2 iterations.
 const MAX_PBKDF2_ITERATIONS: INT = 100_000_000;

@@ -1,12 +1,11 @@
 //! Hash functions by name, with HMAC and PBKDF2.
 
+use agencysh_client::deadline::Stop;
+use agencysh_runtime::prelude::*;
 use hmac::{EagerHash, Hmac, KeyInit, Mac};
 use md5::{Digest, Md5};
 use sha1::Sha1;
 use sha2::{Sha224, Sha256, Sha384, Sha512};
-
-use agencysh_client::deadline::Stop;
-use agencysh_runtime::prelude::*;
 
 /// PBKDF2 iterations between two deadline checks.
 const ROUNDS_BETWEEN_CHECKS: u32 = 1024;

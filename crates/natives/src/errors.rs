@@ -1,13 +1,12 @@
 //! `errors`: error maps and ArangoDB's error numbers.
 
-use rhai::Module;
-
 use agencysh_agency::error_codes::{ErrorCode, error_code, error_code_named, error_codes};
 use agencysh_runtime::error::{format_error, is_error_map};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::sources::Sources;
 use agencysh_runtime::tree::expand_trees;
 use agencysh_runtime::{EngineError, check_keys};
+use rhai::Module;
 
 /// Defines a constant for each error, such as `errors::FAILED`.
 pub(super) fn define_constants(module: &mut Module) {

@@ -2,9 +2,6 @@
 
 use std::cell::RefCell;
 
-use serde::Serialize;
-
-use super::fs;
 use agencysh_agency::LenientParseError;
 use agencysh_agency::json::{parse_lenient, utf16_to_utf8};
 use agencysh_runtime::JsonParser;
@@ -13,6 +10,9 @@ use agencysh_runtime::json_path::{path_segments, value_at};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::{open_tree, round_large_integer, to_tree};
 use agencysh_runtime::{cancel_check, stop_error};
+use serde::Serialize;
+
+use super::fs;
 
 /// Maximum nesting depth of JSON strings.
 const MAX_DEPTH: usize = 200;

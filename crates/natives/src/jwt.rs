@@ -1,13 +1,12 @@
 //! `jwt`: tokens signed with a shared secret or a private key. Error messages never contain keys.
 
+use agencysh_client::auth::{JwtKey, JwtSecret, is_der_public_key, is_pem};
+use agencysh_runtime::argument::bytes;
+use agencysh_runtime::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey};
 use serde_json::Value;
-
-use agencysh_client::auth::{JwtKey, JwtSecret, is_der_public_key, is_pem};
-use agencysh_runtime::argument::bytes;
-use agencysh_runtime::prelude::*;
 
 /// Algorithms by their name in the token header; `none` means unsigned.
 const ALGORITHMS: &[(&str, Option<Algorithm>)] = &[

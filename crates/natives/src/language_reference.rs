@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use agencysh_runtime::standard_functions;
 use rhai::packages::{Package, StandardPackage};
 use rhai::{Engine, FnNamespace};
 
 use super::reference::NativeDoc;
-use agencysh_runtime::standard_functions;
 
 /// Namespace of these functions in the reference; calls need none.
 pub const LANGUAGE_NAMESPACE: &str = "language";

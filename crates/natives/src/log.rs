@@ -2,9 +2,8 @@
 
 use agencysh_runtime::argument::string;
 use agencysh_runtime::log::{GENERAL_TOPIC, log, topic_levels};
-use agencysh_runtime::prelude::*;
-
 pub use agencysh_runtime::log::{LogFunction, LogLevel, LogLevelError, LogLevels, LogRecord, LogSink};
+use agencysh_runtime::prelude::*;
 
 /// Parses the level of a message; `default` is only valid for topics.
 fn severity(name: &str) -> Result<LogLevel> {

@@ -10,12 +10,12 @@ use agencysh_client::dump::Dump;
 use agencysh_client::source::{Moment, Source};
 use agencysh_model::{Agents, Server, Snapshot, Tree};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
 use serde_json::{Value as Json, json};
 
 use crate::agency::current_client;
 use crate::dump::{open_dump, read_part};
-use agencysh_runtime::tree::to_tree;
 
 /// A cluster at one moment.
 #[derive(Clone, Debug)]

@@ -4,10 +4,11 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, ToSocketAddrs,
 use std::os::unix::net::UnixListener;
 use std::time::{Duration, Instant};
 
-use super::random;
 use agencysh_client::detached::run_detached;
 use agencysh_runtime::argument::{as_integer, integer_in_range, seconds, string, wrong_type};
 use agencysh_runtime::prelude::*;
+
+use super::random;
 
 /// Default timeout of `can_connect`.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

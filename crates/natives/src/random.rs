@@ -4,15 +4,14 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::time::SystemTime;
 
+use agencysh_runtime::argument::integer_in_range;
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::random::{secure_bytes, secure_generator, seed_generator, with_generator};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
-
-use agencysh_runtime::argument::integer_in_range;
-use agencysh_runtime::prelude::*;
-use agencysh_runtime::random::{secure_bytes, secure_generator, seed_generator, with_generator};
 
 /// Maximum length of strings and blobs.
 const MAX_LENGTH: INT = 65_536;

@@ -4,11 +4,10 @@ use std::collections::HashMap;
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
 
+use agencysh_runtime::prelude::*;
 use regex::{Captures, Regex};
 use regex_syntax::ast::{self, Ast, ClassPerl, ClassPerlKind, ClassSetItem};
 use rhai::EvalAltResult;
-
-use agencysh_runtime::prelude::*;
 
 /// Number of patterns after which the compiled ones are dropped.
 const MAX_CACHED: usize = 100;

@@ -1,8 +1,9 @@
 //! The permissions that each function needs. A test calls every function and compares the result with this table. Functions that need none are
 //! omitted.
 
-use crate::NAMESPACES;
 use agencysh_runtime::Permission::{self, AgencyWrites, Environment, Files, Network, Ports, Processes};
+
+use crate::NAMESPACES;
 
 /// Permissions that a function needs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

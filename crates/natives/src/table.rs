@@ -1,10 +1,9 @@
 //! Formats rows as a table.
 
-use comfy_table::{CellAlignment, ContentArrangement, Table, presets};
-
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::printing::{compact, escape_control_characters};
 use agencysh_runtime::tree::open_tree;
+use comfy_table::{CellAlignment, ContentArrangement, Table, presets};
 
 /// Formats the members `columns` of each row below a header; by default those of the first row.
 ///

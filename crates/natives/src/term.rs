@@ -5,14 +5,14 @@ use std::os::fd::AsFd;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_client::deadline::POLL_INTERVAL;
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::printing::{OutputStyle, escape_control_characters, escape_within_lines, format_value};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
 use nix::sys::termios::{LocalFlags, SetArg, Termios, tcgetattr, tcsetattr};
 
 use super::poll_files;
-use agencysh_client::deadline::POLL_INTERVAL;
-use agencysh_runtime::prelude::*;
-use agencysh_runtime::printing::{OutputStyle, escape_control_characters, escape_within_lines, format_value};
 
 const COLORS: &[&str] = &["black", "red", "green", "yellow", "blue", "magenta", "cyan", "white"];
 

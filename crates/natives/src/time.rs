@@ -6,11 +6,10 @@ use std::time::{Instant, SystemTime};
 use ::time::format_description::well_known::Rfc3339;
 use ::time::macros::format_description;
 use ::time::{OffsetDateTime, UtcOffset};
-use rhai::EvalAltResult;
-
 use agencysh_client::deadline::Stop;
 use agencysh_runtime::argument::{duration, number, seconds as in_seconds};
 use agencysh_runtime::prelude::*;
+use rhai::EvalAltResult;
 
 /// Origin of `monotonic`.
 #[derive(Default)]

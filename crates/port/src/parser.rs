@@ -2,9 +2,8 @@
 
 mod expressions;
 
-use tree_sitter::Node;
-
 use expressions::with_holes;
+use tree_sitter::Node;
 
 use crate::syntax::{
     Body, Case, Class, Comment, DeclKind, Declarator, Expr, ExprKind, Function, Handler, Key, Member, MemberKind, Name,

@@ -1,12 +1,13 @@
 //! Converts errors of the agency client, of dumps and of log levels to script errors.
 
-use crate::causes;
-use crate::prelude::*;
 use agencysh_client::ClientError;
 use agencysh_client::dump::DumpError;
 use agencysh_client::http::HttpError;
 use agencysh_client::log_levels::LogLevelError;
 use agencysh_client::source::SourceError;
+
+use crate::causes;
+use crate::prelude::*;
 
 impl From<ClientError> for NativeError {
     fn from(error: ClientError) -> Self {

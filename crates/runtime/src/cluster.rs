@@ -4,10 +4,10 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
+use agencysh_cluster::{Cluster, ClusterError, Crash, Server};
 use serde_json::{Map as JsonMap, Value};
 
 use crate::prelude::*;
-use agencysh_cluster::{Cluster, ClusterError, Crash, Server};
 
 /// One server of a cluster in a script. It has arangosh's name for that, and always shows the current state.
 #[derive(Clone, Debug, PartialEq)]

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
+use agencysh_client::deadline::{Deadline, Stop};
 use rhai::{Dynamic, NativeCallContext};
 
 use super::error::{ErrorName, NativeError};
@@ -13,7 +14,6 @@ use super::random;
 use crate::limits::Limits;
 use crate::lock;
 use crate::script::resolver::Resolver;
-use agencysh_client::deadline::{Deadline, Stop};
 
 /// Receives the output of `print` and `term::write`, including newlines.
 pub type OutputSink = Arc<dyn Fn(&str) + Send + Sync>;

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use agencysh_client::deadline::Stop;
 use rhai::{Dynamic, EvalAltResult, Map, Position};
 
 use super::NativeContext;
 use super::prelude::{Call, map_of};
 use super::script::TimeoutTrace;
-use agencysh_client::deadline::Stop;
 
 /// The `name` of an error map.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -3,11 +3,11 @@
 use std::cell::{Cell, RefCell};
 use std::fmt;
 
+use agencysh_client::deadline::Deadline;
 use rhai::Identifier;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
 use crate::prelude::*;
-use agencysh_client::deadline::Deadline;
 
 /// Arrays and objects between two deadline checks.
 const CONTAINERS_BETWEEN_CHECKS: u32 = 256;

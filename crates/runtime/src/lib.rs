@@ -67,15 +67,12 @@ pub mod tree;
 
 use std::sync::{Arc, LazyLock};
 
-use rhai::{Dynamic, Engine, Module, Shared};
-
-use bounded_functions::too_large;
-use dispatch::type_with_article;
-
 pub use agencysh_client::lock;
+use bounded_functions::too_large;
 pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, cancel_check, stop_error};
 pub use convert::{from_json, to_json};
 pub use data_handle::{DataHandle, HandleContent, SharedData, into_plain, to_plain};
+use dispatch::type_with_article;
 pub use engine_error::EngineError;
 pub use error::{ErrorName, MessageAdapter, NativeError, NativeResult, call, causes, with_causes};
 pub use json_parser::JsonParser;
@@ -87,6 +84,7 @@ pub use permissions::{
 };
 pub use printing::{compact, pretty};
 pub use query::query;
+use rhai::{Dynamic, Engine, Module, Shared};
 pub use sorting::merge_sort;
 pub use suggestion::{did_you_mean, nearest};
 

@@ -3,13 +3,13 @@
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
+use agencysh_client::log_levels::TopicLevels;
+pub use agencysh_client::log_levels::{LogLevel, LogLevelError};
+use agencysh_client::server_log::{self, ServerLog, ServerLogLine};
+
 use crate::NativeContext;
 use crate::prelude::*;
 use crate::printing::{compact, escape_control_characters};
-use agencysh_client::log_levels::TopicLevels;
-use agencysh_client::server_log::{self, ServerLog, ServerLogLine};
-
-pub use agencysh_client::log_levels::{LogLevel, LogLevelError};
 
 /// One line of a script's log.
 #[derive(Debug, Clone)]

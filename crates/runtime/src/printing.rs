@@ -4,14 +4,15 @@ use std::borrow::{Borrow, Cow};
 use std::cell::RefCell;
 use std::sync::Mutex;
 
+use agencysh_client::deadline::Deadline;
+use agencysh_cluster::Cluster;
+
 use super::cluster::{Instance, Shard};
 use super::error::{format_error, is_error_map};
 use super::link::written_name;
 use super::tree::{LargeInteger, of_tree, top_level};
 use super::{DataHandle, HandleContent};
 use crate::prelude::*;
-use agencysh_client::deadline::Deadline;
-use agencysh_cluster::Cluster;
 
 /// Deeper values are printed as `...`.
 const MAX_DEPTH: usize = 64;

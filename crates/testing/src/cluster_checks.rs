@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use agencysh_cluster::{Cluster, Role, State};
 use serde_json::Value;
 
 use crate::isolation::StateSnapshot;
 use crate::requirements::ClusterRequirements;
 use crate::test_host::TestHost;
-use agencysh_cluster::{Cluster, Role, State};
 
 /// Timeout of the requests of one check.
 pub(crate) const PROBE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -3,10 +3,11 @@
 use std::path::Path;
 use std::time::Duration;
 
-use crate::test_host::TestHost;
 use agencysh_client::Stop;
 use agencysh_client::dump::{DumpDestination, DumpOptions, discover_agents, dump_agency, failure_dump_timeout};
 use agencysh_natives::NativeError;
+
+use crate::test_host::TestHost;
 
 /// Timeout for the state of the servers.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use agencysh_client::{AgencyClient, ClientError};
+use agencysh_runtime::script::ScriptError;
 use rhai::Dynamic;
 use serde_json::Value;
 
 use crate::healing::Faults;
 use crate::{Failure, Phase};
-use agencysh_client::{AgencyClient, ClientError};
-use agencysh_runtime::script::ScriptError;
 
 /// Names of the checks, which compare the state before and after a file.
 pub const ISOLATION_CHECKS: [&str; 7] = [

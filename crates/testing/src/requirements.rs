@@ -1,13 +1,12 @@
 //! The cluster that a test file requires.
 
-use rhai::{Dynamic, Map};
-use serde_json::{Map as JsonMap, Value};
-
 #[cfg(feature = "emulator")]
 use agencysh_cluster::LaunchOptions;
 #[cfg(feature = "emulator")]
 use agencysh_natives::with_causes;
 use agencysh_natives::{NativeError, NativeResult, to_json};
+use rhai::{Dynamic, Map};
+use serde_json::{Map as JsonMap, Value};
 
 /// The servers for code that was written for arangosh, which expects a coordinator.
 const ARANGOSH_CLUSTER: [(&str, usize); 3] = [("agents", 3), ("dbservers", 3), ("coordinators", 1)];

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use agencysh_client::Transaction;
+use agencysh_client::dump::utc_time;
 use serde_json::json;
 
 use crate::test_host::TestHost;
-use agencysh_client::Transaction;
-use agencysh_client::dump::utc_time;
 
 const MARKER_TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -11,12 +11,12 @@ use std::ffi::OsString;
 use std::fmt::Write;
 
 use agencysh_runtime::nearest;
+use catalog::{COMMAND_GROUPS, OPTIONS_TOPIC, OptionGroup, RELATED_WORDS, TOPICS, Topic};
 use clap::builder::{Resettable, StyledStr};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command};
 
 use super::{full_command, root_command};
-use catalog::{COMMAND_GROUPS, OPTIONS_TOPIC, OptionGroup, RELATED_WORDS, TOPICS, Topic};
 
 /// Width of the help on wide terminals, and in pipes.
 pub(super) const MAX_COLUMNS: usize = 100;

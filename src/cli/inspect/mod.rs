@@ -14,7 +14,6 @@ mod source;
 mod status;
 
 use clap::Subcommand;
-
 pub(super) use source::{SourceArgs, SourceOptions};
 
 use super::ExitCode;

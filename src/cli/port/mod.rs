@@ -15,13 +15,13 @@ use std::path::{Path, PathBuf};
 use agencysh_port::{Finding, TranslatedFile, Translation};
 use agencysh_syntax::index::ScriptIndex;
 use clap::Args;
+use layout::Layout;
 
 use super::project::{ModuleSettings, Project};
 use super::script_files::files_below;
 use super::{CommandResult, ExitCode, GlobalOptions, options, output};
 use crate::host::{Host, HostBuilder, SourceFiles, absolute_file, read_script, shortest_path};
 use crate::natives::with_causes;
-use layout::Layout;
 
 #[derive(Debug, Args)]
 pub(super) struct PortOptions {

@@ -4,12 +4,13 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use agencysh_runtime::nearest;
+
 use super::in_home;
 use super::tokens::{TokenKind, tokenize};
 use crate::cli::output;
 use crate::cli::session::SessionCommand;
 use crate::host::stdlib;
-use agencysh_runtime::nearest;
 
 /// Name, argument and description for `:help`.
 const COMMANDS: &[(&str, &str, &str)] = &[

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-use crate::natives::{escape_control_characters, open_tree};
 use rhai::{Dynamic, Map};
 use rustyline::completion::Pair;
 use serde_json::Value;
@@ -17,6 +16,7 @@ use crate::client::AgencyClient;
 use crate::host::{AgencyProbe, Session, stdlib};
 use crate::natives::language_reference::methods_by_type;
 use crate::natives::reference::{self, NativeDoc};
+use crate::natives::{escape_control_characters, open_tree};
 
 /// Names of the methods of each type, with the name of the type in signatures.
 static METHODS: LazyLock<BTreeMap<String, BTreeSet<String>>> = LazyLock::new(methods_by_type);

@@ -23,18 +23,18 @@ use std::rc::Rc;
 
 use agencysh_syntax::cursor;
 use clap::Args;
+use helper::LineHelper;
+use history::History;
+use indentation::Indentation;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use prompt::Prompt;
+use runner::EntryRunner;
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::host::Session;
-use helper::LineHelper;
-use history::History;
-use indentation::Indentation;
-use prompt::Prompt;
-use runner::EntryRunner;
 
 /// Heading of the REPL's options in `--help`.
 pub(super) const HELP_HEADING: &str = "REPL";

@@ -17,6 +17,13 @@ mod text;
 
 use std::path::{Path, PathBuf};
 
+use jsonl::JsonLines;
+pub(super) use options::TestArgs;
+use paths::TestPaths;
+use repeat::RepeatCommand;
+use report::ReportFormat;
+use text::TextReport;
+
 use super::project::Project;
 use super::watch::FileWatch;
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
@@ -24,13 +31,6 @@ use crate::host::HostBuilder;
 use crate::host::testing::{
     Event, FileResult, FileSettings, Observer, Selection, StopReason, TestRun, TestRunner, TestTarget,
 };
-use jsonl::JsonLines;
-use paths::TestPaths;
-use repeat::RepeatCommand;
-use report::ReportFormat;
-use text::TextReport;
-
-pub(super) use options::TestArgs;
 
 /// Reports that are written while the tests run.
 struct LiveReports {

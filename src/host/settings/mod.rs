@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+pub use restrictions::{AllowList, GrantedPermissions, PermissionSettings};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value, json};
 
@@ -18,8 +19,6 @@ use crate::cluster::{LaunchError, LaunchOptions};
 use crate::http::{Endpoint, EndpointError, TlsOptions};
 use crate::natives::NativeContextBuilder;
 use crate::natives::log::LogLevels;
-
-pub use restrictions::{AllowList, GrantedPermissions, PermissionSettings};
 
 /// Configuration of a [`Host`](super::Host) as a JSON object with these members, which are all optional. Durations are in seconds.
 ///

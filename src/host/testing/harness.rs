@@ -7,11 +7,11 @@ use std::process::ExitCode;
 use std::sync::Mutex;
 
 use agencysh_client::lock;
+use agencysh_testing::{Event, Failure, FileResult, Observer, TestResult, Verdict};
 
 use super::harness_options::HarnessOptions;
 use super::{Selection, TestRunner, TestSettings, TestTarget, find_files};
 use crate::host::{Host, HostBuilder, HostError, Permissions};
-use agencysh_testing::{Event, Failure, FileResult, Observer, TestResult, Verdict};
 
 /// Exit code of Rust's test programs after failures.
 const EXIT_FAILED: u8 = 101;

@@ -6,13 +6,14 @@ mod hanging;
 use std::io::{Read as _, Write as _};
 use std::time::{Duration, Instant};
 
+use agencysh::deadline::Deadline;
+use agencysh::natives::{NativeContext, register};
+use rhai::{Dynamic, Engine, Map, Scope};
+
 use crate::mock_network::MockNetwork;
 use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
 use crate::tls::start_tls;
 use crate::wait::{assert_eq_with_doubled_timeout, with_doubled_timeout};
-use agencysh::deadline::Deadline;
-use agencysh::natives::{NativeContext, register};
-use rhai::{Dynamic, Engine, Map, Scope};
 
 fn run_within(deadline: Deadline, url: &str, script: &str) -> Result<Dynamic, Map> {
     let mut engine = Engine::new();

@@ -80,8 +80,9 @@ fn integer(value: &Value) -> Option<i128> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde_json::{Value as Json, json};
+
+    use super::*;
 
     fn both(a: &Json, b: &Json) -> (bool, bool) {
         let (a, b) = (Value::from(a.clone()), Value::from(b.clone()));

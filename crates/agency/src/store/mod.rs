@@ -15,12 +15,11 @@ mod tests;
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use crate::{Object, Value, segments, with_single_slashes};
-
-use operation::ProtocolVersion;
-
 pub use equality::equal;
+use operation::ProtocolVersion;
 pub use precondition::PreconditionError;
+
+use crate::{Object, Value, segments, with_single_slashes};
 
 /// The key-value tree of an agency.
 #[derive(Clone, Debug, PartialEq)]

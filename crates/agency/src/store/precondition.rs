@@ -1,8 +1,7 @@
 //! Preconditions of transactions.
 
-use crate::{Object, Value};
-
 use super::equality::{equal, equal_node, is_empty_node, same_element};
+use crate::{Object, Value};
 
 /// The argument of `isArray` or `oldEmpty` is not a boolean.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::{Object, Value};
-
 use super::{OperationError, Store};
+use crate::{Object, Value};
 
 /// Outcome of a transaction; all but `Applied` leave the store unchanged.
 #[derive(Clone, Debug, PartialEq)]

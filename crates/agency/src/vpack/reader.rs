@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
+use super::error::{VpackError, VpackProblem};
+use super::head::{self, MAX_HEADER_BYTES};
 use crate::json::{MAX_DEPTH, MAX_VALUES};
 use crate::value::intern;
 use crate::{Object, Value};
-
-use super::error::{VpackError, VpackProblem};
-use super::head::{self, MAX_HEADER_BYTES};
 
 /// Decodes one value.
 ///

@@ -1,8 +1,7 @@
 //! Encodes VelocyPack.
 
-use crate::Value;
-
 use super::head::{self, SHORT_STRING_MAX};
+use crate::Value;
 
 /// Encodes a value.
 ///

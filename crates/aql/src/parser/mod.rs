@@ -13,11 +13,11 @@ mod writes;
 use std::collections::BTreeSet;
 
 use agencysh_agency::{Object, Value};
+use scope::Scope;
 
 use crate::ast::Query;
 use crate::error::{QueryError, Result};
 use crate::lexer::{Token, tokenize};
-use scope::Scope;
 
 impl Query {
     /// Parses a query; `parameters` is `bindVars` of the HTTP API.

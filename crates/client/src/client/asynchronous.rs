@@ -8,12 +8,12 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
+use agencysh_agency::absolute_path;
 use serde_json::Value;
 
 use super::{AgencyClient, Agent, ClientOptions, PollResult, Result, Transaction, WriteOutcome};
 use crate::http::{HttpError, Request, Response};
 use crate::{Deadline, Stop};
-use agencysh_agency::absolute_path;
 
 type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use agencysh_agency::absolute_path;
+
 use super::watch::WATCH_GRACE;
 use super::{AgencyClient, ClientError, MAX_POLL_TIMEOUT, Result, finish, may_have_changed};
 use crate::Stop;
-use agencysh_agency::absolute_path;
 
 /// Changes within this time are reported together.
 const DEBOUNCE_TIME: Duration = Duration::from_millis(10);

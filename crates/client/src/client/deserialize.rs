@@ -1,10 +1,10 @@
 //! Reads of large values: the response is deserialized straight into a type of the caller.
 
+use agencysh_agency::{absolute_path, json};
 use serde::de::DeserializeSeed;
 
 use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;
-use agencysh_agency::{absolute_path, json};
 
 impl AgencyClient {
     /// As [`AgencyClient::read`], with a deserializer that limits the nesting depth itself. Also returns the size of

@@ -37,34 +37,32 @@ mod velocypack;
 mod watch;
 mod write;
 
-use asynchronous::{Runtime, finish};
-use operations::WRONG_RESULT_COUNT;
-use response::classify;
-use watch::{MAX_POLL_TIMEOUT, may_have_changed};
-
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_model::Snapshot;
-
-use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions};
-use crate::{Deadline, OwnerProcess};
-use endpoints::Endpoints;
-use retry::RetryBudget;
-
 pub use asynchronous::{AsyncAgencyClient, AsyncTransport};
+use asynchronous::{Runtime, finish};
 pub use changes::ChangeSubscription;
+use endpoints::Endpoints;
 pub use error::ClientError;
+use operations::WRONG_RESULT_COUNT;
 pub use options::{ClientAuth, ClientOptions};
 pub use preview::Preview;
 pub use request::{AgencyRequest, is_read_only_request};
+use response::classify;
 pub use response::{MAX_RESPONSE_DEPTH, truncated};
+use retry::RetryBudget;
 pub(crate) use route::{Route, agents_of_pool};
 pub use status::{Agent, AgentHealth, Health};
 pub(crate) use status::{MAX_AGENTS, parse_agents};
 pub(crate) use watch::READ_INTERVAL;
+use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 pub use watch::{PollEntry, PollResult, json_excerpt};
 pub use write::{Outcome, Transaction, WriteOutcome};
+
+use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions};
+use crate::{Deadline, OwnerProcess};
 
 /// Result of this module's functions, by default with [`ClientError`].
 type Result<T, E = ClientError> = std::result::Result<T, E>;

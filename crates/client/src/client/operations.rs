@@ -4,12 +4,12 @@
 
 use std::time::Duration;
 
+use agencysh_agency::{absolute_path, segments};
 use serde_json::{Map, Value, json};
 
 use super::retry::MIN_ATTEMPT_TIMEOUT;
 use super::{AgencyClient, ClientError, Outcome, Result, RetryBudget, Transaction, finish};
 use crate::http::Response;
-use agencysh_agency::{absolute_path, segments};
 
 pub(super) const WRONG_RESULT_COUNT: &str = "wrong number of results";
 

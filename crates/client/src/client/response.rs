@@ -2,13 +2,13 @@
 
 use std::marker::PhantomData;
 
+use agencysh_agency::Store;
+use agencysh_agency::json::{self, JsonComplexity, has_too_many_values};
 use serde_json::Value;
 
 use super::retry::{ApiCall, Attempt, AttemptError, to_json};
 use super::{ClientAuth, ClientError, Result};
 use crate::http::{Endpoint, HttpError, Response};
-use agencysh_agency::Store;
-use agencysh_agency::json::{self, JsonComplexity, has_too_many_values};
 
 /// Maximum nesting of arrays and objects in responses, which fits into the stack of any thread. Agents accept values of up to 200 levels
 /// at paths of any length.

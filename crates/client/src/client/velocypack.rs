@@ -1,8 +1,9 @@
 //! VelocyPack on the wire. The rest of the client works with JSON, so that both formats give the same results.
 
+use agencysh_agency::{json, vpack};
+
 use super::MAX_RESPONSE_DEPTH;
 use crate::http::{HttpError, Request, Response};
-use agencysh_agency::{json, vpack};
 
 const MEDIA_TYPE: &str = "application/x-velocypack";
 

@@ -3,13 +3,13 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use agencysh_agency::{absolute_path, overlap};
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::response::truncated;
 use super::retry::ApiCall;
 use super::{AgencyClient, ClientError, Result, RetryBudget, finish};
-use agencysh_agency::{absolute_path, overlap};
 
 /// Maximum duration of a long poll on an agent.
 pub(super) const MAX_POLL_TIMEOUT: Duration = Duration::from_secs(60);

@@ -1,11 +1,11 @@
 //! Requests and responses: bodies, default headers and error objects.
 
+use agencysh_agency::vpack::{self, VpackError};
+use agencysh_agency::{Value, json};
 use serde_json::Value as Json;
 
 use super::connection::SharedConnectionSettings;
 use crate::http::{HttpError, Response};
-use agencysh_agency::vpack::{self, VpackError};
-use agencysh_agency::{Value, json};
 
 const JSON: &str = "application/json";
 const VELOCYPACK: &str = "application/x-velocypack";

@@ -2,8 +2,9 @@
 
 use std::path::PathBuf;
 
-use crate::{ClientError, Stop};
 use agencysh_agency::LenientParseError;
+
+use crate::{ClientError, Stop};
 
 /// A dump that cannot be written or read.
 #[derive(Debug, thiserror::Error)]

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use crate::Stop;
 use agencysh_agency::json::MAX_VALUES;
+
+use crate::Stop;
 
 /// Phase of a request that timed out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

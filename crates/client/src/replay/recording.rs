@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use agencysh_agency::{CancelCheck, Object, Value, json, segments, timestamp};
+
 use super::error::{ReplayError, ReplayProblem};
 use crate::dump::{Dump, DumpError};
-use agencysh_agency::{CancelCheck, Object, Value, json, segments, timestamp};
 
 /// A recorded Raft log, and the tree at its end.
 #[derive(Clone, Debug, Default)]

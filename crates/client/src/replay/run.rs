@@ -3,12 +3,12 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
+use agencysh_agency::{OperationError, Store, Value};
 use serde_json::{Map, Value as Json};
 
 use super::error::{ReplayError, ReplayProblem};
 use super::recording::{RecordedEntry, RecordedLog, read_state};
 use crate::dump::{TreeChange, diff_trees, extract_tree};
-use agencysh_agency::{OperationError, Store, Value};
 
 /// Result of a replay.
 #[derive(Clone, Debug)]

@@ -13,7 +13,6 @@ use std::sync::Arc;
 
 use agencysh_agency::{LenientParseError, Value};
 use agencysh_model::{Gap, Revision, Snapshot};
-
 pub use moment::{LogPosition, Moment};
 pub use recorded::DumpAt;
 

@@ -5,6 +5,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_client::http::TlsOptions;
+use agencysh_client::{ClientAuth, Deadline, JwtSecret, lock};
+use agencysh_emulator::temporary_folder;
 use serde_json::{Map, Value};
 
 use super::{ProcessClusterError, UnexpectedExit, WatchedCluster};
@@ -12,9 +15,6 @@ use crate::{
     Action, Backend, BackendKind, Capabilities, ClusterError, Crash, LaunchOptions, OnCrash, Result, Server,
     ServerAccess,
 };
-use agencysh_client::http::TlsOptions;
-use agencysh_client::{ClientAuth, Deadline, JwtSecret, lock};
-use agencysh_emulator::temporary_folder;
 
 /// A cluster of processes.
 pub(crate) struct Processes {

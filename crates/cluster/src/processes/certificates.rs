@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
+use agencysh_emulator::atomic_file;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
 };
 use time::{Duration, OffsetDateTime};
 
 use super::{Result, file_error};
-use agencysh_emulator::atomic_file;
 
 /// Subject alternative names.
 const SERVER_NAMES: [&str; 3] = ["127.0.0.1", "localhost", "::1"];

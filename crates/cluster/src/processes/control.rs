@@ -9,6 +9,9 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::JoinHandle;
 
+use agencysh_client::detached::spawn_detached;
+use agencysh_client::lock;
+use agencysh_emulator::temporary_folder;
 use serde::{Deserialize, Serialize};
 
 use super::options::ClusterOptions;
@@ -16,9 +19,6 @@ use super::process_cluster::{POLL_INTERVAL, ProcessCluster};
 use super::server::UnexpectedExit;
 use super::{Exit, ProcessClusterError, Result, State, Topology, TopologyServer, file_error};
 use crate::{Action, Crash, Server};
-use agencysh_client::detached::spawn_detached;
-use agencysh_client::lock;
-use agencysh_emulator::temporary_folder;
 
 const MAX_REQUEST_BYTES: u64 = 1 << 16;
 

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
+use agencysh_client::{AgencyClient, Transaction};
 use serde_json::{Map, Value, json};
 
 use super::{ProcessClusterError, Result};
-use agencysh_client::{AgencyClient, Transaction};
 
 /// Maximum size of a transaction: far below the limit of the agents, and quickly replicated.
 const MAX_TRANSACTION_BYTES: usize = 1 << 20;

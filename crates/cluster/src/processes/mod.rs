@@ -27,8 +27,6 @@ mod topology;
 
 use std::path::{Path, PathBuf};
 
-use crate::{Exit, LaunchOptions, Role, State};
-
 pub(crate) use backend::Processes;
 pub use control::{ControlRequest, ServerStatus, WatchedCluster, send_request};
 pub use installation::Installation;
@@ -38,6 +36,8 @@ pub(crate) use process_cluster::parse_signal;
 pub use rename::{RenameError, ServerRename, rename_servers};
 pub use server::{UnexpectedExit, log_tail};
 pub use topology::{Topology, TopologyServer};
+
+use crate::{Exit, LaunchOptions, Role, State};
 
 fn with_or_without(tls: bool) -> &'static str {
     if tls { "with" } else { "without" }

@@ -5,12 +5,13 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::server::ServerCommand;
-use super::{Installation, LaunchOptions, Role, TopologyServer, parent_lock};
 use agencysh_client::process_identity::own_identity;
 use agencysh_emulator::agent::SupervisionConfig;
 use agencysh_emulator::system_replication_factor;
 use agencysh_emulator::web::to_url;
+
+use super::server::ServerCommand;
+use super::{Installation, LaunchOptions, Role, TopologyServer, parent_lock};
 
 /// Minimum and maximum of the election timeout in test clusters: short, but longer than stalls of a busy disk.
 const ELECTION_TIMEOUT: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(1000));

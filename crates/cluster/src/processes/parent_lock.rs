@@ -49,8 +49,9 @@ pub fn lock_after_parent_exit(lock: &Path) -> io::Result<File> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use agencysh_emulator::directory_lock::DirectoryLock;
+
+    use super::*;
 
     #[test]
     fn a_waiting_process_continues_when_the_lock_is_released() {

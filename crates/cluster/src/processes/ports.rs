@@ -3,9 +3,10 @@
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use agencysh_emulator::port_reservation::{PortReservation, loopback};
+
 use super::options::server_name;
 use super::{ClusterOptions, ProcessClusterError, Result, Role, file_error};
-use agencysh_emulator::port_reservation::{PortReservation, loopback};
 
 fn ports_file(data: &Path) -> PathBuf {
     data.join("ports.json")

@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
+use agencysh_emulator::directory_lock::DirectoryLock;
 use nix::sys::signal::Signal;
 
 use super::certificates::Certificates;
@@ -14,7 +15,6 @@ use super::topology::Topology;
 use super::{Installation, ProcessClusterError, Result, ports};
 use crate::backend::no_faults;
 use crate::{Action, ClusterError, Role, State};
-use agencysh_emulator::directory_lock::DirectoryLock;
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Time between SIGTERM and SIGKILL.

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
+use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response, TlsOptions};
+use agencysh_client::{AgencyClient, ClientAuth, Deadline};
+use agencysh_emulator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader};
+use agencysh_model::Tree;
 use serde_json::Value;
 
 use super::Result;
 use super::server::Process;
 use crate::readiness::member_problem;
-use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response, TlsOptions};
-use agencysh_client::{AgencyClient, ClientAuth, Deadline};
-use agencysh_emulator::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader};
-use agencysh_model::Tree;
 
 /// Timeout of one request.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);

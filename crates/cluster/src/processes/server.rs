@@ -8,15 +8,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
+use agencysh_emulator::port_reservation::PortReservation;
 use nix::sys::signal::{Signal, kill};
+#[cfg(target_os = "linux")]
+use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
 use nix::unistd::Pid;
 
 use super::{Exit, ProcessClusterError, Result, Role, ServerStatus, State, TopologyServer, file_error};
 use crate::crash_analysis::{core_file, sanitizer};
-use agencysh_emulator::port_reservation::PortReservation;
-
-#[cfg(target_os = "linux")]
-use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
 
 /// Length of the excerpt from the log of a crashed server.
 const LOG_TAIL_BYTES: u64 = 4096;

@@ -5,6 +5,11 @@ use std::path::PathBuf;
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
+use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret};
+use agencysh_emulator::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
+use agencysh_emulator::port_reservation::PortReservation;
+
 use super::certificates::Certificates;
 use super::control::{ControlSocket, PendingRequest};
 use super::installation::Installation;
@@ -15,10 +20,6 @@ use super::server::{Process, UnexpectedExit};
 use super::topology::TopologyServer;
 use super::{ProcessClusterError, Result, control, file_error, import, ports, topology};
 use crate::{Role, layout};
-use agencysh_client::http::{Endpoint, TlsOptions};
-use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, Deadline, JwtSecret};
-use agencysh_emulator::directory_lock::{DirectoryLock, LOCK_FILE, LockError};
-use agencysh_emulator::port_reservation::PortReservation;
 
 /// Time limit for the agents, and again for the members, to become ready.
 pub(super) const START_TIMEOUT: Duration = Duration::from_secs(60);

@@ -4,12 +4,12 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use agencysh_emulator::MemberRole;
+use agencysh_emulator::atomic_file;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{ProcessClusterError, Result, Role, file_error};
-use agencysh_emulator::MemberRole;
-use agencysh_emulator::atomic_file;
 
 /// Content of a topology file.
 #[derive(Debug, Clone, Serialize, Deserialize, PartialEq, Eq)]

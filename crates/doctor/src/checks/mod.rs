@@ -33,9 +33,9 @@ mod servers;
 mod shards;
 
 use agencysh_model::{Collection, Job, JobState, Log, Node, Role, Server, Shard, Snapshot, Tree};
+pub(crate) use jobs::named_servers;
 
 use crate::finding::Problem;
-pub(crate) use jobs::named_servers;
 
 /// All checks. Findings with the same impact are reported in this order.
 pub(crate) fn all() -> impl Iterator<Item = &'static Check> {

@@ -13,7 +13,6 @@ mod size;
 pub(crate) mod waiting;
 
 use agencysh_model::{Lease, Snapshot};
-
 pub use report::{
     CollectionHealth, JobSummary, Overview, Problem, Replica, ReplicaCounts, ReplicaState, ServerHealth, ShardHealth,
 };

@@ -19,8 +19,28 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, UNIX_EPOCH};
 
+pub use agencysh_agency::store;
+use agencysh_agency::{LogEntry, Value};
+use commit::PendingPolls;
+pub use config::{AgentConfig, SupervisionConfig};
+pub use election::RaftRole;
+pub use gossip::{DiscoveredPool, GossipError, announce_endpoint, discover};
+use pool::pool_json;
+pub use pool::{Pool, PoolMembers, PoolState};
+pub use raft::committed_state::CompactionRule;
+pub(crate) use raft::disk::agent_id_or_create;
+pub use raft::disk::{DataDirectoryError, agent_id, new_agent_id};
+use raft::network::{self, AgentNetwork, Outboxes};
+use raft::proposer::{self, Batch};
+use raft::storage::OpenedStorage;
+pub use raft::storage::Storage;
+pub use raft::trace::HostLogs;
+use raft::{AgentNode, NodeId, PeerContacts, Raft, RaftLog, RaftTrace, StateMachine, compaction, node_id};
+use rejoin::Rejoin;
 use serde_json::json;
+use spearhead::{PATH_TOO_DEEP, Spearhead, TransactionResult, WritesInProgress, client_id, has_too_deep_path};
 use store::Store;
+pub(crate) use supervision_handle::{Leadership, LeadershipLost, SupervisionHandle};
 use tokio::sync::{mpsc, watch};
 
 use super::lock;
@@ -29,35 +49,13 @@ use super::web::FailurePoints;
 use super::web::async_jobs::AsyncJobs;
 use super::web::peer_client::PeerClient;
 use super::web::statistics::ServerStatistics;
-use super::web::{Listener, ListenerConfig, listener};
-use crate::environment;
-use crate::tasks::run_blocking;
-use agencysh_agency::{LogEntry, Value};
-use commit::PendingPolls;
-use pool::pool_json;
-use raft::network::{self, AgentNetwork, Outboxes};
-use raft::proposer::{self, Batch};
-use raft::storage::OpenedStorage;
-use raft::{AgentNode, NodeId, PeerContacts, Raft, RaftLog, RaftTrace, StateMachine, compaction, node_id};
-use rejoin::Rejoin;
-use spearhead::{PATH_TOO_DEEP, Spearhead, TransactionResult, WritesInProgress, client_id, has_too_deep_path};
-
-pub use agencysh_agency::store;
-
 pub use super::web::{
     JwtSecrets, KeyFileError, LogControl, LogLevel, LogLevelError, LogMessages, ServerCertificate, ServerLimits,
     TopicLevels,
 };
-pub use config::{AgentConfig, SupervisionConfig};
-pub use election::RaftRole;
-pub use gossip::{DiscoveredPool, GossipError, announce_endpoint, discover};
-pub use pool::{Pool, PoolMembers, PoolState};
-pub use raft::committed_state::CompactionRule;
-pub(crate) use raft::disk::agent_id_or_create;
-pub use raft::disk::{DataDirectoryError, agent_id, new_agent_id};
-pub use raft::storage::Storage;
-pub use raft::trace::HostLogs;
-pub(crate) use supervision_handle::{Leadership, LeadershipLost, SupervisionHandle};
+use super::web::{Listener, ListenerConfig, listener};
+use crate::environment;
+use crate::tasks::run_blocking;
 
 /// Background tasks that run longer than this after a shutdown are aborted.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);

@@ -5,12 +5,12 @@
 
 use std::sync::Mutex;
 use std::time::Duration;
-use tokio::time::Instant;
 
 use axum::http::Method;
 use openraft::error::RaftError;
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 use super::Agent;
 use super::raft::network::{LAST_LOG_ROUTE, PRIVATE_PREFIX};

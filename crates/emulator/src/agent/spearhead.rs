@@ -4,11 +4,12 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, Weak};
 
+use agencysh_agency::store::transaction::{self, TransactionOutcome};
+use agencysh_agency::{LogEntry, Object, Store, Value};
+
 use super::{Agent, Batch, now_millis};
 use crate::lock;
 use crate::web::{ApiError, ApiResult};
-use agencysh_agency::store::transaction::{self, TransactionOutcome};
-use agencysh_agency::{LogEntry, Object, Store, Value};
 
 /// Number of client ids that are kept without a cleanup.
 const MIN_CLEANUP_SIZE: usize = 4096;

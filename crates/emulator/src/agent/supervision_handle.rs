@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_agency::store::transaction::{self, TransactionOutcome};
+use agencysh_model::{Transaction, Tree};
 use tokio::sync::watch;
 
 use super::raft::AgencyLogPosition;
@@ -10,8 +12,6 @@ use super::{Agent, AgentGuard, RaftRole, SupervisionConfig, TransactionResult};
 use crate::lock;
 use crate::supervision::{AgencyAccess, RoundResult};
 use crate::web::ApiError;
-use agencysh_agency::store::transaction::{self, TransactionOutcome};
-use agencysh_model::{Transaction, Tree};
 
 /// An agent that may become the leader.
 #[derive(Clone)]

@@ -4,6 +4,9 @@ use std::future::Future;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use agencysh_agency::Value;
+use agencysh_client::Outcome;
+use agencysh_model::Transaction;
 use axum::http::{Method, StatusCode};
 use serde_json::{Value as Json, json};
 use tokio::sync::Mutex;
@@ -11,9 +14,6 @@ use tokio::sync::Mutex;
 use super::http_json::unavailable;
 use crate::member::{AgencyView, Member, PeerError};
 use crate::web::{ApiResult, BoxFuture};
-use agencysh_agency::Value;
-use agencysh_client::Outcome;
-use agencysh_model::Transaction;
 
 const COMMIT_INDEX_TIMEOUT: Duration = Duration::from_secs(1);
 

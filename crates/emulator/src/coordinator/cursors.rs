@@ -5,6 +5,8 @@ use std::num::NonZeroUsize;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use agencysh_agency::{Object, Value, from_value};
+use agencysh_aql::QueryResult;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
@@ -16,8 +18,6 @@ use super::documents::{not_emulated, reject_transaction};
 use super::http_json::{bad_request, success};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
-use agencysh_agency::{Object, Value, from_value};
-use agencysh_aql::QueryResult;
 
 const DEFAULT_BATCH_SIZE: usize = 1000;
 

@@ -2,12 +2,12 @@
 
 use std::error::Error;
 
+use agencysh_agency::{Value, from_value};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::{Map, Value as Json, json};
 
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
-use agencysh_agency::{Value, from_value};
 
 /// The fields of a `json!({…})` literal; empty for other values.
 pub(super) fn object(value: Json) -> Map<String, Json> {

@@ -2,12 +2,12 @@
 
 use std::ops::Range;
 
+use agencysh_model::{Transaction, Tree, paths};
 use axum::http::StatusCode;
 
 use super::Coordinator;
 use super::http_json::bad_request;
 use crate::web::{ApiError, ApiResult};
-use agencysh_model::{Transaction, Tree, paths};
 
 /// Number of ids that are reserved at a time.
 pub(super) const ID_BLOCK_SIZE: u64 = 1_000_000;

@@ -2,13 +2,13 @@
 //!
 //! Such a name may contain a `/`: it is looked up as a key before it becomes part of a path.
 
+use agencysh_agency::{Object, Value};
+use agencysh_model::collection::is_true;
+use agencysh_model::{ServerId, Tree, child_str, paths};
 use axum::http::StatusCode;
 
 use super::http_json::not_found;
 use crate::web::{ApiError, ApiResult};
-use agencysh_agency::{Object, Value};
-use agencysh_model::collection::is_true;
-use agencysh_model::{ServerId, Tree, child_str, paths};
 
 pub(super) const SYSTEM_DATABASE: &str = "_system";
 

@@ -41,22 +41,22 @@ mod tests;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use axum::http::{Method, StatusCode};
-use serde_json::{Map, Value as Json, json};
-use tokio::task::JoinSet;
-
-use super::member::{AgencyView, CreationPolicy, MemberConfig, MemberTiming};
-use super::web::routes::Segments;
-use super::web::{ApiError, ApiRequest, ApiResult, Routes};
-use crate::environment;
 use agencysh_client::{JwtSecret, Outcome};
 use agencysh_model::{ServerId, Transaction, Tree};
+use axum::http::{Method, StatusCode};
 use backend::{CommitIndexReader, CoordinatorBackend, PeerResponse};
 pub use bootstrap::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor};
 use cursors::Cursors;
 use http_json::{not_found, request_timeout};
 use ids::ReservedIds;
+use serde_json::{Map, Value as Json, json};
+use tokio::task::JoinSet;
 pub(crate) use users::AgencyUsers;
+
+use super::member::{AgencyView, CreationPolicy, MemberConfig, MemberTiming};
+use super::web::routes::Segments;
+use super::web::{ApiError, ApiRequest, ApiResult, Routes};
+use crate::environment;
 
 /// Attempts to write a change while others change the same part of the tree.
 const MAX_WRITE_ATTEMPTS: usize = 100;

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use agencysh_agency::{Object, Value};
+use agencysh_aql::{Collections, PendingWrite, Progress, Query, QueryError, QueryResult};
 use axum::http::StatusCode;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -13,8 +15,6 @@ use super::documents::Access;
 use crate::documents::WriteOptions;
 use crate::web::{ApiError, ApiRequest, ApiResult};
 use crate::{environment, tasks};
-use agencysh_agency::{Object, Value};
-use agencysh_aql::{Collections, PendingWrite, Progress, Query, QueryError, QueryResult};
 
 /// A query with everything that it needs, so that it can run twice in the same way.
 struct PreparedQuery {

@@ -1,5 +1,7 @@
 //! `GET /_api/replication/clusterInventory`: the planned collections of a database.
 
+use agencysh_agency::{Object, Value};
+use agencysh_model::{Tree, paths};
 use serde_json::{Value as Json, json};
 
 use super::Coordinator;
@@ -7,8 +9,6 @@ use super::collections::{PlannedCollection, PlannedShard, all_collections, prope
 use super::http_json::object;
 use super::lookup::child_at;
 use crate::web::{ApiRequest, ApiResult, response};
-use agencysh_agency::{Object, Value};
-use agencysh_model::{Tree, paths};
 
 impl Coordinator {
     pub(super) fn inventory(&self, request: &ApiRequest) -> ApiResult {

@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use agencysh_client::auth::sign_session;
+use agencysh_model::{Transaction, Tree};
 use axum::http::{Method, StatusCode};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
@@ -16,8 +18,6 @@ use super::{Coordinator, unknown_path};
 use crate::environment;
 use crate::member::AgencyView;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, UserDirectory, response};
-use agencysh_client::auth::sign_session;
-use agencysh_model::{Transaction, Tree};
 
 const USERS: &str = "/agencysh/Users";
 const ROOT_USER: &str = "root";

@@ -16,12 +16,13 @@ mod store;
 
 use std::sync::{Arc, Mutex};
 
+use engine::{LogEngine, LogEngineHandle};
+use shards::Shards;
+
 use crate::lock;
 use crate::member::{Member, MemberTiming};
 use crate::web::routes::Segments;
 use crate::web::{ApiRequest, ApiResult};
-use engine::{LogEngine, LogEngineHandle};
-use shards::Shards;
 
 #[cfg(test)]
 mod tests;

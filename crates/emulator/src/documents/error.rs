@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use agencysh_agency::Value;
+use agencysh_agency::error_codes::error_code;
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 
 use super::MAX_DEPTH;
 use crate::web::{ApiError, response};
-use agencysh_agency::Value;
-use agencysh_agency::error_codes::error_code;
 
 /// Why an operation on one document fails; in a list, the others go on.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]

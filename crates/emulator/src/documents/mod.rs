@@ -13,13 +13,12 @@ mod replica;
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use agencysh_agency::Value;
 use agencysh_model::{LogName, Tree, paths, server_id};
 pub(crate) use error::DocumentError;
 pub(crate) use operation::{Item, Operation, Write, WriteOptions, shard_key};
 pub(crate) use replica::{Change, Replica};
+use serde::{Deserialize, Serialize};
 
 /// Where a DB-server takes a [`ShardRequest`]. The parameter `to` names the server, as another one may reuse its port;
 /// `index` is that of the coordinator's copy of the agency.

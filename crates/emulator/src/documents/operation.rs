@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use agencysh_agency::{Object, Value};
+use agencysh_aql::{OverwriteMode, WriteKind};
 use serde::{Deserialize, Serialize};
 
 use super::replica::NewVersions;
 use super::{Change, DocumentError, Outcome, Replica, is_valid_key};
-use agencysh_agency::{Object, Value};
-use agencysh_aql::{OverwriteMode, WriteKind};
 
 /// The attributes that the server sets.
 const META: [&str; 3] = ["_id", "_key", "_rev"];

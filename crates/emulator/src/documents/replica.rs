@@ -3,9 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use agencysh_agency::{Object, Value};
+use serde::{Deserialize, Serialize};
 
 /// Number of writes that a replica recognizes when they are sent again.
 const REMEMBERED_WRITES: usize = 256;

@@ -2,9 +2,10 @@
 
 use std::sync::{Arc, OnceLock};
 
+use agencysh_model::ServerId;
+
 use crate::agent::raft::emulated_disk::AgentDisk;
 use crate::dbserver::{LogDisk, ShardDisk};
-use agencysh_model::ServerId;
 
 /// What a server in this process keeps over a restart, in memory and without a file format. It knows which writes have
 /// been synced, so that a crash of the machine can be imitated. Clones share it.

@@ -29,26 +29,25 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError, SendError};
 use std::time::{Duration, SystemTime};
 
+use agencysh_client::detached::spawn_detached;
+use agencysh_client::{Deadline, POLL_INTERVAL, Stop};
+pub use disk::EmulatedDisk;
+pub use network::{Address, Network};
+pub(crate) use network::{Delivery, Ports, SimulatedError, deliver, transmit};
 use nix::sys::signal::{Signal, raise};
+pub(crate) use node::Node;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
+pub use simulation::Simulation;
+use simulation::World;
+#[cfg(test)]
+pub(crate) use simulation::simulate;
 use tokio::runtime::{Handle, Runtime};
 use tokio::task::{AbortHandle, JoinHandle, JoinSet};
 
 use crate::port_reservation::{PortReservation, loopback};
 use crate::tasks::boxed;
 use crate::web::Listener;
-use agencysh_client::detached::spawn_detached;
-use agencysh_client::{Deadline, POLL_INTERVAL, Stop};
-use simulation::World;
-
-pub use disk::EmulatedDisk;
-pub use network::{Address, Network};
-pub(crate) use network::{Delivery, Ports, SimulatedError, deliver, transmit};
-pub(crate) use node::Node;
-pub use simulation::Simulation;
-#[cfg(test)]
-pub(crate) use simulation::simulate;
 
 /// Wall-clock time. Monotonic time is that of [`tokio::time::Instant`].
 pub(crate) fn system_now() -> SystemTime {

@@ -10,6 +10,9 @@ use std::sync::{Arc, Mutex, mpsc};
 use std::task::{Wake, Waker};
 use std::time::{Duration, Instant, SystemTime};
 
+use agencysh_client::detached::spawn_detached_with;
+use agencysh_client::http::{HttpError, HttpPhase};
+use agencysh_client::{AsyncTransport, Deadline, Stop};
 use axum::http;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
@@ -21,9 +24,6 @@ use super::{Environment, Network, Node, receive};
 use crate::web::BoxFuture;
 use crate::web::peer_client::PeerClient;
 use crate::{STACK_BYTES, lock};
-use agencysh_client::detached::spawn_detached_with;
-use agencysh_client::http::{HttpError, HttpPhase};
-use agencysh_client::{AsyncTransport, Deadline, Stop};
 
 /// Unix time at which every simulation begins, 2025-01-01, so that timestamps can be repeated, too.
 const START_TIME: Duration = Duration::from_secs(1_735_689_600);

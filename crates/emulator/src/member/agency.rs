@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
 
-use tokio::sync::{mpsc, oneshot};
-
-use super::{MemberConfig, MemberError, PeerClient, Result};
-use crate::environment;
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AsyncAgencyClient, ClientError, ClientOptions, Outcome, Transaction as ClientTransaction};
 use agencysh_model::{Transaction, Tree};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
+
+use super::{MemberConfig, MemberError, PeerClient, Result};
+use crate::environment;
 
 const MAX_TRANSACTIONS_PER_REQUEST: usize = 200;
 

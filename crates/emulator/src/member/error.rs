@@ -3,9 +3,10 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use agencysh_client::ClientError;
+
 use super::MemberRole;
 use crate::directory_lock::LockError;
-use agencysh_client::ClientError;
 
 /// Errors of a member.
 #[derive(Debug, thiserror::Error)]

@@ -4,16 +4,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
+use agencysh_client::AsyncAgencyClient;
+use agencysh_model::paths::{CURRENT_VERSION, FOXXMASTER, reboot_id};
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Transaction, Tree};
 use serde_json::{Value as Json, json};
 use tokio::sync::Mutex;
 use tokio::time::MissedTickBehavior;
 
 use super::{Member, MemberRole};
 use crate::environment;
-use agencysh_client::AsyncAgencyClient;
-use agencysh_model::paths::{CURRENT_VERSION, FOXXMASTER, reboot_id};
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Transaction, Tree};
 
 /// Timeout of a heartbeat; short, because the next one supersedes it.
 const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -3,6 +3,8 @@
 use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::Duration;
 
+use agencysh_client::Outcome;
+use agencysh_model::{ServerId, Transaction};
 use axum::body::Body;
 use axum::http::{HeaderValue, Request, StatusCode, header};
 use axum::response::Response;
@@ -21,8 +23,6 @@ use crate::web::routes::Segments;
 use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::{Metric, ServerStatistics};
 use crate::web::{ApiError, ApiRequest, ApiResult, FailurePoints, Routes, cors, response, service};
-use agencysh_client::Outcome;
-use agencysh_model::{ServerId, Transaction};
 
 /// Timeout of requests that are forwarded to another server.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(30);

@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
+use agencysh_client::Outcome;
+use agencysh_model::Tree;
+use agencysh_model::paths::{self, reboot_id};
+
 use super::agency::RetryingAgency;
 use super::registration::{self, HostInfo, Identity, Registration};
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
 use crate::environment;
 use crate::initial_tree::{initial_tree, write_initial_tree};
-use agencysh_client::Outcome;
-use agencysh_model::Tree;
-use agencysh_model::paths::{self, reboot_id};
 
 /// Default interval of heartbeats, if the agency has none.
 const DEFAULT_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);

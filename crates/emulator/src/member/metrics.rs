@@ -1,7 +1,8 @@
 //! Metrics about the shards of a DB-server, under arangod's names.
 
-use crate::web::statistics::Metric;
 use agencysh_model::{Shard, Tree};
+
+use crate::web::statistics::Metric;
 
 /// Counts the shards that are planned for a server. Followers are those that the server has reported as a leader.
 pub(super) fn shard_metrics(tree: &Tree, server: &str) -> Vec<Metric> {

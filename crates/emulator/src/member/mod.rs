@@ -26,10 +26,10 @@ mod view;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-pub(crate) use crate::web::peer_client::{PeerClient, PeerError};
 pub(crate) use agency::MemberAgency;
 #[cfg(test)]
 pub(crate) use agency::connect;
+use agencysh_model::ServerId;
 pub use config::{MemberConfig, MemberRole, MemberTiming, UnknownMemberRole};
 pub use error::MemberError;
 pub(crate) use http::ShutdownMode;
@@ -38,7 +38,7 @@ pub(crate) use start::{MemberHandle, start};
 pub(crate) use view::AgencyView;
 
 use crate::web::FailurePoints;
-use agencysh_model::ServerId;
+pub(crate) use crate::web::peer_client::{PeerClient, PeerError};
 
 /// Result of this module's functions, by default with [`MemberError`].
 type Result<T, E = MemberError> = std::result::Result<T, E>;

@@ -6,20 +6,20 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::SystemTime;
 
-use crate::agent::Storage;
-use crate::environment;
+use agencysh_agency::Value;
 use agencysh_client::proc_stat::physical_memory;
+use agencysh_model::paths::{self, CURRENT_VERSION, PLAN_VERSION, reboot_id};
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{ServerId, Transaction, Tree};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::{MemberConfig, MemberError, MemberRole, Result};
+use crate::agent::Storage;
 use crate::atomic_file;
 use crate::directory_lock::{DirectoryLock, LOCK_FILE};
+use crate::environment;
 use crate::web::server_info::version_number;
-use agencysh_agency::Value;
-use agencysh_model::paths::{self, CURRENT_VERSION, PLAN_VERSION, reboot_id};
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{ServerId, Transaction, Tree};
 
 /// Entry of a member in `Current/ServersRegistered`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

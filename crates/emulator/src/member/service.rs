@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use agencysh_client::JwtSecret;
+
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
 use crate::agent::Storage;
 use crate::coordinator::Coordinator;
 use crate::dbserver::{DbServer, LogStore, ShardStore};
 use crate::web::{ApiError, ApiRequest, ApiResult, JwtSecrets};
-use agencysh_client::JwtSecret;
 
 #[derive(Clone)]
 pub(super) enum MemberService {

@@ -3,6 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_model::Transaction;
+use agencysh_model::paths::CURRENT_VERSION;
+
 use super::agency::{RetryingAgency, connect};
 use super::heartbeat::{self, Heartbeats};
 use super::http::{self, RegisteredMember, RunningMember, ShutdownMode};
@@ -14,8 +17,6 @@ use super::{
 use crate::coordinator::AgencyUsers;
 use crate::tasks::run_blocking;
 use crate::web::{Listener, ListenerConfig, listener};
-use agencysh_model::Transaction;
-use agencysh_model::paths::CURRENT_VERSION;
 
 /// Time limit for writing the shutdown to the agency.
 const UNREGISTER_TIMEOUT: Duration = Duration::from_secs(5);

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use serde_json::Value as Json;
-
-use super::{AgencyView, Member, MemberAgency, MemberConfig, MemberRole, PeerClient};
-use crate::environment;
-use crate::web::FailurePoints;
 use agencysh_agency::Store;
 use agencysh_agency::store::transaction::{self, TransactionOutcome as Outcome};
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AsyncAgencyClient, ClientOptions};
 use agencysh_model::{Transaction, Tree};
+use serde_json::Value as Json;
+
+use super::{AgencyView, Member, MemberAgency, MemberConfig, MemberRole, PeerClient};
+use crate::environment;
+use crate::web::FailurePoints;
 
 #[derive(Debug, Default)]
 pub(super) struct Agency(Store);

@@ -3,14 +3,14 @@
 use std::io;
 use std::time::{Duration, Instant};
 
+use agencysh_client::AsyncTransport;
+use agencysh_client::http::{Endpoint, HttpError, HttpPhase, Request, Response};
 use axum::http::Method;
 
 use super::{PeerClient, PeerError};
 use crate::environment;
 use crate::web::BoxFuture;
 use crate::web::peer_client::PeerRequest;
-use agencysh_client::AsyncTransport;
-use agencysh_client::http::{Endpoint, HttpError, HttpPhase, Request, Response};
 
 impl AsyncTransport for PeerClient {
     fn now(&self) -> Instant {

@@ -3,12 +3,12 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tokio::sync::watch;
-
-use crate::lock;
 use agencysh_agency::{Store, Value};
 use agencysh_client::{AsyncAgencyClient, PollResult};
 use agencysh_model::Tree;
+use tokio::sync::watch;
+
+use crate::lock;
 
 /// Long-poll timeout.
 const POLL_TIMEOUT: Duration = Duration::from_secs(10);

@@ -6,6 +6,7 @@ use std::net::TcpListener as StdListener;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+pub use agent::AgentProcess;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -13,8 +14,6 @@ use super::agent::{AgentError, DataDirectoryError, GossipError};
 use super::member::MemberError;
 use crate::member::{self, MemberConfig, ShutdownMode};
 use crate::{WORKER_THREADS, runtime};
-
-pub use agent::AgentProcess;
 
 /// Reason why a server does not start, or ends with an error.
 #[derive(Debug, thiserror::Error)]

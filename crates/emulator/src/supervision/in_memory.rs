@@ -2,14 +2,14 @@
 
 use std::time::{Duration, SystemTime};
 
+use agencysh_agency::Store;
+use agencysh_agency::store::transaction::{TransactionOutcome, apply};
+use agencysh_model::{Transaction, Tree};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 
 use super::{AgencyAccess, LogSupervisor, Round, RoundResult};
 use crate::agent::SupervisionConfig;
-use agencysh_agency::Store;
-use agencysh_agency::store::transaction::{TransactionOutcome, apply};
-use agencysh_model::{Transaction, Tree};
 
 /// The persisted and the transient tree, without Raft.
 #[derive(Debug, Default)]

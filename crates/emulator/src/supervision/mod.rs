@@ -25,9 +25,8 @@ mod supervisor;
 mod tests;
 
 use groups::GroupSupervisor;
-use logs::LogSupervisor;
-use round::{HealthMap, IdPool, Round};
-
 pub use in_memory::InMemoryLogSupervision;
+use logs::LogSupervisor;
 pub(crate) use round::{AgencyAccess, RoundResult};
+use round::{HealthMap, IdPool, Round};
 pub(crate) use supervisor::run;

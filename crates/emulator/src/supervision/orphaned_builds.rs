@@ -3,13 +3,13 @@
 //! An entry under construction names the coordinator and its reboot id. Once these are gone, an index that all shards have
 //! is completed, and everything else is removed.
 
+use agencysh_agency::{Value, from_value};
+use agencysh_model::collection::{has_index, index_id, indexes, is_true};
+use agencysh_model::{ServerId, Transaction, Tree, paths};
 use serde::Deserialize;
 use serde_json::json;
 
 use super::{Round, RoundResult};
-use agencysh_agency::{Value, from_value};
-use agencysh_model::collection::{has_index, index_id, indexes, is_true};
-use agencysh_model::{ServerId, Transaction, Tree, paths};
 
 /// Attributes that an entry has only while it is under construction.
 const BUILDING_ATTRIBUTES: [&str; 3] = ["isBuilding", "coordinator", "coordinatorRebootId"];

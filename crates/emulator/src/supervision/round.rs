@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{LATEST_ID, ServerId, Transaction, Tree};
 use rand::rngs::StdRng;
 use serde_json::json;
 
 use crate::agent::{LeadershipLost, SupervisionConfig};
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{LATEST_ID, ServerId, Transaction, Tree};
 
 /// One pass of the supervision.
 pub(super) struct Round<'a> {

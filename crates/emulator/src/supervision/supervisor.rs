@@ -1,9 +1,10 @@
 //! Runs rounds while an agent is the leader. [`Supervisor`] has their stages in order, and the state that they keep between rounds.
 
 use std::time::Duration;
-use tokio::time::Instant;
 
+use agencysh_model::{Transaction, Tree};
 use serde_json::json;
+use tokio::time::Instant;
 
 use super::jobs::{self, JobRunner};
 use super::orphaned_builds::clean_up_orphaned_builds;
@@ -12,7 +13,6 @@ use super::{AgencyAccess, GroupSupervisor, IdPool, LogSupervisor, Round, RoundRe
 use crate::agent::{Leadership, LeadershipLost, SupervisionConfig, SupervisionHandle};
 use crate::environment;
 use crate::tasks::run_blocking;
-use agencysh_model::{Transaction, Tree};
 
 /// Changes below these paths start the next round without delay.
 const URGENT_PATHS: [&str; 7] = [

@@ -3,13 +3,13 @@
 use std::fmt::Debug;
 use std::sync::Arc;
 
+use agencysh_client::{JwtSecret, TokenSource, auth};
 use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, Method, header};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 
 use super::{ApiError, ApiResult, RequestPath, cors};
-use agencysh_client::{JwtSecret, TokenSource, auth};
 
 static OMIT_AUTHENTICATE: HeaderName = HeaderName::from_static("x-omit-www-authenticate");
 

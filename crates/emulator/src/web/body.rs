@@ -2,16 +2,15 @@
 
 use std::io::{Cursor, Read};
 
+use agencysh_agency::{Value, json, vpack};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, HeaderValue, Request, header};
 use flate2::read::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use tokio::sync::Semaphore;
 
-use crate::tasks::run_blocking;
-use agencysh_agency::{Value, json, vpack};
-
 use super::{ApiError, ApiResult, BodyError, BodyFormat, auth};
+use crate::tasks::run_blocking;
 
 /// Limit for the body of a login, the only one that is read without a token.
 const MAX_LOGIN_BYTES: usize = 8 << 10;

@@ -1,11 +1,11 @@
 //! Errors of request handlers, and the only place that turns them into HTTP responses.
 
+use agencysh_agency::error_codes::error_code;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 use serde_json::json;
 
 use super::response;
-use agencysh_agency::error_codes::error_code;
 
 /// Reason why a request fails.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]

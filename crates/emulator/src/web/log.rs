@@ -8,6 +8,9 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use agencysh_agency::Value;
+pub use agencysh_client::log_levels::{LogLevel, LogLevelError, TopicLevels};
+use agencysh_model::timestamp::timestamp;
 use axum::http::Method;
 use axum::response::Response;
 use serde_json::{Map, Value as Json, json};
@@ -15,10 +18,6 @@ use serde_json::{Map, Value as Json, json};
 use super::{ApiError, ApiRequest, ApiResult, body, response};
 use crate::environment;
 use crate::lock;
-use agencysh_agency::Value;
-use agencysh_model::timestamp::timestamp;
-
-pub use agencysh_client::log_levels::{LogLevel, LogLevelError, TopicLevels};
 
 /// Log levels of a running server. Clones share them.
 #[derive(Clone, derive_more::Debug)]

@@ -18,15 +18,6 @@ pub(crate) mod service;
 pub(crate) mod statistics;
 pub(crate) mod tls;
 
-pub use listener::Listener;
-pub(crate) use listener::ListenerConfig;
-use listener::{BodyError, TrackedConnection};
-use response::{BodyFormat, ResponseFormat};
-pub(crate) use service::ApiRequest;
-use service::RequestPath;
-pub use service::to_url;
-use tls::{PeerConnector, TlsHandshakes};
-
 use std::pin::Pin;
 
 pub use auth::JwtSecrets;
@@ -34,10 +25,18 @@ pub(crate) use auth::UserDirectory;
 pub(crate) use error::ApiError;
 pub(crate) use failure_points::FailurePoints;
 pub use limits::ServerLimits;
+pub use listener::Listener;
+pub(crate) use listener::ListenerConfig;
+use listener::{BodyError, TrackedConnection};
 pub use log::{LogControl, LogLevel, LogLevelError, LogMessages, TopicLevels};
 pub(crate) use response::ApiResult;
+use response::{BodyFormat, ResponseFormat};
 pub(crate) use routes::Routes;
+pub(crate) use service::ApiRequest;
+use service::RequestPath;
+pub use service::to_url;
 pub use tls::{KeyFileError, ServerCertificate};
+use tls::{PeerConnector, TlsHandshakes};
 
 /// A boxed future, for object-safe async methods.
 pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

@@ -3,6 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_agency::{from_value, json};
+use agencysh_client::TokenSource;
+use agencysh_client::http::MAX_BODY_BYTES;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderName, Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Limited};
@@ -13,9 +16,6 @@ use serde::de::DeserializeOwned;
 
 use super::{JwtSecrets, PeerConnector, tls, to_url};
 use crate::environment::{self, Executor, Ports, SimulatedError};
-use agencysh_agency::{from_value, json};
-use agencysh_client::TokenSource;
-use agencysh_client::http::MAX_BODY_BYTES;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Idle connections are closed after this time.

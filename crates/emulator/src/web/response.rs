@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use agencysh_agency::{Object, Value, json, vpack};
 use axum::body::Body;
 use axum::http::{HeaderValue, Method, Request, StatusCode, header};
 use axum::response::Response;
 
 use super::ApiError;
-use agencysh_agency::{Object, Value, json, vpack};
 
 /// Result of a request handler.
 pub(crate) type ApiResult<T = Response> = Result<T, ApiError>;

@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use agencysh_agency::Value;
+use agencysh_agency::path::with_single_slashes;
 use axum::body::{Body, Bytes};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, Request, StatusCode, header};
@@ -10,8 +12,6 @@ use axum::response::Response;
 
 use super::async_jobs::AuthenticatedUser;
 use super::{ApiError, ApiResult, ResponseFormat, body, response};
-use agencysh_agency::Value;
-use agencysh_agency::path::with_single_slashes;
 
 /// An authorized request with its body.
 #[derive(Clone, Debug)]

@@ -3,13 +3,13 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, UNIX_EPOCH};
-use tokio::time::Instant;
 
-use crate::environment;
 use agencysh_client::proc_stat::{ProcessStat, physical_memory};
 use axum::http::Method;
 use serde_json::{Value as Json, json};
+use tokio::time::Instant;
 
+use crate::environment;
 use crate::lock;
 
 /// HTTP methods with the identifiers and names of their figures; the last entry is for all others.

@@ -12,12 +12,11 @@ mod values;
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
+pub(crate) use changes::Change;
 use rhai::{AST, INT, ImmutableString, Position};
+pub(crate) use types::Type;
 
 use crate::diagnostic::{Diagnostic, Source};
-
-pub(crate) use changes::Change;
-pub(crate) use types::Type;
 
 type Name = ImmutableString;
 type NodeId = usize;

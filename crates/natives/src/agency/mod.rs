@@ -8,19 +8,17 @@ pub mod reading;
 pub mod watching;
 pub mod writing;
 
-use serde_json::Value;
-
-use crate::response::lossy_string;
 use agencysh_agency::json::has_too_many_values;
 use agencysh_client::http::HttpError;
 use agencysh_client::{AgencyClient, AgencyRequest, ClientError, MAX_RESPONSE_DEPTH};
 use agencysh_runtime::JsonParser;
 use agencysh_runtime::argument::{self, seconds};
 use agencysh_runtime::prelude::*;
-
 pub(super) use connect::apply_run_permissions;
-
 pub use connect::{AgencyConnector, AgencyTarget, current_client};
+use serde_json::Value;
+
+use crate::response::lossy_string;
 
 /// One string, or an array of strings.
 fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {

@@ -2,12 +2,13 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::{response_parser, strings};
 use agencysh_agency::{Value, absolute_path, segments};
 use agencysh_client::AgencyClient;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
+
+use super::{response_parser, strings};
 
 /// Size of a response from which on a script is advised to use a tree.
 const LARGE_RESPONSE_BYTES: usize = 4 << 20;

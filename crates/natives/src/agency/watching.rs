@@ -3,11 +3,12 @@
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
 
-use super::{call_with, strings, to_int};
 use agencysh_client::client::ChangeSubscription;
 use agencysh_client::{AgencyClient, PollResult};
 use agencysh_runtime::argument::seconds;
 use agencysh_runtime::prelude::*;
+
+use super::{call_with, strings, to_int};
 
 #[natives("agency")]
 pub mod natives {

@@ -1,10 +1,11 @@
 //! Functions that write to the agency.
 
-use super::{call_with, strings, to_int};
 use agencysh_client::{AgencyClient, Transaction};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use serde_json::{Value, json};
+
+use super::{call_with, strings, to_int};
 
 fn parse_transactions(transactions: &Array) -> Result<Vec<Transaction>> {
     ensure!(!transactions.is_empty(), "there must be at least one transaction");

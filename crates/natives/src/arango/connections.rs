@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{ArangoTarget, error, transport_error, transport_failure};
 use agencysh_client::connection::{Connection, ConnectionError, ConnectionOptions, ServerDetails};
 use agencysh_client::{ClientAuth, JwtSecret};
 use agencysh_runtime::argument;
 use agencysh_runtime::log::{self, GENERAL_TOPIC, LogLevel};
 use agencysh_runtime::prelude::*;
+
+use super::{ArangoTarget, error, transport_error, transport_failure};
 
 /// Timeout of `arango::is_connected`.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);

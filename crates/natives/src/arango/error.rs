@@ -1,9 +1,10 @@
 //! Errors of connections: as script errors, and as error numbers in results.
 
-use crate::transport::TransportError;
 use agencysh_client::connection::ConnectionError;
 use agencysh_client::http::HttpError;
 use agencysh_runtime::prelude::*;
+
+use crate::transport::TransportError;
 
 /// Error kinds by error number.
 const TRANSPORT_ERRORS: [(i64, &str); 5] = [

@@ -9,14 +9,13 @@ mod error;
 #[doc(hidden)]
 pub mod requests;
 
-use error::{transport_error, transport_failure};
-
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::Deadline;
 use agencysh_client::connection::{Connection, ConnectionOptions, Connections, SharedConnectionSettings};
 use agencysh_client::http::TlsOptions;
 use agencysh_runtime::prelude::*;
+use error::{transport_error, transport_failure};
 
 /// Returns the options of the run's first connection when a script first uses it.
 pub type ArangoConnector = Arc<dyn Fn(&Deadline) -> Result<ConnectionOptions> + Send + Sync>;

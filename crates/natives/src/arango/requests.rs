@@ -1,8 +1,9 @@
 //! Functions named after HTTP methods.
 
-use super::{ArangoTarget, transport_failure};
 use agencysh_client::connection::{RequestBody, ResponseContent, ServerRequest, ServerResponse};
 use agencysh_runtime::prelude::*;
+
+use super::{ArangoTarget, transport_failure};
 
 type Headers = Option<Map>;
 

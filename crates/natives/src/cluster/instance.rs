@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use agencysh_runtime::prelude::*;
+
 use super::wait::wait_for;
 use super::{Action, Instance, Role, status_json};
 use crate::response::{lossy_string, response_map};
-use agencysh_runtime::prelude::*;
 
 const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -2,13 +2,6 @@
 
 use std::time::Duration;
 
-use serde_json::{Map as JsonMap, Value, json};
-
-use super::shard::{read_tree, shard_handle, unknown_shard};
-use super::wait::wait_for;
-use super::{Cluster, Fault, Instance, Role, Shard, State, crashes_json, exit_json, paths_json, snapshot};
-use crate::agency::apply_run_permissions;
-use crate::dump;
 use agencysh_agency::json::has_too_many_values;
 use agencysh_client::AgencyClient;
 use agencysh_client::http::HttpError;
@@ -16,6 +9,13 @@ use agencysh_runtime::argument::{self, as_float};
 use agencysh_runtime::check_keys;
 use agencysh_runtime::json_path::value_at;
 use agencysh_runtime::prelude::*;
+use serde_json::{Map as JsonMap, Value, json};
+
+use super::shard::{read_tree, shard_handle, unknown_shard};
+use super::wait::wait_for;
+use super::{Cluster, Fault, Instance, Role, Shard, State, crashes_json, exit_json, paths_json, snapshot};
+use crate::agency::apply_run_permissions;
+use crate::dump;
 
 /// Timeout of a request to one instance.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);

@@ -17,16 +17,13 @@ mod snapshot;
 pub mod tools;
 mod wait;
 
-use properties::{crashes_json, exit_json, paths_json, status_json};
-
-use serde_json::{Value, json};
-
-use agencysh_runtime::prelude::*;
-
 use agencysh_cluster::{Action, Cluster, Crash, Exit, Fault, Role, Server, State};
 pub use agencysh_runtime::cluster::{ClusterLauncher, ClusterSource, Clusters, Instance, Shard};
+use agencysh_runtime::prelude::*;
 #[doc(hidden)]
 pub use properties::register;
+use properties::{crashes_json, exit_json, paths_json, status_json};
+use serde_json::{Value, json};
 
 /// The run's [`ClusterLauncher`] reads the values.
 const LAUNCH_OPTIONS: &[&str] = &[

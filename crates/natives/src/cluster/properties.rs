@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
+use agencysh_runtime::call;
+use agencysh_runtime::did_you_mean;
+use agencysh_runtime::prelude::*;
 use rhai::Module;
 use serde_json::{Map as JsonMap, Value};
 
 use super::{Cluster, Crash, Exit, Instance, Server, Shard, State};
-use agencysh_runtime::call;
-use agencysh_runtime::did_you_mean;
-use agencysh_runtime::prelude::*;
 
 /// Registers the types, their properties and operators.
 pub fn register(module: &mut Module) {

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
+use agencysh_runtime::prelude::*;
 use serde_json::{Value, json};
 
 use super::{Cluster, Role, Server, State};
-use agencysh_runtime::prelude::*;
 
 /// Replaces secrets.
 const MASKED: &str = "***";

@@ -5,11 +5,12 @@ use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use super::{Cluster, Exit};
-use crate::process::start::{argument_strings, inherited_environment};
 use agencysh_cluster::{ToolCall, ToolError, ToolProcess};
 use agencysh_runtime::argument::as_integer;
 use agencysh_runtime::prelude::*;
+
+use super::{Cluster, Exit};
+use crate::process::start::{argument_strings, inherited_environment};
 
 const CONNECTION_OPTIONS: &[&str] = &["server", "username", "password"];
 

@@ -4,12 +4,10 @@
 
 mod parameter;
 
-use parameter::Parameter;
-
-use clap::{ArgMatches, Command};
-
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::exit;
+use clap::{ArgMatches, Command};
+use parameter::Parameter;
 
 const KEYS: &[&str] = &["about", "details", "arguments", "options", "examples", "exit_codes"];
 

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use agencysh_runtime::prelude::*;
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, value_parser};
-
-use agencysh_runtime::prelude::*;
 
 /// An argument or an option.
 #[derive(Debug, Clone)]

@@ -1,9 +1,9 @@
 use std::sync::Arc;
 
+use agencysh_runtime::lock;
 use rhai::{EvalAltResult, Scope};
 
 use crate::{NativeContextBuilder, register, to_json};
-use agencysh_runtime::lock;
 
 /// Returns the values, or the help text, that `env::parse` prints before it ends the run.
 fn parsed(declaration: &str, words: &[&str]) -> Result<serde_json::Value, String> {

@@ -2,9 +2,6 @@
 
 use std::time::Duration;
 
-use serde_json::{Map as JsonMap, Value, json};
-
-use crate::cluster::{Clusters, Instance};
 use agencysh_client::AgencyClient;
 use agencysh_client::deadline::{Deadline, Stop};
 use agencysh_client::dump::{
@@ -15,6 +12,9 @@ use agencysh_cluster::Cluster;
 use agencysh_runtime::argument::string;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
+use serde_json::{Map as JsonMap, Value, json};
+
+use crate::cluster::{Clusters, Instance};
 
 /// Options of all functions that take a dump.
 pub(super) const COMMON_OPTIONS: &[&str] = &["output", "number", "format", "request_timeout", "test", "secrets"];

@@ -6,8 +6,6 @@ pub mod create;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rhai::serde::to_dynamic;
-
 use agencysh_agency::{CancelCheck, LenientParseError};
 use agencysh_client::dump::{DumpError, diff_trees};
 use agencysh_runtime::argument;
@@ -15,9 +13,9 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
 use agencysh_runtime::tree::{script_value, to_tree};
 use agencysh_runtime::{cancel_check, stop_error};
-
 use create::COMMON_OPTIONS;
 pub(super) use create::before_shutdown;
+use rhai::serde::to_dynamic;
 
 /// Reads a file of a dump; `read` stops when its argument says so.
 pub(crate) fn read_part<T>(run: &Run, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T> {

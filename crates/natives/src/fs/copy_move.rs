@@ -5,12 +5,13 @@ use std::io::{self, ErrorKind, Read};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
-use super::files::{open_non_blocking, parent_directory, run_until_deadline};
-use super::metadata::entry_names;
-use super::{CHUNK_BYTES, entry, fs_error, io_error, paths, resolve, resolve_no_follow};
 use agencysh_client::{Deadline, Stop};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::temp_directory;
+
+use super::files::{open_non_blocking, parent_directory, run_until_deadline};
+use super::metadata::entry_names;
+use super::{CHUNK_BYTES, entry, fs_error, io_error, paths, resolve, resolve_no_follow};
 
 /// Copies a regular file with its mode and modification time.
 fn copy_file(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {

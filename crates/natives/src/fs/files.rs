@@ -6,15 +6,15 @@ use std::os::fd::AsFd;
 use std::os::unix::fs::{FileTypeExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use agencysh_client::detached::run_detached;
+use agencysh_client::{Deadline, POLL_INTERVAL};
+use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags};
 use tempfile::NamedTempFile;
 
 use super::{CHUNK_BYTES, fs_error, io_error, is_stop};
 use crate::poll_files;
-use agencysh_client::detached::run_detached;
-use agencysh_client::{Deadline, POLL_INTERVAL};
-use agencysh_runtime::prelude::*;
 
 /// Checks the run's deadline before each read of at most [`CHUNK_BYTES`].
 pub(crate) struct DeadlineReader<'d, R> {

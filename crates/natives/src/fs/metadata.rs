@@ -6,9 +6,10 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::time::SystemTime;
 
-use super::{fs_error, io_error, resolve, resolve_no_follow};
 use agencysh_client::Deadline;
 use agencysh_runtime::prelude::*;
+
+use super::{fs_error, io_error, resolve, resolve_no_follow};
 
 /// The sorted names in a directory.
 pub(super) fn entry_names(path: &PermittedPath, deadline: &Deadline) -> Result<Vec<OsString>> {

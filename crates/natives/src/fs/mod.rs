@@ -16,14 +16,12 @@ pub(super) mod writing;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use nix::errno::Errno;
-
 use agencysh_client::Stop;
-use agencysh_runtime::prelude::*;
-
 pub use agencysh_runtime::TempDirectory;
+use agencysh_runtime::prelude::*;
 pub(super) use agencysh_runtime::{resolve, resolve_no_follow};
 pub(super) use files::{StagedFile, cannot_write, exists};
+use nix::errno::Errno;
 pub(super) use reading::natives::read_blob;
 
 /// Bytes that are read, written or copied between two checks of the deadline.

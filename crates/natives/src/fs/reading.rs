@@ -3,11 +3,12 @@
 use std::io::{BufReader, Read};
 use std::path::Path;
 
+use agencysh_agency::json::utf16_to_utf8;
+use agencysh_runtime::prelude::*;
+
 use super::files::{DeadlineFile, DeadlineReader};
 use super::{fs_error, io_error, resolve};
 use crate::response::lossy_string;
-use agencysh_agency::json::utf16_to_utf8;
-use agencysh_runtime::prelude::*;
 
 /// Maximum size of a file that is read whole.
 const MAX_FILE_BYTES: u64 = 1 << 30;

@@ -2,12 +2,12 @@
 
 use std::io::{self, BufRead, BufReader, Read};
 
+use agencysh_runtime::prelude::*;
 use csv::{ByteRecord, ReaderBuilder};
 
 use super::files::DeadlineFile;
 use super::{fs_error, io_error, resolve};
 use crate::json;
-use agencysh_runtime::prelude::*;
 
 const BUFFER_BYTES: usize = 64 * 1024;
 

@@ -3,10 +3,11 @@
 use std::fs::OpenOptions;
 use std::path::Path;
 
-use super::{paths, resolve};
-use crate::{Environment, io_error};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::temp_directory;
+
+use super::{paths, resolve};
+use crate::{Environment, io_error};
 
 fn to_string(path: &Path) -> String {
     path.to_string_lossy().into_owned()

@@ -3,11 +3,12 @@
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 
-use super::files::{StagedFile, is_named_pipe, run_until_deadline, write_to_pipe};
-use super::{CHUNK_BYTES, io_error, resolve};
 use agencysh_client::Deadline;
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
+
+use super::files::{StagedFile, is_named_pipe, run_until_deadline, write_to_pipe};
+use super::{CHUNK_BYTES, io_error, resolve};
 
 /// Resolves a path, which must not be empty.
 fn resolve_non_empty(run: &Run, path: &str) -> Result<PermittedPath> {

@@ -3,14 +3,14 @@
 mod request;
 mod velocypack;
 
-use request::{BODY_OPTIONS, COMMON_OPTIONS, failure, prepare_request};
-
 use std::io::Write;
+
+use agencysh_client::http::HttpError;
+use agencysh_runtime::prelude::*;
+use request::{BODY_OPTIONS, COMMON_OPTIONS, failure, prepare_request};
 
 use super::fs::{StagedFile, cannot_write, exists, resolve};
 use crate::response::response_map;
-use agencysh_client::http::HttpError;
-use agencysh_runtime::prelude::*;
 
 const DOWNLOADING: &str = "downloading to";
 

@@ -4,6 +4,9 @@ use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use agencysh_client::http::{Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions};
+use agencysh_runtime::argument::bytes;
+use agencysh_runtime::prelude::*;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::velocypack;
@@ -11,9 +14,6 @@ use crate::arango::ArangoTarget;
 use crate::fs::resolve;
 use crate::response::{lossy_string, response_map, to_map};
 use crate::transport::TransportError;
-use agencysh_client::http::{Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions};
-use agencysh_runtime::argument::bytes;
-use agencysh_runtime::prelude::*;
 
 /// Default timeout.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);

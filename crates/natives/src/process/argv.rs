@@ -1,7 +1,8 @@
 //! Converts maps to command-line arguments and back.
 
-use super::start::scalar_to_string;
 use agencysh_runtime::prelude::*;
+
+use super::start::scalar_to_string;
 
 /// Keys for arguments without a name.
 const SWITCHES: &str = "commandSwitches";

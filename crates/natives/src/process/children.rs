@@ -9,6 +9,8 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use agencysh_client::{Deadline, POLL_INTERVAL};
+use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use rustix::io::Errno;
@@ -16,8 +18,6 @@ use rustix::process::{WaitOptions, waitpid};
 
 use super::pipes::{MAX_PIPE_CAPACITY, OutputPipe, read_available};
 use super::{child_status_map, send_signal};
-use agencysh_client::{Deadline, POLL_INTERVAL};
-use agencysh_runtime::prelude::*;
 
 /// The script deadline's reason after a monitored child has exited; ` - ` and its pid follow.
 const MONITOR_REASON: &str = "a monitored process has ended";

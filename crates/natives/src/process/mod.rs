@@ -13,22 +13,19 @@ mod spawn;
 pub(super) mod start;
 mod status;
 
+use agencysh_client::proc_stat::{ProcessStat, physical_memory};
+use agencysh_runtime::prelude::*;
+pub use children::kill_children;
 use children::{Child, ChildState, Children};
+use nix::sys::signal::Signal;
 use pipes::{OutputPipe, write_available};
+use rustix::io::Errno;
+use rustix::process::{Pid, setpriority_process};
+use serde::Serialize;
 use signals::{parse_pid, send_signal};
 use status::{
     Communication, child_status_map, poll_interval, status_map, unknown_child_status, unknown_process_status,
 };
-
-use agencysh_client::proc_stat::{ProcessStat, physical_memory};
-use nix::sys::signal::Signal;
-use rustix::io::Errno;
-use rustix::process::{Pid, setpriority_process};
-use serde::Serialize;
-
-use agencysh_runtime::prelude::*;
-
-pub use children::kill_children;
 
 /// Error for a process that is not a child of this run.
 fn unknown(pid: INT) -> NativeError {

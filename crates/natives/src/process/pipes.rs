@@ -3,13 +3,13 @@
 use std::io::{ErrorKind, PipeReader, PipeWriter, Read, Write};
 use std::os::fd::AsFd;
 
+use agencysh_client::POLL_INTERVAL;
+use agencysh_runtime::argument::bytes;
+use agencysh_runtime::prelude::*;
 use nix::poll::{PollFd, PollFlags};
 
 use super::{Children, with_pid};
 use crate::poll_files;
-use agencysh_client::POLL_INTERVAL;
-use agencysh_runtime::argument::bytes;
-use agencysh_runtime::prelude::*;
 
 const DEFAULT_READ_BYTES: INT = 1023;
 const MAX_READ_BYTES: INT = 64 << 20;

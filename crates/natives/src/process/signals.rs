@@ -4,14 +4,14 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use agencysh_client::foreign_process::ForeignProcess;
+use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 
 use super::{Child, ChildState, Children, poll_interval, status_map, unknown_process_status, with_pid};
 use crate::with_errno;
-use agencysh_client::foreign_process::ForeignProcess;
-use agencysh_runtime::prelude::*;
 
 const SIGNAL_NUMBERS: std::ops::RangeInclusive<INT> = 1..=64;
 /// The first real-time signal; these have no names of their own.

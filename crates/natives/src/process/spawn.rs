@@ -13,13 +13,13 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use agencysh_runtime::prelude::*;
 use nix::errno::Errno;
 use nix::spawn::{PosixSpawnAttr, PosixSpawnFileActions, PosixSpawnFlags, posix_spawn};
 use nix::sys::signal::SigSet;
 use nix::unistd::Pid;
 
 use crate::with_errno;
-use agencysh_runtime::prelude::*;
 
 /// Retries while a program is still open for writing.
 const MAX_BUSY_RETRIES: u32 = 20;

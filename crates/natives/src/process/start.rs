@@ -8,12 +8,13 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::fs::OpenOptionsExt;
 use std::sync::{Arc, Mutex};
 
+use agencysh_runtime::argument::bytes;
+use agencysh_runtime::prelude::*;
+
 use super::spawn::SpawnRequest;
 use super::{Child, Children, Communication, OutputPipe, status_map, with_pid};
 use crate::fs::resolve;
 use crate::{Environment, io_error};
-use agencysh_runtime::argument::bytes;
-use agencysh_runtime::prelude::*;
 
 const START_OPTIONS: &[&str] = &["env", "cwd", "stdin", "stdout", "stderr", "new_group"];
 

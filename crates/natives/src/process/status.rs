@@ -4,14 +4,14 @@ use std::io::PipeReader;
 use std::os::fd::AsFd;
 use std::time::{Duration, Instant};
 
+use agencysh_client::POLL_INTERVAL;
+use agencysh_runtime::prelude::*;
 use nix::poll::{PollFd, PollFlags};
 
 use super::pipes::{MAX_PIPE_CAPACITY, read_available};
 use super::start::StdioPipes;
 use super::{ChildState, Children, write_available};
 use crate::poll_files;
-use agencysh_client::POLL_INTERVAL;
-use agencysh_runtime::prelude::*;
 
 const MIN_POLL_INTERVAL: Duration = Duration::from_millis(1);
 

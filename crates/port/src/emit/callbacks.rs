@@ -4,7 +4,6 @@ use super::Emitter;
 use super::jumps::FrameKind;
 use super::loops::Head;
 use super::patterns::Mode;
-
 use crate::scopes::{FunctionId, Parent};
 use crate::syntax::{Body, Expr, ExprKind, Function, StmtKind};
 use crate::types::ARRAY;

@@ -34,6 +34,9 @@ mod switch;
 use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use jumps::Frame;
+use statements::Tail;
+
 use crate::exports::Exports;
 use crate::plan::Plan;
 use crate::rhai::{self, js};
@@ -43,8 +46,6 @@ use crate::suites::Suite;
 use crate::syntax::{Expr, Span};
 use crate::types::Types;
 use crate::{Finding, Line, Translation, names};
-use jumps::Frame;
-use statements::Tail;
 
 /// All that is known about a file.
 pub(crate) struct Analysis<'a> {

@@ -3,14 +3,14 @@
 mod kinds;
 mod results;
 
-use crate::numbers;
-use crate::scopes::{BindingId, FunctionId, Parent, Scopes, Source};
-use crate::syntax::{Body, Expr, ExprKind, Function, Pattern, Stmt, StmtKind, for_each_child};
-
 pub(crate) use kinds::{
     ARRAY, BOOL, FLOAT, FUNCTION, INT, NULL, NULLISH, NUMBER, OBJECT, OTHER, PRIMITIVE, STRING, Type, UNDEFINED,
 };
 use results::builtin_type;
+
+use crate::numbers;
+use crate::scopes::{BindingId, FunctionId, Parent, Scopes, Source};
+use crate::syntax::{Body, Expr, ExprKind, Function, Pattern, Stmt, StmtKind, for_each_child};
 
 /// The types of all names.
 pub(crate) struct Types<'a> {

@@ -17,17 +17,16 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
+use file::{ENTER, FILE_NUMBER};
+pub use file::{Export, File, written_name};
+pub use function::{LinkedFunction, call_new_gateway};
+pub(crate) use prepare::Usage;
 use rhai::{
     AST, ASTFlags, CustomExpr, Dynamic, Engine, EvalAltResult, EvalContext, Expr, Expression, FnPtr,
     GlobalRuntimeState, ImmutableString, Module, NativeCallContext, Position, Scope, Shared, Stmt,
 };
 
 use crate::{EngineResult, NativeContext, lock};
-use file::{ENTER, FILE_NUMBER};
-
-pub use file::{Export, File, written_name};
-pub use function::{LinkedFunction, call_new_gateway};
-pub(crate) use prepare::Usage;
 
 /// Key of the statement that records the state of a file. Scripts cannot write it.
 const RECORD: &str = "record$";

@@ -12,16 +12,15 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use agencysh_client::http::{AllowedHosts, HostPattern};
+use agencysh_client::is_read_only_request;
+pub use directories::FinalSymlink;
 use directories::resolve_symlinks;
+pub use permitted_path::PermittedPath;
+pub use temp_directory::{TempDirectory, temp_directory};
 
 use crate::NativeContext;
 use crate::prelude::*;
-use agencysh_client::http::{AllowedHosts, HostPattern};
-use agencysh_client::is_read_only_request;
-
-pub use directories::FinalSymlink;
-pub use permitted_path::PermittedPath;
-pub use temp_directory::{TempDirectory, temp_directory};
 
 /// A permission of scripts; computation and requests to the target need none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

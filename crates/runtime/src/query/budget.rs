@@ -4,10 +4,11 @@
 
 use std::cell::RefCell;
 
+use agencysh_client::deadline::Deadline;
+
 use super::{STACK_BYTES, failed};
 use crate::limits::Limits;
 use crate::{NativeError, NativeResult, too_large};
-use agencysh_client::deadline::Deadline;
 
 /// Steps between two deadline checks.
 const STEPS_BETWEEN_CHECKS: u64 = 16;

@@ -2,11 +2,11 @@
 
 use std::time::{Duration, Instant};
 
+use agencysh_client::deadline::Deadline;
 use serde_json::{Value, json};
 
 use super::*;
 use crate::{JsonParser, to_json};
-use agencysh_client::deadline::Deadline;
 
 fn parsed(text: &str) -> Dynamic {
     let deadline = Deadline::default();

@@ -2,11 +2,11 @@
 
 use std::fmt;
 
+use agencysh_client::deadline::Stop;
 use serde_json::{Map, Value, json};
 
 use super::stdlib::SOURCE_PREFIX;
 use crate::{ErrorName, NativeError};
-use agencysh_client::deadline::Stop;
 
 /// Kind of the error after the script's own deadline, which the script can catch.
 const SCRIPT_DEADLINE: &str = "deadline.script";

@@ -7,7 +7,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
-use crate::link::Linker;
+pub use require::require;
 use rhai::{
     AST, Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared,
 };
@@ -18,10 +18,9 @@ use super::parser::Parser;
 use super::sources::Sources;
 use super::translation::{Translator, is_javascript};
 use super::{script_text, stdlib};
+use crate::link::Linker;
 use crate::lock;
 use crate::{ErrorName, FinalSymlink, NativeContext, NativeError, with_causes};
-
-pub use require::require;
 
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;

@@ -7,11 +7,10 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use nix::time::{ClockId, clock_gettime};
-use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
-
 use agencysh_client::deadline::{Deadline, Stop};
 use agencysh_client::lock;
+use nix::time::{ClockId, clock_gettime};
+use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
 
 use super::{ExitRequest, TimeoutTrace};
 use crate::{ErrorName, NativeError};

@@ -7,13 +7,13 @@
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
+use agencysh_client::deadline::Stop;
 use rhai::{EvalAltResult, Position};
 
 use super::Location;
 use super::sources::Sources;
 use crate::prelude::{Call, lock};
 use crate::{NativeContext, NativeError};
-use agencysh_client::deadline::Stop;
 
 /// Operations after the deadline: enough to reach a variable in each of many nested `catch` blocks.
 const MAX_LATE_OPERATIONS: u32 = 256;

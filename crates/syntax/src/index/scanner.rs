@@ -3,9 +3,8 @@
 use std::collections::HashMap;
 use std::ops::Range;
 
-use crate::tokens::{KEYWORDS, TokenKind};
-
 use super::{Declaration, DeclarationKind, NameUse, ScriptIndex, Target};
+use crate::tokens::{KEYWORDS, TokenKind};
 
 /// Adds declarations and names to an index that has its tokens.
 pub(super) fn with_names(index: ScriptIndex) -> ScriptIndex {

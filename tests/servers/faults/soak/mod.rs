@@ -24,12 +24,12 @@ use std::time::Duration;
 
 use agencysh::cluster::{BackendKind, Cluster, EmulatorSettings, LaunchOptions};
 use agencysh::emulator::agent::CompactionRule;
+use nemesis::Nemesis;
 use rand::RngExt;
 use serde_json::Value;
+use workload::Workload;
 
 use super::seeds;
-use nemesis::Nemesis;
-use workload::Workload;
 
 /// Faults and repairs in one run, with pauses of half a second on average.
 const STEPS: Range<usize> = 5..25;

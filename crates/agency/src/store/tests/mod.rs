@@ -9,11 +9,11 @@ mod queries;
 mod transactions;
 mod tree;
 
+use model::Verdict;
 use serde_json::{Value as Json, json};
 
 use super::Store;
 use super::transaction::{TransactionOutcome, apply};
-use model::Verdict;
 
 fn store(tree: &Json) -> Store {
     Store::from_value(tree.clone().into())

@@ -15,6 +15,7 @@ mod source;
 use std::path::Path;
 use std::sync::Arc;
 
+use agencysh_agency::{CancelCheck, Value};
 pub use difference::{TreeChange, diff_trees};
 use log::extract_log;
 pub(crate) use log::extract_tree;
@@ -23,7 +24,6 @@ use source::DumpSource;
 
 use super::manifest::{self, AgentRecord, FileRecord, Manifest};
 use super::{DumpError, Result};
-use agencysh_agency::{CancelCheck, Value};
 
 /// Returns whether a file or folder may be read.
 type PathCheck = Arc<dyn Fn(&Path) -> bool + Send + Sync>;

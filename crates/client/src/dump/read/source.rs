@@ -5,12 +5,12 @@ use std::io::{self, Cursor, ErrorKind, IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use agencysh_agency::{CancelCheck, LenientParseError, Value, json};
 use flate2::read::MultiGzDecoder;
 use zip::ZipArchive;
 
 use super::super::{DumpError, Result, manifest};
 use super::{PathCheck, debug_package};
-use agencysh_agency::{CancelCheck, LenientParseError, Value, json};
 
 /// Maximum size of a dump, and of a file in it.
 const MAX_FILE_BYTES: u64 = u32::MAX as u64;

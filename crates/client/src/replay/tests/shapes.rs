@@ -1,9 +1,9 @@
 //! Recordings with different structures.
 
+use agencysh_agency::value::Value;
 use serde_json::json;
 
 use super::{dump, entry, replayed, state, tree};
-use agencysh_agency::value::Value;
 
 #[test]
 fn a_replay_makes_the_recorded_tree() {

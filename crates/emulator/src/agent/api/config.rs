@@ -1,15 +1,14 @@
 //! `/_api/agency/config`.
 
-use tokio::time::Instant;
-
+use agencysh_agency::{LogEntry, Value};
 use axum::http::Method;
 use serde_json::{Map, Value as Json, json};
+use tokio::time::Instant;
 
 use crate::agent::{Agent, RaftRole, SupervisionConfig, node_id, now_millis};
 use crate::web::service::{ApiRequest, is_agent_endpoint};
 use crate::web::{ApiError, ApiResult, response};
 use crate::{ARANGODB_VERSION, lock};
-use agencysh_agency::{LogEntry, Value};
 
 /// Responds with the configuration. `PUT` changes the supervision before, `POST` an agent's endpoint.
 pub(super) async fn config(agent: &Agent, mut request: ApiRequest) -> ApiResult {

@@ -14,6 +14,7 @@ use std::sync::{Arc, LazyLock};
 use axum::body::Body;
 use axum::http::Request;
 use axum::response::Response;
+pub(super) use peers::is_peer;
 use serde_json::json;
 
 use super::raft::network::{APPEND_ROUTE, LAST_LOG_ROUTE, PRIVATE_PREFIX, SNAPSHOT_ROUTE, VOTE_ROUTE};
@@ -24,8 +25,6 @@ use crate::web::routes::Segments;
 use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::Metric;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, async_jobs, response, service, to_url};
-
-pub(super) use peers::is_peer;
 
 static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
     let routes = server_info::routes().merge(server_routes());

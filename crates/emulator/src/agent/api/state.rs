@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use agencysh_agency::Value;
+use agencysh_agency::timestamp::format_utc_millis;
 use axum::http::StatusCode;
 use axum::response::Response;
 use tokio::time::Instant;
@@ -11,8 +13,6 @@ use crate::agent::Agent;
 use crate::agent::raft::{AgencySnapshot, CommittedEntry, CommittedState};
 use crate::lock;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
-use agencysh_agency::Value;
-use agencysh_agency::timestamp::format_utc_millis;
 
 /// `GET state`: the committed tree, the retained log and the oldest snapshot.
 pub(super) fn state(agent: &Agent, request: &ApiRequest) -> ApiResult {

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use agencysh_agency::store::transaction::has_reserved_path;
+use agencysh_agency::{LogEntry, Object, OperationError, Store, Value};
 use axum::http::StatusCode;
 
 use super::{leader_term, serving_term};
 use crate::agent::{Agent, PATH_TOO_DEEP, TransactionResult, client_id, has_too_deep_path, now_millis};
 use crate::lock;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
-use agencysh_agency::store::transaction::has_reserved_path;
-use agencysh_agency::{LogEntry, Object, OperationError, Store, Value};
 
 /// Response mode of a write whose entries are in the log.
 #[derive(Clone, Copy, PartialEq, Eq)]

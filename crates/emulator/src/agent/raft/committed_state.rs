@@ -4,9 +4,8 @@
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use agencysh_agency::{LogEntry, Object, Store, Value};
+use serde::{Deserialize, Serialize};
 
 use super::RaftCommand;
 

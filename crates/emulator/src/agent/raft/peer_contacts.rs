@@ -3,9 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Mutex;
 use std::time::Duration;
-use tokio::time::Instant;
 
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 use super::NodeId;
 use crate::lock;

@@ -5,9 +5,8 @@
 
 use std::sync::Arc;
 
-use tokio::sync::mpsc;
-
 use agencysh_agency::LogEntry;
+use tokio::sync::mpsc;
 
 use super::{Raft, RaftCommand};
 

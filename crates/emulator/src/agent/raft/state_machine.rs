@@ -3,15 +3,12 @@
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, OnceLock};
 
+use agencysh_agency::Value;
 use openraft::storage::RaftStateMachine;
 use openraft::{AnyError, EntryPayload, OptionalSend, RaftSnapshotBuilder, StorageIOError};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
-
-use crate::environment;
-use crate::tasks::run_blocking;
-use agencysh_agency::Value;
 
 use super::super::Pool;
 use super::disk::{SnapshotDescription, SnapshotFiles};
@@ -20,7 +17,9 @@ use super::{
     AgencyLogPosition, CommittedState, CompactionRule, Entry, LogId, RaftCommand, RaftLog, RaftTrace, Snapshot,
     SnapshotMeta, StorageResult, StoredMembership, TypeConfig,
 };
+use crate::environment;
 use crate::lock;
+use crate::tasks::run_blocking;
 
 /// Number of log index pairs for [`StateMachine::agency_index`].
 const MAX_INDEX_PAIRS: usize = 4096;

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 
+use agencysh_client::server_log::{ServerLog, ServerLogLine};
 use openraft::EntryPayload;
 use openraft::raft::{AppendEntriesResponse, VoteRequest, VoteResponse};
 
@@ -14,7 +15,6 @@ use super::{Entry, LogId, NO_NODE, NodeId, RaftCommand, Vote, node_id};
 use crate::agent::AgentConfig;
 use crate::web::{LogControl, LogLevel};
 use crate::{environment, lock};
-use agencysh_client::server_log::{ServerLog, ServerLogLine};
 
 /// Length of `AGNT-` and the first group of a UUID.
 const SHORT_ID_CHARS: usize = 13;

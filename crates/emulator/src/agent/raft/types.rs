@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use agencysh_agency::LogEntry;
+use serde::{Deserialize, Serialize};
 
 use super::CommittedState;
 

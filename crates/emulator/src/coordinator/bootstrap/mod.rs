@@ -6,6 +6,8 @@
 
 use std::time::Duration;
 
+use agencysh_model::collection::system_collection_names;
+use agencysh_model::{ServerId, Transaction, Tree, paths};
 use rand::seq::SliceRandom;
 use tokio::time::Instant;
 
@@ -18,8 +20,6 @@ use super::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::environment;
 use crate::web::ApiResult;
 use crate::web::server_info::version_number;
-use agencysh_model::collection::system_collection_names;
-use agencysh_model::{ServerId, Transaction, Tree, paths};
 
 const BOOTSTRAP: &str = "/arango/Bootstrap";
 const SYSTEM_COLLECTIONS_CREATED: &str = "/arango/SystemCollectionsCreated";

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use agencysh_agency::Value;
+use agencysh_model::{Tree, paths};
 use serde_json::{Map, Value as Json, json};
 
 use crate::coordinator::Coordinator;
@@ -10,8 +12,6 @@ use crate::coordinator::documents::Sharding;
 use crate::coordinator::http_json::{bad_request, not_found, object, read_json, request_timeout};
 use crate::coordinator::lookup::{child_at, complete_database, short_names};
 use crate::web::{ApiRequest, ApiResult, Routes, response};
-use agencysh_agency::Value;
-use agencysh_model::{Tree, paths};
 
 /// Delay between two requests for the commit index.
 const FLUSH_RETRY_DELAY: Duration = Duration::from_millis(100);

@@ -1,5 +1,8 @@
 //! Jobs for the supervision: creation, status, cancellation (§7, §8.2).
 
+use agencysh_agency::Value;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Transaction, Tree, child_str, paths};
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 
@@ -9,9 +12,6 @@ use crate::coordinator::http_json::{self, JsonBody, bad_request, not_found, obje
 use crate::coordinator::lookup::{child_at, db_server_id, server_id};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
-use agencysh_agency::Value;
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Transaction, Tree, child_str, paths};
 
 /// The keys below Target that hold jobs, in the order of the search.
 const JOB_STATES: [&str; 4] = ["Pending", "Failed", "Finished", "ToDo"];

@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use agencysh_agency::Value;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{MAINTENANCE, Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 
 use crate::coordinator::Coordinator;
@@ -9,9 +12,6 @@ use crate::coordinator::http_json::{self, JsonBody, as_unsigned, bad_request, ok
 use crate::coordinator::lookup::{child_at, db_server_id};
 use crate::environment;
 use crate::web::{ApiRequest, ApiResult};
-use agencysh_agency::Value;
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{MAINTENANCE, Transaction, Tree, paths};
 
 const DEFAULT_MAINTENANCE_SECONDS: u64 = 3600;
 /// Ten years.
@@ -116,9 +116,10 @@ fn current_maintenance<'a>(tree: &'a Tree, server: &str) -> Option<&'a Value> {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_model::timestamp;
+
     use super::*;
     use crate::coordinator::tests::TestCluster;
-    use agencysh_model::timestamp;
 
     const CLUSTER: &str = "PUT /_admin/cluster/maintenance";
 

@@ -1,5 +1,8 @@
 //! Health of all servers, endpoints of the coordinators, agency dump, unique ids for clients, target numbers of servers.
 
+use agencysh_agency::Value;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Transaction, Tree, child_str};
 use serde_json::{Map, Value as Json, json};
 
 use super::remove_server::is_responsible;
@@ -11,9 +14,6 @@ use crate::coordinator::lookup::{child_at, server_id};
 use crate::environment;
 use crate::member::MemberRole;
 use crate::web::{ApiRequest, ApiResult, response};
-use agencysh_agency::Value;
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Transaction, Tree, child_str};
 
 const NUMBER_OF_DB_SERVERS: &str = "/arango/Target/NumberOfDBServers";
 const NUMBER_OF_COORDINATORS: &str = "/arango/Target/NumberOfCoordinators";

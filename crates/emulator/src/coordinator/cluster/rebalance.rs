@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use agencysh_model::{ServerId, Tree, child_str};
 use axum::http::{Method, StatusCode};
 use serde_json::{Value as Json, json};
 
@@ -10,7 +11,6 @@ use crate::coordinator::collections::all_collections;
 use crate::coordinator::http_json::{self, JsonBody, bad_request, success};
 use crate::coordinator::lookup::available_db_servers;
 use crate::web::{ApiRequest, ApiResult};
-use agencysh_model::{ServerId, Tree, child_str};
 
 const DEFAULT_MAX_MOVES: u64 = 1000;
 

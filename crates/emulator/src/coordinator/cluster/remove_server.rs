@@ -1,5 +1,8 @@
 //! Removes a failed server from the cluster: `/_admin/cluster/removeServer` (§8.1).
 
+use agencysh_agency::{Object, Value};
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Transaction, Tree, child_str, paths};
 use axum::body::Body;
 use axum::response::Response;
 
@@ -9,9 +12,6 @@ use crate::coordinator::http_json::{bad_request, not_found, precondition_failed,
 use crate::coordinator::lookup::{child_at, server_id};
 use crate::environment;
 use crate::web::{ApiRequest, ApiResult};
-use agencysh_agency::{Object, Value};
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Transaction, Tree, child_str, paths};
 
 impl Coordinator {
     /// `POST removeServer`: retries while the server has shards, is the leader of a log or has not failed.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use agencysh_model::{ServerId, Tree};
 use serde_json::{Map, Value as Json, json};
 
 use crate::coordinator::Coordinator;
@@ -9,7 +10,6 @@ use crate::coordinator::collections::{PlannedCollection, all_collections, find_c
 use crate::coordinator::http_json::{self, JsonBody};
 use crate::coordinator::lookup::{db_server_id, short_names};
 use crate::web::{ApiRequest, ApiResult};
-use agencysh_model::{ServerId, Tree};
 
 fn distribution(tree: &Tree, collection: &PlannedCollection) -> Json {
     let (mut plan, mut current) = (Map::new(), Map::new());

@@ -1,5 +1,6 @@
 //! Validated body of `POST /_api/collection`, and the collections that it creates.
 
+use agencysh_agency::{Object, Value};
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
@@ -7,7 +8,6 @@ use crate::coordinator::http_json::{JsonBody, as_unsigned, bad_request, object};
 use crate::coordinator::lookup::is_valid_name;
 use crate::member::CreationPolicy;
 use crate::web::{ApiError, ApiResult};
-use agencysh_agency::{Object, Value};
 
 const MAX_SATELLITE_WRITE_CONCERN: u64 = 10;
 /// `type` of document collections.

@@ -1,5 +1,7 @@
 //! Finds collections in the Plan, lists them and shows their properties: `GET /_api/collection`.
 
+use agencysh_agency::{Object, Value, from_value};
+use agencysh_model::{ServerId, Shard, Tree, child_str, paths};
 use serde_json::{Map, Value as Json, json};
 
 use super::replication2::Group;
@@ -7,8 +9,6 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, not_found, object, ok};
 use crate::coordinator::lookup::{child_at, combined_result};
 use crate::web::{ApiRequest, ApiResult};
-use agencysh_agency::{Object, Value, from_value};
-use agencysh_model::{ServerId, Shard, Tree, child_str, paths};
 
 /// A collection of the Plan.
 #[derive(Clone, Debug)]

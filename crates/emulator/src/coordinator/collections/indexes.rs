@@ -1,5 +1,7 @@
 //! Indexes of collections: `/_api/index`. The emulator lists them, as it has no documents to index.
 
+use agencysh_agency::Value;
+use agencysh_model::{Transaction, Tree, paths};
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
@@ -8,8 +10,6 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{JsonBody, bad_request, object, ok, success};
 use crate::web::server_info::INDEX_TYPES;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
-use agencysh_agency::Value;
-use agencysh_model::{Transaction, Tree, paths};
 
 fn indexes(collection: &PlannedCollection) -> Vec<Json> {
     let indexes = collection

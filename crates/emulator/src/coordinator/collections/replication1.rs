@@ -1,13 +1,13 @@
 //! Collections with replication version 1: entries in `Plan/Collections`, one list of servers for
 //! each shard, the leader first.
 
+use agencysh_agency::Value;
+use agencysh_model::collection::distribute;
+use agencysh_model::{ServerId, Transaction, paths};
 use serde_json::{Map, Value as Json, json};
 
 use super::create_request::{CreateCollection, NewCollection, ReplicationFactor};
 use crate::coordinator::http_json::object;
-use agencysh_agency::Value;
-use agencysh_model::collection::distribute;
-use agencysh_model::{ServerId, Transaction, paths};
 
 /// The entry of a collection in the Plan, with its id.
 pub(super) type PlanEntry = (String, Map<String, Json>);

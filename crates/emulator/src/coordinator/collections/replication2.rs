@@ -1,11 +1,11 @@
 //! Collections with replication version 2: entries in Target of collections, names and groups.
 
+use agencysh_agency::{Value, from_value};
+use agencysh_model::{Transaction, Tree, paths};
 use serde_json::{Map, Value as Json, json};
 
 use super::create_request::{CreateCollection, NewCollection};
 use super::find::PlannedCollection;
-use agencysh_agency::{Value, from_value};
-use agencysh_model::{Transaction, Tree, paths};
 
 /// Returns whether the supervision has reached a version of a group's Target.
 pub(super) fn has_reached_version(tree: &Tree, database: &str, group: u64, version: u64) -> bool {

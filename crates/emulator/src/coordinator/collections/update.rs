@@ -1,5 +1,6 @@
 //! Changes and drops collections: `PUT /_api/collection/<name>/properties`, `DELETE /_api/collection/<name>`.
 
+use agencysh_model::{Transaction, Tree, paths};
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 
@@ -11,7 +12,6 @@ use crate::coordinator::lookup::{available_db_servers, check_server_count};
 use crate::coordinator::{Coordinator, DROP_REPORT_TIMEOUT};
 use crate::member::CreationPolicy;
 use crate::web::{ApiError, ApiRequest, ApiResult};
-use agencysh_model::{Transaction, Tree, paths};
 
 /// Properties that a collection has itself and not its group.
 const OWN_PROPERTIES: [&str; 3] = ["cacheEnabled", "schema", "computedValues"];

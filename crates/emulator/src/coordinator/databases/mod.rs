@@ -1,5 +1,7 @@
 //! Databases: `/_api/database` (§6.1).
 
+use agencysh_agency::Object;
+use agencysh_model::{Transaction, Tree, paths};
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
@@ -10,8 +12,6 @@ use crate::coordinator::http_json::{JsonBody, bad_request, object, result, succe
 use crate::coordinator::lookup::{child_at, combined_result, is_valid_name, running_db_servers};
 use crate::member::CreationPolicy;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
-use agencysh_agency::Object;
-use agencysh_model::{Transaction, Tree, paths};
 
 /// The endpoints below `/_api/database`.
 pub(super) fn routes() -> Routes<Coordinator> {
@@ -565,11 +565,11 @@ mod create_tests {
 
 #[cfg(test)]
 mod drop_tests {
+    use agencysh_model::Transaction;
     use serde_json::json;
 
     use super::*;
     use crate::coordinator::tests::TestCluster;
-    use agencysh_model::Transaction;
 
     /// Everything about a database in the agency, apart from its own entry.
     const DATABASE_KEYS: [&str; 13] = [

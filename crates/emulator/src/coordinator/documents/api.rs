@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use agencysh_agency::Value;
+use agencysh_aql::{OverwriteMode, WriteKind};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
 use serde_json::{Value as Json, json};
@@ -12,8 +14,6 @@ use crate::coordinator::collections::{PlannedCollection, properties};
 use crate::coordinator::http_json::{bad_request, ok};
 use crate::documents::{DocumentError, Operation, Outcome, WriteOptions};
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
-use agencysh_agency::Value;
-use agencysh_aql::{OverwriteMode, WriteKind};
 
 pub(in crate::coordinator) fn routes() -> Routes<Coordinator> {
     const LIST: &str = "/_api/document/{name}";

@@ -10,7 +10,11 @@ mod sharding;
 
 use std::sync::Arc;
 
+use agencysh_agency::Value;
+use agencysh_aql::WriteKind;
+pub(super) use api::routes;
 use axum::http::StatusCode;
+pub(super) use sharding::Sharding;
 
 use super::Coordinator;
 use super::collections::{PlannedCollection, find_collection, properties};
@@ -18,10 +22,6 @@ use crate::documents::{
     DocumentError, Item, MAX_DEPTH, Operation, Outcome, Write, WriteOptions, is_deeper, is_valid_key,
 };
 use crate::web::{ApiError, ApiRequest, ApiResult};
-use agencysh_agency::Value;
-use agencysh_aql::WriteKind;
-pub(super) use api::routes;
-pub(super) use sharding::Sharding;
 
 /// The access to a collection that a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

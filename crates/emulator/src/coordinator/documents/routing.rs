@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_agency::from_value;
 use axum::http::{Method, StatusCode};
 use http_body_util::LengthLimitError;
 use tokio::task::JoinSet;
@@ -13,7 +14,6 @@ use crate::documents::{Operation, Outcome, REQUEST_PATH, Refusal, ShardName, Sha
 use crate::environment;
 use crate::member::PeerError;
 use crate::web::{ApiError, ApiResult};
-use agencysh_agency::from_value;
 
 /// The delay between attempts doubles from the first to the last.
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(10);

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use agencysh_agency::{Value, json};
+
 use super::not_emulated;
 use crate::coordinator::collections::PlannedCollection;
 use crate::documents::{ShardName, shard_key};
 use crate::web::{ApiError, ApiResult};
-use agencysh_agency::{Value, json};
 
 /// The shards of a collection, and the attributes that choose among them.
 pub(in crate::coordinator) struct Sharding {

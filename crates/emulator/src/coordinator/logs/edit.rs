@@ -1,5 +1,10 @@
 //! Creates, changes and deletes replicated logs, each time with one transaction on their Target.
 
+use agencysh_agency::{Value, from_value};
+use agencysh_model::{
+    LogImplementation, LogName, LogProperties, LogTarget, LogTargetConfig, ParticipantFlags, ServerId, Transaction,
+    Tree, paths,
+};
 use rand::seq::SliceRandom;
 use serde_json::json;
 
@@ -8,11 +13,6 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::http_json::{self, JsonBody, bad_request, ok, precondition_failed};
 use crate::environment;
 use crate::web::{ApiRequest, ApiResult};
-use agencysh_agency::{Value, from_value};
-use agencysh_model::{
-    LogImplementation, LogName, LogProperties, LogTarget, LogTargetConfig, ParticipantFlags, ServerId, Transaction,
-    Tree, paths,
-};
 
 impl Coordinator {
     /// `POST /_api/log`.
@@ -350,12 +350,12 @@ mod tests {
 
 #[cfg(test)]
 mod create_tests {
+    use agencysh_model::Participants;
     use serde_json::Value as Json;
 
     use super::super::testing::cluster;
     use super::*;
     use crate::coordinator::tests::TestCluster;
-    use agencysh_model::Participants;
 
     const CREATE: &str = "POST /_db/d/_api/log";
 

@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use agencysh_agency::{Value, from_value};
+use agencysh_model::log::MAX_INSERT_BYTES;
+use agencysh_model::{LogName, LogPlan, Tree};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::Value as Json;
@@ -9,9 +12,6 @@ use serde_json::Value as Json;
 use super::{database_path, no_leader, planned_log};
 use crate::coordinator::Coordinator;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
-use agencysh_agency::{Value, from_value};
-use agencysh_model::log::MAX_INSERT_BYTES;
-use agencysh_model::{LogName, LogPlan, Tree};
 
 /// Returns whether a response says that the server is not, or not yet, the leader.
 fn is_not_leader(plan: &LogPlan, call: &str, status: StatusCode, body: &Value) -> bool {

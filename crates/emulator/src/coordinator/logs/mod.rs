@@ -8,6 +8,8 @@ mod edit;
 mod forward;
 mod status;
 
+use agencysh_agency::{Value, from_value};
+use agencysh_model::{LogName, LogPlan, ServerId, Tree, is_valid_key};
 use axum::http::StatusCode;
 use serde_json::Value as Json;
 
@@ -15,8 +17,6 @@ use super::http_json::{self, bad_request};
 use super::lookup::server_id;
 use super::{Coordinator, not_found, unknown_path};
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes};
-use agencysh_agency::{Value, from_value};
-use agencysh_model::{LogName, LogPlan, ServerId, Tree, is_valid_key};
 
 /// Calls below `/_api/log/<id>` that are forwarded to the leader, besides `entry/<index>`.
 const LEADER_CALLS: [&str; 9] = [

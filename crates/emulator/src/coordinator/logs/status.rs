@@ -1,5 +1,7 @@
 //! Status of a replicated log on all participants, and of all logs of a collection.
 
+use agencysh_agency::from_value;
+use agencysh_model::{LogName, LogPlan, Tree};
 use serde_json::{Map, Value as Json, json};
 
 use super::{database_path, planned_log};
@@ -7,8 +9,6 @@ use crate::coordinator::collections::{all_collections, find_collection};
 use crate::coordinator::{Coordinator, PeerResponse, http_json, not_found};
 use crate::member::PeerError;
 use crate::web::{ApiRequest, ApiResult};
-use agencysh_agency::from_value;
-use agencysh_model::{LogName, LogPlan, Tree};
 
 /// Error number for a server that does not respond in time.
 const TIMEOUT_ERROR_NUM: u64 = 1457;

@@ -6,6 +6,9 @@ mod test_cluster;
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::http::Endpoint;
+use agencysh_client::{AgencyClient, AsyncAgencyClient, ClientOptions, Deadline, JwtSecret, Outcome};
+use agencysh_model::{Transaction, Tree};
 use serde_json::{Value as Json, json};
 use tokio::task::JoinSet;
 
@@ -15,9 +18,6 @@ use crate::environment::{self, Environment, Simulation, simulate};
 use crate::in_process::{InProcessServer, test_agency};
 use crate::member::{Member, MemberConfig, MemberRole};
 use crate::tasks::BackgroundTasks;
-use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, AsyncAgencyClient, ClientOptions, Deadline, JwtSecret, Outcome};
-use agencysh_model::{Transaction, Tree};
 
 /// An agency of one agent without supervision, and a coordinator.
 async fn cluster(environment: &Environment) -> (InProcessServer, AsyncAgencyClient, Arc<Coordinator>) {

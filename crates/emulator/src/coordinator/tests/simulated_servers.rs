@@ -1,9 +1,9 @@
 //! Simulated supervision and DB-servers for tests that create collections.
 
+use agencysh_model::{Transaction, Tree};
 use serde_json::{Value as Json, json};
 
 use super::TestCluster;
-use agencysh_model::{Transaction, Tree};
 
 /// A cluster with the database `d`.
 pub(crate) fn cluster(replication_version: &str) -> TestCluster {

@@ -6,6 +6,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use agencysh_agency::store::transaction;
+use agencysh_agency::{Store, Value};
+use agencysh_client::{JwtSecret, Outcome};
+use agencysh_model::{Transaction, Tree};
 use axum::body::Bytes;
 use axum::http::{Method, StatusCode};
 use http_body_util::BodyExt;
@@ -17,10 +21,6 @@ use crate::member::{AgencyView, CreationPolicy, MemberConfig, MemberRole, Member
 use crate::web::response::BodyFormat;
 use crate::web::{ApiError, ApiRequest, ApiResult, BoxFuture, response};
 use crate::{initial_tree, lock};
-use agencysh_agency::store::transaction;
-use agencysh_agency::{Store, Value};
-use agencysh_client::{JwtSecret, Outcome};
-use agencysh_model::{Transaction, Tree};
 
 /// Handles `METHOD target` and a body; returns status and body.
 type Server = Box<dyn Fn(&str, &Json) -> (u16, Json) + Send + Sync>;

@@ -1,13 +1,13 @@
 //! Requests of other DB-servers: `/_api/log/internal`.
 
+use agencysh_agency::{DeserializeError, from_value};
+use agencysh_model::{LogName, ServerId};
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 
 use crate::dbserver::DbServer;
 use crate::dbserver::engine::{AppendBatch, BatchResponse};
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
-use agencysh_agency::{DeserializeError, from_value};
-use agencysh_model::{LogName, ServerId};
 
 pub(super) const COMPACT_PATH: &str = "/_api/log/internal/compact";
 

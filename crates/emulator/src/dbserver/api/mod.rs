@@ -12,6 +12,7 @@ mod write;
 
 use std::sync::LazyLock;
 
+use agencysh_model::LogName;
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 
@@ -21,7 +22,6 @@ use super::log::message::CommitState;
 use super::shards::MESSAGE_PATH;
 use crate::documents::REQUEST_PATH;
 use crate::web::{ApiError, ApiRequest, ApiResult, Routes, response};
-use agencysh_model::LogName;
 
 /// The endpoints of a DB-server.
 pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {

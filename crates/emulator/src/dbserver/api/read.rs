@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use agencysh_model::LogName;
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 
@@ -10,7 +11,6 @@ use crate::dbserver::DbServer;
 use crate::dbserver::log::message::ReplicatedLogEntry;
 use crate::dbserver::log::persistent_state::PersistentState;
 use crate::web::{ApiError, ApiRequest, ApiResult};
-use agencysh_model::LogName;
 
 /// Default number of entries in a response.
 const DEFAULT_LIMIT: u64 = 10;

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use agencysh_agency::{Value, from_value};
+use agencysh_model::{LogName, Tree, paths};
 use axum::http::StatusCode;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -12,8 +14,6 @@ use crate::dbserver::shards::LeaderMessage;
 use crate::documents::{Refusal, Replica, ShardName, ShardRequest, ShardResponse, to_value};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
-use agencysh_agency::{Value, from_value};
-use agencysh_model::{LogName, Tree, paths};
 
 async fn message<T: DeserializeOwned>(request: &ApiRequest) -> ApiResult<T> {
     let body = request.value().await?.unwrap_or_default();

@@ -2,6 +2,10 @@
 
 use std::time::Duration;
 
+use agencysh_agency::Value;
+use agencysh_model::log::MAX_INSERT_BYTES;
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{LogName, ServerId};
 use axum::http::{Method, StatusCode};
 use serde_json::{Map, Value as Json, json};
 
@@ -12,10 +16,6 @@ use crate::dbserver::log::message::{EntryContent, MetaPayload};
 use crate::documents::{MAX_DEPTH, is_deeper};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult};
-use agencysh_agency::Value;
-use agencysh_model::log::MAX_INSERT_BYTES;
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{LogName, ServerId};
 
 const COMPACT_TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -4,14 +4,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use agencysh_agency::from_value;
+use agencysh_model::TermIndex;
 use serde::{Deserialize, Serialize};
 
 use super::{CommitReceiver, RunningLog};
 use crate::dbserver::log::message::EntryContent;
 use crate::dbserver::log::persistent_state::PersistentState;
 use crate::documents::{Change, Operation, Outcome, Refusal, Replica, to_value};
-use agencysh_agency::from_value;
-use agencysh_model::TermIndex;
 
 /// The payload of an entry.
 #[derive(Deserialize, Serialize)]

@@ -17,21 +17,20 @@ mod running_log;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use tokio::time::Instant;
 
+use agencysh_model::{LogName, ServerId, Tree};
+use peers::PeerQueue;
+pub(super) use peers::{AppendBatch, BatchResponse};
+pub(crate) use running_log::{CommitReceiver, ReplicatedLogError};
+use running_log::{LogResult, RunningLog};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 
 use super::log::message::{AppendEntries, AppendResponse, AppendResult};
 use super::reports::ReportTracker;
 use super::store::{LogRecord, LogStore, StoreError};
 use crate::member::{Member, MemberTiming};
-use agencysh_model::{LogName, ServerId, Tree};
-use peers::PeerQueue;
-use running_log::{LogResult, RunningLog};
-
-pub(super) use peers::{AppendBatch, BatchResponse};
-pub(crate) use running_log::{CommitReceiver, ReplicatedLogError};
 
 /// Maximum number of commands that are executed before their changes are stored.
 const MAX_COMMANDS: usize = 1000;

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 use std::time::Duration;
-use tokio::time::Instant;
 
+use agencysh_model::{LogName, ServerId};
 use axum::http::{Method, StatusCode};
 use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
 
 use super::{EngineCommand, LogEngine};
 use crate::dbserver::log::message::{AppendEntries, AppendResponse};
 use crate::environment;
 use crate::member::PeerError;
-use agencysh_model::{LogName, ServerId};
 
 pub(crate) const APPEND_PATH: &str = "/_api/log/internal/append";
 

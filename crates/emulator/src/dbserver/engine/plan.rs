@@ -1,14 +1,15 @@
 //! Starts, configures and drops logs as planned.
 
 use std::collections::BTreeSet;
+
+use agencysh_agency::{Value, from_value};
+use agencysh_model::tree::{changed_database_entries, changed_keys, reboot_ids};
+use agencysh_model::{LogName, LogPlan, ServerInstance};
 use tokio::time::Instant;
 
 use super::{LogEngine, ReplicatedLogError, RunningLog};
 use crate::dbserver::log::participant::{Participant, PlannedConfig};
 use crate::dbserver::store::LogRecord;
-use agencysh_agency::{Value, from_value};
-use agencysh_model::tree::{changed_database_entries, changed_keys, reboot_ids};
-use agencysh_model::{LogName, LogPlan, ServerInstance};
 
 const PLAN_LOGS: &str = "/arango/Plan/ReplicatedLogs";
 const CURRENT_LOGS: &str = "/arango/Current/ReplicatedLogs";

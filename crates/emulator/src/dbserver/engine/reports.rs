@@ -1,12 +1,13 @@
 //! Reports to Current.
 
 use std::time::Duration;
+
+use agencysh_client::Outcome;
+use agencysh_model::{LogName, Transaction};
 use tokio::time::Instant;
 
 use super::{EngineCommand, LogEngine};
 use crate::environment;
-use agencysh_client::Outcome;
-use agencysh_model::{LogName, Transaction};
 
 /// Delay after a report that failed.
 const RETRY_DELAY: Duration = Duration::from_millis(200);

@@ -1,14 +1,14 @@
 //! A running log, with the clients that wait for commits.
 
 use std::collections::VecDeque;
-use tokio::time::Instant;
 
+use agencysh_model::ServerId;
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 
 use super::documents::LogShards;
 use crate::dbserver::log::message::{CommitState, EntryContent};
 use crate::dbserver::log::participant::Participant;
-use agencysh_model::ServerId;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ReplicatedLogError {
@@ -132,10 +132,11 @@ impl RunningLog {
 pub(super) mod tests {
     use std::collections::BTreeMap;
 
+    use agencysh_model::{LogPlanConfig, LogTerm, ParticipantsConfig, ServerInstance};
+
     use super::*;
     use crate::dbserver::log::participant::PlannedConfig;
     use crate::dbserver::log::persistent_state::PersistentState;
-    use agencysh_model::{LogPlanConfig, LogTerm, ParticipantsConfig, ServerInstance};
 
     /// A log with PRMR-a as its only participant.
     pub(crate) fn led() -> RunningLog {

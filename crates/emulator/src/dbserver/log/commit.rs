@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
-
 use agencysh_model::{ParticipantFlags, ServerId, TermIndex};
+use serde::Serialize;
 
 /// A participant with the properties that matter for the commit rule.
 #[derive(Clone, Copy, Debug)]

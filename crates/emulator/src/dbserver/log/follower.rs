@@ -1,9 +1,10 @@
 //! Handles requests of the leader.
 
+use agencysh_model::{ServerId, TermIndex};
+
 use super::message::{AppendEntries, AppendResponse, AppendResult, LogSnapshot};
 use super::participant::{Participant, ParticipantRole};
 use super::persistent_state::LogChange;
-use agencysh_model::{ServerId, TermIndex};
 
 /// Rejects snapshots after which the log would run out of indices.
 const MAX_SNAPSHOT_INDEX: u64 = u64::MAX / 2;

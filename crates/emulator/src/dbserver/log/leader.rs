@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
+
+use agencysh_model::{ParticipantState, ParticipantsConfig, ServerId, ServerInstance, TermIndex};
 use tokio::time::Instant;
 
 use super::commit::{CommitRule, CommitStatus, Voter};
@@ -10,7 +12,6 @@ use super::message::{AppendEntries, AppendResponse, AppendResult, EntryContent, 
 use super::participant::{Participant, ParticipantRole, PlannedConfig};
 use super::persistent_state::LogChange;
 use super::progress::{FollowerProgress, InFlight};
-use agencysh_model::{ParticipantState, ParticipantsConfig, ServerId, ServerInstance, TermIndex};
 
 const MAX_MESSAGE_ENTRIES: usize = 1000;
 /// Approximate; a larger entry is sent alone.

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use agencysh_agency::Value;
 use agencysh_model::{ParticipantsConfig, ServerId, TermIndex};
+use serde::{Deserialize, Serialize};
 
 /// Request of a leader to a follower.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
@@ -163,10 +162,10 @@ pub(crate) enum MetaPayload {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_agency::from_value;
     use serde_json::json;
 
     use super::*;
-    use agencysh_agency::from_value;
 
     #[test]
     fn entries_are_serialized_in_the_format_of_the_http_api() {

@@ -1,13 +1,14 @@
 //! The role of a server in a term of a log.
 
 use std::collections::{BTreeMap, BTreeSet};
+
+use agencysh_model::{LocalStatus, LogTerm, ParticipantState, ParticipantsConfig, ServerId, ServerInstance};
 use tokio::time::Instant;
 
 use super::follower::FollowerState;
 use super::leader::LeaderState;
 use super::message::{CommitState, EntryContent, ReplicatedLogEntry};
 use super::persistent_state::{LogChange, PersistentState};
-use agencysh_model::{LocalStatus, LogTerm, ParticipantState, ParticipantsConfig, ServerId, ServerInstance};
 
 /// Planned configuration of a log, and the known reboot ids.
 #[derive(Clone, Copy, Debug)]

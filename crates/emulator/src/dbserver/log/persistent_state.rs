@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use agencysh_model::TermIndex;
 use serde::{Deserialize, Serialize};
 
 use super::message::ReplicatedLogEntry;
-use agencysh_model::TermIndex;
 
 /// The entries of a log that are not compacted. Clones share the entries.
 #[derive(Clone, Debug, Default, PartialEq)]

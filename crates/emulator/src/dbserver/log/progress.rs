@@ -1,9 +1,9 @@
 //! Replication progress of a follower according to its leader.
 
 use std::time::Duration;
-use tokio::time::Instant;
 
 use agencysh_model::TermIndex;
+use tokio::time::Instant;
 
 /// Delay of the first retry; doubled after each failure.
 const INITIAL_RETRY_DELAY: Duration = Duration::from_millis(10);

@@ -1,15 +1,15 @@
 //! The status of a participant: reports to `Current/ReplicatedLogs`, and the HTTP API.
 
 use std::time::Duration;
-use tokio::time::Instant;
 
+use agencysh_agency::{Value, from_value};
+use agencysh_model::{CurrentLeader, LocalStatus, LogName, ServerId, TermIndex, Transaction, paths};
 use serde::de::Deserialize;
 use serde_json::{Map, Value as Json, json};
+use tokio::time::Instant;
 
 use super::leader::LeaderState;
 use super::participant::{Participant, ParticipantRole};
-use agencysh_agency::{Value, from_value};
-use agencysh_model::{CurrentLeader, LocalStatus, LogName, ServerId, TermIndex, Transaction, paths};
 
 impl Participant {
     pub(crate) fn status(&self) -> Json {

@@ -1,12 +1,12 @@
 //! Reports to `Current/Collections`, by the leader of each log, and of dropped collections.
 
+use agencysh_agency::Value;
+use agencysh_model::paths::{self, CURRENT_VERSION};
+use agencysh_model::{LogName, Transaction, Tree, server_id};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::InSyncServers;
-use agencysh_agency::Value;
-use agencysh_model::paths::{self, CURRENT_VERSION};
-use agencysh_model::{LogName, Transaction, Tree, server_id};
 
 /// Returns the reports that are due, with their paths.
 pub(super) fn reports(

@@ -1,10 +1,9 @@
 //! Reports to `Current/Databases`.
 
-use serde_json::{Value as Json, json};
-
 use agencysh_agency::Object;
 use agencysh_model::paths::{self, CURRENT_VERSION};
 use agencysh_model::{Transaction, Tree};
+use serde_json::{Value as Json, json};
 
 /// A change below these paths may require a report.
 pub(super) const WATCHED_PATHS: [&str; 5] = [

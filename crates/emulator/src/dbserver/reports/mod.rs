@@ -14,7 +14,6 @@ use std::sync::Arc;
 
 use agencysh_model::tree::{changed_database_entries, changed_keys};
 use agencysh_model::{LogName, ServerId, Transaction, Tree};
-
 pub(super) use collections::shard_entry;
 
 /// Database and id of a collection.

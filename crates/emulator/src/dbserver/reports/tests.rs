@@ -1,11 +1,11 @@
 //! Reports of databases and collections.
 
-use serde_json::{Value as Json, json};
-
-use super::{InSyncServers, ReportTracker};
 use agencysh_agency::Store;
 use agencysh_agency::store::transaction;
 use agencysh_model::{LogName, Transaction, Tree};
+use serde_json::{Value as Json, json};
+
+use super::{InSyncServers, ReportTracker};
 
 /// An agency that receives reports.
 struct Agency(Store);

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use agencysh_model::ServerId;
 use serde::{Deserialize, Serialize};
 
 use super::shard::{Role, Shard};
 use crate::dbserver::store::ReplicaChange;
 use crate::documents::{Change, ShardName};
-use agencysh_model::ServerId;
 
 pub(in crate::dbserver) const MESSAGE_PATH: &str = "/_api/shard/internal/replicate";
 

@@ -4,6 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_agency::{Object, json};
+use agencysh_client::Outcome as AgencyOutcome;
+use agencysh_model::paths::CURRENT_VERSION;
+use agencysh_model::{ServerId, Transaction, Tree};
 use axum::http::{Method, StatusCode};
 use serde_json::Value as Json;
 use tokio::task::JoinSet;
@@ -15,10 +19,6 @@ use crate::dbserver::reports::shard_entry;
 use crate::dbserver::store::ReplicaChange;
 use crate::documents::{Change, Operation, Outcome, Refusal, ShardResponse};
 use crate::environment;
-use agencysh_agency::{Object, json};
-use agencysh_client::Outcome as AgencyOutcome;
-use agencysh_model::paths::CURRENT_VERSION;
-use agencysh_model::{ServerId, Transaction, Tree};
 
 /// Time for a silent follower that does not become FAILED, as in arangod.
 const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(15 * 60);

@@ -15,6 +15,10 @@ mod shard;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
+use agencysh_model::tree::changed_database_entries;
+use agencysh_model::{Tree, paths};
+pub(super) use follower::{LeaderMessage, MESSAGE_PATH};
+use shard::{Context, Placement, Shard};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -23,10 +27,6 @@ use super::store::{ShardStore, StoreError};
 use crate::documents::ShardName;
 use crate::member::{Member, MemberTiming};
 use crate::{environment, lock};
-use agencysh_model::tree::changed_database_entries;
-use agencysh_model::{Tree, paths};
-pub(super) use follower::{LeaderMessage, MESSAGE_PATH};
-use shard::{Context, Placement, Shard};
 
 /// A change below these paths may concern any shard.
 const SERVER_PATHS: [&str; 2] = ["/arango/Supervision/Health", "/arango/Current/ServersKnown"];

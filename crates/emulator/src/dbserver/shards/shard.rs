@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_model::{ServerId, Tree, server_id};
 use tokio::sync::{Mutex, Notify, mpsc};
 use tokio::task::JoinSet;
 
@@ -13,7 +14,6 @@ use crate::dbserver::store::{ReplicaChange, ShardRecord, ShardStore, StoreError}
 use crate::documents::{Refusal, Replica, ShardName};
 use crate::environment;
 use crate::member::{Member, MemberTiming};
-use agencysh_model::{ServerId, Tree, server_id};
 
 /// Delay after a follower has failed to catch up.
 const CATCH_UP_RETRY_DELAY: Duration = Duration::from_millis(500);

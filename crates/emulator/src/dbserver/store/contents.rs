@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::Arc;
 
+use agencysh_agency::Object;
+use agencysh_model::LogName;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::dbserver::log::persistent_state::{LogChange, PersistentState};
 use crate::documents::{Change, Replica, ShardName};
-use agencysh_agency::Object;
-use agencysh_model::LogName;
 
 /// Something of which a store has many, by name, and which changes by records.
 pub(crate) trait Stored: Clone + Debug + Send + 'static {

@@ -8,13 +8,13 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use agencysh_agency::{from_value, json};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{Contents, Result, Stored};
 use crate::atomic_file;
 use crate::directory_lock::{DirectoryLock, LockError};
-use agencysh_agency::{from_value, json};
 
 /// First bytes of the file: its type and version.
 const MAGIC: &[u8] = b"agencysh-log-1\n";

@@ -10,15 +10,16 @@ mod tests;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use super::log::persistent_state::PersistentState;
-use crate::documents::Replica;
-use crate::tasks::run_blocking;
-use crate::{environment, lock};
 use contents::{Contents, Stored};
 pub(crate) use contents::{LogRecord, ReplicaChange, ShardRecord};
 use emulated_disk::Disk;
 use journal::Journal;
 pub(crate) use journal::StoreError;
+
+use super::log::persistent_state::PersistentState;
+use crate::documents::Replica;
+use crate::tasks::run_blocking;
+use crate::{environment, lock};
 
 /// Result of this module's functions, by default with [`StoreError`].
 type Result<T, E = StoreError> = std::result::Result<T, E>;

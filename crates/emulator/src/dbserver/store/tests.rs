@@ -1,9 +1,10 @@
 use std::fs;
 
+use agencysh_model::LogName;
+
 use super::*;
 use crate::dbserver::log::persistent_state::LogChange;
 use crate::dbserver::log::persistent_state::tests::entry;
-use agencysh_model::LogName;
 
 fn name(log: u64) -> LogName {
     LogName {

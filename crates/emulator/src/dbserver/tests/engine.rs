@@ -1,15 +1,15 @@
 //! DB-servers follow the Plan.
 
 use std::time::Duration;
-use tokio::time::Instant;
 
+use agencysh_model::{Transaction, paths};
 use serde_json::json;
+use tokio::time::Instant;
 
 use super::{DATABASE, DbServerCluster, current, is_operational, plan};
 use crate::dbserver::LogStore;
 use crate::environment::simulate;
 use crate::member::MemberTiming;
-use agencysh_model::{Transaction, paths};
 
 const ABC: [&str; 3] = ["PRMR-a", "PRMR-b", "PRMR-c"];
 

@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::{AsyncAgencyClient, Outcome};
+use agencysh_model::{Transaction, Tree, paths};
 use axum::extract::Request;
 use axum::http::{Method, StatusCode};
 use axum::response::Response;
@@ -20,8 +22,6 @@ use crate::in_process::test_agency;
 use crate::member::{Member, MemberTiming, PeerClient};
 use crate::web::listener::{self, ListenerConfig};
 use crate::web::{ServerLimits, service};
-use agencysh_client::{AsyncAgencyClient, Outcome};
-use agencysh_model::{Transaction, Tree, paths};
 
 /// Limit of a request or a wait, in simulated time.
 const TEST_TIMEOUT: Duration = Duration::from_secs(300);

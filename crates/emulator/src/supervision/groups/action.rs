@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::json;
-
 use agencysh_model::collection::{CollectionEntry, CollectionId};
 use agencysh_model::{GroupPlan, GroupTarget, LogTarget, MutableAttributes, Transaction, paths};
+use serde_json::json;
 
 /// A change of a group.
 #[derive(Clone, Debug, PartialEq)]

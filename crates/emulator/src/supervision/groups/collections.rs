@@ -4,17 +4,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use agencysh_agency::Value;
+use agencysh_model::collection::{CollectionEntry, ShardId, Shards, distribute, has_index, index_id, is_true};
+use agencysh_model::{
+    GroupPlan, LogImplementation, LogPlan, LogProperties, LogTarget, ParticipantFlags, ServerId, ShardSheaf,
+};
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use serde_json::json;
 
 use super::{ClusterServers, Group, GroupAction, GroupCollection, log_config, replica_count};
 use crate::supervision::IdPool;
-use agencysh_agency::Value;
-use agencysh_model::collection::{CollectionEntry, ShardId, Shards, distribute, has_index, index_id, is_true};
-use agencysh_model::{
-    GroupPlan, LogImplementation, LogPlan, LogProperties, LogTarget, ParticipantFlags, ServerId, ShardSheaf,
-};
 
 /// Properties that can be changed, besides the indexes.
 const MUTABLE_PROPERTIES: [&str; 3] = ["cacheEnabled", "computedValues", "schema"];

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use agencysh_model::{GroupPlan, LogTarget, LogTargetConfig, MutableAttributes, ServerId};
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
 
 use super::{Group, GroupAction, collections};
 use crate::supervision::{HealthMap, IdPool};
-use agencysh_model::{GroupPlan, LogTarget, LogTargetConfig, MutableAttributes, ServerId};
 
 /// The DB-servers of the cluster.
 #[derive(Debug, Default)]

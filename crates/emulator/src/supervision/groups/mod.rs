@@ -21,5 +21,4 @@ mod tests;
 use action::GroupAction;
 use decision::{ClusterServers, decide, log_config, replica_count};
 use group::{Group, GroupCollection};
-
 pub(super) use stage::GroupSupervisor;

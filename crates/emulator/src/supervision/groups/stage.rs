@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{ClusterServers, Group, decide};
-use crate::supervision::{HealthMap, IdPool, Round, RoundResult};
 use agencysh_model::tree::changed_database_entries;
 use agencysh_model::{ServerId, Tree, paths};
+
+use super::{ClusterServers, Group, decide};
+use crate::supervision::{HealthMap, IdPool, Round, RoundResult};
 
 /// Database and id of a group.
 type GroupName = (Arc<str>, Arc<str>);
@@ -111,10 +112,10 @@ pub(super) fn changed_groups(old: &Tree, new: &Tree) -> BTreeSet<GroupName> {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_agency::Value;
     use serde_json::json;
 
     use super::*;
-    use agencysh_agency::Value;
 
     #[test]
     fn changes_are_found_by_group_and_reports_of_servers_are_ignored() {

@@ -1,6 +1,8 @@
 //! `cleanOutServer` moves all shards and logs away from a server that is to be removed; `resignLeadership` only gives their
 //! leadership to others, as before a restart.
 
+use agencysh_model::{JobState, LogTarget, Role, Transaction, Tree, paths};
+use agencysh_model::{Server, Shard, server_id};
 use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
@@ -9,8 +11,6 @@ use super::eligibility::{CLEANED_SERVERS, TO_BE_CLEANED_SERVERS, choose_random, 
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, StepResult, read_target};
 use crate::supervision::{IdPool, Round, RoundResult};
-use agencysh_model::{JobState, LogTarget, Role, Transaction, Tree, paths};
-use agencysh_model::{Server, Shard, server_id};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]

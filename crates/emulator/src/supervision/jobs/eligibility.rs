@@ -1,9 +1,8 @@
 //! The shards that jobs work on, and the servers that may get them.
 
+use agencysh_model::{Role, Shard, Tree};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-
-use agencysh_model::{Role, Shard, Tree};
 
 /// Servers without data.
 pub(super) const CLEANED_SERVERS: &str = "/arango/Target/CleanedServers";

@@ -1,5 +1,7 @@
 //! Failover of a DB-server: `failedServer`, and `failedLeader` and `failedFollower` for its shards with replication version 1.
 
+use agencysh_model::{HealthStatus, Job, JobState, paths};
+use agencysh_model::{Shard, server_id};
 use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::json;
@@ -7,8 +9,6 @@ use serde_json::json;
 use super::eligibility::{choose_random, prototype_shards};
 use super::runner::JobStart;
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
-use agencysh_model::{HealthStatus, Job, JobState, paths};
-use agencysh_model::{Shard, server_id};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]

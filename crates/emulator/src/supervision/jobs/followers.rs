@@ -3,6 +3,8 @@
 
 use std::collections::HashSet;
 
+use agencysh_model::{JobState, Transaction, Tree, child_str};
+use agencysh_model::{Shard, server_id};
 use rand::rngs::StdRng;
 use serde::Deserialize;
 use serde_json::json;
@@ -10,8 +12,6 @@ use serde_json::json;
 use super::eligibility::{choose_random, eligible_servers, prototype_shards};
 use super::{EarlyExit, JobContext, Lock, ShardParameters, StepResult};
 use crate::supervision::{IdPool, Round, RoundResult};
-use agencysh_model::{JobState, Transaction, Tree, child_str};
-use agencysh_model::{Shard, server_id};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -1,10 +1,10 @@
 //! Removes reports about shards of dropped collections if their server is gone and cannot do so itself.
 
+use agencysh_model::server_id;
+use agencysh_model::{JobState, Transaction, Tree, paths};
 use serde_json::json;
 
 use crate::supervision::{IdPool, Round, RoundResult};
-use agencysh_model::server_id;
-use agencysh_model::{JobState, Transaction, Tree, paths};
 
 /// Reports of the shards' leaders.
 const CURRENT: &str = "/arango/Current/Collections";

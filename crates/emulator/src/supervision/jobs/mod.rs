@@ -24,13 +24,12 @@ mod runner;
 mod tests;
 
 use agencysh_model::Lock;
-use move_shard::{MoveShard, finish_move};
-use reconfigure_log::{read_target, wait_for_convergence};
-use return_leadership::finish_and_return_leadership;
-use runner::{EarlyExit, JobContext, ShardParameters, StepResult};
-
 pub(super) use clean_out_server::shrink_cluster;
 pub(super) use followers::enforce_replication_factor;
 pub(super) use lost_shards::remove_lost_shards;
+use move_shard::{MoveShard, finish_move};
+use reconfigure_log::{read_target, wait_for_convergence};
+use return_leadership::finish_and_return_leadership;
 pub(super) use return_leadership::return_leadership;
 pub(super) use runner::JobRunner;
+use runner::{EarlyExit, JobContext, ShardParameters, StepResult};

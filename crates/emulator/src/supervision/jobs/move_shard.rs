@@ -1,5 +1,6 @@
 //! `moveShard`: moves a shard from one server to another. This file handles replication version 2.
 
+use agencysh_model::{HealthStatus, JobState, LogTarget, ParticipantFlags, Transaction, Tree};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -7,7 +8,6 @@ use super::{
     EarlyExit, JobContext, Lock, ShardParameters, StepResult, finish_and_return_leadership, move_shard_replication1,
     read_target, wait_for_convergence,
 };
-use agencysh_model::{HealthStatus, JobState, LogTarget, ParticipantFlags, Transaction, Tree};
 
 /// Parameters of the job.
 #[derive(Debug, Deserialize)]

@@ -3,11 +3,11 @@
 
 use std::iter::once;
 
+use agencysh_model::server_id;
+use agencysh_model::{Shard, Transaction};
 use serde_json::json;
 
 use super::{EarlyExit, JobContext, MoveShard, StepResult, finish_move};
-use agencysh_model::server_id;
-use agencysh_model::{Shard, Transaction};
 
 /// Starts the job.
 pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepResult {

@@ -1,10 +1,10 @@
 //! `reconfigureReplicatedLog`: changes the Target of a log and waits until the log has converged.
 
+use agencysh_model::{JobState, LogTarget, ServerId, Tree, is_valid_key, paths};
 use serde::Deserialize;
 use serde_json::json;
 
 use super::{EarlyExit, JobContext, StepResult, finish_and_return_leadership};
-use agencysh_model::{JobState, LogTarget, ServerId, Tree, is_valid_key, paths};
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -2,16 +2,16 @@
 
 use std::time::{Duration, SystemTime};
 
+use agencysh_agency::{Value, from_value};
+use agencysh_model::server_id;
+use agencysh_model::timestamp::{parse_timestamp, timestamp};
+use agencysh_model::{Job, JobState, LogName, Transaction, Tree, is_valid_key, paths};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use super::clean_out_server::log_operation;
 use super::{EarlyExit, JobContext, ShardParameters};
 use crate::supervision::{IdPool, Round, RoundResult};
-use agencysh_agency::{Value, from_value};
-use agencysh_model::server_id;
-use agencysh_model::timestamp::{parse_timestamp, timestamp};
-use agencysh_model::{Job, JobState, LogName, Transaction, Tree, is_valid_key, paths};
 
 /// Entries by log id or shard name.
 const RETURN_LEADERSHIP: &str = "/arango/Target/ReturnLeadership";

@@ -5,6 +5,10 @@
 use std::collections::HashSet;
 use std::time::{Duration, SystemTime};
 
+use agencysh_agency::Value;
+use agencysh_model::Shard;
+use agencysh_model::timestamp::{parse_timestamp, timestamp, timestamp_age};
+use agencysh_model::{Job, JobState, Transaction, Tree, child_str, is_valid_key, paths};
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
 use serde::Deserialize;
@@ -12,10 +16,6 @@ use serde_json::{Value as Json, json};
 
 use super::{Lock, clean_out_server, failed_server, followers, move_shard, reconfigure_log};
 use crate::supervision::{Round, RoundResult};
-use agencysh_agency::Value;
-use agencysh_model::Shard;
-use agencysh_model::timestamp::{parse_timestamp, timestamp, timestamp_age};
-use agencysh_model::{Job, JobState, Transaction, Tree, child_str, is_valid_key, paths};
 
 /// Maximum number of jobs of a state that are executed in a round.
 const MAX_JOBS: usize = 1000;
@@ -346,10 +346,10 @@ fn is_subjob(job: &str, parent: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use agencysh_model::timestamp::{parse_timestamp, timestamp};
     use serde_json::{Map, Value as Json, json};
 
     use super::*;
-    use agencysh_model::timestamp::{parse_timestamp, timestamp};
 
     fn at(now: SystemTime, seconds_ago: u64) -> String {
         timestamp(now - Duration::from_secs(seconds_ago))

@@ -1,14 +1,14 @@
 //! The actions of the supervision with their effects on Plan and Current, `StatusReport`, and the transactions for both.
 
+use agencysh_model::{
+    CurrentSupervision, LogName, LogPlan, LogPlanConfig, LogProperties, LogTerm, ParticipantFlags, Participants,
+    ParticipantsConfig, ServerId, ServerInstance, StatusReportEntry, Transaction, paths,
+};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::election::Election;
 use super::{Decision, ReplicatedLog};
-use agencysh_model::{
-    CurrentSupervision, LogName, LogPlan, LogPlanConfig, LogProperties, LogTerm, ParticipantFlags, Participants,
-    ParticipantsConfig, ServerId, ServerInstance, StatusReportEntry, Transaction, paths,
-};
 
 /// The owner of logs that were created from a Target.
 pub(super) const TARGET_OWNER: &str = "target";

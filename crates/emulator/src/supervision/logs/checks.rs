@@ -1,13 +1,13 @@
 //! The checks of a log in their order. The first action counts.
 
-use rand::rngs::StdRng;
-
-use super::{LogAction, ReplicatedLog, StatusReport, election};
-use crate::supervision::HealthMap;
 use agencysh_model::{
     CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogPlan, LogPlanConfig, LogTarget, LogTargetConfig,
     ParticipantFlags, ParticipantState, ServerId, ServerInstance,
 };
+use rand::rngs::StdRng;
+
+use super::{LogAction, ReplicatedLog, StatusReport, election};
+use crate::supervision::HealthMap;
 
 /// Inputs of the checks of a log that has Target and Plan, and their reports.
 pub(super) struct LogContext<'a> {

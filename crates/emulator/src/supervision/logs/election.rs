@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use agencysh_model::{LocalStatus, ParticipantFlags, ServerId, ServerInstance, TermIndex, required_votes};
 use rand::seq::IndexedRandom;
 use serde::Serialize;
 
 use super::{LogAction, LogContext, StatusReport};
-use agencysh_model::{LocalStatus, ParticipantFlags, ServerId, ServerInstance, TermIndex, required_votes};
 
 /// Details of an election, as part of the report and the action.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

@@ -16,6 +16,5 @@ mod tests;
 
 use action::{LogAction, StatusReport, TARGET_OWNER};
 use checks::{Decision, LogContext, decide};
-use stage::ReplicatedLog;
-
 pub(super) use stage::LogSupervisor;
+use stage::ReplicatedLog;

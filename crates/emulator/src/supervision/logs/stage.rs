@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::action::{removal_transaction, transactions};
-use super::{TARGET_OWNER, decide};
-use crate::supervision::{HealthMap, Round, RoundResult};
 use agencysh_agency::Value;
 use agencysh_model::tree::changed_database_entries;
 use agencysh_model::{LogCurrent, LogName, LogPlan, LogTarget, Transaction, Tree};
+
+use super::action::{removal_transaction, transactions};
+use super::{TARGET_OWNER, decide};
+use crate::supervision::{HealthMap, Round, RoundResult};
 
 /// Supervises all logs. Between rounds it keeps what is needed to check only those for which something has changed.
 #[derive(Debug, Default)]

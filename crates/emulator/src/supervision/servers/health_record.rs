@@ -2,13 +2,13 @@
 
 use std::time::{Duration, SystemTime};
 
+use agencysh_agency::Value;
+use agencysh_model::timestamp::{EPOCH, timestamp};
+use agencysh_model::{HealthStatus, Tree, paths};
 use serde_json::{Value as Json, json};
 
 use crate::agent::SupervisionConfig;
 use crate::member::MemberRole;
-use agencysh_agency::Value;
-use agencysh_model::timestamp::{EPOCH, timestamp};
-use agencysh_model::{HealthStatus, Tree, paths};
 
 /// Attributes of a record, and those of `Current/ServersRegistered/<id>` from which they are copied.
 const COPIED_ATTRIBUTES: [(&str, &str); 5] = [

@@ -2,11 +2,11 @@
 
 use std::time::{Duration, SystemTime};
 
+use agencysh_model::timestamp::{parse_timestamp, timestamp};
+use agencysh_model::{MAINTENANCE, Transaction, Tree};
 use serde_json::json;
 
 use crate::supervision::{Round, RoundResult};
-use agencysh_model::timestamp::{parse_timestamp, timestamp};
-use agencysh_model::{MAINTENANCE, Transaction, Tree};
 
 /// Duration of maintenance that was requested with `on`.
 const DEFAULT_DURATION: Duration = Duration::from_secs(3600);

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
+use agencysh_agency::Value;
+use agencysh_model::timestamp::timestamp_age;
+use agencysh_model::{HealthStatus, JobState, ServerId, Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 
 use super::health_record::{StatusEffect, clamped_status, health_record, is_persisted, status_by_age, status_effect};
 use crate::member::MemberRole;
 use crate::supervision::{IdPool, Round, RoundResult};
-use agencysh_agency::Value;
-use agencysh_model::timestamp::timestamp_age;
-use agencysh_model::{HealthStatus, JobState, ServerId, Transaction, Tree, paths};
 
 /// Health checks during one leadership.
 #[derive(Debug, Default)]

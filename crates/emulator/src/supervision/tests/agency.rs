@@ -2,6 +2,8 @@
 
 use std::time::{Duration, SystemTime};
 
+use agencysh_agency::Store;
+use agencysh_model::{Transaction, Tree};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde_json::Value as Json;
@@ -11,8 +13,6 @@ use crate::initial_tree;
 use crate::supervision::in_memory::{InMemoryAgency, apply_transaction};
 use crate::supervision::round::{AgencyAccess, Round};
 use crate::supervision::supervisor::Supervisor;
-use agencysh_agency::Store;
-use agencysh_model::{Transaction, Tree};
 
 /// An agency whose rounds run on request.
 pub(in crate::supervision) struct TestAgency {

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
+use agencysh_model::timestamp::timestamp;
+use agencysh_model::{Transaction, paths};
 use serde_json::{Value as Json, json};
 
 use super::agency::TestAgency;
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Transaction, paths};
 
 /// An agency with registered servers.
 pub(in crate::supervision) struct SimulatedCluster {

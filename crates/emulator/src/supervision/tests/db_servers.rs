@@ -3,14 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::json;
-
-use super::agency::TestAgency;
 use agencysh_agency::from_value;
 use agencysh_model::{
     CurrentLeader, LocalStatus, LogCurrent, LogPlan, ParticipantState, ParticipantsConfig, ServerId, ServerInstance,
     TermIndex, Transaction, Tree, paths,
 };
+use serde_json::json;
+
+use super::agency::TestAgency;
 
 type DatabaseAndId = (String, String);
 

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use agencysh_model::paths;
+use agencysh_model::timestamp::{EPOCH, parse_timestamp, timestamp};
 use serde_json::{Value as Json, json};
 
 use super::{SimulatedCluster, TestAgency};
-use agencysh_model::paths;
-use agencysh_model::timestamp::{EPOCH, parse_timestamp, timestamp};
 
 #[test]
 fn s1_registered_servers_with_heartbeats_become_good_within_a_few_rounds() {

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use agencysh_model::{Transaction, Tree};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value as Json, json};
 
 use super::{DbServers, SimulatedCluster};
-use agencysh_model::{Transaction, Tree};
 
 const SERVERS: [&str; 4] = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"];
 

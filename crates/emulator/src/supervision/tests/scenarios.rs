@@ -1,9 +1,9 @@
 //! Scenarios with all stages of a round and DB-servers.
 
+use agencysh_model::paths;
 use serde_json::{Value as Json, json};
 
 use super::{DbServers, SimulatedCluster};
-use agencysh_model::paths;
 
 const SERVERS: [&str; 4] = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d"];
 

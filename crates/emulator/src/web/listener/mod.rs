@@ -7,18 +7,22 @@ use std::io;
 use std::os::fd::AsRawFd;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
 
 use axum::body::{Body, Bytes};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Request, Version, header};
 use axum::response::Response;
+use connection_limits::ConnectionLimiter;
+pub(crate) use connection_limits::TrackedConnection;
 use hyper::body::{Body as _, Incoming};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use nix::sys::socket::{Shutdown, shutdown};
+pub(crate) use timeouts::BodyError;
+use timeouts::{ClientStream, LimitedBody, TimeoutStream};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::async_jobs::ASYNC_HEADER;
@@ -26,11 +30,6 @@ use super::statistics::ServerStatistics;
 use super::{ApiError, BoxFuture, ServerCertificate, ServerLimits, TlsHandshakes, response, to_url};
 use crate::environment::{Delivery, Executor, deliver};
 use crate::tasks::BackgroundTasks;
-use connection_limits::ConnectionLimiter;
-use timeouts::{ClientStream, LimitedBody, TimeoutStream};
-
-pub(crate) use connection_limits::TrackedConnection;
-pub(crate) use timeouts::BodyError;
 
 /// Time for responses in progress at shutdown.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(1500);

@@ -3,10 +3,10 @@
 use std::io;
 use std::path::Path;
 
+use agencysh_runtime::prelude::*;
 use zip::result::ZipError;
 
 use crate::fs::{fs_error, io_error, is_stop};
-use agencysh_runtime::prelude::*;
 
 pub(crate) mod pack;
 pub(crate) mod unpack;

@@ -5,6 +5,8 @@ use std::io::{self, BufWriter, ErrorKind, Seek, SeekFrom, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use agencysh_runtime::argument::string;
+use agencysh_runtime::prelude::*;
 use zip::result::ZipError;
 use zip::write::SimpleFileOptions;
 use zip::{AesMode, CompressionMethod, DateTime, ZipWriter};
@@ -12,8 +14,6 @@ use zip::{AesMode, CompressionMethod, DateTime, ZipWriter};
 use super::zip_error;
 use crate::fs::files::{DeadlineReader, StagedFile, open_non_blocking};
 use crate::fs::{cannot_write, exists, fs_error, io_error, paths, resolve};
-use agencysh_runtime::argument::string;
-use agencysh_runtime::prelude::*;
 
 const PACKING: &str = "packing";
 

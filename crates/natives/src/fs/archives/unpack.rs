@@ -6,13 +6,13 @@ use std::io::{self, BufReader, ErrorKind, Read};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use agencysh_runtime::prelude::*;
 use nix::sys::statvfs::statvfs;
 use zip::ZipArchive;
 
 use super::{bad_content, zip_error};
 use crate::fs::files::{DeadlineReader, StagedFile, open_non_blocking};
 use crate::fs::{cannot_write, exists, fs_error, io_error, paths, resolve};
-use agencysh_runtime::prelude::*;
 
 const UNPACKING: &str = "unpacking";
 

@@ -25,22 +25,20 @@ mod writer;
 use std::path::Path;
 use std::sync::Arc;
 
+pub use files::DataDirectoryError;
+use files::FORMAT_VERSION;
+pub(super) use recovery::LogContents;
+use segments::{SEGMENT_BYTES, Segments};
 use serde::{Deserialize, Serialize};
+pub(super) use snapshots::{SnapshotDescription, SnapshotFiles};
+use writer::Writer;
+pub(super) use writer::{WriteCallback, WriteJob};
 
 use super::state_machine::SnapshotTarget;
 use super::storage::OpenedStorage;
 use super::{CompactionRule, RaftLog, StateMachine, Vote, node_id};
 use crate::directory_lock::{DirectoryLock, LOCK_FILE};
 use crate::environment;
-
-pub use files::DataDirectoryError;
-pub(super) use recovery::LogContents;
-pub(super) use snapshots::{SnapshotDescription, SnapshotFiles};
-pub(super) use writer::{WriteCallback, WriteJob};
-
-use files::FORMAT_VERSION;
-use segments::{SEGMENT_BYTES, Segments};
-use writer::Writer;
 
 /// Result of this module's functions, by default with [`DataDirectoryError`].
 type Result<T, E = DataDirectoryError> = std::result::Result<T, E>;

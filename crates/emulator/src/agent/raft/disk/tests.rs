@@ -5,12 +5,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use agencysh_agency::{LogEntry, Value};
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
 use openraft::{CommittedLeaderId, EntryPayload, RaftSnapshotBuilder};
 use serde_json::json;
 use tempfile::TempDir;
-
-use agencysh_agency::{LogEntry, Value};
 
 use super::super::committed_state::CompactionRule;
 use super::super::storage::{OpenedStorage, Storage};

@@ -4,16 +4,18 @@ mod outbox;
 
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
 
 use axum::body::Bytes;
 use axum::http::{HeaderName, Method, StatusCode};
 use openraft::error::{Fatal, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
 use openraft::raft::{AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse};
+use outbox::Outbox;
+pub use outbox::Outboxes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinHandle;
+use tokio::time::Instant;
 
 use super::super::{AgentConfig, Pool};
 use super::{
@@ -24,9 +26,6 @@ use crate::environment;
 use crate::tasks::run_blocking;
 use crate::web::peer_client::{PeerClient, PeerError, PeerRequest};
 use crate::web::to_url;
-use outbox::Outbox;
-
-pub use outbox::Outboxes;
 
 /// Path prefix of all agent-to-agent endpoints.
 pub const PRIVATE_PREFIX: &str = "/_api/agency_priv/";

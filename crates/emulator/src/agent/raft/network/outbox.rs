@@ -7,11 +7,11 @@
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::time::Instant;
 
 use axum::body::Bytes;
 use openraft::raft::AppendEntriesResponse;
 use tokio::sync::{Notify, oneshot};
+use tokio::time::Instant;
 
 use super::{APPEND_ROUTE, PeerConnection, RaftAppendResult};
 use crate::agent::raft::{AppendRequest, LogId, Vote};

@@ -2,6 +2,7 @@
 
 pub(super) mod system;
 
+use agencysh_model::{ServerId, Tree, paths};
 use axum::http::StatusCode;
 use rand::seq::SliceRandom;
 
@@ -14,7 +15,6 @@ use crate::coordinator::http_json::{JsonBody, ok};
 use crate::coordinator::lookup::{available_db_servers, check_server_count, database};
 use crate::environment;
 use crate::web::{ApiError, ApiRequest, ApiResult};
-use agencysh_model::{ServerId, Tree, paths};
 
 /// Ids that are reserved for the shards of a collection, unless it needs more.
 const SHARD_IDS: u64 = 1000;

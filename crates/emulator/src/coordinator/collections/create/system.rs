@@ -1,5 +1,7 @@
 //! The system collections of a database.
 
+use agencysh_model::collection::system_collection_names;
+use agencysh_model::{ServerId, Transaction, Tree, paths};
 use serde_json::json;
 
 use crate::coordinator::Coordinator;
@@ -12,8 +14,6 @@ use crate::coordinator::http_json::{JsonBody, object};
 use crate::coordinator::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::member::CreationPolicy;
 use crate::web::ApiResult;
-use agencysh_model::collection::system_collection_names;
-use agencysh_model::{ServerId, Transaction, Tree, paths};
 
 /// All others are distributed like this one; in databases with `sharding: "single"`, so are the
 /// collections of users.

@@ -1,11 +1,11 @@
 //! Creates collections with both replication versions.
 
+use agencysh_model::Transaction;
 use serde_json::{Value as Json, json};
 
 use super::*;
 use crate::coordinator::tests::simulated_servers::{cluster, db_servers, supervision};
 use crate::member::CreationPolicy;
-use agencysh_model::Transaction;
 
 const CREATE: &str = "POST /_db/d/_api/collection";
 

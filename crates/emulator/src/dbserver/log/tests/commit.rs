@@ -1,9 +1,9 @@
 //! The commit rule and the commit status.
 
+use agencysh_model::{ParticipantFlags, TermIndex};
 use serde_json::{Value as Json, json};
 
 use super::super::commit::{CommitRule, Voter};
-use agencysh_model::{ParticipantFlags, TermIndex};
 
 const TERM: u64 = 3;
 

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use serde_json::{Value as Json, json};
-
-use super::{Group, term};
-use crate::dbserver::log::message::EntryContent;
 use agencysh_agency::store::transaction;
 use agencysh_agency::{Store, Value};
 use agencysh_model::log::ParticipantState::*;
 use agencysh_model::{LogName, Tree, paths};
+use serde_json::{Value as Json, json};
+
+use super::{Group, term};
+use crate::dbserver::log::message::EntryContent;
 
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(20);
 

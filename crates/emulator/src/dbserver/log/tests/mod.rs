@@ -7,11 +7,12 @@ mod simulation;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+use agencysh_model::{LogPlanConfig, LogTerm, ParticipantFlags, ParticipantsConfig, ServerId, ServerInstance};
 use tokio::time::Instant;
 
 use super::message::AppendEntries;
 use super::participant::{Participant, PlannedConfig};
-use agencysh_model::{LogPlanConfig, LogTerm, ParticipantFlags, ParticipantsConfig, ServerId, ServerInstance};
 
 /// A configuration of servers with default flags.
 pub(super) fn config(generation: u64, write_concern: u64, servers: &[&str]) -> ParticipantsConfig {

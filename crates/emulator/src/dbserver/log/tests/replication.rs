@@ -1,12 +1,13 @@
 //! Replication of entries from the leader to followers.
 
+use agencysh_agency::Value;
+use agencysh_model::TermIndex;
+use agencysh_model::log::ParticipantState::*;
+
 use super::super::message::{AppendEntries, AppendResult, LogSnapshot};
 use super::super::persistent_state::LogChange;
 use super::{Group, term};
 use crate::dbserver::log::message::EntryContent;
-use agencysh_agency::Value;
-use agencysh_model::TermIndex;
-use agencysh_model::log::ParticipantState::*;
 
 fn insert(group: &mut Group, leader: &str, count: u64) {
     let now = group.now;

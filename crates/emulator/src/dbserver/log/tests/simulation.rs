@@ -13,18 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
 
-use rand::rngs::StdRng;
-use rand::seq::IndexedRandom;
-use rand::{RngExt, SeedableRng};
-use serde_json::json;
-
-use super::super::message::{AppendEntries, AppendResponse};
-use super::super::participant::{Participant, PlannedConfig};
-use super::super::persistent_state::{LogChange, PersistentState};
-use crate::dbserver::log::message::{EntryContent, ReplicatedLogEntry};
-use crate::supervision::InMemoryLogSupervision;
 use agencysh_agency::store::transaction;
 use agencysh_agency::{Store, Value};
 use agencysh_model::tree::reboot_ids;
@@ -32,6 +21,17 @@ use agencysh_model::{
     CurrentSupervision, LogName, LogPlan, LogTarget, ParticipantFlags, ServerId, ServerInstance, Transaction, Tree,
     paths,
 };
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
+use serde_json::json;
+use tokio::time::Instant;
+
+use super::super::message::{AppendEntries, AppendResponse};
+use super::super::participant::{Participant, PlannedConfig};
+use super::super::persistent_state::{LogChange, PersistentState};
+use crate::dbserver::log::message::{EntryContent, ReplicatedLogEntry};
+use crate::supervision::InMemoryLogSupervision;
 
 const SERVERS: [&str; 4] = ["a", "b", "c", "d"];
 const DATABASE: &str = "db";

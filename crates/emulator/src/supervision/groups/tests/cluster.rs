@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use agencysh_model::Transaction;
 use serde_json::{Value as Json, json};
 
 use crate::supervision::groups::GroupSupervisor;
 use crate::supervision::in_memory::InMemoryAgency;
 use crate::supervision::round::{HealthMap, IdPool};
 use crate::supervision::tests::TestAgency;
-use agencysh_model::Transaction;
 
 pub(super) struct Cluster {
     pub(super) agency: TestAgency,

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use agencysh_model::{LogTarget, LogTargetConfig, ServerId};
 use serde_json::{Value as Json, json};
 
 use super::cluster::mutable;
 use super::sample::{ABC, GROUP, converged, edit, seeded};
 use crate::supervision::groups::action::GroupAction;
-use agencysh_model::{LogTarget, LogTargetConfig, ServerId};
 
 /// The effect of an action on the Target of a log.
 #[derive(Debug, PartialEq)]

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use agencysh_model::{Transaction, Tree};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde_json::{Value as Json, json};
@@ -10,7 +11,6 @@ use super::cluster::{Cluster, mutable};
 use crate::agent::SupervisionConfig;
 use crate::supervision::in_memory::InMemoryAgency;
 use crate::supervision::round::{AgencyAccess, Round, RoundResult};
-use agencysh_model::{Transaction, Tree};
 
 /// An agency in which another client writes just before the supervision.
 struct ContestedAgency<'a> {

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use agencysh_model::Transaction;
+use agencysh_model::collection::CollectionEntry;
 use serde_json::{Value as Json, json};
 
 use super::cluster::mutable;
 use super::sample::{ABC, GROUP, converged, decided, edit, seeded};
 use crate::supervision::groups::action::GroupAction;
-use agencysh_model::Transaction;
-use agencysh_model::collection::CollectionEntry;
 
 #[test]
 fn c6_4_a_converged_group_is_not_changed() {

@@ -1,5 +1,6 @@
 //! A converged group, and decisions after edits.
 
+use agencysh_model::{ServerId, Tree};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde_json::{Value as Json, json};
@@ -9,7 +10,6 @@ use crate::supervision::groups::action::GroupAction;
 use crate::supervision::groups::decision::{ClusterServers, decide};
 use crate::supervision::groups::group::Group;
 use crate::supervision::round::{HealthMap, IdPool, ServerHealth};
-use agencysh_model::{ServerId, Tree};
 
 /// A converged group of two collections and two logs.
 pub(super) fn converged() -> Json {

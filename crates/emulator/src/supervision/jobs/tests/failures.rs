@@ -1,9 +1,9 @@
 //! Jobs after the failure of a server.
 
+use agencysh_model::paths;
 use serde_json::{Value as Json, json};
 
 use crate::supervision::tests::SimulatedCluster;
-use agencysh_model::paths;
 
 fn create_job(cluster: &mut SimulatedCluster, id: &str, server: &str) {
     let job = json!({"type": "failedServer", "jobId": id, "creator": "supervision",

@@ -1,9 +1,9 @@
 //! Jobs that change a log.
 
+use agencysh_model::paths;
 use serde_json::{Value as Json, json};
 
 use crate::supervision::tests::SimulatedCluster;
-use agencysh_model::paths;
 
 /// A cluster of four servers with log 7 on the first three.
 fn cluster() -> SimulatedCluster {

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use agencysh_agency::Value;
+use agencysh_model::paths;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value as Json, json};
 
 use crate::supervision::tests::SimulatedCluster;
-use agencysh_agency::Value;
-use agencysh_model::paths;
 
 const SERVERS: [&str; 5] = ["PRMR-a", "PRMR-b", "PRMR-c", "PRMR-d", "PRMR-e"];
 const LOGS: u64 = 6;

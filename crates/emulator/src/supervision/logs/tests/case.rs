@@ -1,5 +1,10 @@
 //! A converged log, to be changed for table tests.
 
+use agencysh_agency::{Value, from_value};
+use agencysh_model::{
+    CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogName, LogPlan, LogPlanConfig, LogTarget, LogTerm,
+    ParticipantFlags, ParticipantState, Participants, ParticipantsConfig, ServerId, ServerInstance, TermIndex,
+};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde_json::json;
@@ -8,11 +13,6 @@ use crate::supervision::logs::action::{LogAction, StatusReport};
 use crate::supervision::logs::checks::{Decision, decide};
 use crate::supervision::logs::stage::ReplicatedLog;
 use crate::supervision::round::{HealthMap, ServerHealth};
-use agencysh_agency::{Value, from_value};
-use agencysh_model::{
-    CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogName, LogPlan, LogPlanConfig, LogTarget, LogTerm,
-    ParticipantFlags, ParticipantState, Participants, ParticipantsConfig, ServerId, ServerInstance, TermIndex,
-};
 
 /// All inputs of a decision.
 #[derive(Clone, Debug)]

@@ -1,10 +1,10 @@
 //! An agency in which the supervision of logs and DB-servers take turns.
 
+use agencysh_model::paths;
 use serde_json::{Value as Json, json};
 
 use crate::supervision::logs::LogSupervisor;
 use crate::supervision::tests::{DbServers, TestAgency};
-use agencysh_model::paths;
 
 /// The database of all logs.
 pub(super) const DATABASE: &str = "shop";

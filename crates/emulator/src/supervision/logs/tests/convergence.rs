@@ -1,9 +1,10 @@
 //! Check 11: convergence.
 
+use agencysh_model::{LogTerm, ParticipantState};
+
 use super::case::Case;
 use crate::supervision::logs::action::{LogAction, StatusReport};
 use crate::supervision::logs::checks::Decision;
-use agencysh_model::{LogTerm, ParticipantState};
 
 /// A description and a change of a converged log.
 type Change = (&'static str, fn(&mut Case));

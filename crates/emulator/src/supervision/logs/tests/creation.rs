@@ -1,8 +1,9 @@
 //! Check 1: logs that are not in the Plan.
 
+use agencysh_model::LogPlanConfig;
+
 use super::case::{Case, leader, plain};
 use crate::supervision::logs::action::StatusReport;
-use agencysh_model::LogPlanConfig;
 
 #[test]
 fn s8_with_fewer_than_one_below_the_write_concern_no_log_is_planned() {

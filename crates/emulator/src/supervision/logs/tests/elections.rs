@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use agencysh_model::TermIndex;
 use serde_json::{Value as Json, json};
 
 use super::case::{Case, leader};
 use crate::supervision::logs::action::{LogAction, StatusReport};
-use agencysh_model::TermIndex;
 
 /// Returns the servers that are elected with different random numbers.
 fn elected(case: &Case) -> Vec<String> {

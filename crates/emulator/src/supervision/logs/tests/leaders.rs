@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use agencysh_model::{LogTerm, ParticipantFlags, TermIndex};
+
 use super::case::{Case, leader};
 use crate::supervision::logs::action::{LogAction, StatusReport};
-use agencysh_model::{LogTerm, ParticipantFlags, TermIndex};
 
 fn forced(case: &Case) -> Option<String> {
     match case.action() {

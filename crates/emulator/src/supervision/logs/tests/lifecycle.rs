@@ -1,9 +1,9 @@
 //! Scenarios: creation and deletion of logs.
 
+use agencysh_model::paths;
 use serde_json::{Value as Json, json};
 
 use super::cluster::{Cluster, DATABASE, target};
-use agencysh_model::paths;
 
 const SERVERS: [&str; 3] = ["a", "b", "c"];
 

@@ -1,8 +1,9 @@
 //! Checks 6, 7 and 10: participants that are added, removed or changed.
 
+use agencysh_model::ParticipantFlags;
+
 use super::case::{Case, plain};
 use crate::supervision::logs::action::{LogAction, StatusReport};
-use agencysh_model::ParticipantFlags;
 
 fn flags(participant: &str, flags: ParticipantFlags) -> Option<LogAction> {
     Some(LogAction::UpdateParticipantFlags {

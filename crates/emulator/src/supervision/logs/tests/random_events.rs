@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use agencysh_agency::from_value;
+use agencysh_model::{LogPlan, LogTarget, paths};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -10,8 +12,6 @@ use serde_json::{Value as Json, json};
 use super::cluster::{Cluster, target};
 use crate::supervision::logs::checks::LogContext;
 use crate::supervision::round::HealthMap;
-use agencysh_agency::from_value;
-use agencysh_model::{LogPlan, LogTarget, paths};
 
 const SERVERS: [&str; 5] = ["a", "b", "c", "d", "e"];
 

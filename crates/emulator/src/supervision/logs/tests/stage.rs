@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use agencysh_model::{Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 
 use super::cluster::{Cluster, DATABASE, target};
 use crate::supervision::round::{AgencyAccess, HealthMap, Round, RoundResult};
 use crate::supervision::tests::{DbServers, TestAgency, logged_lines};
-use agencysh_model::{Transaction, Tree, paths};
 
 fn numbered(id: u64, participants: &[&str]) -> Json {
     let mut target = target(participants);

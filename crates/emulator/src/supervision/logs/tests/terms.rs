@@ -1,9 +1,9 @@
 //! Scenarios: leaders and terms.
 
+use agencysh_model::{Transaction, paths};
 use serde_json::{Value as Json, json};
 
 use super::cluster::{Cluster, target};
-use agencysh_model::{Transaction, paths};
 
 const SERVERS: [&str; 3] = ["a", "b", "c"];
 

@@ -1,13 +1,13 @@
 //! Transactions for a decision.
 
+use agencysh_model::log::TargetSupervision;
+use agencysh_model::{CurrentSupervision, ParticipantFlags, ServerId, Transaction};
 use serde_json::{Value as Json, json};
 
 use super::case::{Case, leader};
 use crate::supervision::logs::action::{LogAction, StatusReport, removal_transaction, transactions};
 use crate::supervision::logs::checks::Decision;
 use crate::supervision::logs::election::Election;
-use agencysh_model::log::TargetSupervision;
-use agencysh_model::{CurrentSupervision, ParticipantFlags, ServerId, Transaction};
 
 const STAMP: &str = "2025-01-02T03:04:05Z";
 const TARGET: &str = "/arango/Target/ReplicatedLogs/shop/7";
