@@ -54,12 +54,13 @@ impl HostId {
     /// # Errors
     /// `host.busy` inside a callback of the host: the call would wait for itself.
     pub(crate) fn check(self) -> Result<(), HostError> {
-        match self.is_in_callback() {
-            true => Err(failure(
+        if self.is_in_callback() {
+            Err(failure(
                 "host.busy",
                 "a callback cannot call its own host, which waits for the callback".to_owned(),
-            )),
-            false => Ok(()),
+            ))
+        } else {
+            Ok(())
         }
     }
 }

@@ -40,9 +40,10 @@ impl TestsOptions {
         }
         let options: Self =
             serde_json::from_value(options).map_err(|error| invalid(format!("invalid options: {error}")))?;
-        match options.paths.is_empty() {
-            true => Err(invalid("options: paths must contain a file or folder".to_owned())),
-            false => Ok(options),
+        if options.paths.is_empty() {
+            Err(invalid("options: paths must contain a file or folder".to_owned()))
+        } else {
+            Ok(options)
         }
     }
 
@@ -89,9 +90,10 @@ impl TestsOptions {
 }
 
 fn at_least_one<T: Default + PartialEq>(option: &str, number: T) -> Result<T, HostError> {
-    match number == T::default() {
-        true => Err(invalid(format!("options: {option} must be at least 1"))),
-        false => Ok(number),
+    if number == T::default() {
+        Err(invalid(format!("options: {option} must be at least 1")))
+    } else {
+        Ok(number)
     }
 }
 

@@ -274,9 +274,10 @@ impl Agency {
                     return Ok(value.is_none());
                 }
                 let value = optional(py, value)?;
-                Ok(match is_function {
-                    true => predicate.call1((value,))?.is_truthy()?,
-                    false => predicate.eq(value)?,
+                Ok(if is_function {
+                    predicate.call1((value,))?.is_truthy()?
+                } else {
+                    predicate.eq(value)?
                 })
             })?
         };

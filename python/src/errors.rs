@@ -98,9 +98,10 @@ pub(crate) fn describe(py: Python<'_>, error: &PyErr) -> NativeError {
         .unwrap_or_default();
     let text = |name| value.getattr(name).ok().and_then(|text| text.extract::<String>().ok());
     let is_own = base(py).is_ok_and(|base| error.is_instance(py, base));
-    let (kind, message) = match is_own {
-        true => (text("kind"), text("message")),
-        false => (None, value.str().ok().map(|text| text.to_string())),
+    let (kind, message) = if is_own {
+        (text("kind"), text("message"))
+    } else {
+        (None, value.str().ok().map(|text| text.to_string()))
     };
     let message = message.filter(|text| !text.is_empty()).unwrap_or_else(|| name.clone());
     let kind = kind.unwrap_or_else(|| format!("python.{name}"));

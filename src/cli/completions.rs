@@ -49,9 +49,12 @@ fn write_files(folder: &Path) -> std::io::Result<usize> {
 
 /// Replaces the Rust types in signatures by those that scripts see.
 fn with_script_types(text: &str) -> String {
-    let line = |line: &str| match line.starts_with("fn ") {
-        true => signatures(line),
-        false => line.to_owned(),
+    let line = |line: &str| {
+        if line.starts_with("fn ") {
+            signatures(line)
+        } else {
+            line.to_owned()
+        }
     };
     text.lines().map(|one| line(one) + "\n").collect()
 }

@@ -197,9 +197,10 @@ impl ConnectionArgs {
             } else {
                 "--endpoint"
             };
-            return match self.endpoint.is_empty() && self.topology.is_none() {
-                true => Ok(None),
-                false => Err(format!("--arangod cannot be used with {second}")),
+            return if self.endpoint.is_empty() && self.topology.is_none() {
+                Ok(None)
+            } else {
+                Err(format!("--arangod cannot be used with {second}"))
             };
         }
         let is_running = |target: &Target| !matches!(target, Target::Embedded { .. } | Target::Launched(_));
@@ -506,9 +507,10 @@ fn servers_json(servers: ClusterSize) -> serde_json::Value {
         dbservers,
         coordinators,
     } = servers;
-    match servers.has_members() {
-        false => agents.into(),
-        true => format!("agents={agents},dbservers={dbservers},coordinators={coordinators}").into(),
+    if !servers.has_members() {
+        agents.into()
+    } else {
+        format!("agents={agents},dbservers={dbservers},coordinators={coordinators}").into()
     }
 }
 

@@ -108,12 +108,13 @@ fn text(name: Option<&str>) -> Option<String> {
         return Some(summaries(&members));
     }
     let called = name.trim_end_matches("()");
-    let same: Vec<&NativeDoc> = match language_reference().iter().any(|doc| doc.name == called) {
-        true => all().filter(|doc| doc.name == called).collect(),
-        false => language_reference()
+    let same: Vec<&NativeDoc> = if language_reference().iter().any(|doc| doc.name == called) {
+        all().filter(|doc| doc.name == called).collect()
+    } else {
+        language_reference()
             .iter()
             .filter(|doc| doc.full_name() == called)
-            .collect(),
+            .collect()
     };
     if !same.is_empty() {
         return Some(if let [doc] = same[..] {

@@ -14,9 +14,10 @@ use crate::host::ScriptError;
 /// Serves an editor until it exits.
 pub(super) fn run(options: &GlobalOptions) -> CommandResult {
     let host = Arc::new(EditorHost(ProjectHosts::new(options.offline_builder()?)));
-    Ok(match agencysh_lsp::serve(host, BufReader::new(stdin()), stdout()) {
-        true => ExitCode::OK,
-        false => ExitCode::FAILED,
+    Ok(if agencysh_lsp::serve(host, BufReader::new(stdin()), stdout()) {
+        ExitCode::OK
+    } else {
+        ExitCode::FAILED
     })
 }
 

@@ -333,9 +333,10 @@ fn full_command() -> clap::Command {
 fn without_empty_variables(command: clap::Command) -> clap::Command {
     command.mut_args(|argument| {
         let variable = argument.get_env().and_then(std::env::var_os);
-        match variable.is_some_and(|value| value.is_empty()) {
-            true => argument.env(clap::builder::Resettable::Reset),
-            false => argument,
+        if variable.is_some_and(|value| value.is_empty()) {
+            argument.env(clap::builder::Resettable::Reset)
+        } else {
+            argument
         }
     })
 }

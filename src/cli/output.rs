@@ -61,11 +61,7 @@ pub(super) fn try_write(text: &str) -> Result<(), ExitCode> {
     let mut stdout = io::stdout().lock();
     let written = stdout
         .write_all(text.as_bytes())
-        .and_then(|()| match text.ends_with('\n') {
-            true => Ok(()),
-            // a prompt has to be visible before the user types
-            false => stdout.flush(),
-        });
+        .and_then(|()| if text.ends_with('\n') { Ok(()) } else { stdout.flush() });
     written.map_err(|error| match error.kind() {
         io::ErrorKind::BrokenPipe => BROKEN_PIPE,
         _ => {

@@ -28,9 +28,10 @@ pub(super) fn add_mentioned_commands(command: Command, argv: &[OsString]) -> Com
 fn add(command: Command, has_options: impl Fn(&str) -> bool) -> Command {
     let commands = stdlib::command_names().into_iter().map(|name| {
         let command = Command::new(name);
-        match has_options(name) {
-            true => declaration(name).add_to(command, &format!("agencysh {name}")),
-            false => command,
+        if has_options(name) {
+            declaration(name).add_to(command, &format!("agencysh {name}"))
+        } else {
+            command
         }
     });
     command.subcommands(commands)

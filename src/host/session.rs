@@ -176,10 +176,10 @@ impl Session {
         let (kept, result) = self.host.run_on_script_stack(move |interpreter| {
             let scope = &mut *lock(&scope);
             let compile = || interpreter.compile_input(scope, &its_name, &text);
-            let compiled = match is_file {
-                false => interpreter.repl_input.while_compiling(&text, compile),
-                // in files `_` is not a variable
-                true => compile(),
+            let compiled = if !is_file {
+                interpreter.repl_input.while_compiling(&text, compile)
+            } else {
+                compile()
             };
             let line = match compiled {
                 Ok(line) => line,

@@ -109,13 +109,14 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
         "db" | "db/collection" | "db/cursor" => (1, 2, 1),
         _ => (1, 0, 0),
     };
-    let target = match needs_real_time(doc) {
-        true => Target::Embedded {
+    let target = if needs_real_time(doc) {
+        Target::Embedded {
             agents,
             dbservers,
             coordinators,
-        },
-        false => Target::simulated(agents, dbservers, coordinators),
+        }
+    } else {
+        Target::simulated(agents, dbservers, coordinators)
     };
 
     let host = Host::builder()

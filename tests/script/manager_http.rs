@@ -132,9 +132,12 @@ fn m25_an_election_is_awaited_up_to_the_timeout() {
     const ELECTION: Duration = Duration::from_secs(5);
     let network = MockNetwork::new();
     let clock = network.clone();
-    let electing = network.serve(move |request| match clock.elapsed() < ELECTION {
-        true => json(503, NO_LEADER),
-        false => leader_response(request),
+    let electing = network.serve(move |request| {
+        if clock.elapsed() < ELECTION {
+            json(503, NO_LEADER)
+        } else {
+            leader_response(request)
+        }
     });
     assert_eq!(
         network.client(&[&electing.url], TIMEOUT).set("x", value!(1)).unwrap(),
@@ -277,9 +280,10 @@ impl Counter {
                 }
                 *value = Some(envelope[0]["/arango/Test/counter"]["new"].clone());
                 applied.push(envelope[2].as_str().unwrap().to_owned());
-                match self.loses_one.swap(false, Ordering::SeqCst) {
-                    true => MockResponse::Reset,
-                    false => json(200, &value!({"results": [applied.len()]}).to_string()),
+                if self.loses_one.swap(false, Ordering::SeqCst) {
+                    MockResponse::Reset
+                } else {
+                    json(200, &value!({"results": [applied.len()]}).to_string())
                 }
             }
             "/_api/agency/inquire" => {
@@ -357,9 +361,12 @@ fn m38_a_write_with_a_lost_response_is_applied_once() {
 #[test]
 fn d48_additions_with_permanent_conflicts_fail() {
     let network = MockNetwork::new();
-    let server = network.serve(|request| match request.target.ends_with("/read") {
-        true => json(200, r#"[{"arango":{"x":9}}]"#),
-        false => json(412, r#"{"results":[0]}"#),
+    let server = network.serve(|request| {
+        if request.target.ends_with("/read") {
+            json(200, r#"[{"arango":{"x":9}}]"#)
+        } else {
+            json(412, r#"{"results":[0]}"#)
+        }
     });
 
     let error = network.client(&[&server.url], TIMEOUT).cas_add("x", 1).unwrap_err();
@@ -389,9 +396,12 @@ fn m39_rejected_credentials_are_not_retried() {
 #[test]
 fn m39_ids_keep_64_bits() {
     let latest = i64::MAX - 100;
-    let server = MockServer::start(move |request| match request.target.ends_with("/read") {
-        true => json(200, &value!([{"arango": {"Sync": {"LatestID": latest}}}]).to_string()),
-        false => json(200, r#"{"results":[7]}"#),
+    let server = MockServer::start(move |request| {
+        if request.target.ends_with("/read") {
+            json(200, &value!([{"arango": {"Sync": {"LatestID": latest}}}]).to_string())
+        } else {
+            json(200, r#"{"results":[7]}"#)
+        }
     });
     assert_eq!(
         client(&[&server.url]).unique_id(7).unwrap(),

@@ -253,9 +253,10 @@ fn the_environment_cannot_be_read_from_proc() {
         assert_denied(builder, &script(code), "permission.environment");
         for left in std::fs::read_dir(folder.path()).unwrap().flatten() {
             let path = left.path();
-            match left.file_type().unwrap().is_dir() {
-                true => std::fs::remove_dir_all(path).unwrap(),
-                false => std::fs::remove_file(path).unwrap(),
+            if left.file_type().unwrap().is_dir() {
+                std::fs::remove_dir_all(path).unwrap()
+            } else {
+                std::fs::remove_file(path).unwrap()
             }
         }
     }

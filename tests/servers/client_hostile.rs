@@ -222,9 +222,12 @@ fn a_write_with_an_invalid_response_is_inquired() {
         r#"{"results":[1,2]}"#,
         r#"{"results":[-1]}"#,
     ] {
-        let server = MockServer::start(move |request| match request.target.ends_with("/write") {
-            true => respond(200, &[], invalid),
-            false => json(200, r#"{"results":[5],"inquired":true}"#),
+        let server = MockServer::start(move |request| {
+            if request.target.ends_with("/write") {
+                respond(200, &[], invalid)
+            } else {
+                json(200, r#"{"results":[5],"inquired":true}"#)
+            }
         });
         assert_eq!(client(&server).set("x", value!(1)).unwrap(), 5, "{invalid}");
         let server = MockServer::start(move |_| respond(200, &[], invalid));
@@ -308,9 +311,12 @@ fn i3_transactions_with_the_same_id_have_an_unknown_outcome() {
         client_id: Some(id.to_owned()),
         ..Transaction::single(path, value!(1))
     };
-    let server = MockServer::start(|request| match request.target.ends_with("/inquire") {
-        true => json(200, r#"{"results":[3,3],"inquired":true}"#),
-        false => broken(),
+    let server = MockServer::start(|request| {
+        if request.target.ends_with("/inquire") {
+            json(200, r#"{"results":[3,3],"inquired":true}"#)
+        } else {
+            broken()
+        }
     });
     let error = client(&server)
         .write(&[with_id("/a", "same"), with_id("/b", "same")])
@@ -320,9 +326,12 @@ fn i3_transactions_with_the_same_id_have_an_unknown_outcome() {
 
 #[test]
 fn empty_client_ids_are_replaced() {
-    let server = MockServer::start(|request| match request.target.ends_with("/transact") {
-        true => json(200, "[7,7]"),
-        false => json(200, r#"{"results":[7]}"#),
+    let server = MockServer::start(|request| {
+        if request.target.ends_with("/transact") {
+            json(200, "[7,7]")
+        } else {
+            json(200, r#"{"results":[7]}"#)
+        }
     });
     let client = client(&server);
     let transaction = Transaction {
@@ -469,9 +478,12 @@ fn p6_a_swap_of_an_empty_object_requires_an_object() {
 #[test]
 fn m39_unique_ids_start_at_1_and_need_an_integer() {
     let counter = |latest: &'static str| {
-        MockServer::start(move |request| match request.target.ends_with("/read") {
-            true => json(200, &format!(r#"[{{"arango":{{"Sync":{{"LatestID":{latest}}}}}}}]"#)),
-            false => json(200, r#"{"results":[7]}"#),
+        MockServer::start(move |request| {
+            if request.target.ends_with("/read") {
+                json(200, &format!(r#"[{{"arango":{{"Sync":{{"LatestID":{latest}}}}}}}]"#))
+            } else {
+                json(200, r#"{"results":[7]}"#)
+            }
         })
     };
     let server = counter("0");

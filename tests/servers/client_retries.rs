@@ -250,9 +250,12 @@ fn a_hanging_agency_is_reported_after_the_timeout() {
 #[test]
 fn a_read_with_a_truncated_response_is_retried() {
     let is_first = AtomicBool::new(true);
-    let server = MockServer::start(move |request| match is_first.swap(false, Ordering::SeqCst) {
-        true => MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n[{".to_vec()),
-        false => leader_response(request),
+    let server = MockServer::start(move |request| {
+        if is_first.swap(false, Ordering::SeqCst) {
+            MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n[{".to_vec())
+        } else {
+            leader_response(request)
+        }
     });
     assert_eq!(client(&[&server.url]).get("x").unwrap(), Some(value!(1)));
 }

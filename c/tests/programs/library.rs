@@ -89,9 +89,10 @@ fn files(messages: &str) -> Vec<PathBuf> {
 fn rust_linker_options() -> Vec<String> {
     let libraries = succeed(Command::new("rustc").args(["--print", "target-libdir"]));
     let folder = Path::new(libraries.trim()).with_file_name("bin").join("gcc-ld");
-    match cfg!(target_os = "linux") && folder.join("ld.lld").exists() {
-        true => vec![format!("-B{}", folder.display()), "-fuse-ld=lld".to_owned()],
-        false => Vec::new(),
+    if cfg!(target_os = "linux") && folder.join("ld.lld").exists() {
+        vec![format!("-B{}", folder.display()), "-fuse-ld=lld".to_owned()]
+    } else {
+        Vec::new()
     }
 }
 

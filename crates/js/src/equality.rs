@@ -50,9 +50,12 @@ pub(crate) fn is_same_function(a: &FnPtr, b: &FnPtr) -> bool {
             .read_lock::<Dynamic>()
             .map(|value| std::ptr::from_ref::<Dynamic>(&value))
     };
-    let is_same = |(a, b): (&Dynamic, &Dynamic)| match a.is_shared() && b.is_shared() {
-        true => address(a) == address(b),
-        false => is_strictly_equal(a, b),
+    let is_same = |(a, b): (&Dynamic, &Dynamic)| {
+        if a.is_shared() && b.is_shared() {
+            address(a) == address(b)
+        } else {
+            is_strictly_equal(a, b)
+        }
     };
     a.fn_name() == b.fn_name() && a.curry().len() == b.curry().len() && a.iter_curry().zip(b.iter_curry()).all(is_same)
 }

@@ -152,9 +152,10 @@ pub(crate) fn invoke(ctx: &Call, object: &JsObject, name: &str, arguments: &[Dyn
     };
     let this = object.clone().into();
     let function = value_of(ctx, &this, property)?;
-    match is_function(&function) {
-        true => call(ctx, &function, Some(&this), arguments.to_vec()).map(Some),
-        false => Ok(None),
+    if is_function(&function) {
+        call(ctx, &function, Some(&this), arguments.to_vec()).map(Some)
+    } else {
+        Ok(None)
     }
 }
 

@@ -72,9 +72,10 @@ impl Writer<'_> {
                 value = replaced;
             }
         }
-        match is_function(&self.replacer) {
-            true => call(self.ctx, &self.replacer, Some(holder), vec![key, value]),
-            false => Ok(value),
+        if is_function(&self.replacer) {
+            call(self.ctx, &self.replacer, Some(holder), vec![key, value])
+        } else {
+            Ok(value)
         }
     }
 
@@ -172,9 +173,10 @@ fn quote(text: &str) -> String {
 }
 
 pub(crate) fn stringify(ctx: &Call, value: &Dynamic, indent: &Dynamic, replacer: Dynamic) -> Result {
-    let indent = match indent.is_string() {
-        true => to_string(ctx, indent)?.chars().take(MAX_INDENT).collect(),
-        false => " ".repeat(clamped_index(ctx, indent, MAX_INDENT, 0)?),
+    let indent = if indent.is_string() {
+        to_string(ctx, indent)?.chars().take(MAX_INDENT).collect()
+    } else {
+        " ".repeat(clamped_index(ctx, indent, MAX_INDENT, 0)?)
     };
     let (enclosing, text) = (Vec::new(), String::new());
     let mut writer = Writer {

@@ -130,11 +130,12 @@ impl Workspace {
                 .is_some_and(|module| !module.is_library()),
             _ => false,
         };
-        match is_declared {
-            true => Ok(name.range.clone()),
-            false => Err(format!(
+        if is_declared {
+            Ok(name.range.clone())
+        } else {
+            Err(format!(
                 "'{text}' is not declared by your scripts, so it cannot be renamed"
-            )),
+            ))
         }
     }
 

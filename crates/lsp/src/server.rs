@@ -245,9 +245,10 @@ impl Server {
                 let index = &self.document(params)?.index;
                 let new_text = format(&index.text).map_err(|error| failed(error.to_string()))?;
                 let range = index.lsp_range(&(0..index.text.len()));
-                match new_text == index.text {
-                    true => json!([]),
-                    false => json!([TextEdit { range, new_text }]),
+                if new_text == index.text {
+                    json!([])
+                } else {
+                    json!([TextEdit { range, new_text }])
                 }
             }
             "textDocument/codeAction" => {

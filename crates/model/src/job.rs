@@ -154,9 +154,10 @@ impl Job {
             .delete(path.as_str())
             .set(paths::job(state, &self.id), job)
             .when_exists(path);
-        match self.abort_requested() || state == JobState::Failed {
-            true => moved,
-            false => moved.when(abort, json!({ "oldNot": true })),
+        if self.abort_requested() || state == JobState::Failed {
+            moved
+        } else {
+            moved.when(abort, json!({ "oldNot": true }))
         }
     }
 

@@ -74,9 +74,10 @@ fn new_hmac<D: EagerHash>(key: &[u8]) -> Hmac<D> {
 
 fn hmac<D: Digest + EagerHash>(key: &[u8], message: &[u8], check: Check<'_>) -> DigestResult {
     // RFC 2104 hashes keys longer than a block first; doing it here includes the checks
-    let mut mac = match key.len() > MAX_BLOCK_BYTES {
-        true => new_hmac::<D>(&digest::<D>(key, check)?),
-        false => new_hmac::<D>(key),
+    let mut mac = if key.len() > MAX_BLOCK_BYTES {
+        new_hmac::<D>(&digest::<D>(key, check)?)
+    } else {
+        new_hmac::<D>(key)
     };
     for chunk in message.chunks(CHUNK_BYTES) {
         check()?;

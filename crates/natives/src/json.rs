@@ -57,9 +57,12 @@ fn serialize(run: &Run, value: &impl Serialize, blanks: &str) -> Result<String> 
         let format = serde_json::ser::PrettyFormatter::with_indent(blanks.as_bytes());
         value.serialize(&mut serde_json::Serializer::with_formatter(&mut text, format))
     };
-    written.map_err(|error| match error.is_io() {
-        true => stop_error(run),
-        false => NativeError::internal("json.not_written", error.to_string()),
+    written.map_err(|error| {
+        if error.is_io() {
+            stop_error(run)
+        } else {
+            NativeError::internal("json.not_written", error.to_string())
+        }
     })?;
     String::from_utf8(text.text).map_err(|error| NativeError::internal("json.not_written", error.to_string()))
 }

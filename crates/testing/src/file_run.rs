@@ -368,12 +368,11 @@ impl<'a> FileRun<'a> {
         // crashed servers leave objects behind, but have been reported already
         let can_compare =
             host.before.is_some() && !host.has_crashed && !self.is_kept && self.runner.interruption().is_none();
-        let mut remaining = match can_compare {
-            true => {
-                let checks = &skipped_checks;
-                cluster_checks::remaining_objects(&host.host, &before, checks, is_failure)
-            }
-            false => StateSnapshot::default(),
+        let mut remaining = if can_compare {
+            let checks = &skipped_checks;
+            cluster_checks::remaining_objects(&host.host, &before, checks, is_failure)
+        } else {
+            StateSnapshot::default()
         };
         for child in kill_children(host.host.context()) {
             remaining.add("processes", format!("the child {child}"));

@@ -42,12 +42,13 @@ pub(crate) fn parse_skipped_checks(value: &Dynamic) -> Result<Vec<String>, Strin
 /// # Errors
 /// The name is unknown.
 pub fn validate_isolation_check(name: &str) -> Result<(), String> {
-    match ISOLATION_CHECKS.contains(&name) {
-        true => Ok(()),
-        false => Err(format!(
+    if ISOLATION_CHECKS.contains(&name) {
+        Ok(())
+    } else {
+        Err(format!(
             "unknown check '{name}', expected one of {}",
             ISOLATION_CHECKS.join(", ")
-        )),
+        ))
     }
 }
 

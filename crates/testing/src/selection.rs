@@ -71,12 +71,13 @@ impl TestShard {
     /// Error message.
     pub fn parse(text: &str) -> Result<Self, String> {
         let (number, of) = pair(text)?;
-        match (1..=of).contains(&number) {
-            true => Ok(Self {
+        if (1..=of).contains(&number) {
+            Ok(Self {
                 index: number - 1,
                 count: of,
-            }),
-            false => Err(format!("there is no shard {number} of {of}: they are counted from 1")),
+            })
+        } else {
+            Err(format!("there is no shard {number} of {of}: they are counted from 1"))
         }
     }
 
@@ -86,12 +87,13 @@ impl TestShard {
     /// Error message.
     pub fn parse_buckets(text: &str) -> Result<Self, String> {
         let (of, number) = pair(text)?;
-        match number < of {
-            true => Ok(Self {
+        if number < of {
+            Ok(Self {
                 index: number,
                 count: of,
-            }),
-            false => Err(format!("there is no bucket {number} of {of}: they are counted from 0")),
+            })
+        } else {
+            Err(format!("there is no bucket {number} of {of}: they are counted from 0"))
         }
     }
 

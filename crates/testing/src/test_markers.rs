@@ -39,11 +39,14 @@ fn write(host: &TestHost, operations: serde_json::Value) -> Result<(), String> {
     let environment = host.context().deadline.environment();
     let begin = environment.now();
     let written = host.write(&Transaction::new(operations), MARKER_TIMEOUT);
-    written.map_err(|problem| match environment.since(begin) < MARKER_TIMEOUT {
-        true => format!("cannot write the test marker to the agency: {problem}"),
-        false => format!(
-            "cannot write the test marker to the agency within {} s",
-            MARKER_TIMEOUT.as_secs()
-        ),
+    written.map_err(|problem| {
+        if environment.since(begin) < MARKER_TIMEOUT {
+            format!("cannot write the test marker to the agency: {problem}")
+        } else {
+            format!(
+                "cannot write the test marker to the agency within {} s",
+                MARKER_TIMEOUT.as_secs()
+            )
+        }
     })
 }

@@ -102,12 +102,11 @@ async fn guard(State(access): State<Access>, request: Request, next: Next) -> Re
         }
         None => request.headers().get(HOST).is_some_and(is_this_machine),
     };
-    let mut response = match is_allowed {
-        true => next.run(request).await,
-        false => {
-            let problem = "forbidden: open the address that agencysh ui has printed\n";
-            (StatusCode::FORBIDDEN, problem).into_response()
-        }
+    let mut response = if is_allowed {
+        next.run(request).await
+    } else {
+        let problem = "forbidden: open the address that agencysh ui has printed\n";
+        (StatusCode::FORBIDDEN, problem).into_response()
     };
     let headers = response.headers_mut();
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));

@@ -70,9 +70,10 @@ pub(super) fn run(args: Vec<OsString>) -> ExitCode {
     }
     let is_colored = output::is_colored(ColorChoice::Auto, &std::io::stderr());
     Reporter::new(is_colored).message(&with_causes(&*error), None);
-    match error.is::<ServerProcessError>() || error.is::<ListenError>() {
-        true => ExitCode::FAILED,
-        false => ExitCode::USAGE,
+    if error.is::<ServerProcessError>() || error.is::<ListenError>() {
+        ExitCode::FAILED
+    } else {
+        ExitCode::USAGE
     }
 }
 

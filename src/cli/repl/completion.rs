@@ -186,9 +186,10 @@ fn documented_methods(session: &Session, receiver: &Receiver<'_>) -> Vec<&'stati
 
 /// Candidates for the argument of `help`.
 pub(super) fn help_topics(prefix: &str) -> Vec<Pair> {
-    let topics: Vec<String> = match prefix.contains("::") {
-        true => doc::functions().iter().map(NativeDoc::full_name).collect(),
-        false => doc::namespaces().iter().map(|name| (*name).to_owned()).collect(),
+    let topics: Vec<String> = if prefix.contains("::") {
+        doc::functions().iter().map(NativeDoc::full_name).collect()
+    } else {
+        doc::namespaces().iter().map(|name| (*name).to_owned()).collect()
     };
     topics
         .into_iter()

@@ -87,9 +87,10 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     }
     loop {
         prompt.request_status();
-        let text = match has_typed_ahead() {
-            true => Default::default(),
-            false => prompt.text(runner.code != ExitCode::OK, runner.last),
+        let text = if has_typed_ahead() {
+            Default::default()
+        } else {
+            prompt.text(runner.code != ExitCode::OK, runner.last)
         };
         match editor.readline(&text) {
             Ok(entry) => {

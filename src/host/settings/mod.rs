@@ -218,9 +218,10 @@ impl HostSettings {
         {
             return missing(setting, "endpoints or topology");
         }
-        match self.password.is_some() && self.username.is_none() {
-            true => missing("password", "username"),
-            false => Ok(()),
+        if self.password.is_some() && self.username.is_none() {
+            missing("password", "username")
+        } else {
+            Ok(())
         }
     }
 

@@ -53,9 +53,12 @@ impl HarnessOptions {
 
     /// Returns whether the filters select the test with this name.
     pub(super) fn selects(&self, name: &str) -> bool {
-        let matches = |filter: &String| match self.exact {
-            true => name == filter,
-            false => name.contains(filter.as_str()),
+        let matches = |filter: &String| {
+            if self.exact {
+                name == filter
+            } else {
+                name.contains(filter.as_str())
+            }
         };
         !self.only_ignored
             && (self.filters.is_empty() || self.filters.iter().any(matches))

@@ -361,9 +361,12 @@ fn a_cancelled_dump_leaves_no_files() {
         };
         let agents = [agent("a", None, &silent.url)];
         let before = silent.requests().len();
-        let is_over = || match silent.requests().len() > before {
-            true => Err(Stop::Interrupted),
-            false => Ok(()),
+        let is_over = || {
+            if silent.requests().len() > before {
+                Err(Stop::Interrupted)
+            } else {
+                Ok(())
+            }
         };
         let error = dump_agency(&client, &agents, Vec::new(), &options, &is_over, &mut |_| {}).unwrap_err();
         assert!(

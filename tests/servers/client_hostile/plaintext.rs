@@ -73,12 +73,15 @@ fn tokens_for_agents_with_tls_are_not_sent_to_agents_without() {
     let plain = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
     let address = plain.url.trim_start_matches("http://").to_owned();
     let to = plain.url.clone();
-    let secure = start_tls(move |request| match request.target.ends_with("/config") {
-        true => json(
-            200,
-            &format!(r#"{{"leaderId":"A","configuration":{{"pool":{{"A":"tcp://{address}"}}}}}}"#),
-        ),
-        false => redirect(307, &format!("{to}{}", request.target)),
+    let secure = start_tls(move |request| {
+        if request.target.ends_with("/config") {
+            json(
+                200,
+                &format!(r#"{{"leaderId":"A","configuration":{{"pool":{{"A":"tcp://{address}"}}}}}}"#),
+            )
+        } else {
+            redirect(307, &format!("{to}{}", request.target))
+        }
     });
     let connect = |urls: &[&str]| {
         let options = ClientOptions {

@@ -271,9 +271,12 @@ impl Agency {
             .unwrap()
             .into_iter()
             .filter(|agent| agent.state == State::Running);
-        let member = |(url, id): (String, String)| match self.secure.contains(&id) {
-            true => (url.replace("http://", "https://"), id),
-            false => (url, id),
+        let member = |(url, id): (String, String)| {
+            if self.secure.contains(&id) {
+                (url.replace("http://", "https://"), id)
+            } else {
+                (url, id)
+            }
         };
         running
             .map(|agent| (agent.url, agent.id.unwrap()))
@@ -385,9 +388,10 @@ impl Agency {
         let write = json!([[operations, {}, client_id]]);
         let mut is_unknown = false;
         let index = wait_for("an applied write", || {
-            let response = match is_unknown {
-                true => self.post("inquire", &json!([client_id])),
-                false => self.post("write", &write),
+            let response = if is_unknown {
+                self.post("inquire", &json!([client_id]))
+            } else {
+                self.post("write", &write)
             };
             match response.status {
                 200 => return Some(response.results()[0]),

@@ -33,9 +33,10 @@ fn write(value: &Value, bytes: &mut Vec<u8>) {
                 members.offsets.push(members.bytes.len());
                 write(element, &mut members.bytes);
             }
-            match members.have_equal_sizes() {
-                true => members.write(head::ARRAY, false, bytes),
-                false => members.write(head::INDEXED_ARRAY, true, bytes),
+            if members.have_equal_sizes() {
+                members.write(head::ARRAY, false, bytes)
+            } else {
+                members.write(head::INDEXED_ARRAY, true, bytes)
             }
         }
         Value::Object(object) if object.is_empty() => bytes.push(head::EMPTY_OBJECT),

@@ -42,11 +42,12 @@ impl AgencyClient {
             accepts_status: |_| true,
             ..self.api_call(request)?
         };
-        let endpoint = match agent.contains("://") {
-            true => Endpoint::parse(agent).map_err(|error| ClientError::BadArgument {
+        let endpoint = if agent.contains("://") {
+            Endpoint::parse(agent).map_err(|error| ClientError::BadArgument {
                 reason: error.to_string(),
-            })?,
-            false => self.agent_endpoint(agent)?,
+            })?
+        } else {
+            self.agent_endpoint(agent)?
         };
         finish(self.request_agent(&endpoint, &call))
     }

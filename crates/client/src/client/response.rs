@@ -47,12 +47,13 @@ impl Response {
     /// # Errors
     /// [`HttpError::TooManyValues`].
     pub(super) fn check_value_count(&self) -> Result<()> {
-        match has_too_many_values(&self.body) {
-            true => Err(HttpError::TooManyValues {
+        if has_too_many_values(&self.body) {
+            Err(HttpError::TooManyValues {
                 endpoint: self.endpoint.to_string(),
             }
-            .into()),
-            false => Ok(()),
+            .into())
+        } else {
+            Ok(())
         }
     }
 

@@ -121,9 +121,10 @@ impl AgencyClient {
                 return Ok(false);
             }
             let wait = self.inner.deadline.clamp(left.min(MAX_POLL_TIMEOUT));
-            let (slack, limit) = match left > wait + POLL_GRACE {
-                true => (POLL_GRACE, max_timeout.max(wait + POLL_GRACE).min(left)),
-                false => (WATCH_GRACE, left + WATCH_GRACE),
+            let (slack, limit) = if left > wait + POLL_GRACE {
+                (POLL_GRACE, max_timeout.max(wait + POLL_GRACE).min(left))
+            } else {
+                (WATCH_GRACE, left + WATCH_GRACE)
             };
             let polling = self.budget();
             let poll = match finish(self.poll_within(limit, next, wait, slack)) {

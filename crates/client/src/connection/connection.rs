@@ -107,9 +107,10 @@ impl Connection {
         deadline.check().map_err(HttpError::Stopped)?;
         let start = deadline.environment().now();
         let remaining = || settings.timeout.saturating_sub(deadline.environment().since(start));
-        let given = match request.headers.iter().any(|(name, _)| name == "authorization") {
-            true => None,
-            false => self.options.auth.header().map_err(ConnectionError::Credentials)?,
+        let given = if request.headers.iter().any(|(name, _)| name == "authorization") {
+            None
+        } else {
+            self.options.auth.header().map_err(ConnectionError::Credentials)?
         };
         let auth = match &given {
             Some(user @ Auth::Basic { username, password }) => {
@@ -162,9 +163,10 @@ impl Connection {
     fn full_path(&self, path: &str) -> String {
         let slash = if path.starts_with('/') { "" } else { "/" };
         let path = format!("{slash}{path}");
-        match path.starts_with(DATABASE_PREFIX) {
-            true => path,
-            false => with_database(&self.database(), &path),
+        if path.starts_with(DATABASE_PREFIX) {
+            path
+        } else {
+            with_database(&self.database(), &path)
         }
     }
 

@@ -84,10 +84,7 @@ impl RecordedLog {
         let entries = parse_log(state.get("log").unwrap_or(&Value::Null))?;
         let needs_snapshot = entries.first().is_none_or(|entry| entry.index > 1);
         // an invalid snapshot is ignored if it is not needed
-        let snapshot = parse_snapshot(state).or_else(|problem| match needs_snapshot {
-            true => Err(problem),
-            false => Ok(None),
-        })?;
+        let snapshot = parse_snapshot(state).or_else(|problem| if needs_snapshot { Err(problem) } else { Ok(None) })?;
         if entries.is_empty() && snapshot.is_none() {
             return Err(ReplayProblem::NoLog);
         }

@@ -150,9 +150,10 @@ pub(super) fn server_name(role: Role, number: usize) -> String {
 
 /// Path that is valid in any working directory; a name without a slash is left to the search in `PATH`.
 fn absolute_program(program: OsString) -> OsString {
-    match program.to_string_lossy().contains('/') {
-        true => std::path::absolute(&program).map_or(program, Into::into),
-        false => program,
+    if program.to_string_lossy().contains('/') {
+        std::path::absolute(&program).map_or(program, Into::into)
+    } else {
+        program
     }
 }
 

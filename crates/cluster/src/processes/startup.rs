@@ -128,9 +128,10 @@ impl ProcessCluster {
             import::write_tree(&client, &contents)?;
         }
         if self.options.member_count() > 0 {
-            let timeout = match may_miss_members {
-                true => START_TIMEOUT_WITH_MISSING_MEMBERS,
-                false => START_TIMEOUT,
+            let timeout = if may_miss_members {
+                START_TIMEOUT_WITH_MISSING_MEMBERS
+            } else {
+                START_TIMEOUT
             };
             self.start_members(timeout, interrupted)?;
         }

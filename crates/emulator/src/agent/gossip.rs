@@ -206,9 +206,10 @@ async fn find_agents(state: &GossipState, peers: &[String], size: usize) -> Resu
         }
         if Instant::now() >= report_at {
             report_at = Instant::now() + REPORT_INTERVAL;
-            let outcomes = match outcomes.is_empty() {
-                true => "--agency.endpoint names no other agent".to_owned(),
-                false => outcomes.join("; "),
+            let outcomes = if outcomes.is_empty() {
+                "--agency.endpoint names no other agent".to_owned()
+            } else {
+                outcomes.join("; ")
             };
             tracing::warn!("waiting for the other agents, {found} of {size} are known ({outcomes})");
         }
@@ -250,9 +251,10 @@ async fn serve(listener: &TcpListener, state: &Arc<GossipState>) -> std::convert
 /// Checks the authentication and the endpoint of a request.
 fn check(state: &GossipState, head: &Parts) -> ApiResult<()> {
     auth::authenticate(state.config.authentication.as_ref(), None, head)?;
-    match head.method == Method::POST && head.uri.path() == GOSSIP_ROUTE {
-        true => Ok(()),
-        false => Err(ApiError::Starting),
+    if head.method == Method::POST && head.uri.path() == GOSSIP_ROUTE {
+        Ok(())
+    } else {
+        Err(ApiError::Starting)
     }
 }
 

@@ -312,9 +312,10 @@ impl Coordinator {
     }
 
     async fn change_user(&self, user: &User) -> ApiResult<()> {
-        match self.write_user(user, Transaction::when_exists).await? {
-            true => Ok(()),
-            false => Err(ApiError::standard(StatusCode::NOT_FOUND, 1703)),
+        if self.write_user(user, Transaction::when_exists).await? {
+            Ok(())
+        } else {
+            Err(ApiError::standard(StatusCode::NOT_FOUND, 1703))
         }
     }
 
@@ -365,9 +366,10 @@ impl Coordinator {
             return Err(ApiError::standard(StatusCode::BAD_REQUEST, 1700));
         }
         let user = User::new(name).apply(&body)?;
-        match self.write_user(&user, Transaction::when_missing).await? {
-            true => Ok(success(StatusCode::CREATED, user.summary())),
-            false => Err(ApiError::standard(StatusCode::CONFLICT, 1702)),
+        if self.write_user(&user, Transaction::when_missing).await? {
+            Ok(success(StatusCode::CREATED, user.summary()))
+        } else {
+            Err(ApiError::standard(StatusCode::CONFLICT, 1702))
         }
     }
 

@@ -58,12 +58,11 @@ pub(crate) async fn read(headers: &HeaderMap, body: Body, limit: usize) -> ApiRe
 /// never decompressed.
 pub(super) async fn limit_public_request(request: Request<Body>, has_users: bool) -> ApiResult<Request<Body>> {
     let (mut head, body) = request.into_parts();
-    let body = match has_users && auth::is_login(&head) {
-        true => {
-            let _login = LOGINS.try_acquire().map_err(|_| ApiError::QueueFull)?;
-            receive(&head.headers, body, MAX_LOGIN_BYTES).await?
-        }
-        false => Bytes::new(),
+    let body = if has_users && auth::is_login(&head) {
+        let _login = LOGINS.try_acquire().map_err(|_| ApiError::QueueFull)?;
+        receive(&head.headers, body, MAX_LOGIN_BYTES).await?
+    } else {
+        Bytes::new()
     };
     for name in [
         header::CONTENT_ENCODING,

@@ -105,9 +105,10 @@ fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
     }
     if let Some(path) = options.string("jwt_secret_file")? {
         let path = resolve(run, &path)?;
-        let secret = match path.is_dir() {
-            true => JwtSecret::from_folder(&path).map(|mut secrets| secrets.swap_remove(0)),
-            false => JwtSecret::from_file(&path),
+        let secret = if path.is_dir() {
+            JwtSecret::from_folder(&path).map(|mut secrets| secrets.swap_remove(0))
+        } else {
+            JwtSecret::from_file(&path)
         };
         return Ok(ClientAuth::secret(secret.map_err(invalid)?));
     }

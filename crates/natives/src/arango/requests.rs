@@ -73,9 +73,10 @@ fn to_map(response: ServerResponse) -> Map {
 
 fn status(response: &ServerResponse) -> Map {
     let code = INT::from(response.status);
-    match response.is_error() {
-        true => error_map(code, response.error_num(), response.error_message()),
-        false => map_of([("code", code.into()), ("error", false.into())]),
+    if response.is_error() {
+        error_map(code, response.error_num(), response.error_message())
+    } else {
+        map_of([("code", code.into()), ("error", false.into())])
     }
 }
 

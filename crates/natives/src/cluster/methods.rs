@@ -467,15 +467,17 @@ pub mod natives {
         // before the first server stops, or the supervision would start failovers
         let maintenance =
             backend.is_started() && maintenance && backend.capabilities().control && enable_maintenance(cluster, run)?;
-        let dump = match with_dump && backend.is_started() {
-            true => dump_agency(cluster, run),
-            false => Dynamic::UNIT,
+        let dump = if with_dump && backend.is_started() {
+            dump_agency(cluster, run)
+        } else {
+            Dynamic::UNIT
         };
         run.deadline.check_run()?;
         cluster.shutdown_within(run.deadline.clamp(timeout))?;
-        let instances = match backend.is_started() || backend.is_shut_down() {
-            true => cluster.servers()?,
-            false => Vec::new(),
+        let instances = if backend.is_started() || backend.is_shut_down() {
+            cluster.servers()?
+        } else {
+            Vec::new()
         };
         let (mut exits, mut killed, mut crash_files) = (JsonMap::new(), Vec::new(), Vec::new());
         for instance in instances {
@@ -557,9 +559,10 @@ pub mod natives {
         }
         let agents = running_instances(cluster, Some(Role::Agent))?;
         change_all(&agents, run, "the change of the configuration", |agent| {
-            let changes = match is_restore {
-                true => changes.get(agent.name()).and_then(|own| own.clone().try_cast::<Map>()),
-                false => Some(changes.clone()),
+            let changes = if is_restore {
+                changes.get(agent.name()).and_then(|own| own.clone().try_cast::<Map>())
+            } else {
+                Some(changes.clone())
             };
             let Some(changes) = changes else {
                 return Ok(Dynamic::UNIT);

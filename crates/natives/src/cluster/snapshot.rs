@@ -137,9 +137,10 @@ fn mask_secrets(value: &mut Value, with_secrets: bool) {
         Value::Object(members) => {
             for (key, value) in members.iter_mut().filter(|(_, value)| !value.is_null()) {
                 let is_secret = key.contains("secret") || key.contains("password");
-                match is_secret || SECRET_KEYS.contains(&key.as_str()) {
-                    true => *value = MASKED.into(),
-                    false => mask_secrets(value, false),
+                if is_secret || SECRET_KEYS.contains(&key.as_str()) {
+                    *value = MASKED.into()
+                } else {
+                    mask_secrets(value, false)
                 }
             }
         }

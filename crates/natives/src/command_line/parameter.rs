@@ -29,9 +29,10 @@ impl Parameter {
         let parameter = Self::new(&options)?;
         let clap = parameter.clap.value_name(parameter.name.to_uppercase());
         let clap = clap.required(options.bool("required", false)?);
-        let (clap, repeated) = match options.bool("trailing", false)? {
-            true => (clap.last(true), true),
-            false => (clap.allow_negative_numbers(true), parameter.repeated),
+        let (clap, repeated) = if options.bool("trailing", false)? {
+            (clap.last(true), true)
+        } else {
+            (clap.allow_negative_numbers(true), parameter.repeated)
         };
         let clap = if repeated {
             clap.action(ArgAction::Append).num_args(1..)

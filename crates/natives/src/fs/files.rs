@@ -184,13 +184,13 @@ impl StagedFile {
     /// `fs.exists`, `fs.cannot_write`
     pub(crate) fn persist_unless_exists(self, overwrite: bool, action: &str) -> Result<()> {
         let target = self.target.clone();
-        let persisted = match overwrite {
-            true => self.persist(),
-            false => self
-                .file
+        let persisted = if overwrite {
+            self.persist()
+        } else {
+            self.file
                 .persist_noclobber(&target)
                 .map(drop)
-                .map_err(|error| error.error),
+                .map_err(|error| error.error)
         };
         persisted.map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists | ErrorKind::IsADirectory => exists(action, &target),
@@ -211,9 +211,12 @@ pub(crate) fn exists(action: &str, path: &Path) -> NativeError {
 
 /// Converts errors of writing a file.
 pub(crate) fn cannot_write(action: &str, path: &Path) -> impl Fn(io::Error) -> NativeError {
-    move |error| match is_stop(&error) {
-        true => io_error(action, path)(error),
-        false => fs_error("cannot_write", 15, action, path, &error.to_string()),
+    move |error| {
+        if is_stop(&error) {
+            io_error(action, path)(error)
+        } else {
+            fs_error("cannot_write", 15, action, path, &error.to_string())
+        }
     }
 }
 

@@ -52,9 +52,10 @@ pub(crate) mod natives {
         seventh: Option<Dynamic>,
         eighth: Option<Dynamic>,
     ) -> Result<String> {
-        let first = match first.is_array() && second.is_none() {
-            true => first.into_array().unwrap_or_default(),
-            false => vec![first],
+        let first = if first.is_array() && second.is_none() {
+            first.into_array().unwrap_or_default()
+        } else {
+            vec![first]
         };
         let others = [second, third, fourth, fifth, sixth, seventh, eighth]
             .into_iter()

@@ -16,9 +16,10 @@ fn push_option(argv: &mut Vec<String>, name: &str, value: &Dynamic, equals: bool
         return Ok(());
     }
     let value = scalar_to_string(value, &format!("the value of '{name}'"))?;
-    match equals {
-        true => argv.push(format!("--{name}={value}")),
-        false => argv.extend([format!("--{name}"), value]),
+    if equals {
+        argv.push(format!("--{name}={value}"))
+    } else {
+        argv.extend([format!("--{name}"), value])
     }
     Ok(())
 }

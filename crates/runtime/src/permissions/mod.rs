@@ -345,9 +345,10 @@ impl NativeContext {
 
     /// Fails with number 11 if a request to an ArangoDB API needs a missing permission: to write, or to stop a server.
     pub fn check_send(&self, method: &str, url: &str) -> Result<()> {
-        match ARANGODB_APIS.iter().any(|api| may_match_path(url, &[api])) {
-            true => self.check_send_to_arangodb(method, url),
-            false => Ok(()),
+        if ARANGODB_APIS.iter().any(|api| may_match_path(url, &[api])) {
+            self.check_send_to_arangodb(method, url)
+        } else {
+            Ok(())
         }
     }
 
@@ -357,9 +358,10 @@ impl NativeContext {
         if !self.permissions.includes(Permission::Processes) && !is_safe_method(method) && controls() {
             return Err(Permission::Processes.denied(Some(target)));
         }
-        match !self.permissions.includes(Permission::AgencyWrites) && !is_read_only_request(method, target) {
-            true => Err(Permission::AgencyWrites.denied(Some(target))),
-            false => Ok(()),
+        if !self.permissions.includes(Permission::AgencyWrites) && !is_read_only_request(method, target) {
+            Err(Permission::AgencyWrites.denied(Some(target)))
+        } else {
+            Ok(())
         }
     }
 

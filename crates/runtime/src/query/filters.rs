@@ -57,9 +57,12 @@ fn check_filter<D: for<'a> DataT<V<'a> = JqValue>>() -> Fun<D> {
         })
     }
     let filter = Native::new(|cv| checked(cv.1)).with_paths(|cv| checked(cv.1));
-    let filter = filter.with_update(|cv, f| match budget::count_step() {
-        true => f(cv.1),
-        false => box_once(Err(Exn::halt(1))),
+    let filter = filter.with_update(|cv, f| {
+        if budget::count_step() {
+            f(cv.1)
+        } else {
+            box_once(Err(Exn::halt(1)))
+        }
     });
     (CHECK_FILTER, v(0), filter)
 }

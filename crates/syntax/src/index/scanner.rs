@@ -447,12 +447,13 @@ impl Scanner {
             self.use_name(self.range(at), module);
             if self.is_name(at + 2) {
                 let item = self.text(at + 2).to_owned();
-                let target = match name == "global" {
-                    true => self.constant(&item),
-                    false => Target::ModuleItem {
+                let target = if name == "global" {
+                    self.constant(&item)
+                } else {
+                    Target::ModuleItem {
                         module: name,
                         name: item,
-                    },
+                    }
                 };
                 self.use_name(self.range(at + 2), target);
                 return at + 3;

@@ -8,9 +8,12 @@ use regex::bytes::Regex;
 static SECRET_NAME: LazyLock<Regex> = LazyLock::new(|| {
     let words = "password|passwd|passphrase|secret|privatekey|apikey|credentials|(token|jwt)(/|$)\
         |(^|/)[-_. ]*(jwtfiles|authheaders|httpauthoptions|authorization)(/|$)";
-    let separated = |letter: char| match letter.is_alphabetic() {
-        true => format!("{letter}[-_. ]*"),
-        false => letter.to_string(),
+    let separated = |letter: char| {
+        if letter.is_alphabetic() {
+            format!("{letter}[-_. ]*")
+        } else {
+            letter.to_string()
+        }
     };
     let pattern: String = words.chars().map(separated).collect();
     Regex::new(&format!("(?i){pattern}")).expect("the pattern is valid")

@@ -33,17 +33,19 @@ fn deny_vote(agent: &Agent) -> Response {
 
 /// Foreign agents get no vote.
 pub(super) fn request_vote(agent: &Agent, request: &ApiRequest) -> Response {
-    match has_parameters(request, &["term", "candidateId", "prevLogIndex", "prevLogTerm"]) {
-        true => deny_vote(agent),
-        false => response::ok(&identity(agent)),
+    if has_parameters(request, &["term", "candidateId", "prevLogIndex", "prevLogTerm"]) {
+        deny_vote(agent)
+    } else {
+        response::ok(&identity(agent))
     }
 }
 
 /// A candidate's vote request to the whole pool.
 pub(super) fn notify_all(agent: &Agent, request: &ApiRequest) -> ApiResult {
-    match has_parameters(request, &["term", "agencyId"]) {
-        true => Ok(deny_vote(agent)),
-        false => Err(ApiError::BadParameter),
+    if has_parameters(request, &["term", "agencyId"]) {
+        Ok(deny_vote(agent))
+    } else {
+        Err(ApiError::BadParameter)
     }
 }
 

@@ -45,9 +45,10 @@ impl Coordinator {
             let path = paths::job("ToDo", id.to_string());
             transaction = transaction.set(&*path, job).when_missing(path);
         }
-        match self.write(transaction).await? {
-            true => Ok(first.to_string()),
-            false => Err(precondition_failed(format!("job {first} already exists"))),
+        if self.write(transaction).await? {
+            Ok(first.to_string())
+        } else {
+            Err(precondition_failed(format!("job {first} already exists")))
         }
     }
 

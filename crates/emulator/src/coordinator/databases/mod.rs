@@ -157,9 +157,10 @@ impl Coordinator {
             .increment(paths::PLAN_VERSION)
             .when_equal(path, building)
             .when_missing(paths::analyzers(name));
-        match self.write(finish).await? {
-            true => Ok(()),
-            false => Err(ApiError::internal(format!("'{name}' was dropped during its creation"))),
+        if self.write(finish).await? {
+            Ok(())
+        } else {
+            Err(ApiError::internal(format!("'{name}' was dropped during its creation")))
         }
     }
 

@@ -177,9 +177,12 @@ mod tests {
     async fn send_with_stale_plan(old: Option<&str>, new: Option<&str>, request: &str) -> u16 {
         let cluster = cluster_with_log(old);
         // as a follower, the old leader responds to reads and rejects inserts
-        cluster.serve("tcp://PRMR-a:1", |request, _| match request.starts_with("GET") {
-            true => (200, json!({})),
-            false => (403, json!({})),
+        cluster.serve("tcp://PRMR-a:1", |request, _| {
+            if request.starts_with("GET") {
+                (200, json!({}))
+            } else {
+                (403, json!({}))
+            }
         });
         cluster.serve("tcp://PRMR-b:1", |_, _| (201, json!({})));
         let coordinator = cluster.coordinator("CRDN-1");

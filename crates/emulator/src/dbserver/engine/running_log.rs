@@ -121,9 +121,10 @@ impl RunningLog {
 
     /// The error for requests that only a leader can handle.
     fn not_leader(&self) -> ReplicatedLogError {
-        match self.participant.is_leaderless() {
-            true => ReplicatedLogError::NoLeader,
-            false => ReplicatedLogError::NotLeader,
+        if self.participant.is_leaderless() {
+            ReplicatedLogError::NoLeader
+        } else {
+            ReplicatedLogError::NotLeader
         }
     }
 }

@@ -147,9 +147,10 @@ pub(super) fn create_group(
 ) -> Option<GroupAction> {
     let target = &group.target;
     let attributes = &target.attributes.mutable;
-    let mut candidates: Vec<ServerId> = match attributes.is_satellite() {
-        true => servers.known().cloned().collect(),
-        false => servers.healthy().cloned().collect(),
+    let mut candidates: Vec<ServerId> = if attributes.is_satellite() {
+        servers.known().cloned().collect()
+    } else {
+        servers.healthy().cloned().collect()
     };
     candidates.retain(|server| !target.avoid_servers.contains(server));
 

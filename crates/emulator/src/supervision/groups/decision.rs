@@ -113,9 +113,10 @@ pub(super) fn log_config(attributes: &MutableAttributes, servers: &ClusterServer
 
 /// Returns the number of participants of each log.
 pub(super) fn replica_count(attributes: &MutableAttributes, servers: &ClusterServers) -> usize {
-    match attributes.is_satellite() {
-        true => servers.known().count(),
-        false => usize::try_from(attributes.replication_factor).unwrap_or(usize::MAX),
+    if attributes.is_satellite() {
+        servers.known().count()
+    } else {
+        usize::try_from(attributes.replication_factor).unwrap_or(usize::MAX)
     }
 }
 

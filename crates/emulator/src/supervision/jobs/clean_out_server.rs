@@ -44,9 +44,10 @@ pub(super) fn step(context: &JobContext<'_>, random: &mut StdRng) -> StepResult 
         return Ok(vec![started.push(TO_BE_CLEANED_SERVERS, server)]);
     }
     if context.has_open_subjobs() {
-        return match context.is_older_than("timeStarted", RESIGN_TIMEOUT_SECONDS) {
-            true if !is_cleanout => Ok(abort(context, "timeout after one day")),
-            _ => Err(EarlyExit::Wait),
+        return if context.is_older_than("timeStarted", RESIGN_TIMEOUT_SECONDS) && !is_cleanout {
+            Ok(abort(context, "timeout after one day"))
+        } else {
+            Err(EarlyExit::Wait)
         };
     }
     let ended = match context.has_failed_subjobs() {

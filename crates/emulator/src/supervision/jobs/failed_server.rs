@@ -63,9 +63,10 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
         .lock_server(server, &job.id)
         .when_equal(paths::health_status(server), HealthStatus::Failed);
     let reboot_id = paths::reboot_id(server);
-    Ok(vec![match tree.has(&reboot_id) {
-        true => started.increment(reboot_id).increment(paths::CURRENT_VERSION),
-        false => started,
+    Ok(vec![if tree.has(&reboot_id) {
+        started.increment(reboot_id).increment(paths::CURRENT_VERSION)
+    } else {
+        started
     }])
 }
 

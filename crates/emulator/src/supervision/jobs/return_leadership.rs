@@ -113,9 +113,10 @@ fn next_job(key: &str, entry: &Value, tree: &Tree, now: SystemTime) -> Result<Js
     let job = job.filter(|_| !has_expired && is_valid_key(server) && tree.server(server).is_planned());
     let job = job.ok_or(OBSOLETE)?;
     let has_restarted = tree.number(&paths::reboot_id(server)) > Some(entry.reboot_id);
-    match has_restarted && tree.server(server).is_good() {
-        true => Ok(job),
-        false => Err(EarlyExit::Wait),
+    if has_restarted && tree.server(server).is_good() {
+        Ok(job)
+    } else {
+        Err(EarlyExit::Wait)
     }
 }
 

@@ -273,11 +273,12 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
     }
     // The leader is removed after another participant has become the leader.
     let (participant, flags) = leaving.into_iter().find(|(id, _)| **id != reported.server_id)?;
-    Some(match flags.allowed_in_quorum {
-        true => set_allowed_in_quorum(participant, flags, false),
-        false => LogAction::RemoveParticipantFromPlan {
+    Some(if flags.allowed_in_quorum {
+        set_allowed_in_quorum(participant, flags, false)
+    } else {
+        LogAction::RemoveParticipantFromPlan {
             participant: participant.clone(),
-        },
+        }
     })
 }
 

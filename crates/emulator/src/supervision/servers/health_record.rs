@@ -42,9 +42,10 @@ pub(super) fn health_record(
     let registration = paths::registered_server(id);
     let is_registered = tree.has(&registration);
     for (recorded, registered) in COPIED_ATTRIBUTES {
-        let path = match is_registered {
-            true => format!("{registration}/{registered}"),
-            false => format!("{}/{recorded}", paths::health(id)),
+        let path = if is_registered {
+            format!("{registration}/{registered}")
+        } else {
+            format!("{}/{recorded}", paths::health(id))
         };
         let value = tree.string(&path).unwrap_or_default();
         if recorded != "AdvertisedEndpoint" || !value.is_empty() {

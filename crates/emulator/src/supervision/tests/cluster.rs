@@ -41,9 +41,10 @@ impl SimulatedCluster {
 
     /// Registers a server, also after a restart.
     pub(in crate::supervision) fn register(&mut self, id: &str) {
-        let (role, name) = match id.starts_with("PRMR") {
-            true => ("DBServers", "DBServer"),
-            false => ("Coordinators", "Coordinator"),
+        let (role, name) = if id.starts_with("PRMR") {
+            ("DBServers", "DBServer")
+        } else {
+            ("Coordinators", "Coordinator")
         };
         if !self.servers.iter().any(|known| known == id) {
             self.servers.push(id.to_owned());

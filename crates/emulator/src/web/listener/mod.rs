@@ -232,10 +232,7 @@ async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, co
         result = http.as_mut() => result,
         () = connection.closing.cancelled() => {
             // ends at once if idle, otherwise after the active requests
-            let timeout = match connection.is_authenticated() {
-                true => stall_timeout,
-                false => UNAUTHENTICATED_TIMEOUT,
-            };
+            let timeout = if connection.is_authenticated() { stall_timeout } else { UNAUTHENTICATED_TIMEOUT };
             http.as_mut().graceful_shutdown();
             match tokio::time::timeout(timeout, http.as_mut()).await {
                 Ok(result) => result,

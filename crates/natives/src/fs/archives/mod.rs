@@ -21,8 +21,9 @@ fn zip_error(action: &str, path: &Path, error: ZipError) -> NativeError {
 
 /// An error while an archive is read: errors without an OS error number come from the decoder.
 fn bad_content(action: &str, path: &Path, error: io::Error) -> NativeError {
-    match is_stop(&error) || error.raw_os_error().is_some() {
-        true => io_error(action, path)(error),
-        false => fs_error("bad_archive", 4, action, path, &error.to_string()),
+    if is_stop(&error) || error.raw_os_error().is_some() {
+        io_error(action, path)(error)
+    } else {
+        fs_error("bad_archive", 4, action, path, &error.to_string())
     }
 }

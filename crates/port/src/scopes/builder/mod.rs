@@ -102,9 +102,10 @@ impl<'a> Walker<'a> {
     fn bind_part(&mut self, pattern: &'a Pattern, source: Source<'a>, keys: Option<&[String]>, declares: bool) {
         match pattern {
             Pattern::Name(name) => {
-                let id = match declares {
-                    true => self.scopes.binding_at(name.span.start),
-                    false => self.reference(&name.text, name.span.start, None),
+                let id = if declares {
+                    self.scopes.binding_at(name.span.start)
+                } else {
+                    self.reference(&name.text, name.span.start, None)
                 };
                 let Some(id) = id else { return };
                 match keys {

@@ -156,9 +156,10 @@ impl Coordinator {
             self.write(replication1::remove_from_plan(database, ids)).await?;
             return Err(error);
         }
-        match self.write(replication1::finish_creation(database, &entries)).await? {
-            true => Ok(()),
-            false => Err(ApiError::internal("the collection was dropped during its creation")),
+        if self.write(replication1::finish_creation(database, &entries)).await? {
+            Ok(())
+        } else {
+            Err(ApiError::internal("the collection was dropped during its creation"))
         }
     }
 }
